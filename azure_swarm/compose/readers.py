@@ -185,10 +185,19 @@ def read_at(read: Reader, key: str | int, value: Any) -> Any:
 
 def drop_repeated(items: list[Any]) -> list[Any]:
     """Return a list without entries that equal an earlier one."""
-    known: dict[str, Any] = {}
+    known: dict[object, Any] = {}
     for item in items:
-        known.setdefault(item if type(item) is str else _ENCODER.encode(item), item)
+        known.setdefault(_make_key(item), item)
     return list(known.values())
+
+
+def _make_key(item: Any) -> object:
+    if type(item) is str:
+        return item
+    # A range of ports has up to 65,536 such entries, and JSON takes four times as long.
+    if type(item) is dict and {*map(type, item.values())} <= {str, int}:
+        return frozenset(item.items())
+    return _ENCODER.encode(item)
 
 
 def text(value: Any) -> str:

@@ -1,6 +1,7 @@
 """Damaged and malicious files: loading raises only a `ComposeError`, and needs little time and memory."""
 
 import contextlib
+import gc
 import pathlib
 import random
 import time
@@ -78,9 +79,12 @@ def test_a_bomb_takes_little_time(tmp_path: pathlib.Path, bomb: str, dialect: co
     file = tmp_path / "compose.yaml"
     file.write_text(_BOMBS[bomb])
 
+    # Otherwise the time includes collections that go through the objects of all other tests.
+    gc.freeze()
     started = time.process_time()
     _try_to_load(file, dialect)
     took = time.process_time() - started
+    gc.unfreeze()
 
     assert took < max(1.0, file.stat().st_size / _LARGE)
 
