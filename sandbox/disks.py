@@ -4,7 +4,8 @@ from collections.abc import Mapping
 
 SHARED = "/var/lib/sandbox/mesh"
 """Where the volume is that all machines of a sandbox share."""
-FOLDER = f"{SHARED}/disks"
+FOLDER = f"{SHARED}/.disks"
+"""Hidden, since the routing mesh of a machine reads everything else there."""
 DEVICES = ("b 7:* rwm", "c 10:237 rwm")
 """Docker's rules for a container that uses loop devices."""
 GROUPS = "/sys/fs/cgroup"
@@ -12,16 +13,17 @@ ATTACH = "\nattach "
 """What only the script of a machine with disks has."""
 _LINKS = "/dev/disk/azure/data/by-lun"
 # All machines share this computer's devices. Each names the file as it was when the device got it.
-_LIST = """\
-list_devices() { # FILE
+_LIST = f"""\
+mv -T {SHARED}/disks {FOLDER} 2>/dev/null || true # As an earlier sandbox named it.
+list_devices() {{ # FILE
     for used in /sys/block/loop*/loop/backing_file; do
         if grep -q "/$1.img" "$used" 2>/dev/null; then
-            device=${used#/sys/block/} device=/dev/${device%/loop/*}
-            [ -b "$device" ] || mknod "$device" b 7 "${device#/dev/loop}"
+            device=${{used#/sys/block/}} device=/dev/${{device%/loop/*}}
+            [ -b "$device" ] || mknod "$device" b 7 "${{device#/dev/loop}}"
             echo "$device"
         fi
     done
-}
+}}
 """
 _ATTACH = f"""\
 attach() {{ # LUN FILE GIB

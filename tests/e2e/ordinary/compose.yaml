@@ -1,4 +1,4 @@
-# As people write them: a published port, a name, and no word about modes.
+# As people write them: a published port, a name, a volume, and no word about modes.
 services:
   front:
     build: .
@@ -9,3 +9,10 @@ services:
     build: .
     command: [haproxy, -f, /back.cfg]
     deploy: {replicas: 2}
+  store:
+    build: .
+    command: [sleep, infinity]
+    init: true
+    volumes: ["data:/data"]
+volumes:
+  data:
