@@ -1,5 +1,5 @@
 # Three managers and three workers over three zones. What holds data is protected: the resource group, the registry
-# and the host on whose disk the volumes are.
+# and the disk with the volumes.
 config:
   azure-swarm:addressSpace: 10.82.0.0/16
   azure-swarm:managers: "3"

@@ -10,11 +10,12 @@ from azure_swarm import compose, failures, transformations
 from azure_swarm.arm import images
 from azure_swarm.components import inputs, options, rules
 from azure_swarm.components.azure import lock
-from azure_swarm.components.host import capacity, container_host, plans
+from azure_swarm.components.host import capacity, container_host, plans, present
 from azure_swarm.components.network import ingress as load_balancers
 from azure_swarm.components.network import network as networks
 from azure_swarm.components.registry import blob_registry, container_image, copied_image, private_registry
 from azure_swarm.components.swarm import addresses, compose_stack, placement, swarm_cluster, volume_disk
+from azure_swarm.engine_api import disk
 from azure_swarm.providers.swarm import sdk
 
 _READY_LABEL = "azure-swarm.ready"
@@ -98,7 +99,7 @@ class Cluster:
     swarm: swarm_cluster.SwarmCluster
     """The swarm of all hosts."""
     disk: volume_disk.VolumeDisk | None
-    """The disk that outlives its host; None if no service can have its volumes there."""
+    """The disk that outlives its host; None until a service has its volumes there."""
     applications: dict[str, compose_stack.ComposeStack]
     """The applications, by name."""
 
@@ -131,7 +132,7 @@ class Cluster:
         self.hosts = self._create_hosts()
         self.registry = args["registry"] if "registry" in args else self._create_registry()
         self.swarm = self._create_swarm()
-        self.disk = self._create_disk() if self._on_disk else None
+        self.disk = self._create_disk()
         self.applications = {}
         for application, used in order.items():
             external = [self.applications[other] for other in used]
@@ -322,7 +323,7 @@ class Cluster:
         if "resolve_image" in self._args:
             args["resolve_image"] = self._args["resolve_image"]
         if self._on_disk:
-            args["moving_volumes"] = sorted({volume for volumes in self._on_disk.values() for volume in volumes})
+            args["moving_volumes"] = sorted(disk.collect_volumes(self._on_disk))
         if "allow_data_loss" in self._args:
             args["allow_data_loss"] = self._args["allow_data_loss"]
         if "autolock" in self._args:
@@ -331,10 +332,12 @@ class Cluster:
             args["token_rotation"] = self._args["token_rotation"]
         return swarm_cluster.SwarmCluster(f"{self._prefix}swarm", args, self._opts)
 
-    def _create_disk(self) -> volume_disk.VolumeDisk:
-        """Create the disk that volumes are on."""
+    def _create_disk(self) -> volume_disk.VolumeDisk | None:
+        """Create the disk that volumes are on. Once there is one, it stays: services may come back to their data."""
+        name = f"{self._prefix}volumes"
         host = volume_disk.find_host(self._plan)
-        assert host is not None
+        if host is None or not (self._on_disk or present.find_disk_gib(name)):
+            return None
         host_options = self._args.get("host_options", options.HostOptions())
         args: volume_disk.VolumeDiskArgs = {
             "network": self.network,
@@ -347,7 +350,7 @@ class Cluster:
             "source": self._args.get("storage_source", ""),
             "zone_redundant": bool(host.zone),
         }
-        return volume_disk.VolumeDisk(f"{self._prefix}volumes", args, self._opts)
+        return volume_disk.VolumeDisk(name, args, self._opts)
 
     def _create_application(
         self, name: str, files: compose_stack.ComposeFiles, external_from: Sequence[compose_stack.ComposeStack]

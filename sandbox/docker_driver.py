@@ -44,6 +44,7 @@ class DockerDriver:
         self._edge = f"{home.prefix}-edge"
         self._shared_volume = f"{home.prefix}-shared"
         self._reconciling = asyncio.Lock()
+        self._helping = asyncio.Lock()
         # How many calls of `reconcile` there were, and how many of them are done.
         self._requested = self._reconciled = 0
         # The digest of the script that each container last ran, by the container's id and start.
@@ -135,10 +136,17 @@ class DockerDriver:
     async def copy_disk(self, source: Record, target: Record, machine: Record | None) -> None:
         """Copy the file of a disk. The file system of a machine that has it writes nothing meanwhile."""
         script = disks.render_copy(source.facts["file"], target.facts["file"])
-        if machine is None:
-            await sweep.run(self._home, self._engine, script, {self._shared_volume: disks.SHARED})
-        else:
+        running = machine and await self._engine.find_running(self._name(machine))
+        if machine and running and not running["State"]["Paused"]:
             await self._engine.execute(self._name(machine), script)
+        elif await self._run_on_disks(script) != 0:
+            raise kit.ResourceError(f"The sandbox could not copy '{source.name}'; this machine's disk may be full.")
+
+    async def _run_on_disks(self, script: str) -> int:
+        """Run a script on the files of the disks, and return its exit code."""
+        # The helper's container has one name.
+        async with self._helping:
+            return await sweep.run(self._home, self._engine, script, {self._shared_volume: disks.SHARED})
 
     def _certify(self, address: str) -> bytes:
         """Return a key and a certificate for an address."""
@@ -227,8 +235,7 @@ class DockerDriver:
         if record.token == topology.SUBNET:
             await self._engine.remove(f"/networks/{name}")
         elif record.token in (topology.DISK, topology.SNAPSHOT):
-            script = disks.render_removal(record.facts["file"])
-            await sweep.run(self._home, self._engine, script, {self._shared_volume: disks.SHARED})
+            await self._run_on_disks(disks.render_removal(record.facts["file"]))
         elif record.token in (topology.MACHINE, *topology.SERVERS):
             volume = f"{name}-docker" if record.token == topology.MACHINE else f"{name}-data"
             await self._engine.remove_container(name)
@@ -282,6 +289,9 @@ class DockerDriver:
         bridges = [self._bridge(subnet) for subnet in snapshot.list_of(topology.SUBNET)]
         if not bridges and not snapshot.list_of(topology.REGISTRY):
             await self._remove_edge()
+            # Backups outlive their environment.
+            if not any(map(snapshot.list_of, (topology.MACHINE, topology.DISK, topology.SNAPSHOT))):
+                await self._engine.remove(f"/volumes/{self._shared_volume}")
             return
         edge = await self._engine.find_running(self._edge)
         # The image of an older checkout may lack what the script needs.
@@ -322,7 +332,6 @@ class DockerDriver:
     async def _remove_edge(self) -> None:
         if await self._engine.find(f"/containers/{self._edge}/json") is not None:
             await sweep.remove_filter(self._home, self._engine)
-            await self._engine.remove(f"/volumes/{self._shared_volume}")
             # The container goes last: while it exists, the next run knows that there is something to remove.
             await self._engine.remove_container(self._edge)
 

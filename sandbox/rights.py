@@ -30,6 +30,9 @@ _POLLED = {
     ),
     "Microsoft.Resources": ("{subscription}/operationresults/o",),
 }
+# Disks and snapshots have operations of their own, as the rights of an AKS cluster's identity show.
+_DISK_POLLED = ("{subscription}/providers/Microsoft.Compute/locations/l/diskOperations/o",)
+_DISKS = ("disks", "snapshots")
 # The action on another resource that a request needs if it refers to that resource, by its namespace.
 _LINKS = {"Microsoft.ManagedIdentity": "assign", "Microsoft.Network": "join"}
 
@@ -49,9 +52,10 @@ def is_allowed(action: str) -> bool:
 
 def list_polled(resource_id: str) -> list[str]:
     """List the paths that a client reads until a change of the resource is complete."""
-    namespace, _ = _split(resource_id)
+    namespace, words = _split(resource_id)
     subscription = "/".join(resource_id.split("/")[:3])
-    return [path.format(id=resource_id, subscription=subscription) for path in _POLLED.get(namespace, ())]
+    polled = _DISK_POLLED if words[0] in _DISKS else _POLLED.get(namespace, ())
+    return [path.format(id=resource_id, subscription=subscription) for path in polled]
 
 
 def list_links(resource_id: str, inputs: Any) -> Iterator[str]:
@@ -62,7 +66,11 @@ def list_links(resource_id: str, inputs: Any) -> Iterator[str]:
         for value in inputs:
             yield from list_links(resource_id, value)
     elif isinstance(inputs, str) and inputs.startswith("/subscriptions/"):
-        action = _LINKS.get(_split(inputs)[0])
+        namespace, words = _split(inputs)
+        if words[0] in _DISKS and _split(resource_id)[1][0] in _DISKS:
+            # The right is that for disks, also if the source is a snapshot (kubernetes/kubernetes#93020).
+            yield f"{inputs.replace('/snapshots/', '/disks/')}/beginGetAccess"
+        action = _LINKS.get(namespace)
         if action and not resource_id.startswith(inputs) and not inputs.startswith(resource_id):
             yield f"{inputs}/{action}"
 

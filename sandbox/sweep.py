@@ -50,8 +50,8 @@ async def remove_filter(home: Home, engine: LocalEngine) -> None:
     await run(home, engine, disks.render_release(f"{home.prefix}-") + balancers.render_clean_up(home.chain))
 
 
-async def run(home: Home, engine: LocalEngine, script: str, volumes: Mapping[str, str] | None = None) -> None:
-    """Run a script as root of this machine. In a container, since users of Docker need not be root."""
+async def run(home: Home, engine: LocalEngine, script: str, volumes: Mapping[str, str] | None = None) -> int:
+    """Run a script as root of this machine, and return its exit code. In a container: users need not be root."""
     name = f"{home.prefix}-sweep"
     body = {
         "Image": names.services_image(),
@@ -68,11 +68,11 @@ async def run(home: Home, engine: LocalEngine, script: str, volumes: Mapping[str
     await engine.remove_container(name)
     # Without the image no sandbox has run here.
     if await engine.find(f"/images/{names.services_image()}/json") is None:
-        return
+        return 0
     await engine.request("POST", "/containers/create", query={"name": name}, body=body)
     try:
         await engine.request("POST", f"/containers/{name}/start")
-        await engine.request("POST", f"/containers/{name}/wait")
+        return int((await engine.request("POST", f"/containers/{name}/wait"))["StatusCode"])
     finally:
         await engine.remove_container(name)
 

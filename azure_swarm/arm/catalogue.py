@@ -206,6 +206,12 @@ TYPES: Mapping[str, ResourceType] = {
         path="Microsoft.Compute/disks/{diskName}",
         api_version=_DISK_VERSION,
         beside=frozenset({"location", "tags", "sku", "zones"}),
+        actions=(
+            "locations/diskOperations/read",
+            *(f"snapshots/{verb}" for verb in ("read", "write", "delete")),
+            # Azure asks for this right on the source of a copy, be that a disk or a snapshot.
+            "disks/beginGetAccess/action",
+        ),
         price=lambda inputs, prices: _price_disk(inputs["sku"]["name"], inputs["diskSizeGB"], prices),
     ),
     MACHINE: ResourceType(
@@ -226,8 +232,6 @@ TYPES: Mapping[str, ResourceType] = {
             "locations/operations/read",
             "locations/usages/read",
             "skus/read",
-            # `make backup` and `make restore`.
-            *(f"snapshots/{verb}" for verb in ("read", "write", "delete")),
         ),
         price=_price_machine,
         mock_outputs=lambda name, inputs: (

@@ -150,21 +150,29 @@ def free_from_node(spec: dict[str, Any], node_id: str) -> None:
 
 
 def _set_constraint(spec: dict[str, Any], node_id: str, wanted: Sequence[str]) -> None:
+    replace_constraints(spec, (f"{EXCLUSION}{node_id}", f"{_HOLD}{node_id}"), wanted)
+
+
+def list_constraints(spec: Mapping[str, Any]) -> list[str]:
+    """List the placement constraints of a ServiceSpec."""
+    return (spec["TaskTemplate"].get("Placement") or {}).get("Constraints") or []
+
+
+def replace_constraints(spec: dict[str, Any], removed: Sequence[str], added: Sequence[str]) -> None:
+    """Remove some constraints of a ServiceSpec, and add others at the end."""
     placement = spec["TaskTemplate"].get("Placement") or {}
-    ours = (f"{EXCLUSION}{node_id}", f"{_HOLD}{node_id}")
-    others = [other for other in placement.get("Constraints") or [] if other not in ours]
-    spec["TaskTemplate"]["Placement"] = {**placement, "Constraints": [*others, *wanted]}
+    others = [text for text in list_constraints(spec) if text not in removed]
+    spec["TaskTemplate"]["Placement"] = {**placement, "Constraints": [*others, *added]}
 
 
 def is_held(spec: Mapping[str, Any], node_id: str) -> bool:
     """True if `hold_on_node` holds a service on a node."""
-    return f"{_HOLD}{node_id}" in ((spec["TaskTemplate"].get("Placement") or {}).get("Constraints") or [])
+    return f"{_HOLD}{node_id}" in list_constraints(spec)
 
 
 def list_excluded_nodes(spec: Mapping[str, Any]) -> list[str]:
     """List the ids of the nodes that a ServiceSpec excludes one by one."""
-    texts = (spec["TaskTemplate"].get("Placement") or {}).get("Constraints") or []
-    return [text.removeprefix(EXCLUSION) for text in texts if text.startswith(EXCLUSION)]
+    return [text.removeprefix(EXCLUSION) for text in list_constraints(spec) if text.startswith(EXCLUSION)]
 
 
 def _find_fact(node: Mapping[str, Any], key: str) -> str | None:

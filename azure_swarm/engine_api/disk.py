@@ -4,6 +4,8 @@ import re
 from collections.abc import Mapping, Sequence
 from typing import Any
 
+from azure_swarm.engine_api import constraints
+
 LABEL = "azure-swarm.volumes"
 """The label of the node that has the disk. Only `AttachedDisk` sets it."""
 FOLDER = "/var/lib/azure-swarm/volumes"
@@ -18,6 +20,11 @@ def list_volumes(spec: Mapping[str, Any]) -> list[str]:
     """List the volumes of a service that the local driver keeps in a folder of its own, or on the disk."""
     mounts = (spec["TaskTemplate"].get("ContainerSpec") or {}).get("Mounts") or []
     return list(dict.fromkeys(mount["Source"] for mount in mounts if _is_plain(mount)))
+
+
+def collect_volumes(services: Mapping[str, Sequence[str]]) -> set[str]:
+    """Return all volumes of a map that has them by service."""
+    return {volume for volumes in services.values() for volume in volumes}
 
 
 def _is_plain(mount: Mapping[str, Any]) -> bool:
@@ -49,39 +56,56 @@ def find_obstacle(spec: Mapping[str, Any]) -> str:
     return ""
 
 
+def explain_absence(spec: Mapping[str, Any]) -> str:
+    """Return why a service with volumes does not follow the disk."""
+    return find_obstacle(spec) or "it, or a service with the same volume, cannot run or does not fit where the disk is"
+
+
 def follow(spec: dict[str, Any]) -> None:
     """Put the volumes of a service on the disk, and the service where that is."""
     for mount in spec["TaskTemplate"]["ContainerSpec"]["Mounts"]:
         if _is_plain(mount):
             driver = {"Name": "local", "Options": _make_options(mount["Source"])}
             mount["VolumeOptions"] = {**(mount.get("VolumeOptions") or {}), "DriverConfig": driver}
-    _set_constraints(spec, [_CONSTRAINT])
+    constraints.replace_constraints(spec, (_CONSTRAINT, _PAUSE), [_CONSTRAINT])
 
 
 def pause(spec: dict[str, Any]) -> None:
-    """Put the volumes of a service on the disk, but let no node run it."""
+    """Put the volumes of a service on the disk, but let no node run it.
+
+    One that is new to the disk gets one task that stops first: swarm would keep others running until a new one does.
+    """
     follow(spec)
-    _set_constraints(spec, [_CONSTRAINT, _PAUSE])
+    constraints.replace_constraints(spec, (), [_PAUSE])
+    if ((spec["Mode"].get("Replicated") or {}).get("Replicas") or 0) > 1:
+        spec["Mode"]["Replicated"]["Replicas"] = 1
+    if (spec.get("UpdateConfig") or {}).get("Order") == "start-first":
+        spec["UpdateConfig"]["Order"] = "stop-first"
 
 
 def follows(spec: Mapping[str, Any]) -> bool:
     """True if a service runs where the disk is."""
-    return _CONSTRAINT in _list_constraints(spec)
+    return _CONSTRAINT in constraints.list_constraints(spec)
 
 
 def is_paused(spec: Mapping[str, Any]) -> bool:
     """True if a service waits for its disk, also after an interrupted run."""
-    return _PAUSE in _list_constraints(spec)
+    return _PAUSE in constraints.list_constraints(spec)
 
 
-def _set_constraints(spec: dict[str, Any], wanted: Sequence[str]) -> None:
-    placement = spec["TaskTemplate"].get("Placement") or {}
-    others = [text for text in _list_constraints(spec) if text not in (_CONSTRAINT, _PAUSE)]
-    spec["TaskTemplate"]["Placement"] = {**placement, "Constraints": [*others, *wanted]}
+def is_on(node: Mapping[str, Any]) -> bool:
+    """True if a node has the disk."""
+    return LABEL in (node["Spec"].get("Labels") or {})
 
 
-def _list_constraints(spec: Mapping[str, Any]) -> list[str]:
-    return (spec["TaskTemplate"].get("Placement") or {}).get("Constraints") or []
+def set_label(spec: dict[str, Any], *, wanted: bool) -> None:
+    """Say in a NodeSpec whether the node has the disk."""
+    spec["Labels"] = drop_label(spec.get("Labels")) | ({LABEL: "true"} if wanted else {})
+
+
+def drop_label(labels: Mapping[str, str] | None) -> dict[str, str]:
+    """Return the labels of a node without the disk's own."""
+    return {key: value for key, value in (labels or {}).items() if key != LABEL}
 
 
 def keep_label(present: Mapping[str, str] | None, wanted: Mapping[str, str]) -> dict[str, str]:

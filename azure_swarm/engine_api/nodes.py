@@ -80,7 +80,7 @@ def read_node(node: Mapping[str, Any]) -> Node:
         role=Role(spec["Role"]),
         ready=status.get("State") == "ready",
         availability=spec["Availability"],
-        labels={key: value for key, value in (spec.get("Labels") or {}).items() if key != disk.LABEL},
+        labels=disk.drop_label(spec.get("Labels")),
         reachable=manager.get("Reachability") == "reachable",
         leader=bool(manager.get("Leader")),
         address=status.get("Addr", ""),

@@ -15,7 +15,7 @@ from azure_swarm.components import inputs, rules
 from azure_swarm.components.azure import names
 from azure_swarm.components.registry import container_image, copied_image
 from azure_swarm.components.swarm import swarm_cluster
-from azure_swarm.engine_api import comparison
+from azure_swarm.engine_api import comparison, disk
 from azure_swarm.engine_api import names as engine_names
 from azure_swarm.providers.swarm import sdk
 
@@ -309,6 +309,8 @@ class ComposeStack(pulumi.ComponentResource):
             args["registry_auth"] = self._args["registry"].pull_login
         elif (login := self._find_login(container["Image"])) is not None:
             args["registry_auth"] = login
+        if self._cluster.disk_id is not None and disk.follows(spec):
+            args["disk_id"] = self._cluster.disk_id
         needed = self._cluster.list_needed(spec).apply(lambda nodes: [*nodes, *earlier])
         return sdk.Service(self._make_name(service), args, self._make_options(needed))
 

@@ -114,6 +114,11 @@ def can_run(spec: Mapping[str, Any], host: plans.HostPlan) -> bool:
     return not _find_obstacle(_Service("", "", spec, ()), host)
 
 
+def get_reserved(spec: Mapping[str, Any], key: str) -> int:
+    """Return what each task of a service reserves of `NanoCPUs` or `MemoryBytes`."""
+    return int(_Service("", "", spec, ()).reservations.get(key) or 0)
+
+
 def _list_services(models: Mapping[str, compose.StackSpec]) -> list[_Service]:
     return [
         _Service(stack, key, spec, [port for port in model.published if port.service == key])
@@ -213,7 +218,7 @@ def _warn_of_volumes(service: _Service, suitable: Sequence[plans.HostPlan]) -> l
     names = disk.list_volumes(service.spec)
     if not names or disk.follows(service.spec) or len(suitable) < 2:
         return []
-    reason = disk.find_obstacle(service.spec) or "it cannot run, or does not fit, where the disk for volumes is"
+    reason = disk.explain_absence(service.spec)
     return [
         f"{service.title} keeps volume '{names[0]}' on the disk of each host that runs it, since {reason}. The data "
         "goes with its host."

@@ -139,6 +139,8 @@ class SwarmCluster(pulumi.ComponentResource):
     """The resource whose deletion deletes all hosts; None if there is no such resource."""
     disk: sdk.AttachedDisk | None = None
     """The disk with the volumes; None if they are on the hosts' own disks."""
+    disk_id: pulumi.Output[str] | None = None
+    """The id of that disk on Azure."""
 
     def __init__(self, name: str, args: SwarmClusterArgs, opts: pulumi.ResourceOptions | None = None) -> None:
         _check(f"SwarmCluster '{name}'", args)

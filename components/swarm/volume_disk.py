@@ -69,17 +69,12 @@ def _fill(
     if capacity is None:
         return [*specs]
     free = {"NanoCPUs": capacity.cpus * 10**9, "MemoryBytes": capacity.memory}
-    free = {key: amount - sum(_reserve(spec, key) for spec in others) for key, amount in free.items()}
+    free = {key: amount - sum(placement.get_reserved(spec, key) for spec in others) for key, amount in free.items()}
     for name, spec in specs.items():
-        if all(_reserve(spec, key) <= amount for key, amount in free.items()):
-            free = {key: amount - _reserve(spec, key) for key, amount in free.items()}
+        if all(placement.get_reserved(spec, key) <= amount for key, amount in free.items()):
+            free = {key: amount - placement.get_reserved(spec, key) for key, amount in free.items()}
             able.append(name)
     return able
-
-
-def _reserve(spec: Mapping[str, Any], key: str) -> int:
-    reservations = (spec["TaskTemplate"].get("Resources") or {}).get("Reservations") or {}
-    return int(reservations.get(key) or 0)
 
 
 class VolumeDiskArgs(TypedDict):
@@ -152,4 +147,5 @@ class VolumeDisk(pulumi.ComponentResource):
         )
         self.place = sdk.AttachedDisk(f"{name}-place", place_args, pulumi.ResourceOptions.merge(on_swarm, kept))
         cluster.disk = self.place
+        cluster.disk_id = managed.id
         self.register_outputs({"diskId": managed.id})

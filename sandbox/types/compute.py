@@ -1,6 +1,7 @@
 """Virtual machines, which are containers that boot systemd and run their user-data, and availability sets."""
 
 import binascii
+import dataclasses
 import re
 
 from azure_swarm.providers import kit
@@ -160,8 +161,13 @@ class VirtualMachine(arm.ArmType):
 
     async def provision(self, record: Record, inputs: kit.Plain, old: Record | None) -> None:
         """Boot a new machine. Updates of a running one have no effect here."""
-        if old is None:
-            await self._driver.create_machine(record, inputs, self.require(record.facts["interface"]))
+        if old is not None:
+            return
+        for disk in self._store.list_of(topology.DISK):
+            # A machine of this name was deleted with the disk attached.
+            if disk.facts.get("machine", "").lower() == record.id.lower():
+                self._store.put(dataclasses.replace(disk, facts={**disk.facts, "machine": ""}))
+        await self._driver.create_machine(record, inputs, self.require(record.facts["interface"]))
 
 
 def find_family(size: str) -> str:

@@ -15,7 +15,10 @@ class _Copied(arm.ArmType):
 
     def validate(self, record: Record, inputs: kit.Plain, old: Record | None) -> None:
         if old is None and inputs["creationData"]["createOption"] == "Copy":
-            self.require(inputs["creationData"]["sourceResourceId"])
+            source = self.require(inputs["creationData"]["sourceResourceId"])
+            if inputs.get("diskSizeGB", source.facts["gib"]) < source.facts["gib"]:
+                text = f"The size {inputs['diskSizeGB']} GB is less than that of the source, {source.facts['gib']} GB."
+                raise arm.ArmError(400, "BadRequest", text)
 
     def allocate(self, record: Record, inputs: kit.Plain) -> kit.Plain:
         """Return the name of the file, when it was created, and the size: without one, that of the source."""
@@ -48,6 +51,8 @@ class Snapshot(_Copied):
         **arm.tracked_resource("snapshotName"),
         "creationData": kit.Property("object", "createOption and sourceResourceId.", required=True),
         "incremental": kit.Property("boolean", "Without effect here."),
+        "networkAccessPolicy": arm.string("Without effect here."),
+        "publicNetworkAccess": arm.string("Without effect here."),
     }
 
 

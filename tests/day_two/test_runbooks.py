@@ -11,7 +11,7 @@ from tests import load
 from tests.day_two import runbooks
 from tests.day_two.scenarios import Scenarios, create
 from tests.day_two.test_hosts import NOTICED_SECONDS
-from tests.e2e import environment
+from tests.e2e import environment, mishaps
 
 PAGE = "examples/shop/web/site/index.html"
 COPY, RESTORE = "Copy a volume to your machine", "Copy a volume back"
@@ -59,7 +59,7 @@ def test_data_outlives_a_lost_host(scenarios: Scenarios) -> None:
 
     with scenarios.under_load("the host with the volume lost, then refresh and up") as tally:
         lost = time.monotonic()
-        environment.docker("rm", "--force", "--volumes", env.find("worker-0"))
+        mishaps.delete_machine(env, "worker-0")
         env.make("refresh")
         env.make("up")
 
@@ -251,4 +251,5 @@ def test_prod_is_destroyed_only_without_protection(scenarios: Scenarios) -> None
     runbooks.follow(env, "Destroy prod", 3)
 
     assert kept == before
-    assert left == []
+    # The backups stay.
+    assert left == [f"{env.prefix}-shared"]

@@ -1,8 +1,9 @@
-"""Failures during an `up`, caused on purpose in one sandbox. Each one is undone at its end."""
+"""Failures, caused on purpose in one sandbox. Those that last for a block are undone at its end."""
 
 import contextlib
 from collections.abc import Iterator
 
+from sandbox import store, topology
 from tests.e2e import environment
 
 _COMPOSE = "examples/shop/compose.yaml"
@@ -63,3 +64,13 @@ def stop_engine(env: environment.Environment, host: str) -> Iterator[None]:
         yield
     finally:
         environment.docker("exec", container, "systemctl", "start", "docker")
+
+
+def delete_machine(env: environment.Environment, host: str) -> None:
+    """Delete a machine with its own disk, without a shutdown, as somebody else may on Azure."""
+    container = env.find(host)
+    environment.docker("rm", "--force", container)
+    environment.docker("volume", "rm", f"{container}-docker")
+    records = store.Store(env.state / "resources.json")
+    (machine,) = (record for record in records.list_of(topology.MACHINE) if container.endswith(record.name))
+    records.remove(machine.id)

@@ -1,13 +1,14 @@
-"""Pulumi's real engine refuses edits that would lose data, before any node changes."""
+"""Edits around data on Pulumi's real engine: it refuses those that would lose some, before any node changes."""
 
 import copy
 import pathlib
 
-from tests.edits import plans
+from tests.edits import plans, small_stack
 from tests.edits.memory_project import MemoryProject
 
 _FLAGS = ("--skip-preview", "--continue-on-error")
 _LOSS = "Service 'shop_store' has volume 'shop_data' on node 'worker-0'"
+_STORE = "{services: {store: {image: 'box:1', volumes: ['data:/data']}}, volumes: {data: {}}}"
 
 
 def test_a_refused_edit_changes_nothing_and_can_be_taken_back(tmp_path: pathlib.Path) -> None:
@@ -32,3 +33,15 @@ def test_a_refused_edit_changes_nothing_and_can_be_taken_back(tmp_path: pathlib.
     project.close()
 
     assert (taken_back.code, taken_back.planned) == (0, [])
+
+
+def test_an_application_that_was_removed_comes_back_to_its_disk(tmp_path: pathlib.Path) -> None:
+    with small_stack.SmallStack(tmp_path).open() as stack:
+        (tmp_path / "program/store.yaml").write_text(_STORE)
+        updates = []
+        for applications in (["shop=store.yaml"], [], ["shop=store.yaml"]):
+            stack.configure(workers="0", applications=applications)
+            updates.append(stack.project.up())
+
+    assert [update.error for update in updates] == ["", "", ""]
+    assert [urn for update in updates[1:] for urn in update.changes if "compute:Disk" in urn] == []

@@ -14,10 +14,10 @@ import pytest
 from azure_swarm import boot
 from azure_swarm.engine_api import disk
 from azure_swarm.providers import kit
+from azure_swarm.providers.swarm.services.host_disk import HostDisk
 from azure_swarm.providers.swarm.transport.cluster import Cluster, ClusterSource
 from azure_swarm.providers.swarm.transport.hosts import EngineError, HostUnreachable
-from azure_swarm.providers.swarm.types import attached_disk
-from tests.doubles import host_keys, virtual_time
+from tests.doubles import host_keys, swarm_provider, virtual_time
 from tests.sandbox import docker
 from tests.sandbox.azure import USER, Azure, Machine
 from tests.waiting import wait_for
@@ -98,7 +98,7 @@ class Environment:
         }
         context = kit.Context("it", "urn:it", 0, self.messages.append, self.messages.append, self.messages.append)
         with mock.patch.dict(os.environ, self.azure.home.make_environment(os.environ)):
-            virtual_time.run_in_real_time(attached_disk.AttachedDisk(source).create(context, inputs))
+            virtual_time.run_in_real_time(swarm_provider.make_type("AttachedDisk", source).create(context, inputs))
 
     def find_task(self) -> tuple[str, str]:
         """Return id and node of the only running task."""
@@ -108,21 +108,21 @@ class Environment:
 
     def read_rows(self, host: Machine) -> list[str]:
         """Return what the service has written."""
-        container = f"$(docker ps -q --filter name={_SERVICE})"
+        container = f"$(docker ps -q --filter name={_SERVICE} | head -n 1)"
         return host.run(f"docker exec {container} /busybox cat /data/rows").splitlines()
 
 
 @pytest.fixture(scope="module")
 def environment(azure: Azure) -> Environment:
-    """The hosts. An ordinary service with a volume has begun on the second one."""
+    """The hosts. A service with a volume has begun on the second one, with two tasks that start first."""
     environment = Environment(azure)
     front, back = environment.front, environment.back
     front.run("docker node update --availability drain front")
     mount = "type=volume,source=shop_data,target=/data"
     write = shlex.quote(_WRITE)
-    create = f"docker service create --detach --no-resolve-image --name {_SERVICE} --mount {mount} tools"
-    front.run(f"{create} /busybox sh -c {write}")
-    written = f"docker exec $(docker ps -q --filter name={_SERVICE}) /busybox test -e /data/rows"
+    create = f"docker service create --detach --no-resolve-image --name {_SERVICE} --mount {mount}"
+    front.run(f"{create} --replicas 2 --update-order start-first --stop-grace-period 1s tools /busybox sh -c {write}")
+    written = f"docker exec $(docker ps -lq --filter name={_SERVICE}) /busybox test -e /data/rows"
     wait_for(lambda: back.succeeds(written), 60, "the service has written a row")
     front.run("docker node update --availability active front")
     return environment
@@ -147,6 +147,31 @@ def test_nothing_stops_if_the_disk_is_there(environment: Environment) -> None:
     assert environment.find_task() == before
 
 
+def test_nothing_stops_while_another_container_uses_the_disk(environment: Environment) -> None:
+    before = environment.find_task()
+    environment.front.run("docker run -d --name by-hand --network none -v shop_data:/data tools /busybox sleep 600")
+
+    with pytest.raises(kit.ResourceError, match="remove by-hand on host 'front' first"):
+        environment.bring(environment.back)
+
+    environment.front.run("docker rm --force by-hand")
+    assert environment.find_task() == before
+
+
+def test_a_volume_of_a_host_takes_the_place_of_an_empty_folder_and_of_nothing_else(environment: Environment) -> None:
+    front = environment.front
+    front.run(f"cd {disk.FOLDER} && mkdir empty used && echo disk >used/file")
+    for volume in ("empty", "used"):
+        front.run(f"docker run --rm --network none -v {volume}:/data tools /busybox sh -c 'echo host >/data/file'")
+    on_host = HostDisk(Cluster(_Hosts(front), ["front"]), "front")
+
+    left = virtual_time.run_in_real_time(on_host.take(["empty", "used"]))
+
+    assert front.run(f"cd {disk.FOLDER} && cat empty/file used/file").split() == ["host", "disk"]
+    assert [*left] == ["used"]
+    assert front.run(f"cat /var/lib/docker/volumes/{left['used']}/_data/file") == "host\n"
+
+
 def test_the_disk_follows_its_host(environment: Environment) -> None:
     before = environment.read_rows(environment.front)
 
@@ -164,6 +189,8 @@ def test_the_disk_leaves_a_host_that_hangs_and_one_that_is_lost(environment: Env
 
     environment.bring(front)
 
+    assert environment.messages.count("taking a snapshot of the volumes") == 2
+    assert [message for message in environment.messages if "without a snapshot" in message] == []
     assert "stopping back, which does not answer" in environment.messages
     assert environment.find_task()[1] == "front"
     assert environment.read_rows(front)[: len(rows)] == rows

@@ -9,7 +9,12 @@ from azure_swarm.providers.swarm.transport import resource_manager
 from sandbox import certificates, home
 from tools import settings_files
 
-__all__ = ["open_manager"]
+__all__ = ["find_subscription", "open_manager"]
+
+
+def find_subscription(stack: str, cloud: str) -> str | None:
+    """Return the subscription that a stack is deployed to."""
+    return home.SUBSCRIPTION if cloud == "sandbox" else settings_files.find_subscription(stack)
 
 
 @contextlib.asynccontextmanager

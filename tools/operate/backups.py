@@ -1,37 +1,27 @@
-"""Snapshots of the disk with the volumes, and volumes that come back from them.
-
-They are in a resource group of their own, which no stack contains: neither `make down` nor the deletion of the
-environment's group takes them along.
-"""
+"""`make backup`, `make backups` and `make restore`, and the newest backup for `make status` and `make doctor`."""
 
 import dataclasses
 import datetime
 import json
 import re
 import sys
-from collections.abc import Mapping, Sequence
+from collections.abc import Sequence
 from typing import Any
 
 import tools
+from azure_swarm.engine_api import disk
 from azure_swarm.providers import kit
-from azure_swarm.providers.swarm.services.disk_move import DiskMove
+from azure_swarm.providers.swarm.services import disk_services
 from azure_swarm.providers.swarm.services.host_disk import COPY_LUN, HostDisk
-from azure_swarm.providers.swarm.transport import resource_manager
+from azure_swarm.providers.swarm.transport import resource_manager, snapshots
 from azure_swarm.providers.swarm.transport.cluster import Cluster
 from azure_swarm.providers.swarm.transport.hosts import Hosts
 from azure_swarm.providers.swarm.transport.managed_disk import ManagedDisk
+from tools import settings_files
 from tools.operate import azure_requests, inspection, messages, pulumi_cli, state
+from tools.operate.snapshot import LastBackup
 
-__all__ = ["back_up", "print_backups", "restore"]
-
-_GROUPS, _SNAPSHOTS = "2024-03-01", "2024-03-02"
-
-
-@dataclasses.dataclass(frozen=True)
-class _Backup:
-    name: str
-    id: str
-    created: str
+__all__ = ["back_up", "find_last", "print_backups", "restore"]
 
 
 def back_up(pulumi: pulumi_cli.Pulumi, cloud: str, keep: str, as_json: bool) -> int:
@@ -40,32 +30,48 @@ def back_up(pulumi: pulumi_cli.Pulumi, cloud: str, keep: str, as_json: bool) -> 
         raise tools.ToolError(f"KEEP must be a number from 1 to 999; got '{keep}'.")
     disk_id = _require_disk(pulumi)["diskId"]
 
-    async def run() -> list[_Backup]:
+    async def run() -> snapshots.Snapshot:
         async with azure_requests.open_manager(cloud) as azure:
-            location, group = (await ManagedDisk(azure, disk_id).read())["location"], _find_group(disk_id)
-            await azure.send("PUT", group, {"location": location}, version=_GROUPS)
-            name = f"{pulumi.stack}-{datetime.datetime.now(datetime.UTC):%Y%m%d-%H%M%S}"
-            snapshot = ManagedDisk(azure, f"{group}/providers/Microsoft.Compute/snapshots/{name}")
-            await snapshot.copy_from(disk_id, location, incremental=True)
-            backups = await _list_backups(azure, disk_id)
-            for old in backups[int(keep) :] if keep else ():
-                await ManagedDisk(azure, old.id).delete()
-            return backups
+            return await snapshots.back_up(azure, disk_id, pulumi.stack, int(keep) if keep else None)
 
-    _print(tools.run(run())[:1], as_json)
+    _print([tools.run(run())], as_json)
     return 0
 
 
 def print_backups(pulumi: pulumi_cli.Pulumi, cloud: str, as_json: bool) -> int:
-    """List the snapshots of the volumes, the newest first."""
-    disk_id = _require_disk(pulumi)["diskId"]
+    """List the snapshots of the volumes, the newest first. This works after the loss of the stack, too."""
+    place = state.find_disk(pulumi.read("stack", "export"))
+    group_id = snapshots.get_group(place["diskId"]) if place else _derive_group(pulumi.stack, cloud)
 
-    async def run() -> list[_Backup]:
+    async def run() -> list[snapshots.Snapshot]:
         async with azure_requests.open_manager(cloud) as azure:
-            return await _list_backups(azure, disk_id)
+            return await _list_all(azure, group_id)
 
-    _print(tools.run(run()), as_json)
+    found = tools.run(run())
+    _print(found, as_json)
+    if found and place is None and not as_json:
+        print(f"\nA new environment begins with the newest one if it has this setting:\nstorageSource: {found[0].id}")
     return 0
+
+
+def find_last(desired: state.DesiredSwarm, cloud: str) -> LastBackup | None:
+    """Return the newest backup that would outlive the environment; None unless that is protected and has a disk."""
+    if desired.disk is None or not desired.is_protected:
+        return None
+    disk_id = desired.disk["diskId"]
+
+    async def run() -> LastBackup:
+        async with azure_requests.open_manager(cloud) as azure:
+            found = await snapshots.list_snapshots(azure, snapshots.make_backup_group(snapshots.get_group(disk_id)))
+            if found:
+                return LastBackup(found[0].name, _measure_age(found[0].created))
+            created = (await ManagedDisk(azure, disk_id).read())["properties"]["timeCreated"]
+            return LastBackup("", _measure_age(created))
+
+    try:
+        return tools.run(run())
+    except kit.ResourceError as error:
+        return LastBackup(error=str(error))
 
 
 def restore(
@@ -77,66 +83,81 @@ def restore(
 ) -> int:
     """Bring one volume back from a snapshot. The present one stays on the disk, under another name."""
     place = _require_disk(pulumi)
-    users = {service: volumes for service, volumes in place["services"].items() if volume in volumes}
+    users = [service for service, volumes in place["services"].items() if volume in volumes]
     if not users:
-        known = sorted({name for volumes in place["services"].values() for name in volumes})
+        known = sorted(disk.collect_volumes(place["services"]))
         raise tools.ToolError(f"VOLUME must be one of {', '.join(known)}; got '{volume}'.")
     export = pulumi.read("stack", "export", "--show-secrets")
-    managers = state.read_swarm(export).managers
 
     async def run(hosts: Hosts) -> int:
         async with azure_requests.open_manager(cloud) as azure:
-            backup = _choose(await _list_backups(azure, place["diskId"]), source)
+            backup = _choose(await _list_all(azure, snapshots.get_group(place["diskId"])), source)
+            if (await ManagedDisk(azure, place["diskId"]).find_machine()).lower() != place["machineId"].lower():
+                up = messages.MakeCommands(pulumi.stack, cloud).make("up")
+                raise tools.ToolError(f"The disk with the volumes is not on {place['host']}: run '{up}' first.")
             print(f"{volume} gets the data of {backup.name}. {', '.join(users)} will stop for a moment.", flush=True)
             if cloud == "azure" and not messages.confirm("Go on?"):
                 return 1
-            cluster, context = Cluster(hosts, managers), kit.Context("restore", "", 0, _log, _log, _log)
-            move = DiskMove(cluster, azure, context, {**place, "services": users})
-            kept = await _replace(azure, HostDisk(cluster, place["host"]), move, place, volume, backup)
-            print(f"Restored {volume}. What it had is in the folder {kept} beside it.")
+            cluster = Cluster(hosts, state.read_swarm(export).managers)
+            await _fetch(azure, HostDisk(cluster, place["host"]), place, volume, backup)
+            kept = await _swap(cluster, place["host"], volume, users)
+            print(f"Restored {volume}." + (f" What it had is in {disk.FOLDER}/{kept}." if kept else ""))
             return 0
 
     code: int = connect(state.make_access(inspection.read_outputs(pulumi), export), run)
     return code
 
 
-async def _replace(
+async def _fetch(
     azure: resource_manager.ResourceManager,
     host: HostDisk,
-    move: DiskMove,
-    place: Mapping[str, Any],
+    place: dict[str, Any],
     volume: str,
-    backup: _Backup,
-) -> str:
-    """Copy a volume from a disk that is made of a backup, and let its services start with it."""
-    location = (await ManagedDisk(azure, place["diskId"]).read())["location"]
-    # The same name in each run, which continues an interrupted one.
-    copy = ManagedDisk(azure, f"{place['diskId'].rpartition('/')[0]}/{backup.name}-restore")
-    _log("copying the backup to a disk")
-    await copy.copy_from(backup.id, location)
+    backup: snapshots.Snapshot,
+) -> None:
+    """Copy a volume beside the present one, from a disk that is made of a backup."""
+    # The same name in each run, so that it finds what an interrupted one has left.
+    copy = ManagedDisk(azure, f"{place['diskId']}-restore")
+
+    async def discard() -> None:
+        if not await copy.exists():
+            return
+        await host.wait_until_idle()
+        if machine_id := await copy.find_machine():
+            await copy.detach(machine_id)
+        await copy.delete()
+
+    await discard()
     try:
-        if not await copy.find_machine():
-            await copy.attach(place["machineId"], COPY_LUN)
+        _log("copying the backup to a disk")
+        await copy.create_from(backup.id, ManagedDisk(azure, place["diskId"]))
+        await copy.attach(place["machineId"], COPY_LUN)
         _log(f"copying {volume}")
         await host.fetch(volume)
     finally:
-        if await copy.find_machine():
-            await copy.detach(place["machineId"])
-        await copy.delete()
-    services = await move.list_services()
-    await move.stop(services)
-    kept = await host.swap(volume)
-    await move.start()
-    return kept
+        await discard()
 
 
-def _choose(backups: Sequence[_Backup], source: str) -> _Backup:
+async def _swap(cluster: Cluster, host: str, volume: str, users: Sequence[str]) -> str:
+    """Let the services of a volume go on with its copy. Return the name under which the volume stays."""
+    context = kit.Context("restore", "", 0, _log, _log, _log)
+    services = [service for service in await cluster.request("GET", "/services") if service["Spec"]["Name"] in users]
+    try:
+        await disk_services.stop(cluster, context, services)
+        return await HostDisk(cluster, host).swap(volume)
+    finally:
+        await disk_services.start(cluster, context, services)
+
+
+def _choose(backups: Sequence[snapshots.Snapshot], source: str) -> snapshots.Snapshot:
     """Return the backup with a name, or the newest one."""
-    chosen = next((backup for backup in backups if source in ("", backup.name)), None)
-    if chosen is None:
-        names = ", ".join(backup.name for backup in backups) or "there is none yet"
-        raise tools.ToolError(f"FROM must be one of the backups ({names}); got '{source}'.")
-    return chosen
+    if not backups:
+        raise tools.ToolError("There is no backup to restore.")
+    for backup in backups:
+        if source in ("", backup.name):
+            return backup
+    names = ", ".join(backup.name for backup in backups)
+    raise tools.ToolError(f"FROM must be one of the backups ({names}); got '{source}'.")
 
 
 def _require_disk(pulumi: pulumi_cli.Pulumi) -> dict[str, Any]:
@@ -150,31 +171,33 @@ def _require_disk(pulumi: pulumi_cli.Pulumi) -> dict[str, Any]:
     return place
 
 
-def _find_group(disk_id: str) -> str:
-    return f"{disk_id.partition('/providers/')[0]}-backups"
+def _derive_group(stack: str, cloud: str) -> str:
+    """Return the id that the resource group of a stack has, or had."""
+    # Imported here because every command would wait for Pulumi's SDK.
+    from azure_swarm.components.azure import names
+
+    subscription = azure_requests.find_subscription(stack, cloud)
+    if subscription is None:
+        raise tools.ToolError(f"Stack {stack} has no disk, and its subscription is unknown: run 'az login'.")
+    group = names.derive_group_name(settings_files.PROJECT, stack, "net")
+    return f"/subscriptions/{subscription}/resourceGroups/{group}"
 
 
-async def _list_backups(azure: resource_manager.ResourceManager, disk_id: str) -> list[_Backup]:
-    """List the snapshots of a disk, the newest first."""
-    path = f"{_find_group(disk_id)}/providers/Microsoft.Compute/snapshots"
-    try:
-        found = (await azure.send("GET", path, version=_SNAPSHOTS))["value"]
-    except resource_manager.RequestRefused as error:
-        if not error.is_gone:
-            raise
-        found = []
-    backups = [_Backup(item["name"], item["id"], item["properties"]["timeCreated"]) for item in found]
-    return sorted(backups, key=lambda backup: backup.created, reverse=True)
+async def _list_all(azure: resource_manager.ResourceManager, group_id: str) -> list[snapshots.Snapshot]:
+    """List the backups of an environment, and the snapshots that its updates have taken."""
+    return await snapshots.list_snapshots(azure, snapshots.make_backup_group(group_id), group_id)
 
 
-def _print(backups: Sequence[_Backup], as_json: bool) -> None:
+def _measure_age(time: str) -> datetime.timedelta:
+    return datetime.datetime.now(datetime.UTC) - datetime.datetime.fromisoformat(time)
+
+
+def _print(backups: Sequence[snapshots.Snapshot], as_json: bool) -> None:
     if as_json:
         print(json.dumps([dataclasses.asdict(backup) for backup in backups], indent=2))
-    else:
-        rows = [[backup.name, backup.created[:19].replace("T", " ")] for backup in backups]
-        print(
-            messages.make_table(["BACKUP", "TAKEN (UTC)"], rows) or "There is no backup yet: 'make backup' takes one."
-        )
+        return
+    rows = [[backup.name, backup.created[:19].replace("T", " ")] for backup in backups]
+    print(messages.make_table(["BACKUP", "TAKEN (UTC)"], rows) or "There is no backup yet: 'make backup' takes one.")
 
 
 def _log(sentence: str) -> None:

@@ -20,9 +20,9 @@ from azure_swarm.boot import host_names
 from azure_swarm.providers import kit
 from azure_swarm.providers.swarm.transport import resource_manager
 from azure_swarm.providers.swarm.transport.hosts import Hosts
-from sandbox import home
-from tools import settings_files
 from tools.operate import (
+    azure_requests,
+    backups,
     doctor,
     endpoints,
     forwarding,
@@ -79,7 +79,7 @@ def up(pulumi: pulumi_cli.Pulumi, cloud: Cloud, *, ask: bool = True) -> int:
     On Azure, Pulumi asks first. Pass `ask=False` if the user has agreed to a preview already.
     """
     started = time.monotonic()
-    if cloud is Cloud.AZURE and (advice := operator_role.find_advice(_find_subscription(pulumi, cloud))):
+    if cloud is Cloud.AZURE and (advice := operator_role.find_advice(pulumi.stack)):
         _log(advice)
     if code := select_stack(pulumi, cloud):
         return code
@@ -132,7 +132,7 @@ def _update(pulumi: pulumi_cli.Pulumi, cloud: Cloud, *, ask: bool = False) -> pu
             return dataclasses.replace(report, changes=changes)
         adopted |= existing
         export = pulumi.read("stack", "export", "--show-secrets")
-        subscription = _find_subscription(pulumi, cloud)
+        subscription = azure_requests.find_subscription(pulumi.stack, cloud.value)
         try:
             pending = takeover.add_existing(export, pulumi.read_plan(), sorted(existing), subscription)
         except tools.ToolError:
@@ -266,6 +266,8 @@ def _describe_status(
     """Return the text that `make` writes, and the exit code."""
     deployed = _get_status(pulumi)
     desired, swarm, error = inspection.inspect_swarm(pulumi, messages.MakeCommands(pulumi.stack, cloud.value), connect)
+    if last_backup := backups.find_last(desired, cloud.value):
+        deployed = dataclasses.replace(deployed, backup=str(last_backup))
     answers = tools.run(endpoints.probe_all(deployed.urls))
     return make(deployed, answers, desired, swarm, error), 1 if error else _get_exit_code(answers)
 
@@ -289,6 +291,7 @@ def print_findings(
         print(json.dumps(report, indent=2))
         _log(f"azure-swarm: {error}")
         return 1
+    snapshot = dataclasses.replace(snapshot, last_backup=backups.find_last(snapshot.desired, cloud.value))
     findings = doctor.examine(snapshot)
     print(doctor.make_json(snapshot, findings, conditions) if as_json else doctor.make_text(snapshot, findings))
     return 1 if findings or any(condition.command for condition in conditions) else 0
@@ -353,16 +356,12 @@ def _resolve_interruption(pulumi: pulumi_cli.Pulumi, cloud: Cloud, export: Mappi
     _log("The last run was interrupted: checking the resources that it was working on.")
     # Secrets stay in this process and its pipes. Pulumi encrypts them in the state that it writes.
     revealed = pulumi.read("stack", "export", "--show-secrets")
-    subscription = _find_subscription(pulumi, cloud)
+    subscription = azure_requests.find_subscription(pulumi.stack, cloud.value)
     # Nobody shares a sandbox.
     groups = takeover.list_new_groups(revealed, subscription) if cloud is Cloud.AZURE else []
     # A run that was creating its resource group has created nothing in it: what is there is somebody else's.
     foreign = [group for group in groups if tools.run(_is_used(group))]
     return _confirm(pulumi, revealed, takeover.mark_unconfirmed(revealed, subscription, foreign))
-
-
-def _find_subscription(pulumi: pulumi_cli.Pulumi, cloud: Cloud) -> str | None:
-    return home.SUBSCRIPTION if cloud is Cloud.SANDBOX else settings_files.find_subscription(pulumi.stack)
 
 
 async def _is_used(group: str) -> bool:

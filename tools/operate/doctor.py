@@ -5,9 +5,10 @@ import json
 import statistics
 from collections.abc import Callable, Sequence
 
-from tools.operate import host_script, machine, messages, swarm_checks
+from azure_swarm.engine_api import disk
+from tools.operate import host_script, machine, messages, swarm_checks, volume_checks
 from tools.operate.messages import Finding
-from tools.operate.snapshot import Snapshot
+from tools.operate.snapshot import DISK_LIMIT, Snapshot
 
 __all__ = [
     "CHECKS",
@@ -38,7 +39,6 @@ _RENEWALS = {
     "SSH host": (14 * _DAY, ""),
 }
 _CLOCK_TOLERANCE = 2.0
-_DISK_LIMIT = 0.85
 
 
 def check_stopped(snapshot: Snapshot) -> list[Finding]:
@@ -170,7 +170,7 @@ def check_clocks(snapshot: Snapshot) -> list[Finding]:
 
 
 def check_disks(snapshot: Snapshot) -> list[Finding]:
-    """Find disks that are nearly full."""
+    """Find disks of hosts that are nearly full."""
     return [
         Finding(
             f"The disk at {path} of host {name} is {used:.0%} full.",
@@ -179,7 +179,7 @@ def check_disks(snapshot: Snapshot) -> list[Finding]:
         )
         for name, report in snapshot.reports.items()
         for path, used in report.disks.items()
-        if used > _DISK_LIMIT
+        if used > DISK_LIMIT and path != disk.FOLDER
     ]
 
 
@@ -207,6 +207,8 @@ CHECKS: Sequence[Callable[[Snapshot], list[Finding]]] = (
     swarm_checks.check_managers,
     swarm_checks.check_nodes,
     check_disks,
+    volume_checks.check_volume_disk,
+    volume_checks.check_waiting,
     check_clocks,
     check_certificates,
     check_logins,
@@ -219,6 +221,7 @@ CHECKS: Sequence[Callable[[Snapshot], list[Finding]]] = (
     check_ports,
     check_answers,
     swarm_checks.check_drift,
+    volume_checks.check_backup,
 )
 
 

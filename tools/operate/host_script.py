@@ -27,7 +27,7 @@ RESTARTING = "/var/lib/azure-swarm/restarting"
 BEAT_SECONDS = 5.0
 READINESS = "http://{address}:9180/ready/{port}"
 READINESS_SECONDS = 3.0
-DISKS = ("/", "/var/lib/docker")
+DISKS = ("/", "/var/lib/docker", "/var/lib/azure-swarm/volumes")
 CERTIFICATES = {
     "swarm node": "/var/lib/docker/swarm/certificates/swarm-node.crt",
     "swarm root": "/var/lib/docker/swarm/certificates/swarm-root-ca.crt",

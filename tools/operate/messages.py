@@ -32,6 +32,11 @@ class MakeCommands:
         words += [f"STACK={self.stack}"] * (self.stack != "dev") + [f"CLOUD={self.cloud}"] * (self.cloud != "sandbox")
         return " ".join(["make", target, *words])
 
+    def configure(self, key: str, value: str) -> str:
+        """Return the command that changes a setting."""
+        run = "sandbox/run " if self.cloud == "sandbox" else ""
+        return f"{run}pulumi config set {key} {_quote(value)} -s {self.stack}"
+
     def on(self, host: str, command: str) -> str:
         """Return the command that runs another one on a host."""
         return self.make("ssh", HOST=host, CMD=command)

@@ -4,19 +4,20 @@ import tools
 from azure_swarm.arm import catalogue
 from azure_swarm.providers import kit
 from azure_swarm.providers.swarm.transport import resource_manager
+from tools import settings_files
 
 __all__ = ["find_advice"]
 
 # Roles cannot read themselves. But Azure checks the right for a request before it looks for the resource, so these two
 # requests for nothing tell whether a role has the newest right, and one that it always had.
-_REGISTRY = "/resourceGroups/none/providers/Microsoft.ContainerRegistry/registries/azureswarm"
-_NEWEST = f"{_REGISTRY}/tokens/none/operationStatuses/none"
-_OLDEST = f"{_REGISTRY}/operationStatuses/none"
+_NEWEST = "/providers/Microsoft.Compute/locations/westeurope/diskOperations/none"
+_OLDEST = "/resourceGroups/none/providers/Microsoft.ContainerRegistry/registries/azureswarm/operationStatuses/none"
 _FORBIDDEN = 403
 
 
-def find_advice(subscription: str | None) -> str:
+def find_advice(stack: str) -> str:
     """Return how to update the role, or an empty string if it is current, or if nobody can tell."""
+    subscription = settings_files.find_subscription(stack)
     if not subscription or not tools.run(_is_older(f"/subscriptions/{subscription}")):
         return ""
     command = (

@@ -18,10 +18,12 @@ from tools.operate import endpoints, messages, state
 
 __all__ = [
     "DIGEST_LENGTH",
+    "DISK_LIMIT",
     "NOTHING",
     "Drift",
     "Host",
     "HostReport",
+    "LastBackup",
     "Plain",
     "Quorum",
     "Snapshot",
@@ -36,6 +38,8 @@ NOTHING = "nothing"
 _LOOP_FAILURES = 3
 _STABLE_SECONDS = 300.0
 DIGEST_LENGTH = len("sha256:") + 12
+DISK_LIMIT = 0.85
+"""The share from which a disk counts as nearly full."""
 
 
 @dataclasses.dataclass(frozen=True)
@@ -147,6 +151,22 @@ def _is_stable(newest: Plain, failed: Sequence[Plain], now: float) -> bool:
 
 
 @dataclasses.dataclass(frozen=True)
+class LastBackup:
+    """The newest backup of the volumes, or why Azure does not say. Without a backup, `age` is that of the disk."""
+
+    name: str = ""
+    age: datetime.timedelta = datetime.timedelta()
+    error: str = ""
+
+    def __str__(self) -> str:
+        if not self.name:
+            return f"unknown: {self.error}" if self.error else "none: 'make backup' takes one"
+        hours = self.age // datetime.timedelta(hours=1)
+        age = messages.count(hours, "hour") if hours < 48 else messages.count(self.age.days, "day")
+        return f"{self.name}, {age} old"
+
+
+@dataclasses.dataclass(frozen=True)
 class Snapshot:
     """Everything that `make doctor` examines.
 
@@ -171,7 +191,14 @@ class Snapshot:
     autolock: bool = False
     stopped: Sequence[str] = ()
     compose_files: Mapping[str, str] = dataclasses.field(default_factory=dict)
+    last_backup: LastBackup | None = None
     now: float = 0
+
+    @property
+    def paused(self) -> list[str]:
+        """List the services that wait for the disk with the volumes."""
+        specs = [service["Spec"] for service in self.swarm.services] if self.swarm else []
+        return [spec["Name"] for spec in specs if disk.is_paused(spec)]
 
     @property
     def is_blocked(self) -> bool:
@@ -241,7 +268,7 @@ def _compare_nodes(desired: state.DesiredSwarm, swarm: Swarm) -> list[Drift]:
 
 def _show_labels(labels: Any) -> str:
     """Return the labels as text, without the one that is set where the disk is."""
-    return ", ".join(f"{key}={value}" for key, value in sorted((labels or {}).items()) if key != disk.LABEL) or "none"
+    return ", ".join(f"{key}={value}" for key, value in sorted(disk.drop_label(labels).items())) or "none"
 
 
 def _compare_services(desired: state.DesiredSwarm, swarm: Swarm) -> list[Drift]:

@@ -51,10 +51,15 @@ _KIND, _SECRET = "4dabf18193072939515e22adb298388d", "1b47061264138c4ac30d75fd1e
 
 @dataclasses.dataclass(frozen=True)
 class DesiredSwarm:
-    """The swarm as the state describes it: the inputs of its nodes by host, and the specs of its services by name."""
+    """The swarm as the state describes it: the inputs of its nodes by host, and the specs of its services by name.
+
+    `disk` has the inputs of the `AttachedDisk`.
+    """
 
     nodes: Mapping[str, Mapping[str, Any]] = dataclasses.field(default_factory=dict)
     services: Mapping[str, Mapping[str, Any]] = dataclasses.field(default_factory=dict)
+    disk: Mapping[str, Any] | None = None
+    is_protected: bool = False
 
     @property
     def managers(self) -> list[str]:
@@ -81,7 +86,8 @@ def read_swarm(export: Mapping[str, Any] | None) -> DesiredSwarm:
     nodes = {inputs["host"]: inputs for inputs in _list_inputs(export, _NODE)}
     services = {inputs["name"]: inputs["spec"] for inputs in _list_inputs(export, _SERVICE)}
     # A spec that is secret as a whole cannot be compared.
-    return DesiredSwarm(nodes, {name: spec for name, spec in services.items() if "TaskTemplate" in spec})
+    specs = {name: spec for name, spec in services.items() if "TaskTemplate" in spec}
+    return DesiredSwarm(nodes, specs, find_disk(export), has_protected(export))
 
 
 def list_hosts(export: Mapping[str, Any] | None) -> list[str]:
@@ -211,7 +217,7 @@ def _list_connections(export: Mapping[str, Any] | None) -> list[dict[str, Any]]:
     return [inputs for inputs in _list_inputs(export, _PROVIDER) if inputs.get("user") and not inputs.get("forwards")]
 
 
-def has_protected(export: Mapping[str, Any]) -> bool:
+def has_protected(export: Mapping[str, Any] | None) -> bool:
     """True if Pulumi refuses to delete some of the resources."""
     return any(resource.get("protect") for resource in _deployment(export).get("resources") or [])
 

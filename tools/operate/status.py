@@ -29,6 +29,8 @@ class Status:
     services: Mapping[str, str]
     urls: Mapping[str, str]
     registry: str
+    backup: str = ""
+    """The newest backup of a protected environment, in words."""
 
 
 def make_status(stack: str, outputs: Mapping[str, Any]) -> Status:
@@ -84,7 +86,8 @@ def make_text(
     if swarm:
         drift = "\n        ".join(map(str, list_drift(desired, swarm))) or "none"
         tables = map(_tabulate, _list_rows(status, swarm).values())
-        parts = [*tables, f"QUORUM  {swarm.quorum}", f"DRIFT   {drift}", error and f"TROUBLE {error}"]
+        parts = [*tables, f"QUORUM  {swarm.quorum}", f"DRIFT   {drift}"]
+        parts += [status.backup and f"BACKUP  {status.backup}", error and f"TROUBLE {error}"]
     else:
         nodes = [
             {"node": node["name"], "role": node["role"], "address": node["privateIp"], "zone": node.get("zone") or ""}

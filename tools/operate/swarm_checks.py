@@ -83,7 +83,10 @@ def check_quorum(snapshot: Snapshot) -> list[Finding]:
             "A manager answers over SSH, but its engine does not. It may be looking for the other managers: try again."
         )
         return [Finding(what, why, commands.make("doctor"))]
-    why = "No manager is reachable. The swarm may be fine, and its tasks keep running."
+    why = (
+        "No manager is reachable. The swarm may be fine, and its tasks keep running. If all managers are lost for "
+        "good, docs/disasters.md has the steps."
+    )
     return [Finding(what, why, commands.make("refresh"))]
 
 
@@ -174,6 +177,8 @@ def check_drift(snapshot: Snapshot, swarm: Swarm) -> list[Finding]:
         # check_state reports the nodes that the state has lost.
         if drift.what in down or name in snapshot.lost_nodes or constraints.EXCLUSION in drift.found:
             continue
+        if name.partition(" ")[0] in snapshot.paused:
+            continue
         if drift.recorded != NOTHING or " " in name:
             why = "Someone changed it by hand, or an up was interrupted. A refresh records it, and an up reverts it."
             findings.append(Finding(f"Drift of {drift}.", why, snapshot.commands.recreate))
@@ -254,6 +259,8 @@ def check_pending_tasks(snapshot: Snapshot, swarm: Swarm) -> list[Finding]:
             pending[names[task["ServiceID"]]].append(task)
     findings = []
     for name, tasks in pending.items():
+        if name in snapshot.paused:
+            continue
         reasons = [f"{swarm.name_node(node['ID'])}: {_explain_refusal(tasks[0], node)}" for node in swarm.nodes]
         hidden = len(reasons) - _MOST_REASONS
         explanation = "; ".join([*reasons[:_MOST_REASONS], *([f"and {hidden} more"] if hidden > 0 else [])])

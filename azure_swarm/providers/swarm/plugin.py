@@ -6,6 +6,7 @@ from typing import TYPE_CHECKING
 from azure_swarm import ssh
 from azure_swarm.providers import kit
 from azure_swarm.providers.kit import Plain, provider, server
+from azure_swarm.providers.swarm.transport import resource_manager, snapshots
 from azure_swarm.providers.swarm.transport.cluster import MAX_UNAVAILABLE, Cluster, ClusterSource, ResolveImage
 from azure_swarm.providers.swarm.types import (
     attached_disk,
@@ -127,6 +128,8 @@ def make_plugin(source: ClusterSource | None = None) -> provider.Plugin:
     """Return the provider."""
     source = source or ClusterSource()
     connections = Connections(source)
+    azure = resource_manager.ResourceManager()
+    precaution = snapshots.Precaution(azure)
     return provider.Plugin(
         name="swarm",
         version="0.1.0",
@@ -140,14 +143,14 @@ def make_plugin(source: ClusterSource | None = None) -> provider.Plugin:
             host_ready.HostReady(source),
             host_software.HostSoftware(source),
             host_text.HostText(source),
-            attached_disk.AttachedDisk(source),
+            attached_disk.AttachedDisk(source, azure, precaution),
             container.Container(source),
             swarm.Swarm(source),
             nodes.SwarmNode(source),
             network.Network(source),
             content.Config(source),
             content.Secret(source),
-            service.Service(source),
+            service.Service(source, precaution),
         ],
         config=CONFIG,
         configure=connections.configure,

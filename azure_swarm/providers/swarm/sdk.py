@@ -518,6 +518,8 @@ class ServiceArgs(TypedDict):
     """Engine API ServiceSpec without Name; only another kind of mode replaces the service."""
     registry_auth: NotRequired[pulumi.Input[Mapping[str, Any] | None]]
     """username, password and serveraddress of the registry; default none. No task restarts for it. Always a secret."""
+    disk_id: NotRequired[pulumi.Input[str | None]]
+    """The disk with its volumes, which gets a snapshot before the tasks restart."""
     timeout_seconds: NotRequired[pulumi.Input[int | None]]
     """How long to wait for the tasks; `custom_timeouts` override it, and apply to this wait alone. Default 600."""
 

@@ -6,7 +6,7 @@ from typing import Any
 import pytest
 
 from tests.unit.operate import samples
-from tools.operate import doctor, endpoints, messages, state, swarm_checks
+from tools.operate import doctor, endpoints, messages, state, swarm_checks, volume_checks
 from tools.operate.machine import Condition
 from tools.operate.messages import Finding
 from tools.operate.snapshot import Host, HostReport, Snapshot
@@ -34,7 +34,9 @@ def test_nothing_is_wrong_with_a_healthy_stack() -> None:
 
 
 def test_every_check_of_the_modules_is_run() -> None:
-    checks = [name for module in (swarm_checks, doctor) for name in module.__all__ if name.startswith("check_")]
+    checks = [
+        name for module in (swarm_checks, volume_checks, doctor) for name in module.__all__ if name.startswith("check_")
+    ]
 
     assert sorted(check.__name__ for check in doctor.CHECKS) == sorted(checks)
 

@@ -11,10 +11,7 @@ from sandbox import arm, rights
 from tests.unit.operate.test_commands import FakePulumi
 from tools.operate import commands, operator_role
 
-_NEW = {
-    "Microsoft.ContainerRegistry/registries/scopeMaps/operationStatuses/read",
-    "Microsoft.ContainerRegistry/registries/tokens/operationStatuses/read",
-}
+_NEW = {"Microsoft.Compute/locations/diskOperations/read", "Microsoft.Compute/disks/beginGetAccess/action"}
 
 
 @pytest.fixture(autouse=True)
@@ -34,7 +31,7 @@ def azure(without_azure: None, monkeypatch: pytest.MonkeyPatch) -> None:
 
 @pytest.fixture
 def older_role(tmp_path: pathlib.Path, monkeypatch: pytest.MonkeyPatch) -> None:
-    """The role of the first release."""
+    """A role from before the disk for volumes."""
     role = json.loads(rights.ROLE.read_text(encoding="utf-8"))
     role["Actions"] = [action for action in role["Actions"] if action not in _NEW]
     (tmp_path / "role.json").write_text(json.dumps(role), encoding="utf-8")
@@ -54,7 +51,7 @@ def test_the_first_line_of_an_update_says_that_the_role_is_older(
 
 
 def test_nothing_is_said_about_a_current_role() -> None:
-    assert operator_role.find_advice("1234") == ""
+    assert operator_role.find_advice("dev") == ""
 
 
 @pytest.mark.parametrize("status", [0, 403])
@@ -66,4 +63,4 @@ def test_nothing_is_said_without_a_login_or_about_rights_on_one_group(
 
     monkeypatch.setattr(resource_manager.ResourceManager, "send", refuse)
 
-    assert operator_role.find_advice("1234") == ""
+    assert operator_role.find_advice("dev") == ""

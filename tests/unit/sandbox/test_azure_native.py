@@ -37,7 +37,8 @@ _PROPERTIES = {
         osProfile storageProfile securityProfile diagnosticsProfile identity""",
     "Disk": """resourceGroupName* diskName* location* tags sku zones creationData diskSizeGB networkAccessPolicy
         publicNetworkAccess""",
-    "Snapshot": "resourceGroupName* snapshotName* location* tags creationData incremental",
+    "Snapshot": "resourceGroupName* snapshotName* location* tags creationData incremental "
+    "networkAccessPolicy publicNetworkAccess",
     "Registry": """resourceGroupName* registryName* location* tags sku adminUserEnabled zoneRedundancy
         networkRuleSet networkRuleBypassOptions publicNetworkAccess anonymousPullEnabled""",
     "ScopeMap": "resourceGroupName* registryName* scopeMapName* actions description",

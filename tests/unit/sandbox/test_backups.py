@@ -1,5 +1,7 @@
 """Snapshots of the disk with the volumes, against the server that answers for Azure in the sandbox."""
 
+import asyncio
+import datetime
 import json
 import pathlib
 from typing import Any
@@ -7,27 +9,39 @@ from typing import Any
 import pytest
 
 import tools
+from azure_swarm.providers import kit
+from azure_swarm.providers.swarm.transport import resource_manager, snapshots
+from azure_swarm.providers.swarm.transport.managed_disk import ManagedDisk
+from sandbox import arm, home
 from tests.unit.operate import test_state as states
 from tests.unit.operate.test_cleaning import FakePulumi
 from tests.unit.sandbox import azure
-from tools.operate import backups
+from tests.unit.sandbox.test_rights import take_right
+from tools.operate import azure_requests, backups, state
 
-_DISK = f"{azure.ARM_GROUP}/providers/Microsoft.Compute/disks/volumes"
+_PLACED = {"resourceGroupName": "azure-swarm-prod-net", "location": "westeurope"}
+_GROUP = f"/subscriptions/{home.SUBSCRIPTION}/resourceGroups/azure-swarm-prod-net"
+_DISK = f"{_GROUP}/providers/Microsoft.Compute/disks/volumes"
 _PLACE = {"diskId": _DISK, "host": "worker-0-a", "machineId": "/m", "services": {"shop_store": ["shop_data"]}}
+_PROTECTED = state.DesiredSwarm(disk=_PLACE, is_protected=True)
 
 
 @pytest.fixture
-def stack(tmp_path: pathlib.Path, monkeypatch: pytest.MonkeyPatch) -> FakePulumi:
-    """A stack with a disk, in a sandbox that only records."""
+def sandbox(tmp_path: pathlib.Path, monkeypatch: pytest.MonkeyPatch) -> azure.Azure:
+    """A sandbox that only records, with a disk."""
     monkeypatch.setenv("SANDBOX_HOME", str(tmp_path))
     monkeypatch.setenv("SANDBOX_PREFIX", f"unit-{tmp_path.name}")
     monkeypatch.setenv("SANDBOX_RECORD_ONLY", "1")
     sandbox = azure.Azure(tmp_path)
-    placed = {"resourceGroupName": "rg", "location": "westeurope"}
-    sandbox.create("ResourceGroup", placed)
-    sandbox.create(
-        "Disk", {**placed, "diskName": "volumes", "diskSizeGB": 1, "creationData": {"createOption": "Empty"}}
-    )
+    sandbox.create("ResourceGroup", _PLACED)
+    empty = {"diskSizeGB": 2, "creationData": {"createOption": "Empty"}, "sku": {"name": "Premium_ZRS"}}
+    sandbox.create("Disk", {**_PLACED, "diskName": "volumes", **empty})
+    return sandbox
+
+
+@pytest.fixture
+def stack(sandbox: azure.Azure) -> FakePulumi:
+    """The stack of that disk."""
     return FakePulumi(states.make_resource("swarm:index:AttachedDisk", **_PLACE))
 
 
@@ -37,17 +51,110 @@ def run(capsys: pytest.CaptureFixture[str], function: Any, *arguments: Any) -> A
     return json.loads(capsys.readouterr().out)
 
 
-def test_backups_are_taken_listed_and_deleted(stack: FakePulumi, capsys: pytest.CaptureFixture[str]) -> None:
+def ask(request: Any) -> Any:
+    """Run a coroutine function on the sandbox's resource manager."""
+
+    async def main() -> Any:
+        async with azure_requests.open_manager("sandbox") as manager:
+            return await request(manager)
+
+    return tools.run(main())
+
+
+def add_snapshots(sandbox: azure.Azure, group: str, *names: str) -> None:
+    placed = {**_PLACED, "resourceGroupName": group}
+    for name in names:
+        copy = {"createOption": "Copy", "sourceResourceId": _DISK}
+        sandbox.create("Snapshot", {**placed, "snapshotName": name, "creationData": copy})
+
+
+def test_backups_are_taken_and_listed(stack: FakePulumi, capsys: pytest.CaptureFixture[str]) -> None:
     assert run(capsys, backups.print_backups, stack, "sandbox") == []
 
-    (first,) = run(capsys, backups.back_up, stack, "sandbox", "")
-    assert run(capsys, backups.print_backups, stack, "sandbox") == [first]
-    assert f"{azure.ARM_GROUP}-backups/" in first["id"]
-    (second,) = run(capsys, backups.back_up, stack, "sandbox", "1")
+    (taken,) = run(capsys, backups.back_up, stack, "sandbox", "")
 
-    assert run(capsys, backups.print_backups, stack, "sandbox") == [second]
+    assert run(capsys, backups.print_backups, stack, "sandbox") == [taken]
+    assert f"{_GROUP}-backups/" in taken["id"]
 
 
-def test_a_stack_without_a_disk_has_no_backups() -> None:
+def test_only_older_backups_of_the_stack_are_deleted(sandbox, stack, capsys) -> None:
+    sandbox.create("ResourceGroup", {**_PLACED, "resourceGroupName": "azure-swarm-prod-net-backups"})
+    add_snapshots(sandbox, "azure-swarm-prod-net-backups", "for-the-audit", "prod-20260101-0", "prod-20260102-0")
+
+    (taken,) = run(capsys, backups.back_up, stack, "sandbox", "2")
+
+    names = [backup["name"] for backup in run(capsys, backups.print_backups, stack, "sandbox")]
+    assert names == [taken["name"], "prod-20260102-0", "for-the-audit"]
+
+
+def test_a_run_takes_one_snapshot_and_keeps_five(sandbox, stack, capsys) -> None:
+    add_snapshots(sandbox, "azure-swarm-prod-net", *(f"before-up-2026010{day}-0" for day in range(1, 6)))
+    messages = list[str]()
+    context = kit.Context("it", "urn", 0, lambda _line: None, messages.append, messages.append)
+
+    async def take_twice(manager: resource_manager.ResourceManager) -> None:
+        precaution = snapshots.Precaution(manager)
+        await asyncio.gather(precaution.take(context, _DISK), precaution.take(context, _DISK))
+
+    ask(take_twice)
+
+    newest, *older = [backup["name"] for backup in run(capsys, backups.print_backups, stack, "sandbox")]
+    assert messages == [f"Snapshot {newest} has the volumes as they were before this update."]
+    assert older == [f"before-up-2026010{day}-0" for day in (5, 4, 3, 2)]
+
+
+def test_backups_are_found_after_the_loss_of_environment_and_state(sandbox, stack, capsys) -> None:
+    (taken,) = run(capsys, backups.back_up, stack, "sandbox", "")
+    sandbox.delete("ResourceGroup", _GROUP)
+
+    backups.print_backups(FakePulumi(), "sandbox", False)
+
+    assert capsys.readouterr().out.splitlines()[-1] == f"storageSource: {taken['id']}"
+
+
+def test_a_stack_without_a_disk_takes_no_backup() -> None:
     with pytest.raises(tools.ToolError, match="is not deployed"):
-        backups.print_backups(FakePulumi(), "sandbox", True)
+        backups.back_up(FakePulumi(), "sandbox", "", True)
+
+
+def test_a_backup_needs_a_right_on_its_disk(stack, tmp_path, monkeypatch) -> None:
+    take_right(monkeypatch, tmp_path, "Microsoft.Compute/disks/beginGetAccess/action")
+
+    with pytest.raises(resource_manager.RequestRefused, match="disks/beginGetAccess/action"):
+        backups.back_up(stack, "sandbox", "", True)
+
+
+def test_a_disk_from_a_backup_can_go_where_the_present_one_can(sandbox, stack, capsys) -> None:
+    (taken,) = run(capsys, backups.back_up, stack, "sandbox", "")
+
+    async def copy(manager: resource_manager.ResourceManager) -> str:
+        restored = ManagedDisk(manager, f"{_DISK}-restore")
+        await restored.create_from(taken["id"], ManagedDisk(manager, _DISK))
+        return await restored.explain_zone("2")
+
+    assert ask(copy) == ""
+
+
+def test_a_disk_is_not_smaller_than_its_source(sandbox: azure.Azure) -> None:
+    copy = {"createOption": "Copy", "sourceResourceId": _DISK}
+
+    with pytest.raises(arm.ArmError, match="less than that of the source"):
+        sandbox.create("Disk", {**_PLACED, "diskName": "small", "diskSizeGB": 1, "creationData": copy})
+
+
+def test_the_last_backup_is_one_that_outlives_the_environment(sandbox, stack, capsys) -> None:
+    add_snapshots(sandbox, "azure-swarm-prod-net", "before-up-20260101-0")
+    assert str(backups.find_last(_PROTECTED, "sandbox")) == "none: 'make backup' takes one"
+
+    (taken,) = run(capsys, backups.back_up, stack, "sandbox", "")
+
+    last = backups.find_last(_PROTECTED, "sandbox")
+    assert str(last) == f"{taken['name']}, 0 hours old"
+    assert last.age < datetime.timedelta(minutes=5)
+
+
+def test_all_pages_of_a_list_are_read(monkeypatch: pytest.MonkeyPatch) -> None:
+    pages = {"/list?api-version=1": {"value": [1], "nextLink": "https://next"}, "https://next": {"value": [2]}}
+    monkeypatch.setattr(resource_manager.ResourceManager, "_ask", lambda _self, _method, url: (200, {}, pages[url]))
+
+    assert tools.run(resource_manager.ResourceManager().list_all("/list", version="1")) == [1, 2]

@@ -27,6 +27,15 @@ def list_changes(wanted: Mapping[str, Any], live: Mapping[str, Any]) -> list[str
     ]
 
 
+def restarts_tasks(wanted: Mapping[str, Any], live: Mapping[str, Any]) -> bool:
+    """True if the tasks of a live ServiceSpec differ from the wanted ones."""
+    return _has_template(list_changes(wanted, live))
+
+
+def _has_template(changes: Sequence[str]) -> bool:
+    return any(change.startswith(f"{_TEMPLATE}.") for change in changes)
+
+
 def replaces_endpoints(changes: Sequence[str]) -> bool:
     """True if these changes replace the tasks of a service because of its endpoint.
 
@@ -49,6 +58,5 @@ def describe_adoption(name: str, changes: Sequence[str]) -> str:
     """Return a sentence about the adoption of a service, then a line for each changed path."""
     if not changes:
         return f"Service '{name}' exists already and is adopted as it is; no task restarts."
-    restarts = any(change.startswith(f"{_TEMPLATE}.") for change in changes)
-    tasks = "its tasks restart" if restarts else "no task restarts"
+    tasks = "its tasks restart" if _has_template(changes) else "no task restarts"
     return "\n  ".join([f"Service '{name}' exists already and is adopted; {tasks}. Changes:", *changes])

@@ -4,24 +4,33 @@ Each step looks at the facts first: where Azure says that the disk is, what the 
 an interrupted move continues with the next `up`.
 """
 
-import asyncio
+import contextlib
+import dataclasses
 import functools
-from collections.abc import Iterable, Mapping, Sequence
+from collections.abc import Mapping, Sequence
 
 from azure_swarm.boot import host_names
 from azure_swarm.engine_api import ApiObject, constraints, disk
 from azure_swarm.engine_api.nodes import read_hostname
 from azure_swarm.providers import kit
-from azure_swarm.providers.swarm.services import convergence, judgement
+from azure_swarm.providers.swarm.services import disk_services, local_volumes, volumes
 from azure_swarm.providers.swarm.services.host_disk import HostDisk
-from azure_swarm.providers.swarm.transport import managed_disk, resource_manager, waiting
+from azure_swarm.providers.swarm.transport import managed_disk, resource_manager, snapshots, waiting
 from azure_swarm.providers.swarm.transport.cluster import Cluster
 from azure_swarm.providers.swarm.transport.hosts import HostUnreachable
 
-_STOP_SECONDS, _START_SECONDS = 600, 180
 _KIB_PER_GIB = 2**20
 # What a file system needs itself.
 _USABLE = 0.95
+
+
+@dataclasses.dataclass(frozen=True)
+class _Plan:
+    """The services that stop, the volumes that are copied, and the hosts that get the disk one after the other."""
+
+    stopping: Sequence[ApiObject]
+    copied: Sequence[local_volumes.LocalVolume]
+    route: Sequence[str]
 
 
 class DiskMove:
@@ -30,127 +39,143 @@ class DiskMove:
     def __init__(
         self, cluster: Cluster, azure: resource_manager.ResourceManager, context: kit.Context, inputs: kit.Plain
     ) -> None:
-        self._cluster, self._context, self._inputs = cluster, context, inputs
+        self._cluster = cluster
+        self._context = context
+        self._inputs = inputs
         self._disk = managed_disk.ManagedDisk(azure, inputs["diskId"])
         self._host: str = inputs["host"]
         self._services: Mapping[str, Sequence[str]] = inputs["services"]
+        self._volumes = disk.collect_volumes(self._services)
 
     async def is_complete(self) -> bool:
         """True if the managers say that the disk is on its host, and no service waits for it."""
         nodes = await self._cluster.read_shared("/nodes", waiting.LONGEST_INTERVAL)
-        namesakes = [node for node in nodes if host_names.matches(read_hostname(node), self._host)]
         # A machine that was lost has the name of the one in its place.
-        present = max(namesakes, key=constraints.is_ready, default=None)
-        is_there = [node for node in nodes if _has_disk(node)] == [present]
-        return is_there and not any(disk.is_paused(service["Spec"]) for service in await self.list_services())
-
-    async def list_services(self) -> list[ApiObject]:
-        """List the services of the disk that exist already."""
-        services = await self._cluster.request("GET", "/services") or []
-        return [service for service in services if service["Spec"]["Name"] in self._services]
-
-    async def _list_stopping(self) -> list[ApiObject]:
-        """List the services that must stop: all if the disk moves, else those that are new to it."""
-        services = await self.list_services()
-        if await self.is_complete():
-            return [service for service in services if not disk.follows(service["Spec"])]
-        return services
+        present = max(_list_named(nodes, self._host), key=constraints.is_ready, default=None)
+        is_there = [node for node in nodes if disk.is_on(node)] == [present]
+        return is_there and not await self._list_waiting()
 
     async def announce(self) -> None:
-        """Say which services stop. Raise a `ResourceError` if their volumes do not fit on the disk."""
-        stopping = await self._list_stopping()
-        if not stopping:
-            return
-        await self._refuse_other_zone()
-        sizes = [size for found in (await self._find_local(stopping)).values() for size in found.values()]
-        needed, size = sum(sizes) / _KIB_PER_GIB, self._inputs["sizeGib"]
-        if needed > size * _USABLE:
-            raise kit.ResourceError(
-                f"storageDiskGib must be at least {2 * needed:.0f}, since {_name(stopping)} have {needed:.0f} GiB in "
-                f"their volumes; got {size}."
+        """Say which services stop. Raise a `ResourceError` if the move cannot succeed."""
+        plan = await self._plan()
+        if moving := [service for service in plan.stopping if not self._is_replaced(service)]:
+            self._context.info(
+                f"Stops while the disk with its volumes moves to {self._host}, on Azure for 1 to 4 minutes: "
+                f"{disk_services.name(moving)}."
             )
-        self._context.info(
-            f"Stops while the disk with its volumes moves to {self._host}, on Azure for 1 to 4 minutes: "
-            f"{_name(stopping)}."
-        )
+        if replaced := [service for service in plan.stopping if self._is_replaced(service)]:
+            self._context.info(f"Stops before another service gets its volume: {disk_services.name(replaced)}.")
 
-    async def perform(self) -> None:
+    async def perform(self, precaution: snapshots.Precaution) -> None:
         """Move the disk, copy to it what hosts have, and start the services beside it."""
-        await self._refuse_other_zone()
-        progress, stopping = self._context.progress, await self._list_stopping()
-        if stopping:
-            progress(f"waiting for {_name(stopping)} to stop")
-            await self.stop(stopping)
-        homes = await self._find_homes(stopping)
-        for host in sorted({*homes.values()} - {self._host}):
+        plan = await self._plan()
+        if any(_is_on_disk(service) for service in plan.stopping):
+            await precaution.take(self._context, self._inputs["diskId"])
+        if not await self._disk.find_machine():
+            # This takes minutes on Azure, and may be refused. No service has to stop for it.
+            await self._bring(plan.route[0])
+        await disk_services.stop(self._cluster, self._context, plan.stopping)
+        for host in plan.route[:-1]:
             await self._bring(host)
-            await self._take(host, [volume for volume, home in homes.items() if home == host])
+            await self._take(host, [volume.name for volume in plan.copied if volume.host == host])
         if not await self._bring(self._host):
-            await self.stop(await self.list_services())
-            await self._await_unused(self._host)
-            await HostDisk(self._cluster, self._host).release()
-            await self._bring(self._host)
-        await self._take(self._host, sorted({volume for names in self._services.values() for volume in names}))
+            await self._grow_unmounted()
+        used = {volume for service in plan.stopping for volume in disk.list_volumes(service["Spec"])}
+        await self._take(self._host, sorted(self._volumes | used))
         await self._label(self._host)
-        progress(f"waiting for {_name(stopping) or 'nothing'} to start")
-        await self.start()
+        await disk_services.start(self._cluster, self._context, await self._list_waiting())
+
+    async def _plan(self) -> _Plan:
+        """Look at swarm, hosts and Azure. Raise a `ResourceError` for what would fail once services have stopped."""
+        users = await self._list_users()
+        copied = await local_volumes.list_volumes(self._cluster, users, self._host)
+        route = [*sorted({volume.host for volume in copied} - {self._host}), self._host]
+        moves = len(route) > 1 or not await self.is_complete()
+        stopping = [
+            service for service in users if moves or self._is_replaced(service) or not disk.follows(service["Spec"])
+        ]
+        if moves:
+            await self._refuse_other_zone()
+        self._refuse_small_disk(copied)
+        following = [service for service in stopping if service["Spec"]["Name"] in self._services]
+        await volumes.check_disk_host(self._cluster, self._context, following, self._host)
+        if moves or copied:
+            await self._refuse_strangers(users, route)
+        for volume in copied:
+            if volume.others:
+                others = ", ".join(volume.others)
+                self._context.warn(f"Volume '{volume.name}' gets the data of {volume.host}; {others} has some, too.")
+        return _Plan(stopping, copied, route)
+
+    async def _list_users(self) -> list[ApiObject]:
+        """List the services that are on the disk, and those whose volumes are to be there.
+
+        Some may no longer be in the program: Pulumi deletes them last.
+        """
+        services = await self._cluster.request("GET", "/services") or []
+        existing = {service["Spec"]["Name"] for service in services}
+        of_new = disk.collect_volumes({name: names for name, names in self._services.items() if name not in existing})
+
+        def is_user(spec: ApiObject) -> bool:
+            wanted = self._volumes if spec["Name"] in self._services else of_new
+            # Any change would run a job again.
+            is_job = any(mode.endswith("Job") for mode in spec["Mode"])
+            return disk.follows(spec) or not (is_job or wanted.isdisjoint(disk.list_volumes(spec)))
+
+        return [service for service in services if is_user(service["Spec"])]
+
+    def _is_replaced(self, service: ApiObject) -> bool:
+        """True if another service gets its volume, as after a new name. Two databases would destroy their files."""
+        spec = service["Spec"]
+        return spec["Name"] not in self._services and not self._volumes.isdisjoint(disk.list_volumes(spec))
+
+    async def _list_waiting(self) -> list[ApiObject]:
+        """List the services that wait for the disk, also since an earlier run."""
+        users = await self._list_users()
+        return [service for service in users if disk.is_paused(service["Spec"]) and not self._is_replaced(service)]
 
     async def _refuse_other_zone(self) -> None:
-        """Raise a `ResourceError` if Azure would refuse to attach the disk: then no service must stop for it."""
-        if self._inputs["diskId"] is not kit.UNKNOWN and (
-            reason := await self._disk.explain_zone(self._inputs.get("zone", ""))
-        ):
+        if self._inputs["diskId"] is kit.UNKNOWN:
+            return
+        if reason := await self._disk.explain_zone(self._inputs.get("zone", "")):
             raise kit.ResourceError(
                 f"Host '{self._host}' cannot have the volumes: {reason}. Choose another storageHost."
             )
 
-    async def stop(self, services: Sequence[ApiObject]) -> None:
-        """Stop services, and wait until their tasks have ended. Their new tasks wait for `start`."""
-        for service in services:
-            await self._cluster.change(f"/services/{service['ID']}", disk.pause)
+    def _refuse_small_disk(self, copied: Sequence[local_volumes.LocalVolume]) -> None:
+        needed = sum(volume.kib for volume in copied) / _KIB_PER_GIB
+        if needed > self._inputs["sizeGib"] * _USABLE:
+            names = ", ".join(volume.name for volume in copied)
+            raise kit.ResourceError(
+                f"storageDiskGib must be at least {2 * needed:.0f}, since there are {needed:.0f} GiB in {names}; "
+                f"got {self._inputs['sizeGib']}."
+            )
 
-        async def probe(waiter: waiting.Waiter) -> bool | None:
-            tasks = await convergence.list_tasks(self._cluster, {"service": [service["ID"] for service in services]})
-            alive = judgement.list_alive(tasks, await self._cluster.request("GET", "/nodes"))
-            left = [task for task in alive if task.get("NodeID")]
-            waiter.last_seen = f"{len(left)} that run"
-            return None if left else True
-
-        await waiting.wait_for(f"the tasks of {_name(services)} to end", probe, seconds=self._limit(_STOP_SECONDS))
-
-    def _limit(self, seconds: float) -> float:
-        return self._context.timeout or seconds
-
-    async def _find_local(self, services: Sequence[ApiObject]) -> dict[str, dict[str, int]]:
-        """Return what hosts have of the services' volumes on their own disks: sizes in KiB by host and volume."""
-        volumes = sorted({volume for service in services for volume in self._services[service["Spec"]["Name"]]})
-        nodes = await self._cluster.request("GET", "/nodes") if volumes else []
+    async def _refuse_strangers(self, users: Sequence[ApiObject], route: Sequence[str]) -> None:
+        """Refuse to take a volume from a container that no `up` stops, such as one that was started by hand."""
+        nodes = await self._cluster.request("GET", "/nodes")
         hosts = [read_hostname(node) for node in nodes if constraints.is_ready(node)]
-        found = await asyncio.gather(*(HostDisk(self._cluster, host).list_local(volumes) for host in hosts))
-        return dict(zip(hosts, found, strict=True))
-
-    async def _find_homes(self, services: Sequence[ApiObject]) -> dict[str, str]:
-        """Return, for each volume that is on a host's own disk, the host whose data counts: that of the last task."""
-        local = await self._find_local(services)
-        nodes = {node["ID"]: read_hostname(node) for node in await self._cluster.request("GET", "/nodes")}
-        homes = dict[str, str]()
-        for service in services:
-            tasks = await convergence.list_tasks(self._cluster, {"service": [service["ID"]]})
-            placed = sorted((task for task in tasks if task.get("NodeID")), key=lambda task: str(task["UpdatedAt"]))
-            used = [nodes.get(task["NodeID"], "") for task in reversed(placed)]
-            for volume in self._services[service["Spec"]["Name"]]:
-                owners = [host for host, found in local.items() if volume in found]
-                if owners:
-                    homes[volume] = min(owners, key=[*used, self._host, *owners].index)
-                if len(owners) > 1:
-                    others = ", ".join(host for host in owners if host != homes[volume])
-                    self._context.warn(f"Volume '{volume}' gets the data of {homes[volume]}; {others} has some, too.")
-        return homes
+        present = [read_hostname(node) for node in nodes if disk.is_on(node)]
+        # Swarm names the container of a task after its service.
+        ours = tuple(f"{service['Spec']['Name']}." for service in users)
+        for host in [host for host in hosts if host in (*present, *route)]:
+            on_host = HostDisk(self._cluster, host)
+            containers = []
+            # Managers need some seconds to notice that a host is lost.
+            with contextlib.suppress(HostUnreachable):
+                containers += await on_host.list_local_users(self._volumes) if host in route else []
+                containers += await on_host.list_users() if [host] != route else []
+            if strangers := [container for container in containers if not container.startswith(ours)]:
+                raise kit.ResourceError(
+                    f"The volumes cannot move while other containers use them; remove {', '.join(strangers)} on "
+                    f"host '{host}' first."
+                )
 
     async def _bring(self, host: str) -> bool:
         """Attach the disk to a host, and mount it there. Return False if it must be unmounted to grow."""
         folder, _, _ = self._inputs["machineId"].rpartition("/")
-        wanted, present = f"{folder}/{host}", await self._disk.find_machine()
+        wanted = f"{folder}/{host}"
+        present = await self._disk.find_machine()
         if present.lower() != wanted.lower():
             self._context.progress(f"moving the disk to {host}")
             await self._label("")
@@ -162,79 +187,59 @@ class DiskMove:
     async def _release(self, machine_id: str) -> None:
         """Take the disk from a machine. One that hangs is stopped first, or it could still write."""
         host = machine_id.rpartition("/")[2]
-        nodes = await self._cluster.request("GET", "/nodes")
-        members = [node for node in nodes if host_names.matches(read_hostname(node), host)]
-        if not members:
+        if not _list_named(await self._cluster.request("GET", "/nodes"), host):
             raise kit.ResourceError(
                 f"The disk must be free, or on a host of the swarm; it is attached to {machine_id}."
             )
         try:
-            await self._await_unused(host)
-            await HostDisk(self._cluster, host).release()
+            await self._unmount(host)
         except HostUnreachable:
-            if any(map(constraints.is_ready, members)):
+            if any(map(constraints.is_ready, _list_named(await self._cluster.request("GET", "/nodes"), host))):
                 raise
             self._context.progress(f"stopping {host}, which does not answer")
             await self._disk.stop(machine_id)
         await self._disk.detach(machine_id)
 
-    async def _await_unused(self, host: str) -> None:
-        """Wait until no container of a host uses the disk, also one that somebody started by hand."""
-        volumes = {volume for names in self._services.values() for volume in names}
+    async def _grow_unmounted(self) -> None:
+        await disk_services.stop(self._cluster, self._context, await self._list_users())
+        await self._unmount(self._host)
+        await self._bring(self._host)
+
+    async def _unmount(self, host: str) -> None:
+        """Wait until no container of a host uses the disk, and unmount it."""
+        on_host = HostDisk(self._cluster, host)
 
         async def probe(waiter: waiting.Waiter) -> bool | None:
-            users = await HostDisk(self._cluster, host).list_users(volumes)
+            users = await on_host.list_users()
             waiter.last_seen = ", ".join(users)
             return None if users else True
 
-        what = f"the containers on {host} that use its volumes to end"
-        await waiting.wait_for(what, probe, seconds=self._limit(_STOP_SECONDS))
+        seconds = self._context.timeout or disk_services.STOP_SECONDS
+        await waiting.wait_for(f"the containers on {host} that use its volumes to end", probe, seconds=seconds)
+        await on_host.release()
 
-    async def _take(self, host: str, volumes: Sequence[str]) -> None:
-        if volumes:
-            self._context.progress(f"putting {', '.join(volumes)} on the disk")
-            await HostDisk(self._cluster, host).take(volumes)
+    async def _take(self, host: str, names: Sequence[str]) -> None:
+        self._context.progress(f"putting {', '.join(names) or 'nothing'} on the disk")
+        left = await HostDisk(self._cluster, host).take(names)
+        for volume, kept in left.items():
+            self._context.warn(
+                f"Volume '{volume}' is on the disk already, so what {host} had is not copied; it is in volume "
+                f"'{kept}' there, until the host is replaced."
+            )
 
     async def _label(self, host: str) -> None:
         """Let services of the disk run on this host, and on no other."""
-        for node in await self._cluster.request("GET", "/nodes"):
-            wanted = host != "" and constraints.is_ready(node) and host_names.matches(read_hostname(node), host)
-            if _has_disk(node) is not wanted:
-                alter = functools.partial(_set_label, wanted=wanted)
-                await self._cluster.change(f"/nodes/{node['ID']}", alter)
-
-    async def start(self) -> None:
-        """Let the services run that wait, also since an earlier run, and wait until they do."""
-        waiting_services = [service for service in await self.list_services() if disk.is_paused(service["Spec"])]
-        for service in waiting_services:
-            await self._cluster.change(f"/services/{service['ID']}", disk.follow)
-
-        async def probe(waiter: waiting.Waiter) -> bool | None:
-            tasks = await convergence.list_tasks(self._cluster, {"desired-state": ["running"]})
-            running = {task["ServiceID"] for task in tasks if task["Status"]["State"] == "running"}
-            missing = [service for service in waiting_services if _must_run(service) and service["ID"] not in running]
-            waiter.last_seen = f"not yet: {_name(missing)}"
-            return None if missing else True
-
-        try:
-            await waiting.wait_for("the services to run again", probe, seconds=self._limit(_START_SECONDS))
-        except waiting.DeadlineReached as error:
-            # This `up` may repair them.
-            self._context.warn(str(error))
+        nodes = await self._cluster.request("GET", "/nodes")
+        for node in nodes:
+            wanted = constraints.is_ready(node) and host != "" and node in _list_named(nodes, host)
+            if disk.is_on(node) is not wanted:
+                await self._cluster.change(f"/nodes/{node['ID']}", functools.partial(disk.set_label, wanted=wanted))
 
 
-def _has_disk(node: ApiObject) -> bool:
-    return disk.LABEL in (node["Spec"].get("Labels") or {})
+def _list_named(nodes: Sequence[ApiObject], host: str) -> list[ApiObject]:
+    return [node for node in nodes if host_names.matches(read_hostname(node), host)]
 
 
-def _set_label(spec: dict[str, dict[str, str]], *, wanted: bool) -> None:
-    others = {key: value for key, value in (spec.get("Labels") or {}).items() if key != disk.LABEL}
-    spec["Labels"] = {**others, **({disk.LABEL: "true"} if wanted else {})}
-
-
-def _must_run(service: ApiObject) -> bool:
-    return bool((service["Spec"]["Mode"].get("Replicated") or {}).get("Replicas", 1))
-
-
-def _name(services: Iterable[ApiObject]) -> str:
-    return ", ".join(service["Spec"]["Name"] for service in services)
+def _is_on_disk(service: ApiObject) -> bool:
+    """True if a service writes to the disk. One that waits has stopped in a run that took a snapshot before."""
+    return disk.follows(service["Spec"]) and not disk.is_paused(service["Spec"])

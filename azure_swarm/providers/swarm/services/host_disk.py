@@ -26,6 +26,7 @@ is_small() {{ # True if the file system leaves more than 16 MiB of a device unus
         END {{ printf "%.0f", size }}')
     [ $(($(blockdev --getsize64 "$1") - used)) -gt 16777216 ]
 }}
+require_disk() {{ mountpoint -q "$folder" || {{ echo "The disk is not mounted at $folder." >&2; exit 1; }}; }}
 await_device() {{ # LUN. It appears some seconds after Azure has attached the disk.
     end=$(($(date +%s) + {_DEVICE_SECONDS}))
     while [ "$(date +%s)" -lt "$end" ]; do
@@ -36,6 +37,16 @@ await_device() {{ # LUN. It appears some seconds after Azure has attached the di
     done
     echo 'The disk does not appear as a device.' >&2
     return 1
+}}
+copy() {{ # FOLDER VOLUME. Copies the folder beside the volume, whole or not at all.
+    rm -rf "$folder/.$2"
+    if ! cp -a "$1" "$folder/.$2" 2>/run/azure-swarm-copy.log; then
+        rm -rf "$folder/.$2"
+        echo "Volume '$2' is not copied; if the disk is full, raise storageDiskGib." >&2
+        head -n 3 /run/azure-swarm-copy.log >&2
+        exit 1
+    fi
+    sync -f "$folder"
 }}
 # A step ends even if its caller is gone. The last run may still be copying.
 trap '' HUP
@@ -56,6 +67,9 @@ mount)
     fi >/dev/null
     # 2: it found nothing at all.
     blkid -p "$device" >/dev/null || {{ [ $? = 2 ] && mkfs.ext4 -q "$device"; }}
+    # A SCSI disk tells its new size only when it is asked.
+    rescan=/sys/class/block/$(basename "$(readlink -f "$device")")/device/rescan
+    if [ -w "$rescan" ]; then echo 1 >"$rescan"; fi
     # Some kernels let no one grow a file system that is mounted. Then this prints a word.
     if is_small "$device"; then
         if mountpoint -q "$folder"; then resize2fs "$device" >/dev/null 2>&1 || echo small; exit; fi
@@ -78,21 +92,24 @@ UNIT
     systemctl enable --quiet "$unit"
     systemctl restart "$unit"
     ;;
+# Prints the volumes that are not copied since the disk has them, each with the name of the host's old one.
 take)
-    mountpoint -q "$folder"
+    require_disk
     for v; do
         if is_local "$v"; then
             data=$(find_data "$v")
             docker ps -aq --filter "volume=$v" --filter label=com.docker.swarm.task | xargs -r docker rm >/dev/null
             if has_data "$v"; then
-                if [ ! -e "$folder/$v" ]; then
-                    rm -rf "$folder/.$v"
-                    cp -a "$data" "$folder/.$v"
+                kept=$v.$(date +%Y%m%d%H%M%S)
+                if [ -n "$(ls -A "$folder/$v" 2>/dev/null)" ]; then
+                    echo "$v $kept"
+                else
+                    copy "$data" "$v"
+                    mv -T "$folder/.$v" "$folder/$v"
                     sync -f "$folder"
-                    mv "$folder/.$v" "$folder/$v"
                 fi
                 # The old files stay on the host, in a volume of another name.
-                kept=$(docker volume create "$v.$(date +%Y%m%d%H%M%S)")
+                docker volume create "$kept" >/dev/null
                 rmdir "$(find_data "$kept")"
                 mv "$data" "$(find_data "$kept")"
             fi
@@ -104,28 +121,43 @@ take)
     ;;
 # Copies a volume from a disk at LUN {COPY_LUN}, beside the present one.
 fetch)
-    mountpoint -q "$folder"
+    require_disk
     await_device {COPY_LUN}
     mkdir -p {_COPY}
-    mountpoint -q {_COPY} || mount -t ext4 "$device" {_COPY}
+    trap 'umount {_COPY}' EXIT
+    mount -t ext4 "$device" {_COPY}
     if [ ! -d "{_COPY}/$1" ]; then echo "The backup has no volume '$1'." >&2; exit 1; fi
-    rm -rf "$folder/.$1"
-    cp -a "{_COPY}/$1" "$folder/.$1"
-    sync -f "$folder"
-    umount {_COPY}
+    copy "{_COPY}/$1" "$1"
     ;;
-# Puts that copy in the place of the volume, which stays under another name. Prints the name.
+# Does nothing but wait for the lock: an interrupted `fetch` may still run.
+wait) ;;
+# Puts that copy in the place of the volume. If there is one, it stays under another name, which this prints.
 swap)
-    kept=$1.$(date +%Y%m%d%H%M%S)
-    mv "$folder/$1" "$folder/$kept"
-    mv "$folder/.$1" "$folder/$1"
-    echo "$kept"
+    if [ -e "$folder/$1" ]; then
+        kept=$1.$(date +%Y%m%d%H%M%S)
+        mv -T "$folder/$1" "$folder/$kept"
+        echo "$kept"
+    fi
+    mv -T "$folder/.$1" "$folder/$1"
+    sync -f "$folder"
     ;;
-# Prints the containers that use the volumes.
-users) for v; do docker ps --filter "volume=$v" --format '{{{{.Names}}}}'; done ;;
+# Prints the running containers that use the disk.
+users)
+    docker volume ls -q | xargs -r docker volume inspect --format '{{{{.Name}}}} {{{{index .Options "device"}}}}' \\
+        2>/dev/null | while read -r v device; do
+        case $device in "$folder"/*) docker ps --filter "volume=$v" --format '{{{{.Names}}}}' ;; esac
+    done
+    ;;
+# Prints the containers that have volumes of the host. Docker removes no volume that a stopped one has, either.
+local-users)
+    for v; do
+        if is_local "$v"; then docker ps -a --filter "volume=$v" --format '{{{{.Names}}}}'; fi
+    done
+    ;;
 release)
     systemctl disable --now --quiet "$unit" 2>/dev/null || true
-    if mountpoint -q "$folder"; then umount "$folder"; fi
+    # While a container sees the host's folders, `umount` writes nothing to the disk.
+    if mountpoint -q "$folder"; then sync -f "$folder" && umount "$folder"; fi
     ;;
 esac
 """
@@ -153,21 +185,33 @@ class HostDisk:
         """
         return await self._run("mount") == ""
 
-    async def take(self, volumes: Iterable[str]) -> None:
-        """Copy volumes of the host to the disk, unless they are there, and make folders for the others."""
-        await self._run("take", volumes, _COPY_SECONDS)
+    async def take(self, volumes: Iterable[str]) -> dict[str, str]:
+        """Copy volumes of the host to the disk, and make folders for the others.
+
+        Return those that the disk had already, each with the name under which the host keeps its own.
+        """
+        lines = (await self._run("take", volumes, _COPY_SECONDS)).splitlines()
+        return dict(map(str.split, lines))
 
     async def fetch(self, volume: str) -> None:
         """Copy a volume from the second disk of the host, beside the present one."""
         await self._run("fetch", [volume], _COPY_SECONDS)
 
+    async def wait_until_idle(self) -> None:
+        """Wait for the end of what an interrupted run has begun."""
+        await self._run("wait", seconds=_COPY_SECONDS)
+
     async def swap(self, volume: str) -> str:
-        """Put that copy in the place of the volume. Return the name under which the volume stays."""
+        """Put that copy in the place of the volume. Return the name under which that stays; empty if there was none."""
         return (await self._run("swap", [volume])).strip()
 
-    async def list_users(self, volumes: Iterable[str]) -> list[str]:
-        """List the containers that use volumes."""
-        return (await self._run("users", volumes)).split()
+    async def list_users(self) -> list[str]:
+        """List the containers that use the disk."""
+        return (await self._run("users")).split()
+
+    async def list_local_users(self, volumes: Iterable[str]) -> list[str]:
+        """List the containers, running or not, that have these volumes on the host's own disk."""
+        return (await self._run("local-users", volumes)).split()
 
     async def release(self) -> None:
         """Unmount the disk. No container may use it."""

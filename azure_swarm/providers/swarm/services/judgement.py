@@ -156,8 +156,7 @@ def list_eligible(service: ApiObject, nodes: Sequence[ApiObject]) -> list[str]:
 
 def suits(service: ApiObject, node: ApiObject) -> bool:
     """True if a node satisfies the constraints of a service, whatever its availability."""
-    placement = service["Spec"]["TaskTemplate"].get("Placement") or {}
-    return all(constraints.satisfies(node, constraint) for constraint in placement.get("Constraints") or [])
+    return all(constraints.satisfies(node, text) for text in constraints.list_constraints(service["Spec"]))
 
 
 def list_alive(tasks: Sequence[ApiObject], nodes: Sequence[ApiObject]) -> list[ApiObject]:

@@ -14,7 +14,8 @@ from azure_swarm.boot import host_names
 from azure_swarm.engine_api import ApiObject, constraints, disk
 from azure_swarm.engine_api.nodes import read_hostname
 from azure_swarm.providers import kit
-from azure_swarm.providers.swarm.services import judgement
+from azure_swarm.providers.swarm.services import convergence, judgement
+from azure_swarm.providers.swarm.transport.cluster import Cluster
 
 Specs = Mapping[str, ApiObject]
 """The role and labels of nodes by host (Engine API: NodeSpec)."""
@@ -62,7 +63,81 @@ class SwarmMove(Move):
         )
 
 
-def expect_silent(nodes: Sequence[ApiObject], hosts: Specs) -> list[ApiObject]:
+@dataclasses.dataclass(frozen=True)
+class EarlyMove(Move):
+    """A service that must leave a volume behind before `AttachedDisk` has copied that."""
+
+    def __str__(self) -> str:
+        return f"{super().__str__()} (it would move along after an 'up' in which that node answers and stays as it is)"
+
+
+@dataclasses.dataclass(frozen=True)
+class DiskLoss(Move):
+    """A service that no longer follows the disk with its volume."""
+
+    reason: str = ""
+
+    def __str__(self) -> str:
+        return (
+            f"Service '{self.service}' has volume '{self.data}' on the disk for volumes, but after this change "
+            f"{self.reason}, so it can start where the volume is empty, such as on '{self.place}'"
+        )
+
+
+async def check_placement(cluster: Cluster, context: kit.Context, service: ApiObject | None, spec: ApiObject) -> None:
+    """Raise a `ResourceError` if the constraints in a new spec would take a service from its volumes."""
+    placement = spec["TaskTemplate"].get("Placement")
+    if service is None or not service["Spec"] or not constraints.list_local_volumes(service["Spec"]):
+        return
+    if kit.contains_unknown(placement):
+        return
+    live, tasks, nodes = await convergence.read_service(cluster, service["ID"])
+    kept = disk.list_volumes(spec)
+    moves = list[Move]()
+    for move in list_moves(live, placement, tasks, nodes, nodes, kept if disk.follows(spec) else []):
+        if disk.follows(live["Spec"]) and move.data in kept and move.place:
+            reason = disk.explain_absence(spec)
+            moves.append(DiskLoss(move.service, move.data, move.home, move.place, must=True, reason=reason))
+        else:
+            moves.append(move)
+    refuse_losses(moves, cluster.allow_data_loss, context.warn)
+
+
+async def check_disk_host(cluster: Cluster, context: kit.Context, services: Sequence[ApiObject], host: str) -> None:
+    """Raise a `ResourceError` if services that follow the disk to a host would leave a folder behind."""
+    placement = {"Constraints": [f"node.hostname=={host}"]}
+    moves = []
+    for service in services:
+        live, tasks, nodes = await convergence.read_service(cluster, service["ID"])
+        moves += list_moves(live, placement, tasks, nodes, nodes, disk.list_volumes(live["Spec"]))
+    refuse_losses(moves, cluster.allow_data_loss, context.warn)
+
+
+def list_node_moves(
+    service: ApiObject,
+    tasks: Sequence[ApiObject],
+    nodes: Sequence[ApiObject],
+    before: Specs,
+    after: Specs,
+    moving: Sequence[str],
+) -> list[Move]:
+    """List the data that a service leaves behind, or may, after a change of the program's hosts."""
+    expected = _expect_silent(nodes, before)
+    planned = _plan_nodes(expected, before, after)
+    moves = list_moves(service, service["Spec"]["TaskTemplate"].get("Placement"), tasks, expected, planned)
+    # Nodes change before the disk comes. A task that moves then begins with an empty volume, which would be copied.
+    unsuited = [read_hostname(node) for node in planned if not judgement.suits(service, node)]
+    ready = [read_hostname(node) for node in nodes if constraints.is_ready(node)]
+    early = [
+        EarlyMove(**dataclasses.asdict(move))
+        for move in moves
+        if move.data in moving and move.must and (move.home in unsuited or move.home not in ready)
+    ]
+    others = [move for move in moves if move.data not in moving]
+    return others if disk.follows(service["Spec"]) else [*others, *early]
+
+
+def _expect_silent(nodes: Sequence[ApiObject], hosts: Specs) -> list[ApiObject]:
     """Return the nodes as if the silent ones of these hosts were ready: they may be restarting, and have their data."""
     ready = [read_hostname(node) for node in nodes if constraints.is_ready(node)]
 
@@ -73,7 +148,7 @@ def expect_silent(nodes: Sequence[ApiObject], hosts: Specs) -> list[ApiObject]:
     return [{**node, "Status": {**node["Status"], "State": "ready"}} if may_return(node) else node for node in nodes]
 
 
-def plan_nodes(nodes: Sequence[ApiObject], before: Specs, after: Specs) -> list[ApiObject]:
+def _plan_nodes(nodes: Sequence[ApiObject], before: Specs, after: Specs) -> list[ApiObject]:
     """Return the nodes that the swarm has after a change of the program's hosts. Nodes that others added stay."""
     living = [node for node in nodes if constraints.is_ready(node)]
     successors = {host_names.strip_generation(host) for host in after}

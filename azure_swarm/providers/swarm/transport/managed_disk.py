@@ -9,8 +9,9 @@ from typing import Any
 from azure_swarm.providers import kit
 from azure_swarm.providers.swarm.transport import resource_manager, waiting
 
-_MACHINES, _DISKS = "2024-11-01", "2024-03-02"
-"""The versions of Azure's API."""
+VERSION = "2024-03-02"
+"""The version of Azure's API for disks and snapshots."""
+_MACHINES = "2024-11-01"
 _SECONDS = 600
 _Disks = list[dict[str, Any]]
 
@@ -23,7 +24,7 @@ class ManagedDisk:
 
     async def read(self) -> kit.Plain:
         """Return what Azure says of it."""
-        return await self._azure.send("GET", self._id, version=_DISKS)
+        return await self._azure.send("GET", self._id, version=VERSION)
 
     async def find_machine(self) -> str:
         """Return the id of the machine that has the disk; empty if none has it."""
@@ -38,17 +39,35 @@ class ManagedDisk:
         disk, host = (f"in zone {name}" if name else "in no zone" for name in (own, zone))
         return f"the disk is {disk}, and the host {host}"
 
-    async def copy_from(self, source_id: str, location: str, **more: object) -> None:
-        """Create it from a disk or a snapshot, unless it exists. What Azure still copies can be used already."""
-        data = {"createOption": "Copy", "sourceResourceId": source_id}
-        body = {"location": location, "properties": {"creationData": data, **more}}
-        await self._azure.send("PUT", self._id, body, version=_DISKS)
-        await self._await_end(self._id, _DISKS)
+    async def take_snapshot(self, snapshot_id: str) -> kit.Plain:
+        """Create a snapshot that stores only what has changed since the last one, and return what Azure says of it."""
+        body = _make_copy(self._id, incremental=True) | {"location": (await self.read())["location"]}
+        await self._azure.send("PUT", snapshot_id, body, version=VERSION)
+        return await self._await_end(snapshot_id, VERSION)
+
+    async def create_from(self, snapshot_id: str, model: "ManagedDisk") -> None:
+        """Create the disk from a snapshot, so that any machine can have it that can have the model."""
+        found = await model.read()
+        place = {"location": found["location"], "sku": {"name": found["sku"]["name"]}}
+        if found.get("zones"):
+            place["zones"] = found["zones"]
+        await self._azure.send("PUT", self._id, _make_copy(snapshot_id) | place, version=VERSION)
+        await self._await_end(self._id, VERSION)
+
+    async def exists(self) -> bool:
+        """True if Azure has it."""
+        try:
+            await self.read()
+        except resource_manager.RequestRefused as error:
+            if not error.is_gone:
+                raise
+            return False
+        return True
 
     async def delete(self) -> None:
         """Delete it, if it is there."""
         try:
-            await self._azure.send("DELETE", self._id, version=_DISKS)
+            await self._azure.send("DELETE", self._id, version=VERSION)
         except resource_manager.RequestRefused as error:
             if not error.is_gone:
                 raise
@@ -71,18 +90,24 @@ class ManagedDisk:
         await self._azure.send("PATCH", machine_id, {"properties": storage}, version=_MACHINES)
         await self._await_end(machine_id, _MACHINES)
 
-    async def _await_end(self, resource_id: str, version: str) -> None:
-        """Wait until Azure has made a change."""
+    async def _await_end(self, resource_id: str, version: str) -> kit.Plain:
+        """Wait until Azure has made a change, and return the resource."""
 
-        async def probe(waiter: waiting.Waiter) -> bool | None:
+        async def probe(waiter: waiting.Waiter) -> kit.Plain | None:
             found = await self._azure.send("GET", resource_id, version=version)
             waiter.last_seen = found["properties"]["provisioningState"]
             if waiter.last_seen == "Failed":
                 raise kit.ResourceError(f"Azure could not change {resource_id}.")
-            return waiter.last_seen == "Succeeded" or None
+            return found if waiter.last_seen == "Succeeded" else None
 
-        await waiting.wait_for(f"Azure to change {resource_id}", probe, seconds=_SECONDS)
+        return await waiting.wait_for(f"Azure to change {resource_id}", probe, seconds=_SECONDS)
 
     async def stop(self, machine_id: str) -> None:
         """Stop a machine that hangs, so that it writes no more."""
         await self._azure.send("POST", f"{machine_id}/deallocate", version=_MACHINES)
+
+
+def _make_copy(source_id: str, **more: object) -> kit.Plain:
+    """Return the request for a copy that nobody can download."""
+    closed = {"networkAccessPolicy": "DenyAll", "publicNetworkAccess": "Disabled"}
+    return {"properties": {"creationData": {"createOption": "Copy", "sourceResourceId": source_id}, **closed, **more}}

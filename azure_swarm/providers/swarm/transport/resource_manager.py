@@ -53,6 +53,21 @@ class ResourceManager:
                 status, headers, answer = await asyncio.to_thread(self._ask, "GET", headers["Location"])
         return answer
 
+    async def list_all(self, path: str, *, version: str) -> list[kit.Plain]:
+        """List resources, from all pages; none if their resource group does not exist. Raise a `RequestRefused`."""
+        items = list[kit.Plain]()
+        url = f"{path}?api-version={version}"
+        while url:
+            try:
+                _, _, page = await asyncio.to_thread(self._ask, "GET", url)
+            except RequestRefused as error:
+                if error.is_gone and not items:
+                    return []
+                raise
+            items += page["value"]
+            url = page.get("nextLink") or ""
+        return items
+
     def _ask(self, method: str, url: str, body: kit.Plain | None = None) -> tuple[int, Any, kit.Plain]:
         """Send one request, with repetitions if Azure is busy; return status, headers and answer."""
         from azure.core import exceptions

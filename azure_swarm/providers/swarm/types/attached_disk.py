@@ -1,9 +1,10 @@
 """AttachedDisk: the disk with the volumes, on the host whose services use it."""
 
+from azure_swarm.engine_api import disk
 from azure_swarm.providers import kit
 from azure_swarm.providers.kit import Plain
 from azure_swarm.providers.swarm.services.disk_move import DiskMove
-from azure_swarm.providers.swarm.transport import azure_login, resource_manager
+from azure_swarm.providers.swarm.transport import azure_login, resource_manager, snapshots
 from azure_swarm.providers.swarm.transport.cluster import Cluster, ClusterSource
 
 
@@ -21,8 +22,12 @@ class AttachedDisk(kit.ResourceType):
         "services": kit.Property("object", "The volumes on the disk, by the service that uses them.", required=True),
     }
 
-    def __init__(self, cluster: ClusterSource) -> None:
-        self._cluster, self._azure = cluster, resource_manager.ResourceManager()
+    def __init__(
+        self, cluster: ClusterSource, azure: resource_manager.ResourceManager, precaution: snapshots.Precaution
+    ) -> None:
+        self._cluster = cluster
+        self._azure = azure
+        self._precaution = precaution
 
     async def find_drift(
         self, context: kit.Context, resource_id: str, state: Plain, inputs: Plain
@@ -46,12 +51,13 @@ class AttachedDisk(kit.ResourceType):
 
     async def preview_update(self, context: kit.Context, state: Plain, inputs: Plain) -> Plain:
         """Say which services stop. Refuse volumes that do not fit."""
+        _warn_of_new_names(context, state, inputs)
         await self._cluster.try_read(lambda cluster: self._make_move(cluster, context, inputs).announce())
         return self.predict_update(state, inputs)
 
     async def create(self, context: kit.Context, inputs: Plain) -> kit.CreateResult:
         """Bring the disk to its host, with all volumes."""
-        await self._make_move(self._cluster.get(), context, inputs).perform()
+        await self._make_move(self._cluster.get(), context, inputs).perform(self._precaution)
         return kit.CreateResult(inputs["diskId"], {})
 
     async def read(self, context: kit.Context, resource_id: str, state: Plain) -> kit.ReadResult | None:
@@ -60,8 +66,21 @@ class AttachedDisk(kit.ResourceType):
 
     async def update(self, context: kit.Context, resource_id: str, state: Plain, inputs: Plain) -> Plain:
         """Do the same."""
-        await self._make_move(self._cluster.get(), context, inputs).perform()
+        _warn_of_new_names(context, state, inputs)
+        await self._make_move(self._cluster.get(), context, inputs).perform(self._precaution)
         return {}
 
     async def delete(self, context: kit.Context, resource_id: str, state: Plain) -> None:
         """Leave the disk where it is: services that have used it go on."""
+
+
+def _warn_of_new_names(context: kit.Context, state: Plain, inputs: Plain) -> None:
+    """Warn if volumes go while others come, as after a new name for their application."""
+    before = disk.collect_volumes(state["services"])
+    after = disk.collect_volumes(inputs["services"])
+    if before - after and after - before:
+        context.warn(
+            f"No service has {', '.join(sorted(before - after))} any more, and {', '.join(sorted(after - before))} "
+            "does not get its files. They stay on the disk: to go on with them, give the volume its old name with "
+            "'name:' in the compose file."
+        )

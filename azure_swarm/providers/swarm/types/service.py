@@ -5,10 +5,11 @@ import math
 from collections.abc import Mapping, Sequence
 from typing import Any
 
-from azure_swarm.engine_api import comparison, constraints, disk, names
+from azure_swarm.engine_api import comparison, constraints, names
 from azure_swarm.providers import kit
 from azure_swarm.providers.kit import Plain
 from azure_swarm.providers.swarm.services import changes, convergence, images, judgement, networks, ports, volumes
+from azure_swarm.providers.swarm.transport import snapshots
 from azure_swarm.providers.swarm.transport.cluster import Cluster, ClusterSource, ignore_missing
 from azure_swarm.providers.swarm.types import objects
 
@@ -38,6 +39,7 @@ class Service(kit.ResourceType):
             "username, password and serveraddress of the registry; default none. No task restarts for it.",
             secret=True,
         ),
+        "diskId": kit.Property("string", "The disk with its volumes, which gets a snapshot before the tasks restart."),
         "timeoutSeconds": kit.Property(
             "integer",
             "How long to wait for the tasks; `custom_timeouts` override it, and apply to this wait alone.",
@@ -48,8 +50,9 @@ class Service(kit.ResourceType):
     # `_read_outputs` leaves out what was deferred.
     applied = ("spec",)
 
-    def __init__(self, cluster: ClusterSource) -> None:
+    def __init__(self, cluster: ClusterSource, precaution: snapshots.Precaution) -> None:
         self._cluster = cluster
+        self._precaution = precaution
         self._images = images.Images()
         # The published ports of the program's services, by name.
         self._ports: dict[str, Sequence[ports.Port]] = {}
@@ -133,7 +136,7 @@ class Service(kit.ResourceType):
                 await self._images.pin(context, cluster, inputs, inputs["spec"])
                 return None
             live = existing["Spec"]
-            await _refuse_losses(cluster, context, existing, inputs["spec"])
+            await volumes.check_placement(cluster, context, existing, inputs["spec"])
             if _get_mode(inputs["spec"]) not in ("", _get_mode(live)):
                 context.warn(
                     f"Service '{inputs['name']}' is deleted and created again, since swarm cannot change its mode from "
@@ -157,7 +160,7 @@ class Service(kit.ResourceType):
             await self._find_ids(cluster, inputs)
             await self._warn_of_moves(cluster, context, inputs)
             live = await _find_live_spec(cluster, state["serviceId"])
-            await _refuse_losses(cluster, context, {"ID": state["serviceId"], "Spec": live}, inputs["spec"])
+            await volumes.check_placement(cluster, context, {"ID": state["serviceId"], "Spec": live}, inputs["spec"])
             await self._images.pin(context, cluster, inputs, inputs["spec"], live)
             before, after = state.get("registryAuth"), inputs.get("registryAuth")
             # An unknown password is a new one.
@@ -220,9 +223,11 @@ class Service(kit.ResourceType):
         Ports of other services come last, once this one runs.
         """
         cluster = self._cluster.get()
-        await _refuse_losses(cluster, context, service, inputs["spec"])
+        await volumes.check_placement(cluster, context, service, inputs["spec"])
         spec = names.replace_references(inputs["spec"], await self._find_ids(cluster, inputs))
         spec = await self._images.pin(context, cluster, inputs, spec, service and service["Spec"])
+        if "diskId" in inputs and service and service["Spec"] and changes.restarts_tasks(spec, service["Spec"]):
+            await self._precaution.take(context, inputs["diskId"])
         moves = await self._find_moves(cluster, inputs["name"], spec)
         if moves:
             first = ports.remove_ports(spec, [move.port for move in moves])
@@ -338,18 +343,6 @@ async def _find_live_spec(cluster: Cluster, service_id: str) -> Plain | None:
     """Return the spec of a service as it was when this run first looked."""
     services = await cluster.read_shared("/services", math.inf)
     return next((service["Spec"] for service in services if service["ID"] == service_id), None)
-
-
-async def _refuse_losses(cluster: Cluster, context: kit.Context, service: Plain | None, spec: Plain) -> None:
-    """Raise a `ResourceError` if new constraints would take a service from its volumes."""
-    placement = spec["TaskTemplate"].get("Placement")
-    if service is None or not service["Spec"] or not constraints.list_local_volumes(service["Spec"]):
-        return
-    if not kit.contains_unknown(placement):
-        live, tasks, nodes = await convergence.read_service(cluster, service["ID"])
-        moving = disk.list_volumes(spec) if disk.follows(spec) else []
-        moves = volumes.list_moves(live, placement, tasks, nodes, nodes, moving)
-        volumes.refuse_losses(moves, cluster.allow_data_loss, context.warn)
 
 
 async def _update(

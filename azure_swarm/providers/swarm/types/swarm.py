@@ -230,20 +230,10 @@ async def _check_change(cluster: Cluster, context: kit.Context, inputs: Plain, s
     await cluster.list_nodes()
     services, tasks, nodes = [await cluster.request("GET", path) or [] for path in ("/services", "/tasks", "/nodes")]
     before = {} if state is None else state.get("nodes") or wanted
-    nodes = volumes.expect_silent(nodes, before)
-    planned = volumes.plan_nodes(nodes, before, wanted)
-    moves = [
-        move
-        for service in services
-        for move in volumes.list_moves(
-            service,
-            service["Spec"]["TaskTemplate"].get("Placement"),
-            tasks,
-            nodes,
-            planned,
-            inputs.get("movingVolumes") or (),
-        )
-    ]
+    moving = inputs.get("movingVolumes") or ()
+    moves = []
+    for service in services:
+        moves += volumes.list_node_moves(service, tasks, nodes, before, wanted, moving)
     volumes.refuse_losses(moves, cluster.allow_data_loss, context.warn)
 
 

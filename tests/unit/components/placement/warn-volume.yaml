@@ -5,5 +5,5 @@ volumes: {data: {}}
 refusal: ""
 warnings:
   - >-
-    ComposeStack 'shop': service 'store' keeps volume 'shop_data' on the disk of each host that runs it, since it cannot
-    run, or does not fit, where the disk for volumes is. The data goes with its host.
+    ComposeStack 'shop': service 'store' keeps volume 'shop_data' on the disk of each host that runs it, since it, or
+    a service with the same volume, cannot run or does not fit where the disk is. The data goes with its host.
