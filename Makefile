@@ -62,7 +62,7 @@ stack = $(run_$(CLOUD)) $(python) -m tools.operate $@ --stack $(STACK) --cloud $
 .DEFAULT_GOAL := help
 .PHONY: help setup up preview promote rollback refresh down sleep wake status page doctor audit reboot restart unlock ssh exec logs \
 	clean-registry backup backups restore forward context context-rm ssh-config url completion names record arm policy cost \
-	goldens check unit test smoke test-all test-parts test-edits test-suites test-kernel test-day-two fuzz simulate bench mutants lock audit-deps
+	goldens check unit test smoke test-all test-parts test-edits test-suites test-kernel test-day-two test-disasters fuzz simulate bench mutants lock audit-deps
 
 help: ## Show this help
 	@echo "make TARGET [STACK=dev|test|prod] [CLOUD=sandbox|azure]; the defaults are STACK=dev CLOUD=sandbox"
@@ -241,6 +241,9 @@ test-kernel: ## Test the sandbox on an ordinary kernel in a virtual machine (4 t
 
 test-day-two: setup ## Change everything and follow the runbooks under load, and write docs/day-two.md (about an hour)
 	@$(python) -m pytest tests/day_two
+
+test-disasters: setup ## Lose hosts, managers and data under a PostgreSQL that is written to, and write docs/disasters.md (under 20 minutes)
+	@$(python) -m pytest -x tests/disasters
 
 fuzz: ## Load damaged files, and compare random ones with Docker's client and Compose (SEED=n: repeat a run, CASES=n: how many)
 	@tools/setup/run venv

@@ -1,0 +1,67 @@
+"""A small prod that runs PostgreSQL, and a client that writes there during each disaster."""
+
+import contextlib
+import pathlib
+import shutil
+import time
+from collections.abc import Iterator
+
+import pytest
+
+from tests.disasters import page, writer
+from tests.e2e import environment
+
+_SETTINGS = {"workers": 2, "storageDiskGib": 1, "addressSpace": "10.125.0.0/16"}
+
+
+class Ledger:
+    """The environment, and the client of the present disaster."""
+
+    client: writer.Writer
+
+    def __init__(self, env: environment.Environment) -> None:
+        self.env = env
+        self._disasters = 0
+        self._backed_up: set[int] | None = None
+
+    @contextlib.contextmanager
+    def survives(self, disaster: str) -> Iterator[None]:
+        """Write rows before, during and after a disaster. Require that the confirmed ones are there, and note it."""
+        self._disasters += 1
+        self._backed_up = None
+        self.client = writer.Writer(self.env.address, first=self._disasters * 10**6)
+        with self.client:
+            self.client.wait_for_more()
+            before = writer.read_rows(self.client.address)
+            began = time.monotonic()
+            yield
+            self.client.address = self.env.address
+            seconds = time.monotonic() - began
+            self.client.wait_for_more()
+        after = writer.read_rows(self.client.address)
+        confirmed = before | {*self.client.confirmed}
+        lost = confirmed - after
+        assert not lost & (self._backed_up or confirmed)
+        assert self.env.changes() == {}
+        counts = map(len, (before, confirmed - before, confirmed & after, lost))
+        page.write(page.Row(disaster, *counts, self.client.silent_seconds, seconds))
+
+    def back_up(self) -> None:
+        """Take a backup, and write more. Only rows that are confirmed from now on may be lost."""
+        self._backed_up = writer.read_rows(self.client.address)
+        self.env.make("backup")
+        self.client.wait_for_more()
+
+
+@pytest.fixture(scope="session")
+def ledger(tmp_path_factory: pytest.TempPathFactory) -> Iterator[Ledger]:
+    """Prod with its zones, protection and locks, and two workers."""
+    with environment.create(tmp_path_factory.mktemp("disasters"), "azsw-disasters", _SETTINGS, "prod") as env:
+        shutil.copytree(pathlib.Path(__file__).parent / "ledger", env.folder / "examples/ledger")
+        env.pulumi("config", "set", "--path", "applications[0]", "ledger=examples/ledger/compose.yaml")
+        try:
+            env.make("up")
+            yield Ledger(env)
+        finally:
+            # `make down` keeps what is protected, and the backups.
+            env.shell("sandbox/run .venv/bin/python -m sandbox.sweep")

@@ -1,0 +1,95 @@
+"""The disasters of docs/disasters.md, one after the other in one environment. Each is met as that page says."""
+
+import json
+
+from azure_swarm.engine_api import disk
+from tests.day_two import runbooks
+from tests.e2e import environment, mishaps
+
+VOLUME = "ledger_data"
+
+
+def test_every_worker_is_replaced(ledger) -> None:
+    env = ledger.env
+    workers = {env.find("worker-0"), env.find("worker-1")}
+    env.configure(workerSize="Standard_D8as_v5")
+
+    with ledger.survives("every worker replaced"):
+        env.make("up")
+
+    assert workers.isdisjoint(env.containers())
+
+
+def test_an_up_is_killed_while_the_disk_moves(ledger) -> None:
+    env = ledger.env
+    env.configure(storageHost="worker-1")
+
+    with ledger.survives("an `up` killed while the disk moves"):
+        with env.running_up() as run:
+            run.wait_for_output("moving the disk to worker-1-")
+        runbooks.follow_doctor(env, "waits for the disk")
+
+    assert [task["Node"].rpartition("-")[0] for task in env.tasks("ledger_db")] == ["worker-1"]
+
+
+def test_the_host_with_the_data_is_lost(ledger) -> None:
+    env = ledger.env
+    host = env.tasks("ledger_db")[0]["Node"].rpartition("-")[0]
+
+    with ledger.survives("the host with the data lost"):
+        mishaps.delete_machine(env, host)
+        env.make("refresh")
+        env.make("up")
+
+
+def test_the_disk_is_full(ledger) -> None:
+    env = ledger.env
+    host = env.tasks("ledger_db")[0]["Node"]
+
+    with ledger.survives("the disk full"):
+        environment.docker("exec", f"{env.prefix}-{host}", "sh", "-c", f"! cat /dev/zero >{disk.FOLDER}/{VOLUME}/dump")
+        ledger.client.wait_for_silence()
+        runbooks.follow_doctor(env, "The disk with the volumes is 100% full")
+
+
+def test_a_volume_is_deleted_and_restored(ledger) -> None:
+    env = ledger.env
+    host = env.tasks("ledger_db")[0]["Node"]
+
+    with ledger.survives("a volume deleted, and restored"):
+        ledger.back_up()
+        # PostgreSQL may create a file meanwhile.
+        deletion = f"until rm -rf {disk.FOLDER}/{VOLUME}; do :; done"
+        environment.docker("exec", f"{env.prefix}-{host}", "sh", "-c", deletion)
+        ledger.client.wait_for_silence()
+        env.make("restore", f"VOLUME={VOLUME}")
+
+
+def test_all_managers_are_lost(ledger) -> None:
+    env = ledger.env
+    swarm_id = env.swarm_id()
+
+    with ledger.survives("all managers lost"):
+        for number in range(3):
+            mishaps.delete_machine(env, f"manager-{number}")
+        env.make("refresh", "FORCE=1")
+        for worker in ("worker-0", "worker-1"):
+            env.make("ssh", f"HOST={worker}", "CMD=docker swarm leave")
+        env.make("up")
+
+    assert env.swarm_id() != swarm_id
+
+
+def test_a_new_environment_begins_with_a_snapshot(ledger) -> None:
+    env = ledger.env
+    env.configure(protect=False, lock=False)
+    env.make("up")
+
+    with ledger.survives("the environment destroyed, and a new one from a snapshot"):
+        ledger.back_up()
+        env.make("down")
+        assert env.containers() == []
+        newest = json.loads(env.make("backups", "JSON=1"))[0]
+        env.pulumi("stack", "init")
+        env.configure(storageSource=newest["id"], protect=True, lock=True)
+        env.make("up")
