@@ -169,7 +169,7 @@ def test_a_volume_of_a_host_takes_the_place_of_an_empty_folder_and_of_nothing_el
 
     assert front.run(f"cd {disk.FOLDER} && cat empty/file used/file").split() == ["host", "disk"]
     assert [*left] == ["used"]
-    assert front.run(f"cat /var/lib/docker/volumes/{left['used']}/_data/file") == "host\n"
+    assert front.run(f"cat /var/lib/docker/volumes/{left['used']}/_data/file") == "host"
 
 
 def test_the_disk_follows_its_host(environment: Environment) -> None:
