@@ -16,6 +16,9 @@ def test_the_first_preview_after_a_refresh_is_clean(tmp_path: pathlib.Path, monk
 
     assert project.run("refresh", "--yes", "--skip-preview").returncode == 0
     assert project.run("preview", "--expect-no-changes").returncode != 0, "Pulumi's own refresh is enough"
+    # The command sets it for this process, and so for later tests.
+    monkeypatch.setenv("AZURE_SWARM_FORCE", "")
+
     assert commands.refresh(pulumi_cli.Cli("test"), commands.Cloud.SANDBOX, force=True) == 0
 
     project.preview("--expect-no-changes")
