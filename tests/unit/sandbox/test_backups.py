@@ -79,12 +79,12 @@ def test_backups_are_taken_and_listed(stack: FakePulumi, capsys: pytest.CaptureF
 
 def test_only_older_backups_of_the_stack_are_deleted(sandbox, stack, capsys) -> None:
     sandbox.create("ResourceGroup", {**_PLACED, "resourceGroupName": "azure-swarm-prod-net-backups"})
-    add_snapshots(sandbox, "azure-swarm-prod-net-backups", "for-the-audit", "prod-20260101-0", "prod-20260102-0")
+    add_snapshots(sandbox, "azure-swarm-prod-net-backups", "prod-for-audit", "prod-20260101-0", "prod-20260102-0")
 
     (taken,) = run(capsys, backups.back_up, stack, "sandbox", "2")
 
     names = [backup["name"] for backup in run(capsys, backups.print_backups, stack, "sandbox")]
-    assert names == [taken["name"], "prod-20260102-0", "for-the-audit"]
+    assert names == [taken["name"], "prod-20260102-0", "prod-for-audit"]
 
 
 def test_a_run_takes_one_snapshot_and_keeps_five(sandbox, stack, capsys) -> None:

@@ -7,6 +7,7 @@ that an `up` takes are beside the disk, and go with it.
 import asyncio
 import dataclasses
 import datetime
+import re
 
 from azure_swarm.providers import kit
 from azure_swarm.providers.swarm.transport import managed_disk, resource_manager
@@ -59,13 +60,13 @@ async def back_up(azure: resource_manager.ResourceManager, disk_id: str, stack: 
 async def _take(
     azure: resource_manager.ResourceManager, disk_id: str, group_id: str, prefix: str, keep: int | None
 ) -> Snapshot:
-    """Take a snapshot, and delete older ones whose names begin like its own. Those that people have named stay."""
+    """Take a snapshot, and delete older ones with its prefix and a time. Those that people have named stay."""
     name = f"{prefix}-{datetime.datetime.now(datetime.UTC):%Y%m%d-%H%M%S}"
     snapshot_id = f"{_make_path(group_id)}/{name}"
     taken = await managed_disk.ManagedDisk(azure, disk_id).take_snapshot(snapshot_id)
     if keep is not None:
         others = [other for other in await list_snapshots(azure, group_id) if other.name != name]
-        older = [other for other in others if other.name.rsplit("-", 2)[0] == prefix]
+        older = [other for other in others if re.fullmatch(rf"{re.escape(prefix)}-\d{{8}}-\d+", other.name)]
         for snapshot in older[keep - 1 :]:
             await managed_disk.ManagedDisk(azure, snapshot.id).delete()
     return Snapshot(name, snapshot_id, taken["properties"]["timeCreated"])
