@@ -3,24 +3,17 @@
 import asyncio
 import json
 import urllib.parse
-from collections.abc import Callable, Iterator, Mapping
+from collections.abc import Iterator, Mapping
 from typing import Any
 
 from azure_swarm.providers import kit
+from azure_swarm.providers.swarm import plugin
 from azure_swarm.providers.swarm.transport.cluster import Cluster, ClusterSource, ResolveImage
 from azure_swarm.providers.swarm.transport.hosts import EngineError
-from azure_swarm.providers.swarm.types import content, network, service, swarm
 from tests.sandbox.compose import real_engine
 
 # What sshd says in each connection.
 _CONNECTION = "SSH_CONNECTION='127.0.0.1 50000 127.0.0.1 22'"
-_TYPES: dict[str, Callable[[ClusterSource], kit.ResourceType]] = {
-    "Network": network.Network,
-    "Config": content.Config,
-    "Secret": content.Secret,
-    "Service": service.Service,
-    "Swarm": swarm.Swarm,
-}
 
 
 class HttpEngine:
@@ -75,7 +68,7 @@ class Run:
     """One run of Pulumi on the engine: the provider's types, and the messages that they log."""
 
     def __init__(self, source: ClusterSource) -> None:
-        self.types = {kind: make(source) for kind, make in _TYPES.items()}
+        self.types = {kind.token.rpartition(":")[2]: kind for kind in plugin.make_plugin(source).types}
         self.messages: list[str] = []
 
     def context(self) -> kit.Context:
