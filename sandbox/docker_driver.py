@@ -29,7 +29,8 @@ from sandbox.local_engine import ContainerEnded, LocalEngine, LocalEngineError
 from sandbox.store import Record, Store
 from sandbox.topology import Topology
 
-_START_SECONDS = 60
+# Azurite has needed more than a minute on a busy machine. A request to the engine may take two.
+_START_SECONDS = 110
 # A machine that has not shut down by then is killed.
 _STOP_SECONDS = 60
 
