@@ -14,4 +14,5 @@ def dev(tmp_path_factory: pytest.TempPathFactory) -> Iterator[environment.Enviro
     """One manager and two workers, separate from the developer's own sandbox."""
     folder = pathlib.Path(tmp_path_factory.mktemp("dev"))
     with environment.create(folder, f"azsw-e2e-{os.getpid()}", {}) as env:
+        environment.check_health_seldom(env.folder / "examples")
         yield env

@@ -6,6 +6,7 @@ import functools
 import json
 import os
 import pathlib
+import re
 import signal
 import subprocess
 import urllib.parse
@@ -279,6 +280,17 @@ def copy_checkout(folder: pathlib.Path) -> pathlib.Path:
     checkout.copy(copy)
     (copy / ".venv").symlink_to(CHECKOUT / ".venv")
     return copy
+
+
+def check_health_seldom(examples: pathlib.Path) -> None:
+    """Let the shop's tasks be checked twice a minute once they are healthy.
+
+    Each check starts runc. At the example's pace, three idle environments take half of a machine with two cores.
+    """
+    file = examples / "shop/compose.yaml"
+    text, count = re.subn(r"\n( +)interval: \d+s", r"\n\1interval: 30s\n\1start_interval: 1s", file.read_text())
+    assert count, f"{file} has no health check"
+    file.write_text(re.sub(r"start_period: \d+s", "start_period: 60s", text))
 
 
 def sweep(environment: Environment) -> None:

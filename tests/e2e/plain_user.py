@@ -69,6 +69,7 @@ def create(folder: pathlib.Path) -> Iterator[PlainUser]:
     user = PlainUser(folder / "home")
     cache = pathlib.Path(os.environ.get("AZURE_SWARM_CACHE") or pathlib.Path.home() / ".cache/azure-swarm")
     copy = environment.copy_checkout(user.home).rename(user.home / CHECKOUT)
+    environment.check_health_seldom(copy / "examples")
     own = user.home / ".cache/azure-swarm"
     own.mkdir(parents=True)
     for name in ("toolchain", "images"):

@@ -27,6 +27,7 @@ class Laptop:
         self._release, self._files, self._examples = release, folder / "checkout", folder / "examples"
         releases.unpack_files(release, folder / "release")
         shutil.move(folder / "release/examples", self._examples)
+        environment.check_health_seldom(self._examples)
         self._program = folder / "release"
         self.env = Environment(self._files, folder / "sandbox", "azsw-upgrade", "prod")
 
