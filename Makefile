@@ -15,7 +15,7 @@ ifeq ($(if $(filter azure,$(CLOUD)),$(filter-out azure-swarm-%,$(shell docker co
 export DOCKER_HOST ?= unix:///var/run/docker.sock
 endif
 endif
-# `make up refresh` is meant in this order, also with -j. Only the suites of `test-all` run in parallel.
+# `make up refresh` is meant in this order, also with -j. Only the suites of tests run in parallel.
 ifeq ($(filter test-suites,$(MAKECMDGOALS)),)
 .NOTPARALLEL:
 endif
@@ -62,7 +62,7 @@ stack = $(run_$(CLOUD)) $(python) -m tools.operate $@ --stack $(STACK) --cloud $
 .DEFAULT_GOAL := help
 .PHONY: help setup up preview promote rollback refresh down sleep wake status page doctor audit reboot restart unlock ssh exec logs \
 	clean-registry backup backups restore forward context context-rm ssh-config url completion names record arm policy cost \
-	goldens check unit test smoke test-all test-parts test-edits test-suites test-kernel test-day-two test-disasters fuzz simulate bench mutants lock audit-deps
+	goldens check unit test smoke test-ci test-long test-all test-edits test-suites test-kernel test-day-two test-disasters fuzz simulate bench mutants lock audit-deps
 
 help: ## Show this help
 	@echo "make TARGET [STACK=dev|test|prod] [CLOUD=sandbox|azure]; the defaults are STACK=dev CLOUD=sandbox"
@@ -216,23 +216,25 @@ test: check setup ## Run `check` and `smoke` on your machine (5 to 10 minutes)
 smoke: setup ## Take a small environment from `up` to `down` under load; on Azure it asks before it spends money
 	@$(run_$(CLOUD)) $(python) -m tests.smoke --stack $(STACK) --cloud $(CLOUD)
 
-test-all: test ## Run `test` and the other test suites (25 to 45 minutes)
-	@$(MAKE) --no-print-directory -j 3 test-parts test-edits test-suites
-	@$(MAKE) --no-print-directory test-kernel
+test-ci: test ## Run `test` and the other test suites, without the long proofs (30 to 60 minutes)
+	@$(MAKE) --no-print-directory -j 2 test-edits test-suites marked='not long'
 
-# What only the registry of blobs needs, beside other tests: on a clean machine this takes some minutes.
-test-parts:
+test-long: setup ## Run the long proofs, which CONTRIBUTING.md lists (30 to 60 minutes)
 	@sandbox/images/build blobs
 	@tools/setup/judge registry >/dev/null
+	@$(MAKE) --no-print-directory -j 2 test-edits test-suites marked=long
+	@$(MAKE) --no-print-directory test-kernel
+
+test-all: test-ci test-long ## Run `test-ci` and `test-long`
 
 # In a process of its own: updates that it kills leave Pulumi's tasks behind, which has crashed Python in later tests.
 # MAKEFLAGS would tell each `make` of a test about jobs that it cannot share.
 test-edits:
-	@env -u MAKEFLAGS $(python) -m pytest -q tests/upgrade tests/edits tests/simulation
+	@env -u MAKEFLAGS $(python) -m pytest -q -m '$(marked)' tests/upgrade tests/edits tests/simulation
 
-# These tests mostly wait, so run three files in parallel, the longest first.
+# These tests wait about half of their time, so run three files in parallel.
 test-suites:
-	@env -u MAKEFLAGS $(python) -m pytest -p tests.progress -n 3 --dist loadfile --no-loadscope-reorder \
+	@env -u MAKEFLAGS $(python) -m pytest -p tests.progress -m '$(marked)' -n 3 --dist loadfile --no-loadscope-reorder \
 		tests/e2e tests/setup tests/sandbox tests/client tests/azure tests/apps tests/page tests/recipes
 
 test-kernel: ## Test the sandbox on an ordinary kernel in a virtual machine (4 to 10 minutes)

@@ -12,6 +12,8 @@ from tests import waiting
 from tests.e2e import environment
 from tests.e2e.environment import Environment
 
+pytestmark = pytest.mark.long
+
 MANAGERS = ("manager-0", "manager-1", "manager-2")
 
 

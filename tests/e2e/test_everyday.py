@@ -16,12 +16,7 @@ from tests import browser, waiting
 from tests.e2e import plain_user
 from tests.e2e.plain_user import PlainUser
 
-SERVICES = [
-    "monitoring_alertmanager",
-    "monitoring_exporter",
-    "monitoring_prometheus",
-    *("shop_api", "shop_edge", "shop_store", "shop_web"),
-]
+SERVICES = ["shop_api", "shop_edge", "shop_store", "shop_web"]
 # What each host should report: of its engine, its certificate and its disk.
 METRICS = """engine_daemon_engine_info * on (instance) azure_swarm_certificate_expiry_seconds{certificate="swarm-node"}
     * on (instance) node_filesystem_avail_bytes{mountpoint="/etc/hostname"}"""
@@ -32,9 +27,7 @@ SHELL = f"{plain_user.CHECKOUT}/sandbox/run"
 def user(tmp_path_factory: pytest.TempPathFactory) -> Iterator[PlainUser]:
     """A user who has deployed dev, after a change of settings with plain pulumi."""
     with plain_user.create(pathlib.Path(tmp_path_factory.mktemp("user"))) as created:
-        created.run(f"{plain_user.CHECKOUT}/sandbox/images/monitoring/build")
-        settings = {"addressSpace": "10.93.0.0/16", "monitoring": "true"}
-        created.run(SHELL, "".join(f"pulumi config set {key} {value} --stack dev\n" for key, value in settings.items()))
+        created.run(SHELL, "pulumi config set addressSpace 10.93.0.0/16 --stack dev")
         created.make("up")
         yield created
         created.make("down")
@@ -144,9 +137,14 @@ def test_plain_pulumi_works_in_the_shell_of_the_sandbox(user: PlainUser) -> None
     assert json.loads(output.splitlines()[-1]) == {"shop_edge:80": user.make("url").strip()}
 
 
+@pytest.mark.long
 def test_monitoring_watches_every_host_and_reports_a_service_that_fails(user: PlainUser) -> None:
     def run(service: str, command: str) -> str:
         return user.make("exec", f"SERVICE={service}", "CMD=sh", text=command)
+
+    user.run(f"{plain_user.CHECKOUT}/sandbox/images/monitoring/build")
+    user.run(SHELL, "pulumi config set monitoring true --stack dev")
+    user.make("up")
 
     metrics = f"promtool query instant http://127.0.0.1:9090 'count({METRICS})'"
     waiting.wait_for(lambda: "=> 3 @" in run("prometheus", metrics), 90, "metrics of three hosts")

@@ -11,6 +11,8 @@ import pytest
 from tests.e2e import environment
 from tests.e2e.environment import Environment
 
+pytestmark = pytest.mark.long
+
 COMPOSE = "services: {web: {build: ., init: true, command: [sleep, infinity]}}\n"
 DOCKERFILE = "FROM debian:trixie-slim\nCOPY version /version\n"
 STACKS = {"dev": "10.71.0.0/16", "test": "10.72.0.0/16", "prod": "10.73.0.0/16"}

@@ -88,5 +88,5 @@ def test_the_other_commands_are_run_by_the_tests_of_environments() -> None:
     assert set().union(*map(list_made, files)) >= BY_ENVIRONMENTS
 
 
-def test_ci_runs_all_tests() -> None:
-    assert "exec make test test-all" in (CHECKOUT / ".ci/run").read_text()
+def test_ci_runs_the_readmes_tests_first() -> None:
+    assert "exec make test test-ci" in (CHECKOUT / ".ci/run").read_text()

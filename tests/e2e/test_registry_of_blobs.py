@@ -13,6 +13,8 @@ from tests import judges, waiting
 from tests.day_two import runbooks
 from tests.e2e import environment, registry_client
 
+pytestmark = pytest.mark.long
+
 SERVER = "10.92.127.254"
 _KILLS = 20
 _MEGABYTES = 1

@@ -23,6 +23,12 @@ Edits = Sequence[plans.Edit]
 Check = Callable[[MemoryProject, Edits], list[str]]
 
 
+def _list_seeds(count: int) -> list[object]:
+    """List seeds. All but the first are long proofs."""
+    others = range(_FIRST_SEED + 1, _FIRST_SEED + count)
+    return [_FIRST_SEED, *(pytest.param(seed, marks=pytest.mark.long) for seed in others)]
+
+
 @pytest.fixture
 def project(tmp_path: pathlib.Path) -> Iterator[MemoryProject]:
     running = MemoryProject(tmp_path, plans.make_start())
@@ -31,7 +37,7 @@ def project(tmp_path: pathlib.Path) -> Iterator[MemoryProject]:
     running.close()
 
 
-@pytest.mark.parametrize("seed", range(_FIRST_SEED, _FIRST_SEED + 4))
+@pytest.mark.parametrize("seed", _list_seeds(4))
 def test_an_update_does_what_its_preview_names(project: MemoryProject, seed: int) -> None:
     pick = random.Random(seed)
 
@@ -39,7 +45,7 @@ def test_an_update_does_what_its_preview_names(project: MemoryProject, seed: int
         _check(project, plans.choose(pick, hosts=True), _update)
 
 
-@pytest.mark.parametrize("seed", range(_FIRST_SEED, _FIRST_SEED + 2))
+@pytest.mark.parametrize("seed", _list_seeds(2))
 def test_an_update_after_an_interrupted_one_leaves_nothing_of_it(project: MemoryProject, seed: int) -> None:
     pick = random.Random(seed)
 

@@ -131,6 +131,7 @@ def test_the_engine_in_a_machine_answers(front: Machine) -> None:
     assert front.run("docker info --format '{{.Driver}}'") == "overlay2"
 
 
+@pytest.mark.long
 @pytest.mark.usefixtures("subnet")
 def test_an_older_debian_boots_from_an_image_of_its_own(azure: Azure) -> None:
     machine = azure.create_machine("older", web.make_user_data(), offer="debian-12").wait_until_booted()

@@ -57,6 +57,7 @@ def kill_creation(project: pulumi_project.Project, kind: str) -> None:
     file.write_text(json.dumps(state))
 
 
+@pytest.mark.long
 def test_an_older_state_takes_over_what_was_created_since(
     project: pulumi_project.Project, capsys: pytest.CaptureFixture[str]
 ) -> None:

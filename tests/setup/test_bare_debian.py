@@ -17,6 +17,8 @@ import pytest
 from sandbox import disks, machines
 from sandbox.images import names
 
+pytestmark = pytest.mark.long
+
 CHECKOUT = pathlib.Path(__file__).resolve().parents[2]
 SOURCE = "/srv/azure-swarm"
 MOVED = "/srv/a path with spaces"

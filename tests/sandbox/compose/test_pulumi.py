@@ -287,6 +287,7 @@ def _list_images(engine: real_engine.RealEngine) -> list[str]:
     return [task["Spec"]["ContainerSpec"]["Image"] for task in tasks]
 
 
+@pytest.mark.long
 def test_an_update_does_what_its_preview_names(engine: real_engine.RealEngine, project: pulumi_project.Project) -> None:
     def list_objects() -> dict[checks.Name, Any]:
         listed = {kind: engine.get(f"/{kind}") for kind in ("services", "networks", "configs", "secrets")}
