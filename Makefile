@@ -216,10 +216,10 @@ test: check setup ## Run `check` and `smoke` on your machine (5 to 10 minutes)
 smoke: setup ## Take a small environment from `up` to `down` under load; on Azure it asks before it spends money
 	@$(run_$(CLOUD)) $(python) -m tests.smoke --stack $(STACK) --cloud $(CLOUD)
 
-test-ci: test ## Run `test` and the other test suites, without the long proofs (30 to 60 minutes)
+test-ci: test ## Run `test` and the other test suites, without the long proofs (about an hour)
 	@$(MAKE) --no-print-directory -j 2 test-edits test-suites marked='not long'
 
-test-long: setup ## Run the long proofs, which CONTRIBUTING.md lists (30 to 60 minutes)
+test-long: setup ## Run the long proofs, which CONTRIBUTING.md lists (over an hour)
 	@sandbox/images/build blobs
 	@tools/setup/judge registry >/dev/null
 	@$(MAKE) --no-print-directory -j 2 test-edits test-suites marked=long

@@ -98,6 +98,7 @@ def test_no_file_has_a_plain_secret(dev: Environment) -> None:
     assert [path for path, text in texts.items() if any(secret in text for secret in secrets)] == []
 
 
+@pytest.mark.long
 def test_an_interrupted_rotation_of_the_registrys_passwords_continues_and_restarts_no_task(dev: Environment) -> None:
     def list_passwords() -> list[list[str]]:
         tokens = store.Store(dev.state / "resources.json").list_of(topology.REGISTRY_TOKEN)
@@ -132,6 +133,7 @@ def test_an_edit_is_previewed_and_a_restart_of_sshd_during_its_up_does_no_harm(d
     assert code == 0, output
 
 
+@pytest.mark.long
 def test_a_missing_digest_fails_the_up_without_a_lost_request(dev: Environment) -> None:
     with dev.load() as tally:
         with mishaps.missing_digest(dev) as image:
@@ -143,6 +145,7 @@ def test_a_missing_digest_fails_the_up_without_a_lost_request(dev: Environment) 
     assert "could not pull it: manifest for" in output
 
 
+@pytest.mark.long
 def test_a_release_arrives_although_a_new_host_has_no_capacity(
     dev: Environment, monkeypatch: pytest.MonkeyPatch
 ) -> None:
@@ -170,6 +173,7 @@ def test_a_release_arrives_although_a_new_host_has_no_capacity(
     assert (len(grown), len(dev.swarm("node", "ls"))) == (4, 3)
 
 
+@pytest.mark.long
 def test_a_new_jump_host_changes_nothing_else(dev: Environment) -> None:
     dev.configure(jumpSize="Standard_B2als_v2")
 
@@ -184,6 +188,7 @@ def test_a_new_jump_host_changes_nothing_else(dev: Environment) -> None:
     assert {name for name in expected if not name.startswith("net-jump-")} == {"swarm-provider"}
 
 
+@pytest.mark.long
 def test_after_a_sleep_of_months_a_wake_and_an_up_bring_everything_back(dev: Environment) -> None:
     before = dev.swarm_id()
     dev.expire_certificates()
@@ -197,6 +202,7 @@ def test_after_a_sleep_of_months_a_wake_and_an_up_bring_everything_back(dev: Env
     assert [node["Status"] for node in dev.swarm("node", "ls")] == ["Ready"] * 3
 
 
+@pytest.mark.long
 def test_a_lost_machine_is_found_by_refresh_and_replaced(dev: Environment) -> None:
     lost = next(node["name"] for node in dev.outputs["nodes"] if node["name"].startswith("worker-1-"))
     environment.docker("rm", "--force", f"{dev.prefix}-{lost}")
@@ -209,6 +215,7 @@ def test_a_lost_machine_is_found_by_refresh_and_replaced(dev: Environment) -> No
     assert sorted(nodes) == sorted((node["name"], "Ready") for node in dev.outputs["nodes"])
 
 
+@pytest.mark.long
 def test_manual_changes_are_found_and_reverted(dev: Environment) -> None:
     dev.swarm_do("service", "scale", "shop_web=3")
 
@@ -219,6 +226,7 @@ def test_manual_changes_are_found_and_reverted(dev: Environment) -> None:
     assert len(dev.tasks("shop_web")) == 2
 
 
+@pytest.mark.long
 def test_a_killed_up_can_continue(dev: Environment) -> None:
     dev.configure(workers=3)
     dev.kill_up(seconds=6)

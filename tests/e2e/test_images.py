@@ -14,6 +14,8 @@ from tests import waiting
 from tests.e2e import environment
 from tests.e2e.environment import Environment
 
+pytestmark = pytest.mark.long
+
 FOLDER = "examples/pulled"
 # Other environments on this machine may have the usual range.
 ADDRESS_SPACE = "10.79.0.0/16"

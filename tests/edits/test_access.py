@@ -33,7 +33,9 @@ def list_openings(azure: Iterable[Mapping[str, Any]]) -> set[str]:
     return openings
 
 
-@pytest.mark.parametrize("old", _WAYS)
+@pytest.mark.parametrize(
+    "old", ["jump", *(pytest.param(way, marks=pytest.mark.long) for way in _WAYS if way != "jump")]
+)
 def test_no_way_to_the_hosts_goes_before_the_next_one_has_worked(old: str, stack: SmallStack) -> None:
     stack.configure(**_WAYS[old])
     assert stack.project.up().error == ""

@@ -67,6 +67,7 @@ def test_the_wheel_has_one_package(wheel: pathlib.Path) -> None:
     assert {"azure_swarm/components/cluster.py", "azure_swarm/boot/files/hardening/harden.sh"} <= set(names)
 
 
+@pytest.mark.long
 def test_a_program_elsewhere_deploys_the_smallest_cluster(project: pathlib.Path) -> None:
     _pulumi(project, "stack", "init")
     services = project / "compose.yaml"
