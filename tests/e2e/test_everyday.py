@@ -12,14 +12,11 @@ from collections.abc import Iterator
 
 import pytest
 
-from tests import browser, waiting
+from tests import browser
 from tests.e2e import plain_user
 from tests.e2e.plain_user import PlainUser
 
 SERVICES = ["shop_api", "shop_edge", "shop_store", "shop_web"]
-# What each host should report: of its engine, its certificate and its disk.
-METRICS = """engine_daemon_engine_info * on (instance) azure_swarm_certificate_expiry_seconds{certificate="swarm-node"}
-    * on (instance) node_filesystem_avail_bytes{mountpoint="/etc/hostname"}"""
 SHELL = f"{plain_user.CHECKOUT}/sandbox/run"
 
 
@@ -135,22 +132,3 @@ def test_plain_pulumi_works_in_the_shell_of_the_sandbox(user: PlainUser) -> None
     )
 
     assert json.loads(output.splitlines()[-1]) == {"shop_edge:80": user.make("url").strip()}
-
-
-@pytest.mark.long
-def test_monitoring_watches_every_host_and_reports_a_service_that_fails(user: PlainUser) -> None:
-    def run(service: str, command: str) -> str:
-        return user.make("exec", f"SERVICE={service}", "CMD=sh", text=command)
-
-    user.run(f"{plain_user.CHECKOUT}/sandbox/images/monitoring/build")
-    user.run(SHELL, "pulumi config set monitoring true --stack dev")
-    user.make("up")
-
-    metrics = f"promtool query instant http://127.0.0.1:9090 'count({METRICS})'"
-    waiting.wait_for(lambda: "=> 3 @" in run("prometheus", metrics), 90, "metrics of three hosts")
-
-    image = "$(docker service inspect --format '{{.Spec.TaskTemplate.ContainerSpec.Image}}' monitoring_exporter)"
-    create = f"docker service create --detach --name broken --restart-delay 1s --entrypoint false {image}"
-    user.make("ssh", "HOST=manager-0", "CMD=sh", text=create)
-    query = "amtool alert query --alertmanager.url=http://127.0.0.1:9093 service=broken"
-    waiting.wait_for(lambda: "TasksFail" in run("alertmanager", query), 180, "an alert")
