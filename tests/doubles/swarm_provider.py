@@ -29,10 +29,14 @@ class Resource:
         return {key: value for key, value in self.state.items() if key in make_type(self.kind).inputs}
 
 
+def make_types(source: ClusterSource | None = None) -> dict[str, kit.ResourceType]:
+    """Return the resource types of one provider by their short names."""
+    return {type_.token.rpartition(":")[2]: type_ for type_ in plugin.make_plugin(source).types}
+
+
 def make_type(kind: str, source: ClusterSource | None = None) -> kit.ResourceType:
     """Return a resource type, by default without a cluster."""
-    types = {type_.token.rpartition(":")[2]: type_ for type_ in plugin.make_plugin(source).types}
-    return types[kind]
+    return make_types(source)[kind]
 
 
 class SwarmProvider:

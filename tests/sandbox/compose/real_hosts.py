@@ -7,9 +7,9 @@ from collections.abc import Iterator, Mapping
 from typing import Any
 
 from azure_swarm.providers import kit
-from azure_swarm.providers.swarm import plugin
 from azure_swarm.providers.swarm.transport.cluster import Cluster, ClusterSource, ResolveImage
 from azure_swarm.providers.swarm.transport.hosts import EngineError
+from tests.doubles import swarm_provider
 from tests.sandbox.compose import real_engine
 
 # What sshd says in each connection.
@@ -68,7 +68,7 @@ class Run:
     """One run of Pulumi on the engine: the provider's types, and the messages that they log."""
 
     def __init__(self, source: ClusterSource) -> None:
-        self.types = {kind.token.rpartition(":")[2]: kind for kind in plugin.make_plugin(source).types}
+        self.types = swarm_provider.make_types(source)
         self.messages: list[str] = []
 
     def context(self) -> kit.Context:
