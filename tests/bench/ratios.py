@@ -88,7 +88,8 @@ def measure_preview_growth(bench: Bench) -> Ratio:
     for count in (_MANY, _FEW):
         commands.log(f"Measuring: previews of {count} hosts and {count} services")
         folder = _make_folder(bench.folder / f"preview-{count}")
-        settings = {**_make_settings(), "managers": 1, "workers": count - 1}
+        # The default subnet has too few addresses for the tasks, services and nodes.
+        settings = {**_make_settings(), "managers": 1, "workers": count - 1, "swarmSubnetSize": 19}
         with (
             _environment(SANDBOX_RECORD_ONLY="1"),
             environment.create(folder, f"{bench.prefix}-{count}", settings) as dev,
