@@ -208,7 +208,7 @@ check: unit ## Run the linter, the formatter, the type checker and the unit test
 
 unit: ## Run the unit and provider tests
 	@tools/setup/run venv
-	@$(python) -m pytest -q -n auto --dist worksteal $(wildcard tests/unit tests/provider examples/*/test_*.py)
+	@$(python) -m pytest -q -n auto --dist worksteal $(wildcard tests/unit examples/*/test_*.py)
 
 test: check setup ## Run `check` and `smoke` on your machine (5 to 10 minutes)
 	@$(python) -m tests.smoke

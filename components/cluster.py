@@ -8,7 +8,7 @@ import pulumi
 
 from azure_swarm import compose, failures, transformations
 from azure_swarm.arm import images
-from azure_swarm.components import inputs, options, rules
+from azure_swarm.components import inputs, options, validators
 from azure_swarm.components.azure import lock
 from azure_swarm.components.host import capacity, container_host, plans, present
 from azure_swarm.components.network import ingress as load_balancers
@@ -40,31 +40,33 @@ class ClusterArgs(TypedDict):
     """The registry for images that are built here; default a private one on Azure."""
     registry_options: NotRequired[private_registry.RegistryOptions]
     """The kind of the private registry, and its options."""
-    image_digests: NotRequired[Mapping[str, Annotated[str, rules.digest]]]
+    image_digests: NotRequired[Mapping[str, Annotated[str, validators.digest]]]
     """The digests of images that run in place of builds, by service such as `shop_web`; default none."""
     images_from: NotRequired[copied_image.ImageSource]
     """The cluster whose images run in place of builds; default none."""
-    registry_accounts: NotRequired[Mapping[Annotated[str, rules.registry], pulumi.Input[str]]]
+    registry_accounts: NotRequired[Mapping[Annotated[str, validators.registry], pulumi.Input[str]]]
     """The accounts that nodes pull with from other registries, as user:password by server; default none."""
-    mirrored_images: NotRequired[Sequence[Annotated[str, rules.image_pattern]]]
+    mirrored_images: NotRequired[Sequence[Annotated[str, validators.image_pattern]]]
     """Which images of other registries nodes pull from copies in the private one, such as docker.io/*; default none."""
-    registry_authorities: NotRequired[Mapping[Annotated[str, rules.registry], Annotated[str, rules.certificate]]]
+    registry_authorities: NotRequired[
+        Mapping[Annotated[str, validators.registry], Annotated[str, validators.certificate]]
+    ]
     """By server, the authority in PEM form that hosts trust for another registry; default none."""
-    zones: NotRequired[Sequence[Annotated[str, rules.one_of("1", "2", "3")]]]
+    zones: NotRequired[Sequence[Annotated[str, validators.one_of("1", "2", "3")]]]
     """The zones of the public address and of a Premium registry, fixed when these are created; default none."""
-    fault_domains: NotRequired[Annotated[int, rules.between(1, 3)]]
+    fault_domains: NotRequired[Annotated[int, validators.between(1, 3)]]
     """How many racks the hosts of a role are spread over, in regions without zones; default no matter which."""
-    max_unavailable: NotRequired[Annotated[int, rules.at_least(1)]]
+    max_unavailable: NotRequired[Annotated[int, validators.at_least(1)]]
     """The number of workers that may leave at the same time; default 4."""
-    resolve_image: NotRequired[Annotated[str, rules.one_of("always", "changed", "never")]]
+    resolve_image: NotRequired[Annotated[str, validators.one_of("always", "changed", "never")]]
     """When services get the digest that the tag of their image means; default always, at every `up`."""
     require_digests: NotRequired[bool]
     """Whether each image that is not built here must be given with its digest; default no."""
-    storage_disk_gib: NotRequired[Annotated[int, rules.between(0, 32_767)]]
+    storage_disk_gib: NotRequired[Annotated[int, validators.between(0, 32_767)]]
     """The size of the disk for volumes in GiB, which can only grow; default 0, as large as the disk of a host."""
-    storage_source: NotRequired[Annotated[str, rules.disk_source]]
+    storage_source: NotRequired[Annotated[str, validators.disk_source]]
     """The id of a snapshot or a disk whose data the disk for volumes begins with; default none."""
-    allow_data_loss: NotRequired[Annotated[Sequence[str], rules.distinct]]
+    allow_data_loss: NotRequired[Annotated[Sequence[str], validators.distinct]]
     """The data that a change may take from its service: names of volumes, such as shop_data, and paths of folders on
     hosts, such as /srv/pg; default none."""
     autolock: NotRequired[bool]
@@ -106,9 +108,9 @@ class Cluster:
     def __init__(self, name: str, args: ClusterArgs, opts: pulumi.ResourceOptions | None = None) -> None:
         with inputs.Checks(f"Cluster '{name}'") as checks:
             checks.check(ClusterArgs, args)
-            checks.require("name", name, rules.host_name(_LONGEST_NAME)(name) if name else None)
+            checks.require("name", name, validators.host_name(_LONGEST_NAME)(name) if name else None)
             hosts = [host.name for host in args.get("hosts", ())]
-            checks.require("hosts", hosts, rules.distinct(hosts))
+            checks.require("hosts", hosts, validators.distinct(hosts))
         self._prefix, self._args, self._opts = f"{name}-" if name else "", args, opts
         self._plan = [
             dataclasses.replace(host, name=f"{self._prefix}{host.name}")
@@ -287,7 +289,7 @@ class Cluster:
             host_subnet = self._args.get("network_options", options.NetworkOptions()).host_subnet
             blob_args: blob_registry.BlobRegistryArgs = {
                 "network": self.network,
-                "address": rules.find_last_address(host_subnet),
+                "address": validators.find_last_address(host_subnet),
                 "registry_options": registry_options,
                 "host_options": self._args.get("host_options", options.HostOptions()),
                 "zone_redundant": bool(self._args.get("zones")),

@@ -10,7 +10,7 @@ from collections.abc import Iterator
 from typing import Annotated
 
 from azure_swarm.arm import images, sizes
-from azure_swarm.components import inputs, rules
+from azure_swarm.components import inputs, validators
 from azure_swarm.components.azure import resources
 
 JUMP_IMAGE = images.DEBIAN
@@ -34,32 +34,32 @@ class AccessKind(enum.StrEnum):
 class NetworkOptions(inputs.Options):
     """Where an environment is, and its addresses."""
 
-    location: Annotated[str, rules.location] = "westeurope"
+    location: Annotated[str, validators.location] = "westeurope"
     """The Azure region; fixed once the resource group exists."""
-    address_space: Annotated[str, rules.address_space] = "10.80.0.0/16"
+    address_space: Annotated[str, validators.address_space] = "10.80.0.0/16"
     """The virtual network's IPv4 network. Hosts get its first half. With `subnet_id`, the range of that subnet."""
-    subnet_id: Annotated[str, rules.subnet_id] = ""
+    subnet_id: Annotated[str, validators.subnet_id] = ""
     """The id of an existing subnet for the hosts. No network is created then, and the subnet's owner provides outbound
     access."""
-    swarm_address_pool: Annotated[str, rules.network] = "10.0.0.0/8"
+    swarm_address_pool: Annotated[str, validators.network] = "10.0.0.0/8"
     """The IPv4 network that holds the subnets of the swarm's networks. This and the next two are fixed once the swarm
     runs."""
-    swarm_subnet_size: Annotated[int, rules.subnet_size] = 24
+    swarm_subnet_size: Annotated[int, validators.subnet_size] = 24
     """The prefix length of these subnets."""
-    data_path_port: Annotated[int, rules.data_path_port] = 4789
+    data_path_port: Annotated[int, validators.data_path_port] = 4789
     """The UDP port by which hosts exchange the traffic of these networks."""
 
     @property
     def host_subnet(self) -> str:
         """The hosts' subnet."""
-        return self.address_space if self.subnet_id else rules.find_host_subnet(self.address_space)
+        return self.address_space if self.subnet_id else validators.find_host_subnet(self.address_space)
 
     def list_conflicts(self) -> Iterator[inputs.Conflict]:
         """List a pool without room for a subnet, and an overlap of hosts and swarm."""
         pool, size = self.swarm_address_pool, self.swarm_subnet_size
         if size < int(pool.partition("/")[2]):
             yield inputs.Conflict("swarm_subnet_size", f"the size of a subnet in {pool}", size)
-        elif expected := rules.outside_overlays(self.address_space, pool, size):
+        elif expected := validators.outside_overlays(self.address_space, pool, size):
             yield inputs.Conflict("address_space", expected, self.address_space)
 
     def list_size_conflicts(self, hosts: int) -> Iterator[inputs.Conflict]:
@@ -75,14 +75,17 @@ class AccessOptions(inputs.Options):
     """How operators reach the hosts."""
 
     operator_networks: Annotated[
-        tuple[Annotated[str, rules.operator_network], ...], rules.not_empty, rules.distinct, rules.disjoint
+        tuple[Annotated[str, validators.operator_network], ...],
+        validators.not_empty,
+        validators.distinct,
+        validators.disjoint,
     ]
     """SSH is allowed from these networks only."""
-    access: Annotated[str, rules.one_of(*AccessKind)] = AccessKind.JUMP
+    access: Annotated[str, validators.one_of(*AccessKind)] = AccessKind.JUMP
     """jump, bastion or private."""
-    proxy_command: Annotated[str, rules.proxy_command] = ""
+    proxy_command: Annotated[str, validators.proxy_command] = ""
     """A command that connects to a host's SSH, in place of a jump host; %h and %p are replaced. Implies private."""
-    jump_size: Annotated[str, rules.size] = "Standard_B2ats_v2"
+    jump_size: Annotated[str, validators.size] = "Standard_B2ats_v2"
     """The jump host's VM size."""
 
     @property
@@ -98,13 +101,13 @@ class HostOptions(inputs.Options):
     host_image: Annotated[str, images.rule] = images.DEBIAN
     """debian-13, debian-12, ubuntu-24.04 or flatcar, each with or without ':version'; publisher:offer:sku:version; or
     the id of your own image."""
-    host_disk_gib: Annotated[int, rules.between(30, 4095)] = 64
+    host_disk_gib: Annotated[int, validators.between(30, 4095)] = 64
     """The size of the OS disk in GiB."""
-    host_disk_type: Annotated[str, rules.one_of(*_DISK_TYPES)] = "StandardSSD_LRS"
+    host_disk_type: Annotated[str, validators.one_of(*_DISK_TYPES)] = "StandardSSD_LRS"
     """StandardSSD_LRS or Premium_LRS."""
     encryption_at_host: bool = False
     """Whether hosts encrypt caches and temporary disks. The subscription needs the feature EncryptionAtHost."""
-    docker_version: Annotated[str, rules.docker_version] = ""
+    docker_version: Annotated[str, validators.docker_version] = ""
     """The engine's version from Docker's repository, such as 28.5.1; empty for the distribution's engine."""
     unattended_upgrades: bool = False
     """Whether hosts install security upgrades by themselves, without a restart."""
@@ -131,7 +134,7 @@ def list_network_conflicts(network: NetworkOptions, access: AccessOptions) -> It
     if network.subnet_id:
         expected = "jump or private with an existing subnet, since Azure Bastion needs its own subnet"
         yield inputs.Conflict("access", expected, access.access)
-    elif expected_space := rules.room_for_bastion(network.address_space):
+    elif expected_space := validators.room_for_bastion(network.address_space):
         yield inputs.Conflict("address_space", expected_space, network.address_space)
 
 
@@ -139,5 +142,5 @@ def list_lockouts(access: AccessOptions) -> Iterator[inputs.Conflict]:
     """List why nobody would reach the hosts. Only Azure itself knows no private addresses: mocks and the sandbox do."""
     if access.kind is AccessKind.PRIVATE or not resources.runs_on_azure():
         return
-    if expected := rules.reachable_from(access.operator_networks):
+    if expected := validators.reachable_from(access.operator_networks):
         yield inputs.Conflict("operator_networks", expected, list(access.operator_networks))

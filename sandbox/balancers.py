@@ -12,7 +12,7 @@ import dataclasses
 import hashlib
 from collections.abc import Iterable, Sequence
 
-from sandbox import home, rules
+from sandbox import home, packet_filter
 
 _SHIFT = 30_000
 _PORTS = 65_535
@@ -115,7 +115,7 @@ def _render(forward: Forward) -> str:
         # https://learn.microsoft.com/azure/load-balancer/load-balancer-custom-probe-overview
         lines.append(f"  timeout check {min(probe.seconds, _LONGEST_PROBE)}s")
         count = f"fall {probe.threshold} rise {probe.threshold}"
-        check = f"source {rules.PROBE_ADDRESS} check inter {probe.seconds}s {count}"
+        check = f"source {packet_filter.PROBE_ADDRESS} check inter {probe.seconds}s {count}"
         lines += [f"  server {name} {address}:{probe.port} {check}" for name, address in forward.targets]
     return "\n".join(lines) + "\n"
 
@@ -172,7 +172,7 @@ def render_filter(
     ]
     head = f":{chain} - [0:0]"
     lines = ["*nat", head, *translated, "COMMIT", "*filter", head, *admitted, "COMMIT"]
-    return rules.render_script(lines, [(table, "-I", jump) for table, jump in _list_jumps(chain)])
+    return packet_filter.render_script(lines, [(table, "-I", jump) for table, jump in _list_jumps(chain)])
 
 
 def render_clean_up(chain: str) -> str:

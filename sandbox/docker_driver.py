@@ -17,8 +17,8 @@ from sandbox import (
     certificates,
     disks,
     machines,
+    packet_filter,
     registries,
-    rules,
     storage_accounts,
     sweep,
     topology,
@@ -113,14 +113,14 @@ class DockerDriver:
 
     async def create_registry(self, record: Record) -> None:
         """Start the registry unless it is running, without accounts."""
-        address, port = record.facts["address"], balancers.listen_port(rules.REGISTRY_PORT)
+        address, port = record.facts["address"], balancers.listen_port(packet_filter.REGISTRY_PORT)
         files = registries.make_files(address, port, self._certify(address))
         await self._serve(record, names.services_image(), registries.START, files, ready=registries.ANSWERS)
 
     async def create_storage(self, record: Record) -> None:
         """Start a storage account unless it is running."""
         address = record.facts["address"]
-        ports = map(balancers.listen_port, (rules.REGISTRY_PORT, topology.METADATA_PORT))
+        ports = map(balancers.listen_port, (packet_filter.REGISTRY_PORT, topology.METADATA_PORT))
         await self._serve(
             record,
             names.storage_image(),
@@ -303,7 +303,7 @@ class DockerDriver:
         script = "".join(
             f"ip address replace {address}/32 dev {bridge}\n"
             for bridge in bridges
-            for address in (CLIENT_ADDRESS, rules.PROBE_ADDRESS)
+            for address in (CLIENT_ADDRESS, packet_filter.PROBE_ADDRESS)
         )
         script += "".join(
             f"ip address replace {address}/32 dev {self._bridge(subnet)}\n"

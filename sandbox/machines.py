@@ -100,7 +100,7 @@ def container_body(computer_name: str, container: Container) -> kit.Plain:
                 {"Type": "volume", "Source": name, "Target": path, "VolumeOptions": {"Labels": container.labels}}
                 for path, name in volumes.items()
             ],
-            # A registry's answers arrive at an address in 127.0.0.0/8 (sandbox/rules.py).
+            # A registry's answers arrive at an address in 127.0.0.0/8 (sandbox/packet_filter.py).
             "Sysctls": {"net.ipv4.conf.all.route_localnet": "1"},
         },
         "NetworkingConfig": {

@@ -3,7 +3,7 @@ registries."""
 
 from collections.abc import Iterable, Iterator
 
-from sandbox import addresses, arm, balancers, disks, home, registries, rules
+from sandbox import addresses, arm, balancers, disks, home, packet_filter, registries
 from sandbox.store import Record
 
 SUBNET = "azure-native:network:Subnet"
@@ -45,7 +45,7 @@ class Topology:
         if interface is None or subnet is None:
             return None
         has_public_address = bool(_configuration_of(interface).get("publicIPAddress"))
-        routes = rules.Routes(
+        routes = packet_filter.Routes(
             # A virtual network has one subnet here, so its range is all of `VirtualNetwork`.
             subnet=str(addresses.range_of(subnet)),
             gateway=addresses.gateway_of(subnet),
@@ -53,7 +53,7 @@ class Topology:
             registries={server.facts["address"]: _gateway_port(server) for server in self._list_servers()},
             translated=self._list_translated(subnet),
         )
-        return rules.render_filter(self._rules_of(interface, subnet), routes)
+        return packet_filter.render_filter(self._rules_of(interface, subnet), routes)
 
     def script_of(self, machine: Record) -> str | None:
         """Return what a machine runs when it boots, and whenever that changes: its packet filter, and its disks."""
@@ -89,12 +89,12 @@ class Topology:
             if (subnet := self._find(frontend.get("subnet"))) is not None
         ]
 
-    def _rules_of(self, interface: Record, subnet: Record) -> list[rules.Rule]:
+    def _rules_of(self, interface: Record, subnet: Record) -> list[packet_filter.Rule]:
         """List the rules of the security group, which is on the interface or on its subnet."""
         key = "networkSecurityGroup"
         group = self._find(interface.inputs.get(key)) or self._find(subnet.inputs.get(key))
         return [
-            {**rule, "sourceAddressPrefixes": addresses.translate(subnet, rules.sources_of(rule))}
+            {**rule, "sourceAddressPrefixes": addresses.translate(subnet, packet_filter.sources_of(rule))}
             for rule in (group.inputs["securityRules"] if group is not None else ())
         ]
 
@@ -117,7 +117,7 @@ class Topology:
 
     def published(self) -> list[tuple[str, int]]:
         """List the public addresses and ports that answer."""
-        servers = [(server.facts["address"], rules.REGISTRY_PORT) for server in self._list_servers()]
+        servers = [(server.facts["address"], packet_filter.REGISTRY_PORT) for server in self._list_servers()]
         return [*((forward.address, forward.port) for forward in self.forwards() if forward.public), *servers]
 
     def _forward_to_interfaces(self) -> Iterator[balancers.Forward]:
@@ -127,7 +127,7 @@ class Topology:
             if public is None or subnet is None:
                 continue
             address = public.facts["address"]
-            for port in rules.open_tcp_ports(self._rules_of(interface, subnet)):
+            for port in packet_filter.open_tcp_ports(self._rules_of(interface, subnet)):
                 target = (interface.name, interface.facts["address"])
                 yield balancers.Forward(f"address-{address}-{port}", address, port, [target], port)
 
@@ -154,7 +154,7 @@ class Topology:
                 source=source,
             )
 
-    def _list_balanced(self) -> Iterator[tuple[Record, rules.Rule, rules.Rule]]:
+    def _list_balanced(self) -> Iterator[tuple[Record, packet_filter.Rule, packet_filter.Rule]]:
         """List the rules of load balancers, each with its balancer and its frontend."""
         for balancer in self.list_of(BALANCER):
             for rule in balancer.inputs["loadBalancingRules"]:
@@ -173,7 +173,7 @@ class Topology:
 
     def _forward_to_registries(self) -> Iterator[balancers.Forward]:
         """List the ports at each subnet's gateway through which hosts reach a registry or a storage account."""
-        ends = [("registry", server, _GATEWAY_PORTS, rules.REGISTRY_PORT) for server in self._list_servers()]
+        ends = [("registry", server, _GATEWAY_PORTS, packet_filter.REGISTRY_PORT) for server in self._list_servers()]
         ends += [("metadata", store, _METADATA_GATEWAY_PORTS, METADATA_PORT) for store in self.list_of(STORAGE)]
         for kind, server, first_port, port in ends:
             address, gateway_port = server.facts["address"], _gateway_port(server, first_port)
@@ -192,18 +192,18 @@ def _place(subnet: Record, address: str) -> str:
     return addresses.translate(subnet, [f"{address}/32"])[0].partition("/")[0]
 
 
-def _configuration_of(interface: Record) -> rules.Rule:
-    configuration: rules.Rule = interface.inputs["ipConfigurations"][0]
+def _configuration_of(interface: Record) -> packet_filter.Rule:
+    configuration: packet_filter.Rule = interface.inputs["ipConfigurations"][0]
     return configuration
 
 
-def _find_part(balancer: Record, kind: str, reference: rules.Rule) -> rules.Rule:
+def _find_part(balancer: Record, kind: str, reference: packet_filter.Rule) -> packet_filter.Rule:
     """Return the part of a load balancer that one of its rules refers to."""
     name = arm.id_of(reference).rpartition("/")[2]
-    parts: list[rules.Rule] = balancer.inputs[kind]
+    parts: list[packet_filter.Rule] = balancer.inputs[kind]
     return next(part for part in parts if part["name"] == name)
 
 
-def _read_probe(probe: rules.Rule) -> balancers.Probe:
+def _read_probe(probe: packet_filter.Rule) -> balancers.Probe:
     path = probe.get("requestPath", "") if probe["protocol"] == "Http" else ""
     return balancers.Probe(probe["port"], path, probe.get("intervalInSeconds", 15), probe.get("probeThreshold", 1))

@@ -4,7 +4,7 @@ import dataclasses
 from collections.abc import Iterator
 from typing import Annotated
 
-from azure_swarm.components import inputs, rules
+from azure_swarm.components import inputs, validators
 from azure_swarm.components.host import plans
 
 _STORAGE = {"storage": "true"}
@@ -16,24 +16,24 @@ _MOST_WORKERS = 1000
 class ClusterOptions(inputs.Options):
     """The number, sizes and zones of the hosts."""
 
-    managers: Annotated[int, rules.manager_count]
-    workers: Annotated[int, rules.between(0, _MOST_WORKERS)]
-    max_unavailable: Annotated[int, rules.between(1, _MOST_WORKERS)]
-    resolve_image: Annotated[str, rules.one_of("always", "changed", "never")]
+    managers: Annotated[int, validators.manager_count]
+    workers: Annotated[int, validators.between(0, _MOST_WORKERS)]
+    max_unavailable: Annotated[int, validators.between(1, _MOST_WORKERS)]
+    resolve_image: Annotated[str, validators.one_of("always", "changed", "never")]
     require_digests: bool
     autolock: bool
     token_rotation: str
-    manager_size: Annotated[str, rules.size]
-    worker_size: Annotated[str, rules.size]
-    host_sizes: dict[str, Annotated[str, rules.size]]
-    zones: Annotated[tuple[Annotated[str, rules.one_of("1", "2", "3")], ...], rules.distinct]
+    manager_size: Annotated[str, validators.size]
+    worker_size: Annotated[str, validators.size]
+    host_sizes: dict[str, Annotated[str, validators.size]]
+    zones: Annotated[tuple[Annotated[str, validators.one_of("1", "2", "3")], ...], validators.distinct]
     availability_sets: bool
-    fault_domains: Annotated[int, rules.between(1, 3)]
-    drained_hosts: Annotated[tuple[str, ...], rules.distinct]
+    fault_domains: Annotated[int, validators.between(1, 3)]
+    drained_hosts: Annotated[tuple[str, ...], validators.distinct]
     storage_host: str
-    storage_disk_gib: Annotated[int, rules.between(0, 32_767)]
-    storage_source: Annotated[str, rules.disk_source]
-    allow_data_loss: Annotated[tuple[str, ...], rules.distinct]
+    storage_disk_gib: Annotated[int, validators.between(0, 32_767)]
+    storage_source: Annotated[str, validators.disk_source]
+    allow_data_loss: Annotated[tuple[str, ...], validators.distinct]
 
     @property
     def hosts(self) -> list[plans.HostPlan]:

@@ -3,7 +3,7 @@
 import pulumi
 
 from azure_swarm import transformations
-from azure_swarm.components import cluster, options, rules
+from azure_swarm.components import cluster, options, validators
 from azure_swarm.components.azure import lock
 from azure_swarm.components.registry import existing_registry
 from stacks import extras, outputs
@@ -18,7 +18,7 @@ def deploy(settings: Settings) -> None:
     for warning in settings.list_warnings():
         pulumi.warn(warning)
     if any(options.list_lockouts(settings.access)):
-        command = rules.allow_own_address(pulumi.get_stack())
+        command = validators.allow_own_address(pulumi.get_stack())
         pulumi.warn(f"operatorNetworks lets nobody in. To allow your own address, run: {command}")
     # Without a name, since a stack has only one.
     deployed = cluster.Cluster("", make_arguments(settings))

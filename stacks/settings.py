@@ -14,7 +14,7 @@ import pulumi
 import yaml
 
 from azure_swarm import compose
-from azure_swarm.components import inputs, options, rules
+from azure_swarm.components import inputs, options, validators
 from azure_swarm.components.azure import budget, key_vault, logs
 from azure_swarm.components.registry import private_registry
 from azure_swarm.engine_api import names
@@ -65,14 +65,14 @@ class StackOptions(inputs.Options):
     applications: tuple[Annotated[str, _application], ...]
     compose_allow_outside: bool
     registry_server: str
-    registry_accounts: dict[Annotated[str, rules.registry], Annotated[str, rules.registry_account]]
-    mirrored_images: tuple[Annotated[str, rules.image_pattern], ...]
-    registry_authorities: dict[Annotated[str, rules.registry], Annotated[str, rules.certificate]]
-    images_from: Annotated[str, rules.stack]
-    image_digests: dict[str, Annotated[str, rules.digest]]
+    registry_accounts: dict[Annotated[str, validators.registry], Annotated[str, validators.registry_account]]
+    mirrored_images: tuple[Annotated[str, validators.image_pattern], ...]
+    registry_authorities: dict[Annotated[str, validators.registry], Annotated[str, validators.certificate]]
+    images_from: Annotated[str, validators.stack]
+    image_digests: dict[str, Annotated[str, validators.digest]]
     alertmanager_config: Annotated[str, _alertmanager]
     tcp_keepalive: bool
-    tags: Annotated[dict[str, str], rules.tags]
+    tags: Annotated[dict[str, str], validators.tags]
     protect: bool
     lock: bool
 

@@ -17,8 +17,8 @@ import tools
 __all__ = ["judge", "main"]
 
 CHECKOUT = pathlib.Path(__file__).resolve().parents[1]
-_TESTS = ("tests/unit/providers/test_planner.py", "tests/unit/providers/test_restarts.py")
-_COPIED = ("azure_swarm", "tests/unit/providers/planner", *_TESTS)
+_TESTS = ("tests/unit/providers/membership/test_planner.py", "tests/unit/providers/membership/test_restarts.py")
+_COPIED = ("azure_swarm", "tests/unit/providers/membership/planner", *_TESTS)
 _NEEDED = 0.9
 _SETTINGS = f"""[mutmut]
 source_paths=azure_swarm

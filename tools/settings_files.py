@@ -17,7 +17,7 @@ import yaml
 
 import tools
 from azure_swarm import user_files
-from azure_swarm.components import rules
+from azure_swarm.components import validators
 from azure_swarm.compose import documents, errors, scalars
 from sandbox import home
 
@@ -187,7 +187,7 @@ def require_operator(stack: str, cloud: str, folder: pathlib.Path = ROOT) -> Non
         return
     where = f"Pulumi.{stack}.yaml: {PROJECT}:operatorNetworks"
     for index, network in enumerate(networks):
-        if expected := rules.operator_network(network):
+        if expected := validators.operator_network(network):
             raise tools.ToolError(f"{where}[{index}] must be {expected}; got '{network}'.")
     # Private hosts are reached from inside their network, which always has access.
     if settings["access"] == "private":
@@ -197,8 +197,8 @@ def require_operator(stack: str, cloud: str, folder: pathlib.Path = ROOT) -> Non
             f"{where} must contain {_SANDBOX_OPERATOR}, the operator's address in the sandbox; got {networks}: add "
             f"{_SANDBOX_NETWORK}, which is harmless on Azure."
         )
-    if cloud == "azure" and not settings["proxyCommand"] and (expected := rules.reachable_from(networks)):
-        command = rules.allow_own_address(stack)
+    if cloud == "azure" and not settings["proxyCommand"] and (expected := validators.reachable_from(networks)):
+        command = validators.allow_own_address(stack)
         raise tools.ToolError(f"{where} must be {expected}; got {networks}. To allow your own address, run: {command}")
 
 

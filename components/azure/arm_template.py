@@ -9,7 +9,7 @@ import pulumi
 import pulumi_azure_native.resources as azure_resources
 
 from azure_swarm import user_files
-from azure_swarm.components import inputs, rules
+from azure_swarm.components import inputs, validators
 from azure_swarm.components.azure import names, resources
 
 # Azure's limit, in bytes.
@@ -25,7 +25,7 @@ class ArmTemplateArgs(TypedDict):
     """The path of the template's JSON, relative to the project."""
     parameters: NotRequired[Mapping[str, pulumi.Input[Any]]]
     """The template's parameters; those without a default are required."""
-    group_name: NotRequired[Annotated[str, rules.group_name]]
+    group_name: NotRequired[Annotated[str, validators.group_name]]
     """The resource group's name; default: derived from project, stack and logical name."""
     protect: NotRequired[bool]
     """Whether the group, and with it the template's resources, is protected from `destroy`; default no."""
@@ -45,7 +45,7 @@ class ArmTemplate(pulumi.ComponentResource):
     def __init__(self, name: str, args: ArmTemplateArgs, opts: pulumi.ResourceOptions | None = None) -> None:
         with inputs.Checks(f"ArmTemplate '{name}'") as checks:
             checks.check(ArmTemplateArgs, args)
-            checks.require("name", name, rules.host_name()(name))
+            checks.require("name", name, validators.host_name()(name))
             template, parameters = read_template(args["file"]), args.get("parameters", {})
             checks.require("file", args["file"], None if template else "the path of an ARM template in JSON")
             checks.refuse(list_conflicts(template, parameters))

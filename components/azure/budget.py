@@ -8,7 +8,7 @@ from typing import Annotated, Any, TypedDict
 import pulumi
 import pulumi_azure_native.consumption as consumption
 
-from azure_swarm.components import inputs, rules
+from azure_swarm.components import inputs, validators
 from azure_swarm.components.azure import resources
 
 # Azure writes when the actual or the forecast costs of the month exceed these percentages of the amount.
@@ -21,12 +21,12 @@ _MOST_CONTACTS = 50
 class BudgetOptions(inputs.Options):
     """A monthly budget. Azure only sends e-mails about it, and stops nothing."""
 
-    monthly_budget: Annotated[int, rules.between(0, _LARGEST_AMOUNT)] = 0
+    monthly_budget: Annotated[int, validators.between(0, _LARGEST_AMOUNT)] = 0
     """The amount, in the subscription's currency; 0 for no budget."""
     budget_contacts: Annotated[
-        tuple[Annotated[str, rules.mail_address], ...],
-        rules.distinct,
-        rules.at_most(_MOST_CONTACTS, "e-mail addresses"),
+        tuple[Annotated[str, validators.mail_address], ...],
+        validators.distinct,
+        validators.at_most(_MOST_CONTACTS, "e-mail addresses"),
     ] = ()
     """The e-mail addresses that Azure writes to."""
 

@@ -9,7 +9,7 @@ import pulumi
 import pulumi_azure_native.authorization as authorization
 import pulumi_azure_native.keyvault as keyvault
 
-from azure_swarm.components import inputs, rules
+from azure_swarm.components import inputs, validators
 from azure_swarm.components.azure import names, resources
 
 # Azure keeps a deleted vault this long, and reserves its name. It cannot be changed later.
@@ -20,9 +20,9 @@ _RETENTION_DAYS = 90
 class VaultOptions(inputs.Options):
     """The key vault for the generated secrets."""
 
-    secret_expiry: Annotated[str, rules.day] = ""
+    secret_expiry: Annotated[str, validators.day] = ""
     """The day by which the secrets are to be renewed, such as 2027-11-30; there is no vault if empty."""
-    key_vault_name: Annotated[str, rules.vault_name] = ""
+    key_vault_name: Annotated[str, validators.vault_name] = ""
     """The name, unique in all of Azure. If empty, it is derived from the subscription, the stack and its SSH authority
     when the vault is created, and an existing vault keeps its name."""
 
@@ -39,7 +39,7 @@ class VaultSecret(inputs.Options):
 
 def list_conflicts(operator_networks: Sequence[str]) -> Iterator[inputs.Conflict]:
     """List a conflict if nobody could read a key vault."""
-    if not rules.list_public_networks(operator_networks):
+    if not validators.list_public_networks(operator_networks):
         expected = "a list with a public network, since the key vault's firewall accepts no private ones"
         yield inputs.Conflict("operator_networks", expected, list(operator_networks))
 
@@ -51,7 +51,7 @@ class KeyVaultArgs(TypedDict):
     """The network whose resource group it joins."""
     vault_options: VaultOptions
     """Name and expiry; the expiry is required."""
-    operator_networks: Sequence[Annotated[str, rules.operator_network]]
+    operator_networks: Sequence[Annotated[str, validators.operator_network]]
     """The networks that may read secrets. At least one must be public: the vault's firewall accepts no private ones."""
     secrets: Mapping[str, VaultSecret]
     """The secrets by name."""
@@ -71,7 +71,7 @@ class KeyVault(pulumi.ComponentResource):
             expiry = args["vault_options"].secret_expiry
             checks.require("secret_expiry", "", None if expiry else "a day such as '2027-11-30'")
             for key in args["secrets"]:
-                checks.require("secrets", key, rules.secret_name(key))
+                checks.require("secrets", key, validators.secret_name(key))
             checks.refuse(list_conflicts(args["operator_networks"]))
         if expiry <= datetime.datetime.now(datetime.UTC).date().isoformat():
             # No error, or nothing could be deployed from that day on.
@@ -103,7 +103,7 @@ class KeyVault(pulumi.ComponentResource):
         place, given_name = args["network"].place, args["vault_options"].key_vault_name
         client = authorization.get_client_config_output(opts=pulumi.InvokeOutputOptions(parent=self))
         fresh_name = names.make_fresh_name(name, place.authority.ca_public_key)
-        public_networks = rules.list_public_networks(args["operator_networks"])
+        public_networks = validators.list_public_networks(args["operator_networks"])
         return keyvault.Vault(
             name,
             resource_group_name=place.group_name,

@@ -8,7 +8,7 @@ import pulumi
 import pulumi_azure_native.monitor as monitor
 import pulumi_azure_native.operationalinsights as operationalinsights
 
-from azure_swarm.components import inputs, rules
+from azure_swarm.components import inputs, validators
 from azure_swarm.components.azure import names, resources
 
 _MOST_DAILY_GB = 1000
@@ -47,9 +47,9 @@ class LogsArgs(TypedDict):
     """The network whose resource group the workspace joins."""
     sources: Mapping[str, Source]
     """The resources, by the name that the diagnostic setting gets."""
-    retention_days: Annotated[int, rules.between(30, _LONGEST_RETENTION)]
+    retention_days: Annotated[int, validators.between(30, _LONGEST_RETENTION)]
     """How long the workspace keeps logs. The first 30 days cost nothing extra."""
-    daily_gb: NotRequired[Annotated[int, rules.between(1, _MOST_DAILY_GB)]]
+    daily_gb: NotRequired[Annotated[int, validators.between(1, _MOST_DAILY_GB)]]
     """How many GB the workspace accepts per day, which limits the costs of a flood of logs; default 1."""
 
 

@@ -10,7 +10,7 @@ import pulumi_azure_native.compute as compute
 from azure_swarm import boot, ssh
 from azure_swarm.arm import images
 from azure_swarm.boot import upkeep
-from azure_swarm.components import inputs, options, rules
+from azure_swarm.components import inputs, options, validators
 from azure_swarm.components.azure import resources
 from azure_swarm.components.host import machine, plans
 from azure_swarm.providers.swarm import sdk
@@ -27,7 +27,7 @@ class AvailabilitySetArgs(TypedDict):
 
     network: resources.Network
     """The network of its hosts."""
-    fault_domains: NotRequired[Annotated[int, rules.between(1, 3)]]
+    fault_domains: NotRequired[Annotated[int, validators.between(1, 3)]]
     """The number of racks, from 1 to 3; default 2, since some regions have no more. A change replaces set and hosts."""
 
 
@@ -42,7 +42,7 @@ class AvailabilitySet(pulumi.ComponentResource):
     def __init__(self, name: str, args: AvailabilitySetArgs, opts: pulumi.ResourceOptions | None = None) -> None:
         with inputs.Checks(f"AvailabilitySet '{name}'") as checks:
             checks.check(AvailabilitySetArgs, args)
-            checks.require("name", name, rules.host_name()(name))
+            checks.require("name", name, validators.host_name()(name))
         fault_domains = args.get("fault_domains", _FAULT_DOMAINS)
         super().__init__("azure-swarm:components:AvailabilitySet", name, {"faultDomains": fault_domains}, opts)
         place = args["network"].place
@@ -76,13 +76,13 @@ class ContainerHostArgs(TypedDict):
 
     network: resources.Network
     """The network that it joins."""
-    size: NotRequired[Annotated[str, rules.size]]
+    size: NotRequired[Annotated[str, validators.size]]
     """The VM size; default Standard_B2als_v2."""
     host_options: NotRequired[options.HostOptions]
     """Image, disk, engine and upgrades."""
     identity_id: NotRequired[pulumi.Input[str]]
     """The id of a managed identity that programs on the host can act as; default none."""
-    zone: NotRequired[Annotated[str, rules.zone]]
+    zone: NotRequired[Annotated[str, validators.zone]]
     """The availability zone; default none."""
     availability_set: NotRequired[AvailabilitySet]
     """The set that keeps it apart from other hosts; default none. Azure accepts a zone or a set, not both."""
@@ -186,7 +186,7 @@ class ContainerHost(pulumi.ComponentResource):
 def _check(name: str, args: ContainerHostArgs, size: str, host_options: options.HostOptions) -> None:
     with inputs.Checks(f"ContainerHost '{name}'") as checks:
         checks.check(ContainerHostArgs, args)
-        checks.require("name", name, rules.host_name()(name))
+        checks.require("name", name, validators.host_name()(name))
         checks.require("size", size, host_options.check_size(size))
         if "availability_set" in args and args.get("zone"):
             checks.require("availability_set", args["availability_set"], "absent if there is a zone")

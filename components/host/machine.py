@@ -15,7 +15,7 @@ import pulumi_azure_native.network as azure_network
 
 from azure_swarm import boot, ssh
 from azure_swarm.arm import images, sizes
-from azure_swarm.components import inputs, options, rules
+from azure_swarm.components import inputs, options, validators
 from azure_swarm.components.azure import resources
 from azure_swarm.components.host import present
 from azure_swarm.providers.swarm import sdk
@@ -178,7 +178,7 @@ def _explain(machine: Machine, created: pulumi.Resource, host_name: str) -> None
 
 def encode_user_data(host_name: str, text: str) -> str:
     """Return user-data in base64. Raise a `ComponentError`, which does not quote it, if Azure must not get it."""
-    expected = rules.user_data(text)
+    expected = validators.user_data(text)
     if expected is not None:
         raise inputs.ComponentError(f"Machine '{host_name}': user_data must be {expected}.")
     return base64.b64encode(text.encode()).decode()

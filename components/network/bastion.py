@@ -6,7 +6,7 @@ from typing import TypedDict
 import pulumi
 import pulumi_azure_native.network as azure_network
 
-from azure_swarm.components import inputs, rules
+from azure_swarm.components import inputs, validators
 from azure_swarm.components.azure import resources
 from azure_swarm.components.network import security_rules
 
@@ -79,7 +79,7 @@ class Bastion(pulumi.ComponentResource):
             resource_group_name=place.group_name,
             virtual_network_name=args["network_name"],
             subnet_name=_SUBNET,
-            address_prefix=rules.find_bastion_subnet(args["address_space"]),
+            address_prefix=validators.find_bastion_subnet(args["address_space"]),
             network_security_group={"id": security_group.id},
             default_outbound_access=False,
             opts=pulumi.ResourceOptions.merge(self._options, pulumi.ResourceOptions(depends_on=[args["host_subnet"]])),

@@ -7,7 +7,7 @@ import pulumi
 import pulumi_azure_native.network as azure_network
 
 from azure_swarm import boot
-from azure_swarm.components import inputs, rules
+from azure_swarm.components import inputs, validators
 from azure_swarm.components.azure import resources
 from azure_swarm.components.network import network
 
@@ -27,12 +27,12 @@ class IngressArgs(TypedDict):
 
     network: network.ClusterNetwork
     """The network of its hosts. Its `open_ports`, or for a private address its `inside_ports`, must have the ports."""
-    ports: Annotated[Sequence[int], rules.not_empty]
+    ports: Annotated[Sequence[int], validators.not_empty]
     """The published TCP ports. Each is forwarded to the same port of the hosts."""
-    ready_paths: NotRequired[Mapping[int, Annotated[str, rules.probe_path]]]
+    ready_paths: NotRequired[Mapping[int, Annotated[str, validators.probe_path]]]
     """By port, the path that a service must answer with 2xx to get connections. By default an open port is enough. A
     service that answers with 503 some time before it stops loses no connection."""
-    zones: NotRequired[Sequence[Annotated[str, rules.one_of("1", "2", "3")]]]
+    zones: NotRequired[Sequence[Annotated[str, validators.one_of("1", "2", "3")]]]
     """The zones of the public address, fixed when it is created; default none."""
     private_address: NotRequired[str]
     """A free address in the hosts' subnet, for clients in the network; default a public address."""
@@ -93,7 +93,7 @@ class Ingress(pulumi.ComponentResource):
 def _check(name: str, args: IngressArgs) -> None:
     with inputs.Checks(f"Ingress '{name}'") as checks:
         checks.check(IngressArgs, args)
-        checks.require("name", name, rules.host_name()(name))
+        checks.require("name", name, validators.host_name()(name))
         kind = "inside_ports" if "private_address" in args else "open_ports"
         open_ports = getattr(args["network"], kind)
         for port in args["ports"]:

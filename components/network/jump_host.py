@@ -6,7 +6,7 @@ import pulumi
 
 from azure_swarm import boot, ssh
 from azure_swarm.arm import images
-from azure_swarm.components import inputs, options, rules
+from azure_swarm.components import inputs, options, validators
 from azure_swarm.components.azure import resources
 from azure_swarm.components.host import machine
 
@@ -18,7 +18,7 @@ class JumpHostArgs(TypedDict):
 
     place: resources.Place
     """The group, subnet and authority."""
-    size: Annotated[str, rules.size]
+    size: Annotated[str, validators.size]
     """The VM size."""
     host_options: NotRequired[options.HostOptions]
     """The hosts' options; their type of disk, encryption and upgrades apply here, too. The image is always Debian."""
@@ -36,7 +36,7 @@ class JumpHost(pulumi.ComponentResource):
         host_options = args.get("host_options", options.HostOptions())
         with inputs.Checks(f"JumpHost '{name}'") as checks:
             checks.check(JumpHostArgs, args)
-            checks.require("name", name, rules.host_name()(name))
+            checks.require("name", name, validators.host_name()(name))
             checks.require("size", args["size"], host_options.check_size(args["size"], options.JUMP_IMAGE))
         image, place = images.get_image(options.JUMP_IMAGE), args["place"]
         super().__init__("azure-swarm:components:JumpHost", name, {"size": args["size"], "image": image.text}, opts)

@@ -9,12 +9,12 @@ import pulumi_azure_native.network as azure_network
 import pulumi_azure_native.resources as azure_resources
 
 from azure_swarm import ssh
-from azure_swarm.components import inputs, options, rules
+from azure_swarm.components import inputs, options, validators
 from azure_swarm.components.azure import names, resources
 from azure_swarm.components.network import bastion, jump_host, security_rules
 from azure_swarm.providers.swarm import sdk
 
-_LONGEST_NAME = rules.LONGEST_HOST_NAME - len("-jump")
+_LONGEST_NAME = validators.LONGEST_HOST_NAME - len("-jump")
 
 
 class ClusterNetworkArgs(TypedDict):
@@ -26,9 +26,9 @@ class ClusterNetworkArgs(TypedDict):
     """Region and addresses."""
     host_options: NotRequired[options.HostOptions]
     """The hosts' options, which the jump host shares as far as they apply to it."""
-    open_ports: NotRequired[Sequence[Annotated[int, rules.published_port]]]
+    open_ports: NotRequired[Sequence[Annotated[int, validators.published_port]]]
     """TCP ports that clients on the internet may reach through the load balancer; default none."""
-    inside_ports: NotRequired[Sequence[Annotated[int, rules.published_port]]]
+    inside_ports: NotRequired[Sequence[Annotated[int, validators.published_port]]]
     """TCP ports that hosts may reach on each other, beside those of the swarm; default none."""
     refusal: NotRequired[inputs.InputError]
     """Why a new environment is refused. One that runs already keeps what is wrong, with a warning; default nothing."""
@@ -93,10 +93,10 @@ class ClusterNetwork(pulumi.ComponentResource):
     def _create_security_group(self, access: options.AccessOptions) -> azure_network.NetworkSecurityGroup:
         network = self._network
         ssh_subnets = [network.host_subnet]
-        if not network.subnet_id and rules.room_for_bastion(network.address_space) is None:
+        if not network.subnet_id and validators.room_for_bastion(network.address_space) is None:
             # Without Azure Bastion, too: all kinds of access have the same rules, so a move from one to another closes
             # no way before the next one works.
-            ssh_subnets.append(rules.find_bastion_subnet(network.address_space))
+            ssh_subnets.append(validators.find_bastion_subnet(network.address_space))
         return azure_network.NetworkSecurityGroup(
             f"{self._name}-nsg",
             resource_group_name=self._group.name,
@@ -198,7 +198,7 @@ class ClusterNetwork(pulumi.ComponentResource):
 def _check(name: str, args: ClusterNetworkArgs, network: options.NetworkOptions, access: options.AccessOptions) -> None:
     with inputs.Checks(f"ClusterNetwork '{name}'") as checks:
         checks.check(ClusterNetworkArgs, args)
-        checks.require("name", name, rules.host_name(_LONGEST_NAME)(name))
+        checks.require("name", name, validators.host_name(_LONGEST_NAME)(name))
         checks.refuse(options.list_network_conflicts(network, access))
 
 

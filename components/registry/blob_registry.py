@@ -12,7 +12,7 @@ from typing import Any, NotRequired, TypedDict
 import pulumi
 import pulumi_docker as docker
 
-from azure_swarm.components import inputs, options, rules
+from azure_swarm.components import inputs, options, validators
 from azure_swarm.components.host import container_host
 from azure_swarm.components.network import ingress, network
 from azure_swarm.components.registry import container_image, image_store, private_registry
@@ -106,7 +106,7 @@ class BlobRegistry(pulumi.ComponentResource):
     def __init__(self, name: str, args: BlobRegistryArgs, opts: pulumi.ResourceOptions | None = None) -> None:
         with inputs.Checks(f"BlobRegistry '{name}'") as checks:
             checks.check(BlobRegistryArgs, args)
-            checks.require("name", name, rules.host_name()(name))
+            checks.require("name", name, validators.host_name()(name))
         address, access = args["address"], args["network"].access
         super().__init__("azure-swarm:components:BlobRegistry", name, {"server": address}, opts)
         self._name, self._child = name, pulumi.ResourceOptions(parent=self)

@@ -9,7 +9,7 @@ from typing import Annotated, Any, NotRequired, Protocol, TypedDict, runtime_che
 import pulumi
 import pulumi_docker as docker
 
-from azure_swarm.components import inputs, rules
+from azure_swarm.components import inputs, validators
 from azure_swarm.components.registry import build_context
 from azure_swarm.engine_api import names
 
@@ -61,7 +61,7 @@ class ContainerImageArgs(TypedDict):
 
     registry: Registry
     """The registry that it is pushed to."""
-    repository: Annotated[str, rules.repository]
+    repository: Annotated[str, validators.repository]
     """Its name in the registry, such as shop/web."""
     context: str
     """The build context, a folder."""

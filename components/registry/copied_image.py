@@ -7,7 +7,7 @@ from typing import Annotated, NotRequired, TypedDict
 import pulumi
 
 from azure_swarm import failures
-from azure_swarm.components import inputs, rules
+from azure_swarm.components import inputs, validators
 from azure_swarm.components.registry import container_image
 from azure_swarm.providers.swarm import sdk
 
@@ -31,9 +31,9 @@ class CopiedImageArgs(TypedDict):
 
     registry: container_image.Registry
     """The registry that it is copied to."""
-    repository: Annotated[str, rules.repository]
+    repository: Annotated[str, validators.repository]
     """Its name there, such as shop/web."""
-    digest: NotRequired[Annotated[str, rules.digest]]
+    digest: NotRequired[Annotated[str, validators.digest]]
     """The digest of an image that the registry has, or that the other cluster runs; default what that runs."""
     source: NotRequired[ImageSource]
     """The other cluster; default none, so the registry must have the image."""

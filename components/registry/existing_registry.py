@@ -6,14 +6,14 @@ from typing import Annotated, TypedDict
 import pulumi
 import pulumi_docker as docker
 
-from azure_swarm.components import inputs, rules
+from azure_swarm.components import inputs, validators
 from azure_swarm.components.registry import container_image
 
 
 class ExistingRegistryArgs(TypedDict):
     """Arguments of an `ExistingRegistry`."""
 
-    server: Annotated[str, rules.registry]
+    server: Annotated[str, validators.registry]
     """The server as in the names of its images, such as registry.example.org:5000."""
     account: pulumi.Input[str]
     """The account, as user:password."""

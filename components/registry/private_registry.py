@@ -11,7 +11,7 @@ import pulumi_azure_native as azure_native
 import pulumi_azure_native.containerregistry as containerregistry
 import pulumi_docker as docker
 
-from azure_swarm.components import inputs, rules
+from azure_swarm.components import inputs, validators
 from azure_swarm.components.azure import names, resources
 from azure_swarm.components.host import plans
 from azure_swarm.components.registry import container_image
@@ -37,13 +37,13 @@ class RegistryKind(enum.StrEnum):
 class RegistryOptions(inputs.Options):
     """The private registry."""
 
-    registry_kind: Annotated[str, rules.one_of(*RegistryKind)] = RegistryKind.ACR
+    registry_kind: Annotated[str, validators.one_of(*RegistryKind)] = RegistryKind.ACR
     """acr for Azure Container Registry, or blob for a registry on a host of its own that keeps images as blobs."""
-    registry_size: Annotated[str, rules.size] = plans.SIZE
+    registry_size: Annotated[str, validators.size] = plans.SIZE
     """The VM size of that host."""
-    registry_sku: Annotated[str, rules.one_of("Basic", "Standard", "Premium")] = "Basic"
+    registry_sku: Annotated[str, validators.one_of("Basic", "Standard", "Premium")] = "Basic"
     """Basic, Standard or Premium, for acr."""
-    registry_name: Annotated[str, rules.registry_name] = ""
+    registry_name: Annotated[str, validators.registry_name] = ""
     """The name of an acr, unique in all of Azure. If empty, it is derived from subscription, organization, project and
     stack when the registry is created, and an existing registry keeps its name."""
     registry_rotation: str = ""
@@ -62,7 +62,7 @@ class PrivateRegistryArgs(TypedDict):
     """The network whose resource group it joins."""
     registry_options: NotRequired[RegistryOptions]
     """Tier, name and rotation."""
-    operator_networks: NotRequired[Sequence[Annotated[str, rules.operator_network]]]
+    operator_networks: NotRequired[Sequence[Annotated[str, validators.operator_network]]]
     """The networks that may push. With Premium, only they and the hosts reach the registry; default any network."""
     zone_redundant: NotRequired[bool]
     """Whether to ask Azure for several zones, which only Premium accepts; fixed when it is created, default no. By now,
@@ -131,7 +131,7 @@ class PrivateRegistry(pulumi.ComponentResource):
 
     def _make_firewall(self, sku: str, operator_networks: Sequence[str]) -> dict[str, Any]:
         """Return the arguments that close the registry to all but operators and hosts, or say why it stays open."""
-        way_out, public = self._place.way_out, rules.list_public_networks(operator_networks)
+        way_out, public = self._place.way_out, validators.list_public_networks(operator_networks)
         if sku != "Premium":
             reason = f"the tier {sku} has no network rules"
         elif way_out is None:

@@ -11,7 +11,7 @@ from typing import Annotated, Any, NotRequired, TypedDict
 import pulumi
 
 from azure_swarm import compose
-from azure_swarm.components import inputs, rules
+from azure_swarm.components import inputs, validators
 from azure_swarm.components.azure import names
 from azure_swarm.components.registry import container_image, copied_image
 from azure_swarm.components.swarm import swarm_cluster
@@ -44,11 +44,11 @@ class ComposeStackArgs(TypedDict):
     """The model that `read_compose_files` returns."""
     registry: NotRequired[container_image.Registry]
     """The registry for images that are built here; required if there are any. Nodes may pull others from it too."""
-    registry_accounts: NotRequired[Mapping[Annotated[str, rules.registry], pulumi.Input[str]]]
+    registry_accounts: NotRequired[Mapping[Annotated[str, validators.registry], pulumi.Input[str]]]
     """The accounts that nodes pull with from other registries, as user:password by server; default none."""
-    mirrored_images: NotRequired[Sequence[Annotated[str, rules.image_pattern]]]
+    mirrored_images: NotRequired[Sequence[Annotated[str, validators.image_pattern]]]
     """Which images of other registries nodes pull from copies in `registry`, such as docker.io/*; default none."""
-    image_digests: NotRequired[Mapping[str, Annotated[str, rules.digest]]]
+    image_digests: NotRequired[Mapping[str, Annotated[str, validators.digest]]]
     """The digests of images that run in place of builds, by service such as `shop_web`; default none."""
     images_from: NotRequired[copied_image.ImageSource]
     """The cluster whose images run in place of builds; default none."""
@@ -85,7 +85,7 @@ def read_compose_files(
         raise inputs.ComponentError(f"{owner}: {error}") from error
     with inputs.Checks(owner) as checks:
         for port in model.published:
-            checks.require(f"services.{port.service}.ports", port.published, rules.published_port(port.published))
+            checks.require(f"services.{port.service}.ports", port.published, validators.published_port(port.published))
     order_services(name, model)
     if engine is not None:
         model.warnings.extend(model.list_too_new(engine))
@@ -335,7 +335,7 @@ def refuse_tags(models: Mapping[str, compose.StackSpec]) -> None:
             for service, spec in model.services.items():
                 if model.built_by.get(service, service) not in model.builds:
                     image = _get_image(spec)
-                    checks.require(f"the image of service '{service}'", image, rules.image_with_digest(image))
+                    checks.require(f"the image of service '{service}'", image, validators.image_with_digest(image))
 
 
 def _check(owner: str, args: ComposeStackArgs) -> None:

@@ -9,14 +9,14 @@ import pulumi
 
 from azure_swarm import failures
 from azure_swarm.boot import host_names
-from azure_swarm.components import inputs, rules
+from azure_swarm.components import inputs, validators
 from azure_swarm.components.azure import resources
 from azure_swarm.components.host import container_host, plans
 from azure_swarm.components.swarm import placement
 from azure_swarm.engine_api import disk
 from azure_swarm.providers.swarm import sdk
 
-Labels = Mapping[Annotated[str, rules.label], str]
+Labels = Mapping[Annotated[str, validators.label], str]
 Member = dict[str, pulumi.Input[str]]
 BOOT_SECONDS = 300.0
 """How long services wait for workers that boot after the managers have joined."""
@@ -85,33 +85,33 @@ class SwarmClusterArgs(TypedDict):
     """1, 3, 5 or 7 hosts. A new swarm begins on the first one."""
     workers: NotRequired[Sequence[Host]]
     """The other hosts; default none."""
-    drain_seconds: NotRequired[Annotated[int, rules.at_least(0)]]
+    drain_seconds: NotRequired[Annotated[int, validators.at_least(0)]]
     """How long a load balancer may still send connections to a host whose probes fail; default 0, as without one."""
-    ready_seconds: NotRequired[Annotated[int, rules.at_least(0)]]
+    ready_seconds: NotRequired[Annotated[int, validators.at_least(0)]]
     """How long a host must be ready until a load balancer sends it connections; default 0, as without one."""
-    max_unavailable: NotRequired[Annotated[int, rules.at_least(1)]]
+    max_unavailable: NotRequired[Annotated[int, validators.at_least(1)]]
     """The number of workers that may leave at the same time; default 4. A worker also waits until its replacement is
     ready."""
-    resolve_image: NotRequired[Annotated[str, rules.one_of("always", "changed", "never")]]
+    resolve_image: NotRequired[Annotated[str, validators.one_of("always", "changed", "never")]]
     """When services get the digest that the tag of their image means: at every `up` (the default), when their image
     changes, or never."""
     moving_volumes: NotRequired[Sequence[str]]
     """The volumes that are on a disk of their own, which follows its host; default none."""
-    allow_data_loss: NotRequired[Annotated[Sequence[str], rules.distinct]]
+    allow_data_loss: NotRequired[Annotated[Sequence[str], validators.distinct]]
     """The data that a change may take from its service: names of volumes, such as shop_data, and paths of folders on
     hosts, such as /srv/pg; default none."""
     labels: NotRequired[Mapping[str, Labels]]
     """Node labels by host name, for placement constraints (`node.labels.storage == true`); default none."""
     drained: NotRequired[Sequence[str]]
     """Names of hosts that take no tasks, for example during maintenance; default none. Their tasks move first."""
-    registry_authorities: NotRequired[Mapping[Annotated[str, rules.registry], pulumi.Input[str]]]
+    registry_authorities: NotRequired[Mapping[Annotated[str, validators.registry], pulumi.Input[str]]]
     """By registry, the authority in PEM form that all hosts trust for it beside the system's; default none."""
-    address_pool: NotRequired[Annotated[str, rules.network]]
+    address_pool: NotRequired[Annotated[str, validators.network]]
     """The IPv4 network that holds the subnets of the swarm's networks; default 10.0.0.0/8. This and the next two are
     fixed once the swarm runs. An existing swarm may have any if you leave them out."""
-    subnet_size: NotRequired[Annotated[int, rules.subnet_size]]
+    subnet_size: NotRequired[Annotated[int, validators.subnet_size]]
     """The prefix length of these subnets; default 24."""
-    data_path_port: NotRequired[Annotated[int, rules.data_path_port]]
+    data_path_port: NotRequired[Annotated[int, validators.data_path_port]]
     """The UDP port of these networks; default 4789. Hosts must be able to reach each other there."""
     autolock: NotRequired[bool]
     """Whether managers need a key after a restart; default no. The next `up` unlocks them."""
@@ -351,12 +351,12 @@ def _check(owner: str, args: SwarmClusterArgs) -> None:
     with inputs.Checks(owner) as checks:
         checks.check(SwarmClusterArgs, args)
         hosts, managers = [*args["managers"], *args.get("workers", ())], len(args["managers"])
-        if expected := rules.manager_count(managers):
+        if expected := validators.manager_count(managers):
             reason = "since an even number tolerates no more failures"
             checks.require("managers", managers, f"{expected} hosts, {reason}")
         names = [host.host_name for host in hosts]
         for host_name in names:
-            checks.require("host_name", host_name, rules.dns_name(host_name))
+            checks.require("host_name", host_name, validators.dns_name(host_name))
         # Docker mostly knows a machine by its name without the domain.
         short = [host_name.partition(".")[0].lower() for host_name in names]
         repeated = sorted({host_name for host_name in names if short.count(host_name.partition(".")[0].lower()) > 1})

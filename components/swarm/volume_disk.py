@@ -9,7 +9,7 @@ import pulumi_azure_native.compute as compute
 
 from azure_swarm import compose
 from azure_swarm.arm import sizes
-from azure_swarm.components import inputs, rules
+from azure_swarm.components import inputs, validators
 from azure_swarm.components.azure import resources
 from azure_swarm.components.host import container_host, plans, present
 from azure_swarm.components.swarm import placement, swarm_cluster
@@ -88,11 +88,11 @@ class VolumeDiskArgs(TypedDict):
     """The swarm of the host."""
     services: Mapping[str, Sequence[str]]
     """The volumes on the disk by service; see `put_on_disk`."""
-    size_gib: Annotated[int, rules.between(1, 32_767)]
+    size_gib: Annotated[int, validators.between(1, 32_767)]
     """The size in GiB. It can grow."""
     disk_type: NotRequired[str]
     """StandardSSD_LRS or Premium_LRS, fixed once it is created; default StandardSSD_LRS."""
-    source: NotRequired[Annotated[str, rules.disk_source]]
+    source: NotRequired[Annotated[str, validators.disk_source]]
     """The id of a snapshot or a disk whose data it begins with; default none."""
     zone_redundant: NotRequired[bool]
     """Whether it outlives a zone, fixed once it is created; default no."""

@@ -4,7 +4,7 @@ import dataclasses
 import ipaddress
 
 from azure_swarm.providers import kit
-from sandbox import addresses, arm, rules, topology
+from sandbox import addresses, arm, packet_filter, topology
 from sandbox.store import Record
 
 
@@ -121,7 +121,7 @@ def _contains(network: Record, prefix: str) -> bool:
 
 
 class NetworkSecurityGroup(arm.ArmType):
-    """Inline rules, which `sandbox/rules.py` turns into the packet filter of each machine."""
+    """Inline rules, which `sandbox/packet_filter.py` turns into the packet filter of each machine."""
 
     token = "azure-native:network:NetworkSecurityGroup"
     path = arm.GROUP_PATH + "/providers/Microsoft.Network/networkSecurityGroups/{networkSecurityGroupName}"
@@ -146,21 +146,21 @@ class NetworkSecurityGroup(arm.ArmType):
             raise arm.ArmError(400, "SecurityRuleConflict", text)
 
 
-def _validate_rule(group: Record, rule: rules.Rule) -> None:
-    missing = [key for key in rules.REQUIRED if rule.get(key) is None]
+def _validate_rule(group: Record, rule: packet_filter.Rule) -> None:
+    missing = [key for key in packet_filter.REQUIRED if rule.get(key) is None]
     if missing:
         text = f"Required security rule parameters are missing for security rule {rule.get('name')}: {missing}."
         raise arm.ArmError(400, "SecurityRuleParameterMissing", text)
     if not 100 <= rule["priority"] <= 4096:
         text = f"Security rule has invalid Priority. Value provided: {rule['priority']} Allowed range 100-4096."
         raise arm.ArmError(400, "SecurityRuleInvalidPriority", text)
-    unknown = sorted(set(rule) - rules.COVERED)
+    unknown = sorted(set(rule) - packet_filter.COVERED)
     if unknown:
         raise kit.ResourceError(
             f"Security rule '{rule['name']}' of '{group.name}' has properties that the sandbox does not cover: "
-            f"{', '.join(unknown)}; covered are {', '.join(sorted(rules.COVERED))}."
+            f"{', '.join(unknown)}; covered are {', '.join(sorted(packet_filter.COVERED))}."
         )
-    rules.refuse_uncovered(rule)
+    packet_filter.refuse_uncovered(rule)
 
 
 class NatGateway(arm.ArmType):

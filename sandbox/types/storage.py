@@ -8,7 +8,7 @@ from collections.abc import Sequence
 from typing import Any
 
 from azure_swarm.providers import kit
-from sandbox import addresses, arm, registries, rules, topology
+from sandbox import addresses, arm, packet_filter, registries, topology
 from sandbox.store import Record
 
 _VAULT_NAME = re.compile(r"(?!.*--)[a-zA-Z][a-zA-Z0-9-]{1,22}[a-zA-Z0-9]")
@@ -108,7 +108,7 @@ class Registry(arm.ArmType):
         allowed = (inputs.get("networkRuleSet") or {}).get("ipRules") or ()
         sources = [rule["iPAddressOrRange"] for rule in allowed]
         added = set(sources).difference(record.facts.get("sources", ()))
-        if any(map(rules.has_client, added)):
+        if any(map(packet_filter.has_client, added)):
             return {"address": address, "sources": sources, "opens": int(time.time()) + _RULE_SECONDS}
         return {"address": address, "sources": sources}
 

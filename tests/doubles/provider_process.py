@@ -11,7 +11,7 @@ from azure_swarm.providers.kit import provider, server, wire
 from azure_swarm.providers.kit.claims import Claims
 from azure_swarm.providers.kit.engine_log import EngineLog
 from azure_swarm.providers.swarm import plugin
-from azure_swarm.providers.swarm.transport.cluster import Cluster, ClusterSource
+from azure_swarm.providers.swarm.transport.swarm_client import SwarmClient, SwarmClientSource
 from tests.doubles.swarm_provider import Resource
 
 _ENGINE = "127.0.0.1:1"
@@ -20,10 +20,10 @@ _ENGINE = "127.0.0.1:1"
 class ProviderProcess:
     """One process of the swarm provider, called as Pulumi calls it. Those of a test belong to the same run."""
 
-    def __init__(self, cluster: Cluster | None = None) -> None:
-        source = ClusterSource()
-        if cluster is not None:
-            source.set(cluster)
+    def __init__(self, client: SwarmClient | None = None) -> None:
+        source = SwarmClientSource()
+        if client is not None:
+            source.set(client)
         self.plugin = plugin.make_plugin(source)
         self._provider = provider.Provider(self.plugin, EngineLog(""), Claims(_ENGINE))
 

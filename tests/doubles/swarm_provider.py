@@ -9,7 +9,7 @@ from typing import Any, TypeVar
 
 from azure_swarm.providers import kit
 from azure_swarm.providers.swarm import plugin
-from azure_swarm.providers.swarm.transport.cluster import Cluster, ClusterSource, ResolveImage
+from azure_swarm.providers.swarm.transport.swarm_client import ResolveImage, SwarmClient, SwarmClientSource
 from tests.doubles import memory_swarm, virtual_time
 
 _T = TypeVar("_T")
@@ -29,12 +29,12 @@ class Resource:
         return {key: value for key, value in self.state.items() if key in make_type(self.kind).inputs}
 
 
-def make_types(source: ClusterSource | None = None) -> dict[str, kit.ResourceType]:
+def make_types(source: SwarmClientSource | None = None) -> dict[str, kit.ResourceType]:
     """Return the resource types of one provider by their short names."""
     return {type_.token.rpartition(":")[2]: type_ for type_ in plugin.make_plugin(source).types}
 
 
-def make_type(kind: str, source: ClusterSource | None = None) -> kit.ResourceType:
+def make_type(kind: str, source: SwarmClientSource | None = None) -> kit.ResourceType:
     """Return a resource type, by default without a cluster."""
     return make_types(source)[kind]
 
@@ -60,8 +60,8 @@ class SwarmProvider:
         """Return the context of an operation."""
         return kit.Context("it", "urn:it", timeout, self.progress.append, self.warnings.append, self.infos.append)
 
-    def _make_cluster(self) -> Cluster:
-        return Cluster(
+    def _make_client(self) -> SwarmClient:
+        return SwarmClient(
             self.machines, self.managers, resolve_image=self.resolve_image, allow_data_loss=self.allow_data_loss
         )
 
@@ -71,9 +71,9 @@ class SwarmProvider:
         """Run an operation; `book` has the managers that the cluster remembers from a diff of the swarm."""
 
         async def main() -> _T:
-            source, cluster = ClusterSource(), self._make_cluster()
-            cluster.remember(book or [])
-            source.set(cluster)
+            source, client = SwarmClientSource(), self._make_client()
+            client.remember(book or [])
+            source.set(client)
             return await operation(make_type(kind, source))
 
         return virtual_time.run(main())
@@ -82,8 +82,8 @@ class SwarmProvider:
         """Run operations one after another in one run."""
 
         async def main() -> list[Any]:
-            source = ClusterSource()
-            source.set(self._make_cluster())
+            source = SwarmClientSource()
+            source.set(self._make_client())
             types = {kind: make_type(kind, source) for kind, _ in operations}
             return [await operation(types[kind]) for kind, operation in operations]
 

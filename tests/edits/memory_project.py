@@ -28,7 +28,8 @@ from azure_swarm.providers.swarm.transport import ssh_hosts
 from tests.doubles import memory_swarm, provider_process, virtual_time
 from tests.edits import checks, plans
 from tests.sandbox import pulumi_project
-from tools.operate import commands, pulumi_cli
+from tools.operate import commands
+from tools.operate.stack import pulumi_cli
 
 _STATE = "state/.pulumi/stacks/test/test.json"
 # The engine takes real time between two requests, in which others must not reach their deadline.

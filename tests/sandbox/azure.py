@@ -27,8 +27,7 @@ from sandbox.driver import NullDriver
 from sandbox.images import names
 from sandbox.store import Store
 from sandbox.types import make_types
-from tests.doubles import virtual_time
-from tests.provider import plugin_client
+from tests.doubles import plugin_client, virtual_time
 from tests.sandbox import docker
 from tests.waiting import wait_for
 

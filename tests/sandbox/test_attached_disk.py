@@ -14,9 +14,9 @@ import pytest
 from azure_swarm import boot
 from azure_swarm.engine_api import disk
 from azure_swarm.providers import kit
-from azure_swarm.providers.swarm.services.host_disk import HostDisk
-from azure_swarm.providers.swarm.transport.cluster import Cluster, ClusterSource
 from azure_swarm.providers.swarm.transport.hosts import EngineError, HostUnreachable
+from azure_swarm.providers.swarm.transport.swarm_client import SwarmClient, SwarmClientSource
+from azure_swarm.providers.swarm.volumes.host_disk import HostDisk
 from tests.doubles import host_keys, swarm_provider, virtual_time
 from tests.sandbox import docker
 from tests.sandbox.azure import USER, Azure, Machine
@@ -87,8 +87,8 @@ class Environment:
 
     def bring(self, host: Machine) -> None:
         """Bring the disk to a host, as an `up` does."""
-        source = ClusterSource()
-        source.set(Cluster(_Hosts(self.front, self.back), ["front"]))  # type: ignore[arg-type]
+        source = SwarmClientSource()
+        source.set(SwarmClient(_Hosts(self.front, self.back), ["front"]))  # type: ignore[arg-type]
         inputs = {
             "diskId": self.disk.id,
             "host": host.name,
@@ -163,7 +163,7 @@ def test_a_volume_of_a_host_takes_the_place_of_an_empty_folder_and_of_nothing_el
     front.run(f"cd {disk.FOLDER} && mkdir empty used && echo disk >used/file")
     for volume in ("empty", "used"):
         front.run(f"docker run --rm --network none -v {volume}:/data tools /busybox sh -c 'echo host >/data/file'")
-    on_host = HostDisk(Cluster(_Hosts(front), ["front"]), "front")
+    on_host = HostDisk(SwarmClient(_Hosts(front), ["front"]), "front")
 
     left = virtual_time.run_in_real_time(on_host.take(["empty", "used"]))
 

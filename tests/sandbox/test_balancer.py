@@ -12,7 +12,7 @@ from tests.doubles import virtual_time
 from tests.sandbox import docker, web
 from tests.sandbox.azure import Azure, Machine, Resource, make_balancing_rule, make_rule
 from tests.waiting import wait_for
-from tools.operate import endpoints
+from tools.operate.health import endpoints
 
 WEB, READY = 80, 9180
 # A host is out after two bad probes in a row, and in after two good ones.

@@ -5,7 +5,8 @@ import pathlib
 import pytest
 
 from tests.sandbox import pulumi_project
-from tools.operate import commands, pulumi_cli
+from tools.operate import commands
+from tools.operate.stack import pulumi_cli
 
 
 def test_the_first_preview_after_a_refresh_is_clean(tmp_path: pathlib.Path, monkeypatch: pytest.MonkeyPatch) -> None:

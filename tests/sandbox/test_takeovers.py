@@ -9,7 +9,8 @@ import pytest
 import tools
 from sandbox import store
 from tests.sandbox import pulumi_project
-from tools.operate import commands, pulumi_cli, takeover
+from tools.operate import commands
+from tools.operate.stack import pulumi_cli, takeover
 
 
 @pytest.fixture

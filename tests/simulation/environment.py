@@ -17,7 +17,8 @@ from azure_swarm.providers import kit
 from azure_swarm.providers.swarm.transport import ssh_hosts
 from tests.doubles import virtual_time
 from tests.simulation import model, program, world
-from tools.operate import commands, power
+from tools.operate import commands
+from tools.operate.hosts import power
 
 _TRACED = (commands.__file__, power.__file__)
 """The files whose every line may be the last one of a command."""

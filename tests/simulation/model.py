@@ -26,7 +26,7 @@ from azure_swarm.providers.swarm import plugin
 from tests.doubles import virtual_time
 from tests.simulation import program, recording, world
 from tests.simulation.recording import Registration
-from tools.operate import pulumi_cli
+from tools.operate.stack import pulumi_cli
 
 Entry = dict[str, Any]
 # Their outputs are the mocks', since the inputs of other resources contain them.

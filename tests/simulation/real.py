@@ -25,7 +25,7 @@ from tests.doubles import virtual_time
 from tests.edits import memory_project
 from tests.sandbox import pulumi_project
 from tests.simulation import program, recording, world
-from tools.operate import pulumi_cli
+from tools.operate.stack import pulumi_cli
 
 # The engine takes real time between two requests, in which others must not reach their deadline.
 _PACE = 0.001

@@ -6,11 +6,11 @@ Nothing runs, so it accepts what the sandbox could not run: Flatcar, and Azure B
 import runpy
 
 from azure_swarm.providers import kit
-from sandbox import arm, rules
+from sandbox import arm, packet_filter
 from sandbox.types import compute, network
 
 
-def _accept(rule: rules.Rule) -> None:
+def _accept(rule: packet_filter.Rule) -> None:
     """Accept a security rule that no packet filter of the sandbox covers."""
 
 
@@ -23,5 +23,5 @@ if __name__ == "__main__":
     for covered in (compute.VirtualMachine, network.BastionHost):
         covered.check = _check  # type: ignore[assignment,method-assign]
     network.Subnet.validate = arm.ArmType.validate  # type: ignore[method-assign]
-    rules.refuse_uncovered = _accept
+    packet_filter.refuse_uncovered = _accept
     runpy.run_module("sandbox.plugin", run_name="__main__", alter_sys=True)

@@ -15,7 +15,8 @@ from typing import Any
 import tools
 from azure_swarm.providers import kit
 from tools import settings_files
-from tools.operate import backups, cleaning, commands, page, promotion, pulumi_cli, sessions, upkeep
+from tools.operate import backups, cleaning, commands, page, promotion, sessions, upkeep
+from tools.operate.stack import pulumi_cli
 
 __all__ = ["main"]
 

@@ -11,15 +11,18 @@ from typing import Any
 import tools
 from azure_swarm.engine_api import disk
 from azure_swarm.providers import kit
-from azure_swarm.providers.swarm.services import disk_services
-from azure_swarm.providers.swarm.services.host_disk import COPY_LUN, HostDisk
-from azure_swarm.providers.swarm.transport import resource_manager, snapshots
-from azure_swarm.providers.swarm.transport.cluster import Cluster
+from azure_swarm.providers.swarm.transport import resource_manager
 from azure_swarm.providers.swarm.transport.hosts import Hosts
-from azure_swarm.providers.swarm.transport.managed_disk import ManagedDisk
+from azure_swarm.providers.swarm.transport.swarm_client import SwarmClient
+from azure_swarm.providers.swarm.volumes import disk_services, snapshots
+from azure_swarm.providers.swarm.volumes.host_disk import COPY_LUN, HostDisk
+from azure_swarm.providers.swarm.volumes.managed_disk import ManagedDisk
 from tools import settings_files
-from tools.operate import azure_requests, inspection, messages, pulumi_cli, state
-from tools.operate.snapshot import LastBackup
+from tools.operate import messages
+from tools.operate.access import connections
+from tools.operate.azure import azure_requests
+from tools.operate.health.observations import LastBackup
+from tools.operate.stack import pulumi_cli, state
 
 __all__ = ["back_up", "find_last", "print_backups", "restore"]
 
@@ -79,7 +82,7 @@ def restore(
     cloud: str,
     volume: str,
     source: str,
-    connect: inspection.Connect = inspection.connect,
+    connect: connections.Connect = connections.connect,
 ) -> int:
     """Bring one volume back from a snapshot. The present one stays on the disk, under another name."""
     place = _require_disk(pulumi)
@@ -98,13 +101,13 @@ def restore(
             print(f"{volume} gets the data of {backup.name}. {', '.join(users)} will stop for a moment.", flush=True)
             if cloud == "azure" and not messages.confirm("Go on?"):
                 return 1
-            cluster = Cluster(hosts, state.read_swarm(export).managers)
-            await _fetch(azure, HostDisk(cluster, place["host"]), place, volume, backup)
-            kept = await _swap(cluster, place["host"], volume, users)
+            client = SwarmClient(hosts, state.read_swarm(export).managers)
+            await _fetch(azure, HostDisk(client, place["host"]), place, volume, backup)
+            kept = await _swap(client, place["host"], volume, users)
             print(f"Restored {volume}." + (f" What it had is in {disk.FOLDER}/{kept}." if kept else ""))
             return 0
 
-    code: int = connect(state.make_access(inspection.read_outputs(pulumi), export), run)
+    code: int = connect(state.make_access(pulumi_cli.read_outputs(pulumi), export), run)
     return code
 
 
@@ -138,15 +141,15 @@ async def _fetch(
         await discard()
 
 
-async def _swap(cluster: Cluster, host: str, volume: str, users: Sequence[str]) -> str:
+async def _swap(client: SwarmClient, host: str, volume: str, users: Sequence[str]) -> str:
     """Let the services of a volume go on with its copy. Return the name under which the volume stays."""
     context = kit.Context("restore", "", 0, _log, _log, _log)
-    services = [service for service in await cluster.request("GET", "/services") if service["Spec"]["Name"] in users]
+    services = [service for service in await client.request("GET", "/services") if service["Spec"]["Name"] in users]
     try:
-        await disk_services.stop(cluster, context, services)
-        return await HostDisk(cluster, host).swap(volume)
+        await disk_services.stop(client, context, services)
+        return await HostDisk(client, host).swap(volume)
     finally:
-        await disk_services.start(cluster, context, services)
+        await disk_services.start(client, context, services)
 
 
 def _choose(backups: Sequence[snapshots.Snapshot], source: str) -> snapshots.Snapshot:

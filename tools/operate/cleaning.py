@@ -15,7 +15,9 @@ from typing import Any
 import tools
 from azure_swarm.providers.swarm.transport import image_registry
 from azure_swarm.providers.swarm.transport.image_registry import Repository
-from tools.operate import forwarding, inspection, messages, pulumi_cli, state
+from tools.operate import messages
+from tools.operate.access import connections, forwarding
+from tools.operate.stack import pulumi_cli, state
 
 __all__ = ["clean_registry"]
 
@@ -36,7 +38,7 @@ def clean_registry(
     stacks: Iterable[pulumi_cli.Pulumi],
     days: str,
     now: datetime.datetime,
-    connect: inspection.Connect = inspection.connect,
+    connect: connections.Connect = connections.connect,
 ) -> int:
     """Delete images that are older than DAYS and that no stack runs, after a look at them."""
     if not re.fullmatch("[1-9][0-9]{0,3}", days):

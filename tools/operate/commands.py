@@ -20,25 +20,12 @@ from azure_swarm.boot import host_names
 from azure_swarm.providers import kit
 from azure_swarm.providers.swarm.transport import resource_manager
 from azure_swarm.providers.swarm.transport.hosts import Hosts
-from tools.operate import (
-    azure_requests,
-    backups,
-    doctor,
-    endpoints,
-    forwarding,
-    inspection,
-    machine,
-    messages,
-    openssh,
-    operator_role,
-    power,
-    pulumi_cli,
-    sessions,
-    shortages,
-    state,
-    status,
-    takeover,
-)
+from tools.operate import backups, messages, sessions
+from tools.operate.access import connections, forwarding, openssh
+from tools.operate.azure import azure_requests, operator_role, shortages
+from tools.operate.health import doctor, endpoints, inspection, local_machine, status
+from tools.operate.hosts import power
+from tools.operate.stack import pulumi_cli, state, takeover
 
 __all__ = [
     "Cloud",
@@ -149,7 +136,7 @@ def preview(pulumi: pulumi_cli.Pulumi, cloud: Cloud) -> int:
 
 
 def refresh(
-    pulumi: pulumi_cli.Pulumi, cloud: Cloud, force: bool = False, connect: inspection.Connect = inspection.connect
+    pulumi: pulumi_cli.Pulumi, cloud: Cloud, force: bool = False, connect: connections.Connect = connections.connect
 ) -> int:
     """Update the state to what exists. Unless forced, raise `ToolError` if the hosts are unreachable."""
     if code := select_stack(pulumi, cloud):
@@ -174,14 +161,14 @@ def refresh(
 
 
 def _require_connection(
-    pulumi: pulumi_cli.Pulumi, export: Mapping[str, Any], commands: messages.MakeCommands, connect: inspection.Connect
+    pulumi: pulumi_cli.Pulumi, export: Mapping[str, Any], commands: messages.MakeCommands, connect: connections.Connect
 ) -> None:
     names = state.list_hosts(export)
     if not names:
         return
     if (stopped := power.find_stopped(export, commands)).names:
         raise tools.ToolError(f"{stopped.advice}. Until then, a refresh cannot say what runs there.")
-    access = state.make_access(inspection.read_outputs(pulumi), export)
+    access = state.make_access(pulumi_cli.read_outputs(pulumi), export)
 
     async def find_error(hosts: Hosts) -> str:
         return await inspection.find_connection_error(hosts, access, names)
@@ -219,18 +206,18 @@ def sleep(pulumi: pulumi_cli.Pulumi, cloud: Cloud) -> int:
     return 0
 
 
-def wake(pulumi: pulumi_cli.Pulumi, cloud: Cloud, connect: inspection.Connect = inspection.connect) -> int:
+def wake(pulumi: pulumi_cli.Pulumi, cloud: Cloud, connect: connections.Connect = connections.connect) -> int:
     """Start the machines that are stopped, managers first, and show what runs."""
     export = pulumi.read("stack", "export", "--show-secrets")
     make = messages.MakeCommands(pulumi.stack, cloud.value)
-    key = state.find_unlock_key(inspection.read_outputs(pulumi), export)
+    key = state.find_unlock_key(pulumi_cli.read_outputs(pulumi), export)
     if not power.wake(export, make, key, _log, connect):
         _log("No machine was stopped.")
     return _show_deployed(pulumi, _WAKE_SECONDS)
 
 
 def print_status(
-    pulumi: pulumi_cli.Pulumi, cloud: Cloud, as_json: bool, connect: inspection.Connect = inspection.connect
+    pulumi: pulumi_cli.Pulumi, cloud: Cloud, as_json: bool, connect: connections.Connect = connections.connect
 ) -> int:
     """Show nodes, services, tasks, quorum, drift and addresses."""
     text, code = _describe_status(pulumi, cloud, _make_json if as_json else status.make_text, connect)
@@ -238,7 +225,7 @@ def print_status(
     return code
 
 
-def watch_status(pulumi: pulumi_cli.Pulumi, cloud: Cloud, connect: inspection.Connect = inspection.connect) -> int:
+def watch_status(pulumi: pulumi_cli.Pulumi, cloud: Cloud, connect: connections.Connect = connections.connect) -> int:
     """Show the status, and refresh it in place until Ctrl-C."""
     if not sys.stdout.isatty():
         raise tools.ToolError("WATCH=1 needs a terminal.")
@@ -261,7 +248,7 @@ def _make_json(*facts: Any) -> str:
 
 
 def _describe_status(
-    pulumi: pulumi_cli.Pulumi, cloud: Cloud, make: Callable[..., str], connect: inspection.Connect
+    pulumi: pulumi_cli.Pulumi, cloud: Cloud, make: Callable[..., str], connect: connections.Connect
 ) -> tuple[str, int]:
     """Return the text that `make` writes, and the exit code."""
     deployed = _get_status(pulumi)
@@ -273,15 +260,15 @@ def _describe_status(
 
 
 def print_findings(
-    pulumi: pulumi_cli.Pulumi, cloud: Cloud, as_json: bool, connect: inspection.Connect = inspection.connect
+    pulumi: pulumi_cli.Pulumi, cloud: Cloud, as_json: bool, connect: connections.Connect = connections.connect
 ) -> int:
     """Show what is wrong, why, and which command fixes it.
 
     In the sandbox this machine comes first: it may be the reason why nothing is deployed yet.
     """
-    conditions = machine.examine(machine.read(pulumi.stack)) if cloud is Cloud.SANDBOX else []
+    conditions = local_machine.examine(local_machine.read(pulumi.stack)) if cloud is Cloud.SANDBOX else []
     if conditions and not as_json:
-        print(f"{machine.make_text(conditions)}\n", flush=True)
+        print(f"{local_machine.make_text(conditions)}\n", flush=True)
     try:
         snapshot = inspection.take_snapshot(pulumi, messages.MakeCommands(pulumi.stack, cloud.value), connect)
     except (tools.ToolError, kit.ResourceError) as error:

@@ -15,7 +15,8 @@ from typing import Any
 import tools
 from sandbox import home
 from tools import settings_files
-from tools.operate import commands, messages, pulumi_cli, state
+from tools.operate import commands, messages
+from tools.operate.stack import pulumi_cli, state
 
 __all__ = ["promote", "rollback"]
 

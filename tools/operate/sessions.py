@@ -12,9 +12,10 @@ from collections.abc import Mapping
 from typing import Any
 
 import tools
-from azure_swarm.providers.swarm.transport.cluster import Cluster
 from azure_swarm.providers.swarm.transport.hosts import Hosts
-from tools.operate import inspection, openssh, pulumi_cli, state
+from azure_swarm.providers.swarm.transport.swarm_client import SwarmClient
+from tools.operate.access import connections, openssh
+from tools.operate.stack import pulumi_cli, state
 
 __all__ = [
     "create_context",
@@ -111,7 +112,7 @@ def print_logs(
     since: str,
     follow: bool,
     as_json: bool,
-    connect: inspection.Connect = inspection.connect,
+    connect: connections.Connect = connections.connect,
 ) -> int:
     """Print what all tasks of a service have written, by time; or follow what they write."""
     environment = openssh.read(pulumi)
@@ -145,7 +146,7 @@ def _print_json(line: str) -> None:
 
 
 def run_in_service(
-    pulumi: pulumi_cli.Pulumi, service: str, command: str, connect: inspection.Connect = inspection.connect
+    pulumi: pulumi_cli.Pulumi, service: str, command: str, connect: connections.Connect = connections.connect
 ) -> int:
     """Run a command in a container of a service; a shell, unless there is another command."""
     environment = openssh.read(pulumi)
@@ -158,7 +159,7 @@ def run_in_service(
 
 
 def forward_port(
-    pulumi: pulumi_cli.Pulumi, service: str, port: str, connect: inspection.Connect = inspection.connect
+    pulumi: pulumi_cli.Pulumi, service: str, port: str, connect: connections.Connect = connections.connect
 ) -> int:
     """Make a port of a container answer on this machine, until Ctrl-C."""
     match = re.fullmatch(r"(?:(\d+):)?(\d+)", port)
@@ -169,7 +170,7 @@ def forward_port(
     return openssh.forward(environment, host, container, (match[1] or match[2], match[2]))
 
 
-def _find_container(environment: openssh.Environment, service: str, connect: inspection.Connect) -> tuple[str, str]:
+def _find_container(environment: openssh.Environment, service: str, connect: connections.Connect) -> tuple[str, str]:
     """Return host and container of a running task. Raise a `ToolError` if there is none."""
     name = state.require_service(service, environment.swarm.services)
     _, running = _find_tasks(environment, name, connect)
@@ -179,17 +180,17 @@ def _find_container(environment: openssh.Environment, service: str, connect: ins
 
 
 def _find_tasks(
-    environment: openssh.Environment, service: str, connect: inspection.Connect
+    environment: openssh.Environment, service: str, connect: connections.Connect
 ) -> tuple[str, list[tuple[str, str]]]:
     """Return the leader's host, and host and container of each running task."""
 
     async def find(hosts: Hosts) -> tuple[str, list[tuple[str, str]]]:
-        cluster = Cluster(hosts, environment.swarm.managers)
-        nodes = {node["ID"]: node for node in await cluster.request("GET", "/nodes")}
+        client = SwarmClient(hosts, environment.swarm.managers)
+        nodes = {node["ID"]: node for node in await client.request("GET", "/nodes")}
         leader = next(key for key, node in nodes.items() if node.get("ManagerStatus", {}).get("Leader"))
-        keys = [found["ID"] for found in await cluster.request("GET", "/services") if found["Spec"]["Name"] == service]
+        keys = [found["ID"] for found in await client.request("GET", "/services") if found["Spec"]["Name"] == service]
         filters = json.dumps({"service": keys, "desired-state": ["running"]})
-        tasks = await cluster.request("GET", "/tasks", query={"filters": filters})
+        tasks = await client.request("GET", "/tasks", query={"filters": filters})
         running = [task for task in tasks if task["Status"]["State"] == "running"]
         places = [(nodes[task["NodeID"]], task["Status"]["ContainerStatus"]["ContainerID"]) for task in running]
         return _name(nodes[leader]), [(_name(node), container) for node, container in places]

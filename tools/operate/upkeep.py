@@ -7,15 +7,18 @@ from collections.abc import Callable, Sequence
 import tools
 from azure_swarm import ssh
 from azure_swarm.providers.swarm.membership import quorum, unlocking
-from azure_swarm.providers.swarm.transport.cluster import Cluster
 from azure_swarm.providers.swarm.transport.hosts import Hosts
-from tools.operate import audit, inspection, messages, pulumi_cli, restarts, state
+from azure_swarm.providers.swarm.transport.swarm_client import SwarmClient
+from tools.operate import audit, messages
+from tools.operate.access import connections
+from tools.operate.hosts import restarts
+from tools.operate.stack import pulumi_cli, state
 
 __all__ = ["audit_hosts", "restart_hosts", "restart_service", "unlock_managers"]
 
 
 def audit_hosts(
-    pulumi: pulumi_cli.Pulumi, cloud: str, as_json: bool, connect: inspection.Connect = inspection.connect
+    pulumi: pulumi_cli.Pulumi, cloud: str, as_json: bool, connect: connections.Connect = connections.connect
 ) -> int:
     """Check every host against the rules of docker-bench-security, and show what fails and why."""
     desired, access, _ = _require_swarm(pulumi)
@@ -31,7 +34,7 @@ def audit_hosts(
     return 1 if audit.list_findings(rows) else 0
 
 
-def restart_hosts(pulumi: pulumi_cli.Pulumi, host: str, connect: inspection.Connect = inspection.connect) -> int:
+def restart_hosts(pulumi: pulumi_cli.Pulumi, host: str, connect: connections.Connect = connections.connect) -> int:
     """Restart the named host, or all hosts that need it, one at a time and drained."""
     desired, access, _ = _require_swarm(pulumi)
     only = state.require_host(host, desired.nodes) if host else ""
@@ -49,17 +52,17 @@ def restart_hosts(pulumi: pulumi_cli.Pulumi, host: str, connect: inspection.Conn
 
 
 def restart_service(
-    pulumi: pulumi_cli.Pulumi, cloud: str, service: str, connect: inspection.Connect = inspection.connect
+    pulumi: pulumi_cli.Pulumi, cloud: str, service: str, connect: connections.Connect = connections.connect
 ) -> int:
     """Replace the tasks of a service by new ones, in the order of its updates."""
     desired, access, _ = _require_swarm(pulumi)
     name = state.require_service(service, desired.services)
 
     async def plan(hosts: Hosts) -> str:
-        return await restarts.plan_service(Cluster(hosts, desired.managers), desired, name)
+        return await restarts.plan_service(SwarmClient(hosts, desired.managers), desired, name)
 
     async def restart(hosts: Hosts) -> None:
-        await restarts.restart_service(Cluster(hosts, desired.managers), name, lambda line: print(line, flush=True))
+        await restarts.restart_service(SwarmClient(hosts, desired.managers), name, lambda line: print(line, flush=True))
 
     print(connect(access, plan), flush=True)
     if cloud == "azure" and not messages.confirm(f"Restart {name}?"):
@@ -75,7 +78,7 @@ def restart_service(
 
 def unlock_managers(
     pulumi: pulumi_cli.Pulumi,
-    connect: inspection.Connect = inspection.connect,
+    connect: connections.Connect = connections.connect,
     ask: Callable[[str], str] = getpass.getpass,
 ) -> int:
     """Unlock the managers that have restarted. Ask for the key if neither the state nor another manager has it."""
@@ -83,7 +86,7 @@ def unlock_managers(
 
     def unlock(key: str) -> list[str]:
         async def send(hosts: Hosts) -> list[str]:
-            return await unlocking.unlock_all(Cluster(hosts, desired.managers), desired.managers, key)
+            return await unlocking.unlock_all(SwarmClient(hosts, desired.managers), desired.managers, key)
 
         unlocked: list[str] = connect(access, send)
         return unlocked
@@ -99,7 +102,7 @@ def unlock_managers(
 def _require_swarm(pulumi: pulumi_cli.Pulumi) -> tuple[state.DesiredSwarm, ssh.SshAccess[str], str]:
     """Return the swarm in the state, how to reach it, and its unlock key. Raise a `ToolError` if there is none."""
     export = pulumi.read("stack", "export", "--show-secrets")
-    outputs = inspection.read_outputs(pulumi)
+    outputs = pulumi_cli.read_outputs(pulumi)
     desired = state.read_swarm(export)
     if not desired.nodes or not outputs:
         raise tools.ToolError(state.explain_absence(pulumi.stack, outputs, export))

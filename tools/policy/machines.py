@@ -5,7 +5,7 @@ import binascii
 import json
 from collections.abc import Iterator
 
-from azure_swarm.components import rules
+from azure_swarm.components import validators
 from tools.policy import rule
 
 _MACHINE = "azure-native:compute:VirtualMachine"
@@ -73,7 +73,7 @@ def no_secrets_in_user_data(inputs: rule.Inputs) -> Iterator[str]:
     except binascii.Error:
         yield "Encode customData in base64."
         return
-    expected = rules.user_data(decoded)
+    expected = validators.user_data(decoded)
     if expected is not None:
         yield f"customData must be {expected}."
 

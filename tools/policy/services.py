@@ -4,7 +4,7 @@ import json
 import uuid
 from collections.abc import Iterator
 
-from azure_swarm.components import rules
+from azure_swarm.components import validators
 from tools.policy import rule
 
 _REGISTRY = "azure-native:containerregistry:Registry"
@@ -69,7 +69,7 @@ def lasting_role_assignments(inputs: rule.Inputs) -> Iterator[str]:
 def odd_managers(inputs: rule.Inputs) -> Iterator[str]:
     """A swarm has 1, 3, 5 or 7 managers (CIS Docker 7.1)."""
     managers = rule.list_of(inputs, "managers")
-    expected = rules.manager_count(len(managers))
+    expected = validators.manager_count(len(managers))
     if expected is not None:
         yield f"The number of managers must be {expected}; there are {len(managers)}."
 
@@ -89,7 +89,7 @@ def no_engine_in_containers(inputs: rule.Inputs) -> Iterator[str]:
 def images_with_digest(inputs: rule.Inputs) -> Iterator[str]:
     """Services name their image by its digest."""
     image = rule.look_up(inputs, f"{_CONTAINER}.Image")
-    if image and (expected := rules.image_with_digest(image)):
+    if image and (expected := validators.image_with_digest(image)):
         yield f"Use {expected}; got '{image}'."
 
 

@@ -6,8 +6,13 @@ from typing import TYPE_CHECKING
 from azure_swarm import ssh
 from azure_swarm.providers import kit
 from azure_swarm.providers.kit import Plain, provider, server
-from azure_swarm.providers.swarm.transport import resource_manager, snapshots
-from azure_swarm.providers.swarm.transport.cluster import MAX_UNAVAILABLE, Cluster, ClusterSource, ResolveImage
+from azure_swarm.providers.swarm.transport import resource_manager
+from azure_swarm.providers.swarm.transport.swarm_client import (
+    MAX_UNAVAILABLE,
+    ResolveImage,
+    SwarmClient,
+    SwarmClientSource,
+)
 from azure_swarm.providers.swarm.types import (
     attached_disk,
     certificate,
@@ -24,6 +29,7 @@ from azure_swarm.providers.swarm.types import (
     service,
     swarm,
 )
+from azure_swarm.providers.swarm.volumes import snapshots
 
 if TYPE_CHECKING:
     from azure_swarm.providers.swarm.transport import forwards, ssh_hosts
@@ -75,7 +81,7 @@ _REQUIRED = [key for key, prop in CONFIG.items() if prop.required]
 class Connections:
     """The connections of the configured provider instance, which close when the plugin ends."""
 
-    def __init__(self, source: ClusterSource) -> None:
+    def __init__(self, source: SwarmClientSource) -> None:
         self._source = source
         self._hosts: ssh_hosts.SshHosts | None = None
         self._forwards: forwards.Forwards | None = None
@@ -91,7 +97,7 @@ class Connections:
         max_unavailable = int(config.get("maxUnavailable", MAX_UNAVAILABLE))
         resolve_image = ResolveImage(config.get("resolveImage", ResolveImage.ALWAYS))
         allow_data_loss = config.get("allowDataLoss", [])
-        self._source.set(Cluster(self._hosts, config["managers"], max_unavailable, resolve_image, allow_data_loss))
+        self._source.set(SwarmClient(self._hosts, config["managers"], max_unavailable, resolve_image, allow_data_loss))
         self._forwards = forwards.Forwards(self._hosts, config.get("forwards") or {})
 
     def remember(self, config: Plain) -> None:
@@ -124,9 +130,9 @@ def keep_addresses(present: Plain, wanted: Plain) -> Plain:
     return {**wanted, "addresses": addresses} if addresses else wanted
 
 
-def make_plugin(source: ClusterSource | None = None) -> provider.Plugin:
+def make_plugin(source: SwarmClientSource | None = None) -> provider.Plugin:
     """Return the provider."""
-    source = source or ClusterSource()
+    source = source or SwarmClientSource()
     connections = Connections(source)
     azure = resource_manager.ResourceManager()
     precaution = snapshots.Precaution(azure)

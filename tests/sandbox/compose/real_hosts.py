@@ -7,8 +7,8 @@ from collections.abc import Iterator, Mapping
 from typing import Any
 
 from azure_swarm.providers import kit
-from azure_swarm.providers.swarm.transport.cluster import Cluster, ClusterSource, ResolveImage
 from azure_swarm.providers.swarm.transport.hosts import EngineError
+from azure_swarm.providers.swarm.transport.swarm_client import ResolveImage, SwarmClient, SwarmClientSource
 from tests.doubles import swarm_provider
 from tests.sandbox.compose import real_engine
 
@@ -67,7 +67,7 @@ class RealHosts:
 class Run:
     """One run of Pulumi on the engine: the provider's types, and the messages that they log."""
 
-    def __init__(self, source: ClusterSource) -> None:
+    def __init__(self, source: SwarmClientSource) -> None:
         self.types = swarm_provider.make_types(source)
         self.messages: list[str] = []
 
@@ -84,9 +84,9 @@ class Run:
 
 def start_run(engine: real_engine.RealEngine) -> Run:
     """Start a run."""
-    source = ClusterSource()
+    source = SwarmClientSource()
     # As in the `docker stack deploy` that the results are compared with.
-    source.set(Cluster(RealHosts(engine), ["manager-0"], resolve_image=ResolveImage.NEVER))
+    source.set(SwarmClient(RealHosts(engine), ["manager-0"], resolve_image=ResolveImage.NEVER))
     return Run(source)
 
 

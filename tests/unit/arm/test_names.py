@@ -8,7 +8,7 @@ import pytest
 
 from azure_swarm import arm
 from azure_swarm.arm import catalogue
-from azure_swarm.components import rules
+from azure_swarm.components import validators
 from azure_swarm.components.azure import names as azure_names
 from tests.unit.stacks import environments
 
@@ -94,9 +94,9 @@ def test_the_environments_have_a_name_of_every_kind() -> None:
 
 
 def test_the_longest_host_name_leaves_room_for_the_suffixes_of_its_resources() -> None:
-    longest = "h" * rules.LONGEST_HOST_NAME
+    longest = "h" * validators.LONGEST_HOST_NAME
 
-    assert rules.host_name()(longest) is None
-    assert rules.host_name()(f"{longest}h") is not None
+    assert validators.host_name()(longest) is None
+    assert validators.host_name()(f"{longest}h") is not None
     # On Linux a computer name has at most 64 characters, a DNS label 63.
     assert len(longest) + _LONGEST_SUFFIX < 63

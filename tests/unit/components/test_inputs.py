@@ -7,17 +7,17 @@ from typing import Annotated, Any, NotRequired, TypedDict
 import pulumi
 import pytest
 
-from azure_swarm.components import inputs, rules
+from azure_swarm.components import inputs, validators
 from azure_swarm.components.swarm import swarm_cluster
 from tests.unit.components import samples
 
 
 class _Args(TypedDict):
-    size: Annotated[str, rules.size]
+    size: Annotated[str, validators.size]
     count: NotRequired[int]
     protect: NotRequired[bool]
-    ports: NotRequired[Annotated[Sequence[Annotated[int, rules.published_port]], rules.not_empty]]
-    labels: NotRequired[Mapping[Annotated[str, rules.label], str]]
+    ports: NotRequired[Annotated[Sequence[Annotated[int, validators.published_port]], validators.not_empty]]
+    labels: NotRequired[Mapping[Annotated[str, validators.label], str]]
     host: NotRequired[swarm_cluster.ExistingHost]
     value: NotRequired[pulumi.Input[str]]
 

@@ -5,7 +5,7 @@ from typing import Any
 import pytest
 
 from azure_swarm.engine_api import constraints
-from tests.unit.providers.api_objects import make_node
+from tests.doubles.api_objects import make_node
 
 
 @pytest.mark.parametrize(

@@ -5,8 +5,11 @@ import json
 from typing import Any
 
 from azure_swarm import boot
-from tools.operate import audit, endpoints, host_script, messages, state
-from tools.operate.snapshot import Host, HostReport, Snapshot, Swarm
+from tools.operate import audit, messages
+from tools.operate.health import endpoints
+from tools.operate.health.observations import Host, HostReport, Snapshot, Swarm
+from tools.operate.hosts import host_script
+from tools.operate.stack import state
 
 NOW = 1_764_000_000.0
 _SOCKETS = ("/var/run/docker.sock", "/run/containerd/containerd.sock")

@@ -13,7 +13,7 @@ import tools
 from tests.unit.operate.test_commands import FakePulumi
 from tools import settings_files
 from tools.operate import __main__ as command_line
-from tools.operate import pulumi_cli
+from tools.operate.stack import pulumi_cli
 
 
 def test_up_in_the_sandbox_needs_the_network_of_its_operator(

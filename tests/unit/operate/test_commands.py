@@ -15,8 +15,10 @@ from tests.unit.operate.test_inspection import Machines, connect_to, make_machin
 from tests.unit.operate.test_state import ACCESS
 from tests.unit.stacks import environments
 from tools import settings_files
-from tools.operate import commands, endpoints, pulumi_cli, sessions, upkeep
+from tools.operate import commands, sessions, upkeep
 from tools.operate.commands import Cloud
+from tools.operate.health import endpoints
+from tools.operate.stack import pulumi_cli
 
 OUTPUTS: dict[str, Any] = {"nodes": [], "ingress": {}}
 MACHINE = {

@@ -6,10 +6,12 @@ from typing import Any
 import pytest
 
 from tests.unit.operate import samples
-from tools.operate import doctor, endpoints, messages, state, swarm_checks, volume_checks
-from tools.operate.machine import Condition
+from tools.operate import messages
+from tools.operate.health import doctor, endpoints, swarm_checks, volume_checks
+from tools.operate.health.local_machine import Condition
+from tools.operate.health.observations import Host, HostReport, Snapshot
 from tools.operate.messages import Finding
-from tools.operate.snapshot import Host, HostReport, Snapshot
+from tools.operate.stack import state
 
 RECREATE = "make refresh && make up"
 DAY = 86_400.0

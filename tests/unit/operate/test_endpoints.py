@@ -14,8 +14,8 @@ from cryptography.hazmat.primitives import hashes, serialization
 from cryptography.hazmat.primitives.asymmetric import ec
 
 from tests.doubles import virtual_time
-from tools.operate import endpoints
-from tools.operate.endpoints import Answer
+from tools.operate.health import endpoints
+from tools.operate.health.endpoints import Answer
 
 GOOD = Answer("200 in 3 ms", True)
 BAD = Answer("no answer: timed out", False)

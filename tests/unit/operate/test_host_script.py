@@ -12,7 +12,7 @@ from collections.abc import Iterator
 import pytest
 
 from azure_swarm import boot
-from tools.operate import host_script
+from tools.operate.hosts import host_script
 
 
 class _Responder(http.server.BaseHTTPRequestHandler):

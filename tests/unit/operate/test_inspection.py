@@ -22,8 +22,11 @@ from azure_swarm.providers.swarm.types import host_ready
 from tests.doubles import memory_engine, memory_swarm, swarm_provider, virtual_time
 from tests.unit.operate import samples
 from tests.unit.operate.test_state import ACCESS
-from tools.operate import inspection, messages, pulumi_cli, state
-from tools.operate.snapshot import Host, Snapshot
+from tools.operate import messages
+from tools.operate.access import connections
+from tools.operate.health import inspection
+from tools.operate.health.observations import Host, Snapshot
+from tools.operate.stack import pulumi_cli, state
 
 LOGIN = {"username": "u", "password": "p", "serveraddress": "registry"}
 REPORT = {"leaving_since": 0, "disks": {"/": 0.5}, "certificates": {}, "ports": {"80": "ready"}}
@@ -110,7 +113,7 @@ def make_machines(*names: str) -> Machines:
     return machines
 
 
-def connect_to(machines: Machines) -> inspection.Connect:
+def connect_to(machines: Machines) -> connections.Connect:
     return lambda _way, work: virtual_time.run(work(machines))
 
 

@@ -9,7 +9,8 @@ import pytest
 from azure_swarm.providers.swarm.transport import resource_manager
 from sandbox import arm, rights
 from tests.unit.operate.test_commands import FakePulumi
-from tools.operate import commands, operator_role
+from tools.operate import commands
+from tools.operate.azure import operator_role
 
 _NEW = {"Microsoft.Compute/locations/diskOperations/read", "Microsoft.Compute/disks/beginGetAccess/action"}
 

@@ -15,8 +15,9 @@ import pytest
 from tests.unit.operate import samples, test_inspection, test_state
 from tests.unit.operate.test_inspection import Machines, make_machines
 from tools import settings_files
-from tools.operate import page, pulumi_cli
+from tools.operate import page
 from tools.operate.page import server, view
+from tools.operate.stack import pulumi_cli
 
 MACHINE = {
     "urn": "urn:pulumi:dev::azure-swarm::azure-native:compute:VirtualMachine::worker-0",

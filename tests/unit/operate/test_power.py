@@ -10,8 +10,9 @@ import pytest
 import tools
 from tests.doubles import virtual_time
 from tests.unit.operate.test_inspection import COMMANDS, FakePulumi, Machines, connect_to, make_machines
-from tools.operate import commands, messages, power
+from tools.operate import commands, messages
 from tools.operate.commands import Cloud
+from tools.operate.hosts import power
 
 GROUP = "/subscriptions/sub/resourceGroups/shop"
 AZURE = messages.MakeCommands("dev", "azure")

@@ -12,8 +12,9 @@ import yaml
 import tools
 from tests.unit.stacks import environments
 from tools import settings_files
-from tools.operate import promotion, pulumi_cli
+from tools.operate import promotion
 from tools.operate.commands import Cloud
+from tools.operate.stack import pulumi_cli
 
 _SERVICES = ("shop_api", "shop_edge", "shop_store", "shop_web")
 _A, _B, _C = (f"sha256:{letter * 64}" for letter in "abc")

@@ -8,7 +8,7 @@ from collections.abc import Iterator
 import pytest
 
 import tools
-from tools.operate import pulumi_cli
+from tools.operate.stack import pulumi_cli
 
 
 @pytest.fixture

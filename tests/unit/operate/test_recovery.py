@@ -9,9 +9,11 @@ from tests.unit.operate import samples, test_power
 from tests.unit.operate.test_inspection import Machines
 from tests.unit.operate.test_power import Switch, start, wake
 from tests.unit.operate.test_swarm_checks import take_only
-from tools.operate import doctor, recovery, state, swarm_checks
+from tools.operate.health import doctor, swarm_checks
+from tools.operate.health.observations import Host
+from tools.operate.hosts import recovery
 from tools.operate.messages import Finding
-from tools.operate.snapshot import Host
+from tools.operate.stack import state
 
 
 @pytest.fixture

@@ -10,7 +10,8 @@ import pytest
 from azure_swarm.providers import kit
 from azure_swarm.providers.swarm.transport.hosts import HostUnreachable
 from tests.doubles import memory_swarm, swarm_provider, virtual_time
-from tools.operate import restarts, state
+from tools.operate.hosts import restarts
+from tools.operate.stack import state
 
 _SPEC = {"TaskTemplate": {"ContainerSpec": {"Image": "web@sha256:1"}}, "Mode": {"Replicated": {"Replicas": 5}}}
 _GLOBAL = {"TaskTemplate": {"ContainerSpec": {"Image": "edge@sha256:1"}}, "Mode": {"Global": {}}}

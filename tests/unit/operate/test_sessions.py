@@ -11,12 +11,13 @@ import sys
 import pytest
 
 import tools
-from azure_swarm.providers.swarm.transport.cluster import Cluster
+from azure_swarm.providers.swarm.transport.swarm_client import SwarmClient
 from tests.unit.operate import samples, test_inspection
 from tests.unit.operate.test_commands import PROVIDER
 from tests.unit.operate.test_inspection import connect_to
 from tools import settings_files
-from tools.operate import commands, inspection, sessions
+from tools.operate import commands, sessions
+from tools.operate.access import connections
 
 HOSTS = "manager-0, manager-1, worker-0"
 # An `ssh` that runs the command on this machine.
@@ -57,13 +58,13 @@ def write_program(home: pathlib.Path, name: str, body: str) -> None:
     (home / "bin" / name).chmod(0o755)
 
 
-def deploy() -> inspection.Connect:
+def deploy() -> connections.Connect:
     """Return the connection to a swarm with the service, which has no tasks."""
     connect = connect_to(test_inspection.make_machines())
     spec = {"Name": "shop_web", **samples.make_spec(0)}
     connect(
         test_inspection.DIRECT,
-        lambda hosts: Cluster(hosts, ["manager-0"]).request("POST", "/services/create", body=spec),
+        lambda hosts: SwarmClient(hosts, ["manager-0"]).request("POST", "/services/create", body=spec),
     )
     return connect
 

@@ -6,7 +6,9 @@ import pytest
 
 from azure_swarm.arm import sizes
 from tests.unit.stacks import environments
-from tools.operate import messages, pulumi_cli, shortages
+from tools.operate import messages
+from tools.operate.azure import shortages
+from tools.operate.stack import pulumi_cli
 
 HOST_URN = "urn:pulumi:dev::azure-swarm::azure-swarm:components:ContainerHost$azure-native:compute:VirtualMachine::"
 AZURE = messages.MakeCommands("prod", "azure")

@@ -6,7 +6,7 @@ from typing import Any
 import pytest
 
 import tools
-from tools.operate import state
+from tools.operate.stack import state
 
 ACCESS = {"user": "azureuser", "caPublicKey": "ssh-ed25519 CA", "jumpHost": "127.0.0.2", "jumpName": "jump-0"}
 SECRET = {"4dabf18193072939515e22adb298388d": "1b47061264138c4ac30d75fd1eb44270"}

@@ -1,8 +1,9 @@
 """The tables of `make up` and `make status`."""
 
 from tests.unit.operate import samples
-from tools.operate import endpoints, pulumi_cli, state, status
-from tools.operate.snapshot import Swarm
+from tools.operate.health import endpoints, status
+from tools.operate.health.observations import Swarm
+from tools.operate.stack import pulumi_cli, state
 
 OUTPUTS = {
     "nodes": [

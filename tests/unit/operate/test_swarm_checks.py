@@ -6,9 +6,10 @@ from typing import Any
 import pytest
 
 from tests.unit.operate import samples
-from tools.operate import doctor, state, swarm_checks
+from tools.operate.health import doctor, swarm_checks
+from tools.operate.health.observations import Host, Snapshot
 from tools.operate.messages import Finding
-from tools.operate.snapshot import Host, Snapshot
+from tools.operate.stack import state
 
 RECREATE = "make refresh && make up"
 FILES = {"shop": "examples/shop/compose.yaml"}

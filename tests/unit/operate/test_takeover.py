@@ -18,7 +18,7 @@ from tests.unit.operate.test_state import (
     make_secret,
     make_service,
 )
-from tools.operate import takeover
+from tools.operate.stack import takeover
 
 GROUP = f"/subscriptions/{SUBSCRIPTION}/resourceGroups/shop"
 MACHINE = f"{GROUP}/providers/Microsoft.Compute/virtualMachines/m-0"

@@ -7,7 +7,8 @@ import pytest
 from tests.doubles import swarm_provider, virtual_time
 from tests.unit.operate import test_inspection, test_power
 from tests.unit.operate.test_state import ACCESS
-from tools.operate import inspection, upkeep
+from tools.operate import upkeep
+from tools.operate.access import connections
 
 PORTS = {"Ports": [{"PublishedPort": 80, "TargetPort": 80, "PublishMode": "host"}]}
 ONE, TWO = {"Replicated": {"Replicas": 1}}, {"Replicated": {"Replicas": 2}}
@@ -23,7 +24,7 @@ def deploy(order: str, mode: dict[str, Any], **rest: Any) -> tuple[swarm_provide
     return provider, provider.create("Service", {"name": "shop_web", "spec": spec})
 
 
-def connect_to(provider: swarm_provider.SwarmProvider) -> inspection.Connect:
+def connect_to(provider: swarm_provider.SwarmProvider) -> connections.Connect:
     return lambda _access, work: virtual_time.run(work(provider.machines))
 
 

@@ -7,8 +7,9 @@ import pytest
 
 from azure_swarm.engine_api import disk
 from tests.unit.operate import samples
-from tools.operate import doctor, host_script
-from tools.operate.snapshot import HostReport, LastBackup
+from tools.operate.health import doctor
+from tools.operate.health.observations import HostReport, LastBackup
+from tools.operate.hosts import host_script
 
 _DAY = datetime.timedelta(days=1)
 

@@ -5,13 +5,13 @@ import pytest
 from azure_swarm.providers.kit import UNKNOWN
 from azure_swarm.providers.swarm import plugin
 from azure_swarm.providers.swarm.transport import ssh_hosts
-from azure_swarm.providers.swarm.transport.cluster import ClusterSource
+from azure_swarm.providers.swarm.transport.swarm_client import SwarmClientSource
 
 _FACTS = {"user": "u", "operatorPrivateKey": "k", "caPublicKey": "c", "managers": ["m-0"], "jumpHost": "1.2.3.4"}
 
 
-def test_the_configuration_sets_the_cluster() -> None:
-    source = ClusterSource()
+def test_the_configuration_sets_the_client() -> None:
+    source = SwarmClientSource()
 
     plugin.Connections(source).configure(_FACTS)
 
@@ -19,8 +19,8 @@ def test_the_configuration_sets_the_cluster() -> None:
 
 
 @pytest.mark.parametrize("missing", ["user", "operatorPrivateKey", "caPublicKey", "managers"])
-def test_an_incomplete_configuration_sets_no_cluster(missing: str) -> None:
-    source = ClusterSource()
+def test_an_incomplete_configuration_sets_no_client(missing: str) -> None:
+    source = SwarmClientSource()
 
     plugin.Connections(source).configure({key: value for key, value in _FACTS.items() if key != missing})
 
@@ -28,7 +28,7 @@ def test_an_incomplete_configuration_sets_no_cluster(missing: str) -> None:
 
 
 def test_the_hosts_of_a_former_provider_keep_their_addresses() -> None:
-    source = ClusterSource()
+    source = SwarmClientSource()
     connections = plugin.Connections(source)
     connections.configure({**_FACTS, "addresses": {"m-0": "10.0.0.5"}})
 
@@ -39,8 +39,8 @@ def test_the_hosts_of_a_former_provider_keep_their_addresses() -> None:
     assert hosts._access.addresses == {"m-0": "10.0.0.5", "old": "10.0.0.4"}
 
 
-def test_an_unknown_configuration_sets_no_cluster() -> None:
-    source = ClusterSource()
+def test_an_unknown_configuration_sets_no_client() -> None:
+    source = SwarmClientSource()
 
     plugin.Connections(source).configure({**_FACTS, "jumpHost": UNKNOWN})
 

@@ -179,7 +179,7 @@ def test_a_service_whose_replacement_was_interrupted_runs_after_the_next_up() ->
         provider.read(swarm_provider.Resource("Service", "web", wanted))
 
     async def adopt_and_delete() -> str:
-        process = ProviderProcess(provider._make_cluster())
+        process = ProviderProcess(provider._make_client())
         created = await process.create("Service", wanted)
         await process.delete(swarm_provider.Resource("Service", found.value.resource_id, wanted))
         return created.id

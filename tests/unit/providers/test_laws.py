@@ -7,7 +7,7 @@ import pytest
 from azure_swarm.providers import kit
 from azure_swarm.providers.swarm import plugin
 from azure_swarm.providers.swarm.transport import resource_manager
-from azure_swarm.providers.swarm.transport.cluster import Cluster
+from azure_swarm.providers.swarm.transport.swarm_client import SwarmClient
 from tests.doubles import memory_swarm, virtual_time
 from tests.doubles.provider_process import ProviderProcess
 from tests.doubles.swarm_provider import Resource
@@ -55,7 +55,7 @@ def test_what_does_not_answer_stays_in_the_state(kind: str, monkeypatch: pytest.
 
     async def refresh() -> str:
         try:
-            found = await ProviderProcess(Cluster(memory_swarm.Machines(), ["manager-0"])).read(resource)
+            found = await ProviderProcess(SwarmClient(memory_swarm.Machines(), ["manager-0"])).read(resource)
         except kit.InitializationFailed as kept:
             return kept.resource_id
         except kit.ResourceError:

@@ -10,14 +10,17 @@ import pytest
 
 import tools
 from azure_swarm.providers import kit
-from azure_swarm.providers.swarm.transport import resource_manager, snapshots
-from azure_swarm.providers.swarm.transport.managed_disk import ManagedDisk
+from azure_swarm.providers.swarm.transport import resource_manager
+from azure_swarm.providers.swarm.volumes import snapshots
+from azure_swarm.providers.swarm.volumes.managed_disk import ManagedDisk
 from sandbox import arm, home
 from tests.unit.operate import test_state as states
 from tests.unit.operate.test_cleaning import FakePulumi
 from tests.unit.sandbox import azure
 from tests.unit.sandbox.test_rights import take_right
-from tools.operate import azure_requests, backups, state
+from tools.operate import backups
+from tools.operate.azure import azure_requests
+from tools.operate.stack import state
 
 _PLACED = {"resourceGroupName": "azure-swarm-prod-net", "location": "westeurope"}
 _GROUP = f"/subscriptions/{home.SUBSCRIPTION}/resourceGroups/azure-swarm-prod-net"

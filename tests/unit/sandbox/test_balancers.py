@@ -6,7 +6,7 @@ import re
 import pytest
 
 from sandbox import balancers
-from tools.operate import endpoints
+from tools.operate.health import endpoints
 
 PROBE = balancers.Probe(9180, "/ready/80", 5, 2)
 HOSTS = [("worker-0-nic", "10.80.1.5"), ("worker-1-nic", "10.80.1.6")]

@@ -10,7 +10,7 @@ import subprocess
 import pytest
 
 from tests import checkout
-from tools.operate import pulumi_cli
+from tools.operate.stack import pulumi_cli
 
 # Logins, and what chooses a state, a stack, a passphrase or an engine elsewhere. The sandbox has none of them.
 ABSENT = {

@@ -13,9 +13,10 @@ from typing import Any
 import yaml
 
 from azure_swarm.providers.swarm.transport.hosts import Hosts, HostUnreachable
-from tools.operate import inspection, messages
-from tools.operate.audit import rules
-from tools.operate.audit.rules import Host, Verdict
+from tools.operate import messages
+from tools.operate.audit import docker_bench
+from tools.operate.audit.docker_bench import Host, Verdict
+from tools.operate.health import inspection
 
 __all__ = [
     "Accepted",
@@ -88,9 +89,9 @@ async def collect(hosts: Hosts, names: Iterable[str]) -> list[Host]:
 def examine(hosts: Sequence[Host], accepted: Sequence[Accepted]) -> list[Row]:
     """Apply every rule to every host."""
     titles: dict[str, str] = {}
-    outcomes: dict[str, dict[str, rules.Outcome]] = {}
+    outcomes: dict[str, dict[str, docker_bench.Outcome]] = {}
     for host in hosts:
-        for number, title, outcome in rules.check(host):
+        for number, title, outcome in docker_bench.check(host):
             titles[number] = title
             outcomes.setdefault(number, {})[host.name] = outcome
     rows = []

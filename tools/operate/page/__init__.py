@@ -12,9 +12,12 @@ from typing import Any
 import tools
 from azure_swarm.providers import kit
 from azure_swarm.providers.swarm.transport.hosts import Hosts
-from tools.operate import inspection, messages, pulumi_cli, state
+from tools.operate import messages
+from tools.operate.access import connections
+from tools.operate.health import inspection
+from tools.operate.health.observations import Snapshot
 from tools.operate.page import server, view
-from tools.operate.snapshot import Snapshot
+from tools.operate.stack import pulumi_cli, state
 
 __all__ = ["Collector", "serve"]
 
@@ -26,7 +29,7 @@ _STATE_SECONDS, _STATE_SECONDS_DURING_UP = 60.0, 15.0
 _UNREAD_SECONDS = 5.0
 
 
-def serve(pulumi: pulumi_cli.Pulumi, cloud: str, connect: inspection.Connect = inspection.connect) -> int:
+def serve(pulumi: pulumi_cli.Pulumi, cloud: str, connect: connections.Connect = connections.connect) -> int:
     """Show the environment on a page for the browser, until Ctrl-C."""
     collector = Collector(pulumi, messages.MakeCommands(pulumi.stack, cloud), connect)
     with server.listen(collector.read) as page, contextlib.suppress(KeyboardInterrupt):
@@ -39,7 +42,9 @@ def serve(pulumi: pulumi_cli.Pulumi, cloud: str, connect: inspection.Connect = i
 class Collector:
     """Keeps a view of the environment up to date while somebody reads it."""
 
-    def __init__(self, pulumi: pulumi_cli.Pulumi, commands: messages.MakeCommands, connect: inspection.Connect) -> None:
+    def __init__(
+        self, pulumi: pulumi_cli.Pulumi, commands: messages.MakeCommands, connect: connections.Connect
+    ) -> None:
         self._pulumi, self._commands, self._connect = pulumi, commands, connect
         self._events = pulumi_cli.find_event_log(os.environ, pulumi.stack)
         self._cluster: Mapping[str, Any] = {}
@@ -74,7 +79,7 @@ class Collector:
         """Read Pulumi's state, and ask the hosts until the state may be old or nobody reads the view."""
         run = view.find_run(self._events)
         try:
-            outputs = inspection.read_outputs(self._pulumi)
+            outputs = pulumi_cli.read_outputs(self._pulumi)
             export = self._pulumi.read("stack", "export", "--show-secrets")
             # The first `up` has no outputs until it ends.
             access = state.find_access(export or {})

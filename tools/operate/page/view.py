@@ -9,8 +9,9 @@ from typing import Any
 from azure_swarm import arm
 from azure_swarm.arm import catalogue, costs
 from tools import settings_files
-from tools.operate import doctor, pulumi_cli, state, status
-from tools.operate.snapshot import Snapshot
+from tools.operate.health import doctor, status
+from tools.operate.health.observations import Snapshot
+from tools.operate.stack import pulumi_cli, state
 
 __all__ = ["Maker", "Run", "find_run", "read_up"]
 

@@ -22,10 +22,11 @@ from typing import Any
 from azure_swarm.engine_api import ApiObject, constraints
 from azure_swarm.providers import kit
 from azure_swarm.providers.swarm.membership import moves, quorum, successors
-from azure_swarm.providers.swarm.services import convergence, judgement, volumes
+from azure_swarm.providers.swarm.services import convergence, judgement
 from azure_swarm.providers.swarm.transport import waiting
-from azure_swarm.providers.swarm.transport.cluster import Cluster, ignore_missing
 from azure_swarm.providers.swarm.transport.hosts import GONE, EngineError, HostUnreachable
+from azure_swarm.providers.swarm.transport.swarm_client import SwarmClient, ignore_missing
+from azure_swarm.providers.swarm.volumes import data_loss
 
 _MARGIN_SECONDS = 30
 
@@ -57,28 +58,28 @@ def find_presence(
     return Presence(any(age >= judgement.get_monitor_seconds(service) for age in ages), len(here) == len(running))
 
 
-async def refuse_lost_data(cluster: Cluster, node_id: str, warn: Callable[[str], None]) -> None:
+async def refuse_lost_data(client: SwarmClient, node_id: str, warn: Callable[[str], None]) -> None:
     """Raise `Refused` if services would leave data behind on a node that is drained for long.
 
     When a node leaves, the swarm's own resource has checked that for all nodes together, before any of them changes.
     """
-    services, tasks, nodes = [await cluster.request("GET", path) or [] for path in ("/services", "/tasks", "/nodes")]
+    services, tasks, nodes = [await client.request("GET", path) or [] for path in ("/services", "/tasks", "/nodes")]
     here = [node for node in nodes if node["ID"] == node_id]
     others = [node for node in nodes if node["ID"] != node_id and constraints.takes_tasks(node)]
-    losses: list[volumes.Move] = []
+    losses: list[data_loss.Move] = []
     for service in services:
         placement = service["Spec"]["TaskTemplate"].get("Placement")
-        left = volumes.list_moves(service, placement, tasks, [*here, *others], others)
+        left = data_loss.list_moves(service, placement, tasks, [*here, *others], others)
         # What cannot start elsewhere finds its data again.
         losses += [move for move in left if move.place]
     try:
-        volumes.refuse_losses(losses, cluster.allow_data_loss, warn)
+        data_loss.refuse_losses(losses, client.allow_data_loss, warn)
     except kit.ResourceError as error:
         raise quorum.Refused(str(error)) from error
 
 
 async def evacuate(
-    cluster: Cluster,
+    client: SwarmClient,
     host: str,
     node_id: str,
     *,
@@ -92,15 +93,15 @@ async def evacuate(
     A service that cannot run elsewhere (placement) stays until the drain: a move would only stop it earlier. So does
     one with its data here if the node `returns`. Raises a `ResourceError` if a drain would stop a healthy service.
     """
-    services = await _list_services_on(cluster, node_id, "Replicated")
-    staying = await _list_staying(cluster, services, node_id, returns=returns)
+    services = await _list_services_on(client, node_id, "Replicated")
+    staying = await _list_staying(client, services, node_id, returns=returns)
     for service in staying:
         progress(f"{service['Spec']['Name']} cannot run elsewhere, so it stays until the drain")
     names = {str(service["Spec"]["Name"]): service for service in services if service not in staying}
     progress(f"moving {', '.join(names) or 'nothing'}")
-    host_time = await _read_time(cluster, host)
+    host_time = await _read_time(client, host)
     results = await asyncio.gather(
-        *(_move(cluster, service, node_id, host_time, seconds) for service in names.values()), return_exceptions=True
+        *(_move(client, service, node_id, host_time, seconds) for service in names.values()), return_exceptions=True
     )
     losses = []
     # Raise an error only after every move has ended, so that none continues during the next step.
@@ -122,11 +123,11 @@ async def evacuate(
 
 
 async def _list_staying(
-    cluster: Cluster, services: Sequence[ApiObject], node_id: str, *, returns: bool
+    client: SwarmClient, services: Sequence[ApiObject], node_id: str, *, returns: bool
 ) -> list[ApiObject]:
     """List the services that stay until the drain. If the node `returns`, hold those here that have their data here."""
-    nodes = await cluster.request("GET", "/nodes")
-    tasks = await convergence.list_tasks(cluster, {"desired-state": ["running"]})
+    nodes = await client.request("GET", "/nodes")
+    tasks = await convergence.list_tasks(client, {"desired-state": ["running"]})
     staying = []
     for service in services:
         # An interrupted run may have excluded the node or held the service here.
@@ -137,67 +138,71 @@ async def _list_staying(
             staying.append(service)
         elif returns and used == {node_id} and constraints.list_local_volumes(spec):
             path = f"/services/{service['ID']}"
-            await ignore_missing(cluster.change(path, functools.partial(constraints.hold_on_node, node_id=node_id)))
+            await ignore_missing(client.change(path, functools.partial(constraints.hold_on_node, node_id=node_id)))
             staying.append(service)
     return staying
 
 
-async def _read_time(cluster: Cluster, host: str) -> datetime.datetime:
+async def _read_time(client: SwarmClient, host: str) -> datetime.datetime:
     """Return the time by the clock of a host, which its tasks go by; if it does not answer, by that of a manager."""
     try:
-        info = await (await cluster.hosts.engine(host)).request("GET", "/info")
+        info = await (await client.hosts.engine(host)).request("GET", "/info")
     except HostUnreachable:
-        info = await cluster.request("GET", "/info")
+        info = await client.request("GET", "/info")
     return successors.read_time(info["SystemTime"])
 
 
 async def _move(
-    cluster: Cluster, service: ApiObject, node_id: str, host_time: datetime.datetime, seconds: float
+    client: SwarmClient, service: ApiObject, node_id: str, host_time: datetime.datetime, seconds: float
 ) -> tuple[Presence, moves.Move]:
     path = f"/services/{service['ID']}"
     presence = Presence(serves=False, is_only=False)
     try:
-        tasks = await convergence.list_tasks(cluster, {"service": [service["ID"]]})
+        tasks = await convergence.list_tasks(client, {"service": [service["ID"]]})
         presence = find_presence(service, tasks, node_id, host_time)
-        await cluster.change(path, functools.partial(constraints.exclude_node, node_id=node_id))
+        await client.change(path, functools.partial(constraints.exclude_node, node_id=node_id))
         baseline = judgement.make_baseline(tasks)
-        return presence, await moves.wait_until_moved(cluster, service["ID"], node_id, baseline, seconds=seconds)
+        return presence, await moves.wait_until_moved(client, service["ID"], node_id, baseline, seconds=seconds)
     except EngineError as error:
         if error.status != GONE:
             raise
         return presence, moves.Move(moves.Outcome.MOVED, "the service is removed")
 
 
-async def take_back(cluster: Cluster, node_id: str, seconds: float) -> None:
+async def take_back(client: SwarmClient, node_id: str, seconds: float) -> None:
     """Let the services return to a node that is not drained after all, and wait until those that had stopped run."""
-    tasks = await convergence.list_tasks(cluster, {})
+    tasks = await convergence.list_tasks(client, {})
     alive = {task["ServiceID"] for task in tasks if task["Status"]["State"] == task["DesiredState"] == "running"}
-    for service in await cluster.request("GET", "/services") or []:
+    for service in await client.request("GET", "/services") or []:
         if node_id in constraints.list_excluded_nodes(service["Spec"]) and service["ID"] not in alive:
             # Elsewhere it would fail again.
             path = f"/services/{service['ID']}"
-            await ignore_missing(cluster.change(path, functools.partial(constraints.hold_on_node, node_id=node_id)))
-    await release(cluster, node_id, seconds)
+            await ignore_missing(client.change(path, functools.partial(constraints.hold_on_node, node_id=node_id)))
+    await release(client, node_id, seconds)
 
 
-async def evacuate_global(cluster: Cluster, node_id: str, *, seconds: float, progress: Callable[[str], None]) -> None:
+async def evacuate_global(
+    client: SwarmClient, node_id: str, *, seconds: float, progress: Callable[[str], None]
+) -> None:
     """Stop the tasks of global services on one node, and wait until they have ended."""
-    services = await _list_services_on(cluster, node_id, "Global")
+    services = await _list_services_on(client, node_id, "Global")
     for service in services:
         progress(f"{service['Spec']['Name']} leaves")
         path = f"/services/{service['ID']}"
-        await ignore_missing(cluster.change(path, functools.partial(constraints.exclude_node, node_id=node_id)))
-    await await_end(cluster, node_id, [service["ID"] for service in services], "tasks of global services", seconds)
+        await ignore_missing(client.change(path, functools.partial(constraints.exclude_node, node_id=node_id)))
+    await await_end(client, node_id, [service["ID"] for service in services], "tasks of global services", seconds)
 
 
-async def await_end(cluster: Cluster, node_id: str, services: Container[str] | None, what: str, seconds: float) -> None:
+async def await_end(
+    client: SwarmClient, node_id: str, services: Container[str] | None, what: str, seconds: float
+) -> None:
     """Wait until a node runs no task of these services (None: of any service).
 
     The deadline is `seconds`, or later if the tasks' own stop grace period is longer.
     """
 
     async def list_running() -> list[Any]:
-        tasks = await convergence.list_tasks(cluster, {"node": [node_id]})
+        tasks = await convergence.list_tasks(client, {"node": [node_id]})
         running = [task for task in tasks if task["Status"]["State"] == "running"]
         return [task for task in running if services is None or task["ServiceID"] in services]
 
@@ -210,28 +215,28 @@ async def await_end(cluster: Cluster, node_id: str, services: Container[str] | N
     await waiting.wait_for(f"{what} to end", probe, seconds=max(seconds, grace))
 
 
-async def release(cluster: Cluster, node_id: str, seconds: float) -> None:
+async def release(client: SwarmClient, node_id: str, seconds: float) -> None:
     """Remove our constraints about a node from all services; tasks stay where they are.
 
     If the node takes tasks, services that were held there must run first: their tasks could still start elsewhere. One
     that does not run in time stays held until its next change.
     """
-    nodes = await cluster.request("GET", "/nodes")
+    nodes = await client.request("GET", "/nodes")
     takes_tasks = any(node["ID"] == node_id and constraints.takes_tasks(node) for node in nodes)
-    for service in await cluster.request("GET", "/services") or []:
+    for service in await client.request("GET", "/services") or []:
         is_held = constraints.is_held(service["Spec"], node_id)
-        if is_held and takes_tasks and not await _is_soon_complete(cluster, service["ID"], seconds):
+        if is_held and takes_tasks and not await _is_soon_complete(client, service["ID"], seconds):
             continue
         if is_held or node_id in constraints.list_excluded_nodes(service["Spec"]):
             free = functools.partial(constraints.free_from_node, node_id=node_id)
-            await ignore_missing(cluster.change(f"/services/{service['ID']}", free))
+            await ignore_missing(client.change(f"/services/{service['ID']}", free))
 
 
-async def _is_soon_complete(cluster: Cluster, service_id: str, seconds: float) -> bool:
+async def _is_soon_complete(client: SwarmClient, service_id: str, seconds: float) -> bool:
     """Wait until all tasks of a service run, and return whether they do in time. One that was deleted is complete."""
 
     async def probe(_waiter: waiting.Waiter) -> bool | None:
-        result = judgement.judge(*await convergence.read_service(cluster, service_id))
+        result = judgement.judge(*await convergence.read_service(client, service_id))
         return True if result.verdict is judgement.Verdict.DONE else None
 
     try:
@@ -244,8 +249,8 @@ async def _is_soon_complete(cluster: Cluster, service_id: str, seconds: float) -
         return True
 
 
-async def _list_services_on(cluster: Cluster, node_id: str, mode: str) -> list[Any]:
-    tasks = await convergence.list_tasks(cluster, {"node": [node_id], "desired-state": ["running"]})
+async def _list_services_on(client: SwarmClient, node_id: str, mode: str) -> list[Any]:
+    tasks = await convergence.list_tasks(client, {"node": [node_id], "desired-state": ["running"]})
     ids = {task["ServiceID"] for task in tasks}
-    services = await cluster.request("GET", "/services") or []
+    services = await client.request("GET", "/services") or []
     return [service for service in services if service["ID"] in ids and mode in service["Spec"]["Mode"]]

@@ -13,8 +13,8 @@ from azure_swarm.providers import kit
 from azure_swarm.providers.swarm.membership import evacuation, planner, quorum, successors, traffic
 from azure_swarm.providers.swarm.membership.planner import Action, NodeSpec, Snapshot, Verb
 from azure_swarm.providers.swarm.transport import waiting
-from azure_swarm.providers.swarm.transport.cluster import Cluster, ignore_missing
 from azure_swarm.providers.swarm.transport.hosts import EngineError
+from azure_swarm.providers.swarm.transport.swarm_client import SwarmClient, ignore_missing
 
 LISTEN_ADDRESS = "0.0.0.0:2377"
 _GONE_SECONDS = 60
@@ -45,7 +45,7 @@ class Membership:
 
     def __init__(
         self,
-        cluster: Cluster,
+        client: SwarmClient,
         wanted: NodeSpec,
         *,
         seconds: float,
@@ -54,23 +54,23 @@ class Membership:
         progress: Callable[[str], None],
         warn: Callable[[str], None] | None = None,
     ) -> None:
-        self._cluster = cluster
+        self._client = client
         self._wanted = wanted
         self._host = wanted.host
         self._seconds = seconds
         self._ready_seconds = ready_seconds
-        self._traffic = traffic.Traffic(cluster, wanted.host, drain_seconds=drain_seconds, ready_seconds=ready_seconds)
+        self._traffic = traffic.Traffic(client, wanted.host, drain_seconds=drain_seconds, ready_seconds=ready_seconds)
         self._progress = progress
         self._warn = warn or progress
         self.has_asked_to_join = False
         self._steps = self._make_steps()
 
     def _make_steps(self) -> Mapping[Verb, Callable[[str], Awaitable[None]]]:
-        cluster, seconds, progress = self._cluster, self._seconds, self._progress
+        client, seconds, progress = self._client, self._seconds, self._progress
         return {
             Verb.JOIN: self._join,
             Verb.LEAVE: self._leave,
-            Verb.LEAVE_BY_FORCE: lambda _: leave_swarm(cluster, self._host, by_force=True),
+            Verb.LEAVE_BY_FORCE: lambda _: leave_swarm(client, self._host, by_force=True),
             Verb.AWAIT_QUORUM: lambda _: self._await_managers(quorum.has_quorum),
             Verb.AWAIT_MANAGERS: lambda _: self._await_managers(quorum.is_complete),
             Verb.AWAIT_MEMBER: self._await_member,
@@ -79,7 +79,7 @@ class Membership:
             Verb.PROMOTE: lambda _: self._change_own(Role=Role.MANAGER.value),
             Verb.DEMOTE: self._demote,
             Verb.SET_AVAILABILITY: lambda availability: self._change_own(Availability=availability),
-            Verb.CHECK_DATA: lambda node_id: evacuation.refuse_lost_data(cluster, node_id, self._warn),
+            Verb.CHECK_DATA: lambda node_id: evacuation.refuse_lost_data(client, node_id, self._warn),
             Verb.AWAIT_OTHERS: self._await_services,
             Verb.AWAIT_SERVING: self._await_services,
             Verb.AWAIT_PROBES: lambda _: self._traffic.await_probes(),
@@ -91,11 +91,11 @@ class Membership:
             Verb.EVACUATE: functools.partial(self._evacuate, returns=False),
             Verb.EVACUATE_FOR_NOW: functools.partial(self._evacuate, returns=True),
             Verb.EVACUATE_GLOBAL: lambda node_id: evacuation.evacuate_global(
-                cluster, node_id, seconds=seconds, progress=progress
+                client, node_id, seconds=seconds, progress=progress
             ),
-            Verb.RELEASE: lambda node_id: evacuation.release(cluster, node_id, seconds),
+            Verb.RELEASE: lambda node_id: evacuation.release(client, node_id, seconds),
             Verb.AWAIT_DRAINED: lambda node_id: evacuation.await_end(
-                cluster, node_id, None, f"the tasks of node '{self._host}'", seconds
+                client, node_id, None, f"the tasks of node '{self._host}'", seconds
             ),
             Verb.REMOVE: self._remove,
         }
@@ -106,9 +106,9 @@ class Membership:
 
         async def probe(_waiter: waiting.Waiter) -> Snapshot | None:
             nonlocal last
-            engine = await self._cluster.inspect(self._host)
-            nodes = await self._cluster.list_nodes()
-            last = Snapshot(await self._cluster.cluster_id(), nodes, engine, self._cluster.wanted_managers)
+            engine = await self._client.inspect(self._host)
+            nodes = await self._client.list_nodes()
+            last = Snapshot(await self._client.cluster_id(), nodes, engine, self._client.wanted_managers)
             return last if planner.is_settled(self._wanted, last) else None
 
         try:
@@ -131,37 +131,37 @@ class Membership:
 
     async def find_node(self) -> Node | None:
         """Return the managers' entry for the host, by the node id that its own engine reports."""
-        engine = await self._cluster.inspect(self._host)
+        engine = await self._client.inspect(self._host)
         return await self._find(engine.node_id) if engine is not None and engine.node_id else None
 
     async def _find(self, node_id: str) -> Node | None:
-        return next((node for node in await self._cluster.list_nodes() if node.node_id == node_id), None)
+        return next((node for node in await self._client.list_nodes() if node.node_id == node_id), None)
 
     async def _change(self, node_id: str, **fields: Any) -> None:
         def alter(spec: dict[str, Any]) -> None:
             present = spec.get("Labels") or {}
             spec.update(fields, Labels=disk.keep_label(present, fields.get("Labels", present)))
 
-        await self._cluster.change(f"/nodes/{node_id}", alter)
+        await self._client.change(f"/nodes/{node_id}", alter)
 
     async def _change_own(self, **fields: Any) -> None:
-        engine = await self._cluster.inspect(self._host)
+        engine = await self._client.inspect(self._host)
         # The managers can empty a host that does not answer over SSH.
-        node_id = _find_id(await self._cluster.list_nodes(), self._host) if engine is None else engine.node_id
+        node_id = _find_id(await self._client.list_nodes(), self._host) if engine is None else engine.node_id
         if not node_id:
             raise kit.ResourceError(f"The managers no longer list node '{self._host}'.")
         await self._change(node_id, **fields)
 
     async def _join(self, _argument: str) -> None:
-        swarm = await self._cluster.request("GET", "/swarm")
+        swarm = await self._client.request("GET", "/swarm")
         body = {
             "ListenAddr": LISTEN_ADDRESS,
-            "AdvertiseAddr": await find_address(self._cluster, self._host),
-            "RemoteAddrs": [node.manager_address for node in await self._cluster.list_nodes() if node.reachable],
+            "AdvertiseAddr": await find_address(self._client, self._host),
+            "RemoteAddrs": [node.manager_address for node in await self._client.list_nodes() if node.reachable],
             "JoinToken": swarm["JoinTokens"]["Worker"],
             "Availability": "drain",
         }
-        engine = await self._cluster.hosts.engine(self._host)
+        engine = await self._client.hosts.engine(self._host)
         self.has_asked_to_join = True
         try:
             await engine.request("POST", "/swarm/join", body=body)
@@ -173,7 +173,7 @@ class Membership:
     async def _leave(self, _argument: str) -> None:
         async def probe(waiter: waiting.Waiter) -> bool | None:
             try:
-                await leave_swarm(self._cluster, self._host, by_force=False)
+                await leave_swarm(self._client, self._host, by_force=False)
             except EngineError as error:
                 # The engine of a demoted manager learns of it a moment after the managers.
                 if _STILL_MANAGER not in str(error):
@@ -186,7 +186,7 @@ class Membership:
 
     async def _await_managers(self, is_safe: Callable[[Sequence[Node]], bool]) -> None:
         async def probe(waiter: waiting.Waiter) -> bool | None:
-            nodes = await self._cluster.list_nodes()
+            nodes = await self._client.list_nodes()
             waiter.last_seen = ", ".join(
                 f"{node.hostname} {'leader' if node.leader else 'reachable' if node.reachable else 'unreachable'}"
                 for node in nodes
@@ -239,23 +239,23 @@ class Membership:
 
     async def _await_services(self, leaving: str) -> None:
         async def probe(waiter: waiting.Waiter) -> bool | None:
-            managers_now = successors.read_time((await self._cluster.request("GET", "/info"))["SystemTime"])
+            managers_now = successors.read_time((await self._client.request("GET", "/info"))["SystemTime"])
             missing = successors.list_missing(
-                await self._cluster.request("GET", "/services") or [],
-                await self._cluster.request("GET", "/tasks") or [],
-                await self._cluster.request("GET", "/nodes"),
+                await self._client.request("GET", "/services") or [],
+                await self._client.request("GET", "/tasks") or [],
+                await self._client.request("GET", "/nodes"),
                 leaving=leaving,
-                ages=successors.Ages(self._cluster.first_seen, waiting.get_time(), managers_now),
+                ages=successors.Ages(self._client.first_seen, waiting.get_time(), managers_now),
                 ready_seconds=self._ready_seconds,
                 # The last argument, so that no request comes between it and the decision below.
-                retired=self._cluster.retired.values(),
+                retired=self._client.retired.values(),
             )
             waiter.last_seen = f"not yet: {', '.join(missing)}"
             if missing:
                 return None
             if leaving:
                 # Two nodes that leave must not rely on each other.
-                self._cluster.retired[self._host] = leaving
+                self._client.retired[self._host] = leaving
             return True
 
         what = f"every node to serve after '{self._host}' came back"
@@ -272,31 +272,31 @@ class Membership:
             self._warn(f"Node '{self._host}' leaves although requests may still arrive: {error}")
 
     async def _resume_traffic(self, _argument: str) -> None:
-        self._cluster.retired.pop(self._host, None)
+        self._client.retired.pop(self._host, None)
         await self._traffic.resume()
 
     async def _evacuate(self, node_id: str, *, returns: bool) -> None:
         """Move the services away. If one of them cannot move, return the node to service, which restores that one."""
-        cluster, seconds, progress = self._cluster, self._seconds, self._progress
+        client, seconds, progress = self._client, self._seconds, self._progress
         try:
             await evacuation.evacuate(
-                cluster, self._host, node_id, returns=returns, seconds=seconds, progress=progress, warn=self._warn
+                client, self._host, node_id, returns=returns, seconds=seconds, progress=progress, warn=self._warn
             )
         except kit.ResourceError:
             progress("the node returns to service")
             # The next run finds what this leaves undone.
             with contextlib.suppress(kit.ResourceError):
                 await self._change_own(Availability="active")
-                await evacuation.take_back(cluster, node_id, seconds)
+                await evacuation.take_back(client, node_id, seconds)
                 await self._resume_traffic("")
             raise
 
     async def _remove(self, node_id: str) -> None:
         # By force, since the managers list a node that has just left as ready until they miss its heartbeats.
-        await ignore_missing(self._cluster.request("DELETE", f"/nodes/{node_id}", query={"force": "true"}))
+        await ignore_missing(self._client.request("DELETE", f"/nodes/{node_id}", query={"force": "true"}))
 
 
-async def find_member(cluster: Cluster, host: str, node_id: str) -> Node | None:
+async def find_member(client: SwarmClient, host: str, node_id: str) -> Node | None:
     """Return the ready node of a host; None if the host has left or never joined.
 
     `node_id` is empty if nobody knows it. Raises `DeadlineReached` if the host may still belong to the swarm.
@@ -305,10 +305,10 @@ async def find_member(cluster: Cluster, host: str, node_id: str) -> Node | None:
 
     async def probe(waiter: waiting.Waiter) -> tuple[Node | None] | None:
         nonlocal down_since
-        engine = await cluster.inspect(host)
+        engine = await client.inspect(host)
         if engine is not None and _has_left(engine, node_id):
             return (None,)
-        nodes = await cluster.list_nodes()
+        nodes = await client.list_nodes()
         known = node_id or (engine.node_id if engine is not None else _find_id(nodes, host))
         node = next((node for node in nodes if node.node_id == known), None)
         answer = "unreachable" if engine is None else engine.state.value
@@ -337,9 +337,9 @@ def _find_id(nodes: Sequence[Node], host: str) -> str:
     return max(namesakes, key=lambda node: node.ready).node_id if namesakes else ""
 
 
-async def leave_swarm(cluster: Cluster, host: str, *, by_force: bool) -> None:
+async def leave_swarm(client: SwarmClient, host: str, *, by_force: bool) -> None:
     """Make a host leave its swarm; it is no error if it has left already, in an earlier run."""
-    engine = await cluster.hosts.engine(host)
+    engine = await client.hosts.engine(host)
     try:
         await engine.request("POST", "/swarm/leave", query={"force": "true"} if by_force else {})
     except EngineError as error:
@@ -347,9 +347,9 @@ async def leave_swarm(cluster: Cluster, host: str, *, by_force: bool) -> None:
             raise
 
 
-async def find_address(cluster: Cluster, host: str) -> str:
+async def find_address(client: SwarmClient, host: str) -> str:
     """Return a host's address on its subnet: that of the server's end of the SSH connection."""
-    words = (await cluster.hosts.run(host, 'echo "$SSH_CONNECTION"')).split()
+    words = (await client.hosts.run(host, 'echo "$SSH_CONNECTION"')).split()
     if len(words) != 4:
         raise kit.ResourceError(f"Host '{host}' does not report the address of its SSH connection.")
     return words[2]

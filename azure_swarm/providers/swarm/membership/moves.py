@@ -9,8 +9,8 @@ from azure_swarm.engine_api import ApiObject
 from azure_swarm.providers.swarm.services import convergence, judgement
 from azure_swarm.providers.swarm.transport import waiting
 from azure_swarm.providers.swarm.transport.absence import NoManager, QuorumLost
-from azure_swarm.providers.swarm.transport.cluster import Cluster
 from azure_swarm.providers.swarm.transport.hosts import HostUnreachable
+from azure_swarm.providers.swarm.transport.swarm_client import SwarmClient
 
 # While tasks move, old and new ones need room, so a shortage may pass.
 _SHORTAGE_SECONDS = 30
@@ -67,7 +67,7 @@ def judge_move(
 
 
 async def wait_until_moved(
-    cluster: Cluster, service_id: str, node_id: str, baseline: judgement.Baseline, *, seconds: float
+    client: SwarmClient, service_id: str, node_id: str, baseline: judgement.Baseline, *, seconds: float
 ) -> Move:
     """Wait until all tasks of a service run on other nodes, or until it is clear that they will not.
 
@@ -79,7 +79,7 @@ async def wait_until_moved(
         nonlocal deadline, fewest, enough
         move = None
         try:
-            service, tasks, nodes = await convergence.read_service(cluster, service_id)
+            service, tasks, nodes = await convergence.read_service(client, service_id)
             progress = judge_move(service, tasks, nodes, node_id, baseline)
         except _TRANSIENT as error:
             text = str(error).rstrip(".")

@@ -1,6 +1,7 @@
 """The rules of membership as pure functions, which plan the actions from the present state to the wanted one.
 
-`membership.py` takes the snapshots and performs the actions. Every rule has a case in tests/unit/providers/planner/.
+`membership.py` takes the snapshots and performs the actions.
+Every rule has a case in tests/unit/providers/membership/planner/.
 """
 
 import dataclasses

@@ -1,4 +1,6 @@
-"""The rules about a swarm's managers as a group, as pure functions. Each has a case in tests/unit/providers/planner/.
+"""The rules about a swarm's managers as a group, as pure functions.
+
+Each has a case in tests/unit/providers/membership/planner/.
 
 https://docs.docker.com/engine/swarm/admin_guide/
 """

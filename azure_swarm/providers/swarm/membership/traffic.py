@@ -6,7 +6,7 @@ While a file exists on the host, azure_swarm/boot/files/readiness.py answers tha
 import asyncio
 
 from azure_swarm.providers.swarm.transport import waiting
-from azure_swarm.providers.swarm.transport.cluster import Cluster
+from azure_swarm.providers.swarm.transport.swarm_client import SwarmClient
 
 _LEAVING = "/run/azure-swarm/leaving"
 # `make reboot` writes this file before it empties a host, and removes it when the host serves again.
@@ -19,8 +19,8 @@ _MARGIN_SECONDS = 30
 class Traffic:
     """The traffic of one host."""
 
-    def __init__(self, cluster: Cluster, host: str, *, drain_seconds: float, ready_seconds: float) -> None:
-        self._cluster = cluster
+    def __init__(self, client: SwarmClient, host: str, *, drain_seconds: float, ready_seconds: float) -> None:
+        self._client = client
         self._host = host
         self._drain_seconds = drain_seconds
         self._ready_seconds = ready_seconds
@@ -31,7 +31,7 @@ class Traffic:
         folder = _LEAVING.rpartition("/")[0]
         # If an interrupted run has created the file, the time of that run counts.
         command = f"sudo mkdir -p {folder} && (test -e {_LEAVING} || sudo touch {_LEAVING}) && stat -c %Y {_LEAVING}"
-        self._since = float(await self._cluster.hosts.run(self._host, command))
+        self._since = float(await self._client.hosts.run(self._host, command))
 
     async def keep_away(self) -> None:
         """Stop the traffic to a host that stays a member, also after restarts."""
@@ -39,7 +39,7 @@ class Traffic:
         line = f"f %t/{_LEAVING.removeprefix('/run/')}"
         # An existing host may have another init than systemd.
         command = f"test ! -d {_LASTING.rpartition('/')[0]} || sudo sh -c \"echo '{line}' > {_LASTING}\""
-        await self._cluster.hosts.run(self._host, command)
+        await self._client.hosts.run(self._host, command)
 
     async def await_end(self) -> None:
         """Wait until the load balancer sends no more requests, if it sends any."""
@@ -51,7 +51,7 @@ class Traffic:
 
         async def probe(waiter: waiting.Waiter) -> bool | None:
             # The file's time is by the host's clock, so compare with that.
-            age = float(await self._cluster.hosts.run(self._host, "date +%s")) - self._since
+            age = float(await self._client.hosts.run(self._host, "date +%s")) - self._since
             waiter.last_seen = f"{age:.0f} s"
             return True if age > self._drain_seconds else None
 
@@ -66,35 +66,35 @@ class Traffic:
             await asyncio.sleep(self._ready_seconds)
 
     async def _gets_requests(self) -> bool:
-        return bool(self._drain_seconds and await self._cluster.request("GET", "/services"))
+        return bool(self._drain_seconds and await self._client.request("GET", "/services"))
 
     async def resume(self) -> None:
         """Make the host report again whether it is ready."""
         # First, or the traffic would stop again at some later restart.
-        await self._cluster.hosts.run(self._host, f"sudo rm -f {_LASTING}")
-        await self._cluster.hosts.run(self._host, f"sudo rm -f {_LEAVING}")
+        await self._client.hosts.run(self._host, f"sudo rm -f {_LASTING}")
+        await self._client.hosts.run(self._host, f"sudo rm -f {_LEAVING}")
 
     async def end_restart(self) -> None:
         """Forget an interrupted `make reboot`: the host serves again."""
-        await self._cluster.hosts.run(self._host, f"test ! -e {_RESTARTING} || sudo unlink {_RESTARTING}")
+        await self._client.hosts.run(self._host, f"test ! -e {_RESTARTING} || sudo unlink {_RESTARTING}")
 
 
-async def gets_traffic(cluster: Cluster, host: str) -> bool:
+async def gets_traffic(client: SwarmClient, host: str) -> bool:
     """True unless the host reports to the load balancer that it is leaving."""
-    return "leaving" not in await _list_marks(cluster, host)
+    return "leaving" not in await _list_marks(client, host)
 
 
-async def must_repair(cluster: Cluster, host: str, availability: str) -> bool:
+async def must_repair(client: SwarmClient, host: str, availability: str) -> bool:
     """True if a node that takes no tasks is not as wanted, which is active or drained.
 
     If it should be active, one of our runs was interrupted; what somebody has drained by hand stays so. If it should be
     drained, a restart may have brought back its traffic.
     """
-    marks = await _list_marks(cluster, host)
+    marks = await _list_marks(client, host)
     return bool(marks) if availability == "active" else "leaving" not in marks
 
 
-async def _list_marks(cluster: Cluster, host: str) -> set[str]:
+async def _list_marks(client: SwarmClient, host: str) -> set[str]:
     """Return the names of the files by which our runs mark a host."""
-    paths = await cluster.hosts.run(host, f"ls {_LEAVING} {_RESTARTING} 2>/dev/null || true")
+    paths = await client.hosts.run(host, f"ls {_LEAVING} {_RESTARTING} 2>/dev/null || true")
     return {path.rpartition("/")[2] for path in paths.split()}

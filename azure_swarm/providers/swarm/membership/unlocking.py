@@ -12,29 +12,29 @@ from azure_swarm.engine_api.nodes import LocalState
 from azure_swarm.providers.swarm.membership import quorum
 from azure_swarm.providers.swarm.transport import waiting
 from azure_swarm.providers.swarm.transport.absence import NoManager, QuorumLost
-from azure_swarm.providers.swarm.transport.cluster import Cluster
 from azure_swarm.providers.swarm.transport.hosts import EngineError
+from azure_swarm.providers.swarm.transport.swarm_client import SwarmClient
 
 _WRONG_KEY = "invalid key provided"
 _RETURN_SECONDS = 30
 
 
-async def read_key(cluster: Cluster) -> str:
+async def read_key(client: SwarmClient) -> str:
     """Return the unlock key; empty without autolock."""
-    return str((await cluster.request("GET", "/swarm/unlockkey"))["UnlockKey"])
+    return str((await client.request("GET", "/swarm/unlockkey"))["UnlockKey"])
 
 
-async def find_locked(cluster: Cluster, hosts: Iterable[str]) -> list[str]:
+async def find_locked(client: SwarmClient, hosts: Iterable[str]) -> list[str]:
     """Return the locked ones of these hosts."""
-    engines = await cluster.inspect_all(hosts)
+    engines = await client.inspect_all(hosts)
     return [host for host, engine in engines.items() if engine and engine.state is LocalState.LOCKED]
 
 
-async def find_keys(cluster: Cluster, locked: Sequence[str], recorded: str) -> list[str]:
+async def find_keys(client: SwarmClient, locked: Sequence[str], recorded: str) -> list[str]:
     """Return the keys that may fit: that of the other managers, and the recorded one. Raises `Locked` without any."""
     present = ""
     with contextlib.suppress(NoManager, QuorumLost):
-        present = await read_key(cluster)
+        present = await read_key(client)
     # A manager that was away while the key was rotated needs the one before.
     keys = [key for key in dict.fromkeys((present, recorded)) if key]
     if not keys:
@@ -42,9 +42,9 @@ async def find_keys(cluster: Cluster, locked: Sequence[str], recorded: str) -> l
     return keys
 
 
-async def unlock(cluster: Cluster, host: str, keys: Iterable[str]) -> None:
+async def unlock(client: SwarmClient, host: str, keys: Iterable[str]) -> None:
     """Unlock a manager with the key that fits. Raises `Locked` if none does."""
-    engine = await cluster.hosts.engine(host)
+    engine = await client.hosts.engine(host)
     for key in keys:
         try:
             await engine.request("POST", "/swarm/unlock", body={"UnlockKey": key})
@@ -56,27 +56,27 @@ async def unlock(cluster: Cluster, host: str, keys: Iterable[str]) -> None:
     raise quorum.Locked(host)
 
 
-async def unlock_all(cluster: Cluster, hosts: Iterable[str], recorded: str) -> list[str]:
+async def unlock_all(client: SwarmClient, hosts: Iterable[str], recorded: str) -> list[str]:
     """Unlock the locked ones of these hosts, and return them. Raises `Locked` if no key fits."""
-    locked = await find_locked(cluster, hosts)
+    locked = await find_locked(client, hosts)
     if locked:
-        keys = await find_keys(cluster, locked, recorded)
+        keys = await find_keys(client, locked, recorded)
         # At once: an engine answers only when there is a quorum, which may need the others.
-        await asyncio.gather(*(unlock(cluster, host, keys) for host in locked))
-        cluster.expect_manager()
+        await asyncio.gather(*(unlock(client, host, keys) for host in locked))
+        client.expect_manager()
     return locked
 
 
-async def await_managers(cluster: Cluster) -> None:
+async def await_managers(client: SwarmClient) -> None:
     """Wait for missing managers before the key changes: after a restart, they would need the old one.
 
     A new machine does not need it, and joins in place of the dead manager only after the change.
     """
 
     async def probe(waiter: waiting.Waiter) -> bool | None:
-        managers = quorum.list_managers(await cluster.list_nodes())
+        managers = quorum.list_managers(await client.list_nodes())
         missing = [node.hostname for node in managers if not node.reachable]
-        engines = await cluster.inspect_all(cluster.known_managers if missing else [])
+        engines = await client.inspect_all(client.known_managers if missing else [])
         new = [host for host, engine in engines.items() if engine and engine.state is LocalState.INACTIVE]
         missing = [name for name in missing if not host_names.matches_any(name, new)]
         waiter.last_seen = f"without {', '.join(missing)}"

@@ -12,7 +12,7 @@ from azure_swarm.providers import kit
 from azure_swarm.providers.swarm.services import judgement
 from azure_swarm.providers.swarm.services.judgement import Verdict
 from azure_swarm.providers.swarm.transport import waiting
-from azure_swarm.providers.swarm.transport.cluster import Cluster
+from azure_swarm.providers.swarm.transport.swarm_client import SwarmClient
 
 _LOG_LINES = 20
 _LONGEST_LINE = 500
@@ -30,20 +30,20 @@ _CONTROLS = re.compile(
 )
 
 
-async def read_service(cluster: Cluster, service_id: str) -> tuple[ApiObject, list[ApiObject], Sequence[ApiObject]]:
+async def read_service(client: SwarmClient, service_id: str) -> tuple[ApiObject, list[ApiObject], Sequence[ApiObject]]:
     """Return a service, its tasks and the nodes."""
-    service = await cluster.request("GET", f"/services/{service_id}")
-    tasks = await list_tasks(cluster, {"service": [service_id]})
-    return service, tasks, await cluster.read_shared("/nodes", _NODES_SECONDS)
+    service = await client.request("GET", f"/services/{service_id}")
+    tasks = await list_tasks(client, {"service": [service_id]})
+    return service, tasks, await client.read_shared("/nodes", _NODES_SECONDS)
 
 
-async def list_tasks(cluster: Cluster, filters: Mapping[str, Sequence[str]]) -> list[ApiObject]:
+async def list_tasks(client: SwarmClient, filters: Mapping[str, Sequence[str]]) -> list[ApiObject]:
     """List the tasks that match filters of the Engine API."""
-    return await cluster.request("GET", "/tasks", query={"filters": json.dumps(filters)}) or []
+    return await client.request("GET", "/tasks", query={"filters": json.dumps(filters)}) or []
 
 
 async def wait_until_complete(
-    cluster: Cluster,
+    client: SwarmClient,
     name: str,
     service_id: str,
     baseline: judgement.Baseline,
@@ -62,7 +62,7 @@ async def wait_until_complete(
 
     async def probe(waiter: waiting.Waiter) -> bool | None:
         nonlocal shown, tasks
-        service, tasks, nodes = await read_service(cluster, service_id)
+        service, tasks, nodes = await read_service(client, service_id)
         if on_tasks is not None:
             await on_tasks(tasks)
         result = judgement.judge(service, tasks, nodes, baseline)
@@ -74,13 +74,13 @@ async def wait_until_complete(
         waiter.next_look = missing or math.inf
         if result.verdict is Verdict.FAILED or uptimes.has_failed:
             reason = f"no task stayed up for {_LONGEST_FAILURE} s; " if uptimes.has_failed else ""
-            raise kit.ResourceError(f"Service '{name}' failed: {reason}{result.text}.{await _explain(cluster, tasks)}")
+            raise kit.ResourceError(f"Service '{name}' failed: {reason}{result.text}.{await _explain(client, tasks)}")
         return True if not missing and result.verdict is Verdict.DONE else None
 
     try:
         await waiting.wait_for(f"service '{name}' to converge", probe, seconds=seconds)
     except waiting.DeadlineReached as error:
-        explanation = await _explain(cluster, tasks)
+        explanation = await _explain(client, tasks)
         raise kit.ResourceError(f"Service '{name}' did not converge. {error}{explanation}") from error
 
 
@@ -105,9 +105,9 @@ class _Uptimes:
         return waiting.get_time() - self._last_up >= _LONGEST_FAILURE
 
 
-async def find_failure(cluster: Cluster, service_id: str) -> str | None:
+async def find_failure(client: SwarmClient, service_id: str) -> str | None:
     """Return why a service has failed, keeps restarting, finds no node or is being updated; None if it is fine."""
-    service, tasks, nodes = await read_service(cluster, service_id)
+    service, tasks, nodes = await read_service(client, service_id)
     result = judgement.judge(service, tasks, nodes)
     restarts = result.failures >= _MOST_RESTARTS and not result.running
     stuck = judgement.finds_no_node(judgement.list_alive(tasks, nodes))
@@ -115,30 +115,30 @@ async def find_failure(cluster: Cluster, service_id: str) -> str | None:
     return result.text if result.verdict is Verdict.FAILED or restarts or stuck or updating else None
 
 
-async def wait_until_gone(cluster: Cluster, name: str, service_id: str, *, seconds: float) -> None:
+async def wait_until_gone(client: SwarmClient, name: str, service_id: str, *, seconds: float) -> None:
     """Wait until the tasks of a deleted service have ended, which frees its networks."""
 
     async def probe(waiter: waiting.Waiter) -> bool | None:
         # By name, since the engine answers 404 to a filter with the id of a deleted service.
-        tasks = [task for task in await list_tasks(cluster, {"name": [name]}) if task["ServiceID"] == service_id]
-        left = judgement.list_alive(tasks, await cluster.read_shared("/nodes", _NODES_SECONDS))
+        tasks = [task for task in await list_tasks(client, {"name": [name]}) if task["ServiceID"] == service_id]
+        left = judgement.list_alive(tasks, await client.read_shared("/nodes", _NODES_SECONDS))
         waiter.last_seen = f"{len(left)} tasks that have not ended"
         return None if left else True
 
     await waiting.wait_for(f"the tasks of service '{name}' to stop", probe, seconds=seconds)
 
 
-async def _explain(cluster: Cluster, tasks: Sequence[ApiObject]) -> str:
+async def _explain(client: SwarmClient, tasks: Sequence[ApiObject]) -> str:
     """Quote what only the nodes know about failed tasks: why an image is missing, a health check, the end of a log."""
-    sentences = [await quote_pull_error(cluster, tasks), await quote_health_check(cluster, tasks)]
-    return "".join([*sentences, await _quote_log(cluster, tasks)])
+    sentences = [await quote_pull_error(client, tasks), await quote_health_check(client, tasks)]
+    return "".join([*sentences, await _quote_log(client, tasks)])
 
 
 def _find_latest(tasks: Sequence[ApiObject]) -> ApiObject | None:
     return max(tasks, key=lambda task: str(task.get("UpdatedAt", "")), default=None)
 
 
-async def quote_pull_error(cluster: Cluster, tasks: Sequence[ApiObject]) -> str:
+async def quote_pull_error(client: SwarmClient, tasks: Sequence[ApiObject]) -> str:
     """Return, as a sentence, why the latest task without an image could not pull it; empty if unknown.
 
     To swarm, a wrong digest, a refused login and a full disk are all "No such image". Only the log of the node's engine
@@ -150,22 +150,22 @@ async def quote_pull_error(cluster: Cluster, tasks: Sequence[ApiObject]) -> str:
     pattern = shlex.quote(f"pulling image failed.*task.id={task['ID']}")
     command = f"sudo journalctl --unit docker --output cat --no-pager | grep {pattern} | tail -n 1"
     try:
-        host = await _find_host(cluster, task)
-        cause = read_logged_error(await cluster.hosts.run(host, command, seconds=_EXPLAIN_SECONDS))
+        host = await _find_host(client, task)
+        cause = read_logged_error(await client.hosts.run(host, command, seconds=_EXPLAIN_SECONDS))
     except kit.ResourceError:
         # A host that is gone must not hide the failure itself.
         return ""
     return f" Host '{host}' could not pull it: {cause}." if cause else ""
 
 
-async def _find_host(cluster: Cluster, task: ApiObject) -> str:
-    for node in await cluster.list_nodes():
+async def _find_host(client: SwarmClient, task: ApiObject) -> str:
+    for node in await client.list_nodes():
         if node.node_id == task.get("NodeID"):
             return node.hostname
     raise kit.ResourceError(f"Task {task['ID']} is on no node of the swarm.")
 
 
-async def quote_health_check(cluster: Cluster, tasks: Sequence[ApiObject]) -> str:
+async def quote_health_check(client: SwarmClient, tasks: Sequence[ApiObject]) -> str:
     """Return, as a sentence, why the container of the latest task that ended was unhealthy; empty if it was not.
 
     Swarm stops such a container. If it then exits with 0, its task has no error.
@@ -176,8 +176,8 @@ async def quote_health_check(cluster: Cluster, tasks: Sequence[ApiObject]) -> st
         return ""
     try:
         async with asyncio.timeout(_EXPLAIN_SECONDS):
-            host = await _find_host(cluster, task)
-            found = await (await cluster.hosts.engine(host)).request("GET", f"/containers/{container}/json")
+            host = await _find_host(client, task)
+            found = await (await client.hosts.engine(host)).request("GET", f"/containers/{container}/json")
     except (kit.ResourceError, TimeoutError):
         return ""
     health = found["State"].get("Health") or {}
@@ -204,7 +204,7 @@ def read_logged_error(line: str) -> str:
     return text.strip().rstrip(".")
 
 
-async def _quote_log(cluster: Cluster, tasks: Sequence[ApiObject]) -> str:
+async def _quote_log(client: SwarmClient, tasks: Sequence[ApiObject]) -> str:
     """Quote the end of the log of the latest task that failed after its container had started."""
     task = _find_latest([task for task in tasks if task["Status"]["State"] == "failed"])
     if task is None:
@@ -213,7 +213,7 @@ async def _quote_log(cluster: Cluster, tasks: Sequence[ApiObject]) -> str:
     try:
         # A log driver that keeps nothing, or a host that is gone, must not hide the failure itself.
         async with asyncio.timeout(_EXPLAIN_SECONDS):
-            stream = await cluster.fetch(f"/tasks/{task['ID']}/logs", query=query)
+            stream = await client.fetch(f"/tasks/{task['ID']}/logs", query=query)
     except (kit.ResourceError, TimeoutError):
         return ""
     lines = strip_controls(strip_frames(stream).decode(errors="replace")).splitlines()[-_LOG_LINES:]

@@ -10,7 +10,7 @@ from typing import Any
 from azure_swarm.engine_api import comparison, names
 from azure_swarm.providers import kit
 from azure_swarm.providers.kit import Plain
-from azure_swarm.providers.swarm.transport.cluster import Cluster, ResolveImage
+from azure_swarm.providers.swarm.transport.swarm_client import ResolveImage, SwarmClient
 
 # A registry that does not answer must not hold up a preview.
 _SECONDS = 5
@@ -24,25 +24,25 @@ class Images:
         self._answers: dict[str, asyncio.Task[tuple[str, str]]] = {}
         self._silent: set[str] = set()
 
-    async def has_moved(self, cluster: Cluster, inputs: Plain, live: Plain) -> bool:
+    async def has_moved(self, client: SwarmClient, inputs: Plain, live: Plain) -> bool:
         """True if a live ServiceSpec has the wanted tag, but not the digest that the tag means now."""
         image, old = _get_image(inputs["spec"]), _get_image(live)
-        if not _is_same(image, old) or not _needs_digest(cluster, image, old):
+        if not _is_same(image, old) or not _needs_digest(client, image, old):
             return False
-        digest, _ = await self._find_digest(cluster, image, inputs.get("registryAuth"))
+        digest, _ = await self._find_digest(client, image, inputs.get("registryAuth"))
         return bool(digest) and old != f"{image}@{digest}"
 
     async def pin(
-        self, context: kit.Context, cluster: Cluster, inputs: Plain, spec: Plain, live: Plain | None = None
+        self, context: kit.Context, client: SwarmClient, inputs: Plain, spec: Plain, live: Plain | None = None
     ) -> Plain:
         """Return the ServiceSpec to write over a live one, with the digest of its image, and say what is new about it.
 
         If the digest is not known, a service keeps the one that it has.
         """
         image, old = _get_image(spec), _get_image(live)
-        if not _needs_digest(cluster, image, old):
+        if not _needs_digest(client, image, old):
             return spec
-        digest, error = await self._find_digest(cluster, image, inputs.get("registryAuth"))
+        digest, error = await self._find_digest(client, image, inputs.get("registryAuth"))
         pinned = f"{image}@{digest}" if digest else image
         if digest and not old:
             context.info(f"Service '{inputs['name']}' gets the image {pinned}.")
@@ -56,21 +56,21 @@ class Images:
             )
         return _set_image(spec, pinned)
 
-    async def _find_digest(self, cluster: Cluster, image: str, account: Any) -> tuple[str, str]:
+    async def _find_digest(self, client: SwarmClient, image: str, account: Any) -> tuple[str, str]:
         """Return the digest that a tag means in its registry, or nothing and the reason."""
         if image not in self._answers:
-            self._answers[image] = asyncio.ensure_future(self._ask(cluster, image, account))
+            self._answers[image] = asyncio.ensure_future(self._ask(client, image, account))
         # Shielded, since a caller that gives up must not cancel it for the others.
         return await asyncio.shield(self._answers[image])
 
-    async def _ask(self, cluster: Cluster, image: str, account: Any) -> tuple[str, str]:
+    async def _ask(self, client: SwarmClient, image: str, account: Any) -> tuple[str, str]:
         registry = names.get_registry(image)
         if registry in self._silent:
             return "", _NO_ANSWER
         path, known = f"/distribution/{image}/json", None if kit.contains_unknown(account) else account
         try:
-            # Not `Cluster.request`, which takes some errors of a registry for an election.
-            manager = await cluster.manager()
+            # Not `SwarmClient.request`, which takes some errors of a registry for an election.
+            manager = await client.manager()
             async with asyncio.timeout(_SECONDS):
                 answer = await manager.request("GET", path, registry_auth=known)
         except TimeoutError:
@@ -81,11 +81,11 @@ class Images:
         return str(answer["Descriptor"]["digest"]), ""
 
 
-def _needs_digest(cluster: Cluster, image: str, old: str) -> bool:
+def _needs_digest(client: SwarmClient, image: str, old: str) -> bool:
     """True if the setting says that the registry decides about an image."""
-    if not image or "@" in image or cluster.resolve_image is ResolveImage.NEVER:
+    if not image or "@" in image or client.resolve_image is ResolveImage.NEVER:
         return False
-    return cluster.resolve_image is ResolveImage.ALWAYS or not _is_same(image, old)
+    return client.resolve_image is ResolveImage.ALWAYS or not _is_same(image, old)
 
 
 def _is_same(image: str, old: str) -> bool:

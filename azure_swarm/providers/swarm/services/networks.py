@@ -11,7 +11,7 @@ from typing import Any
 
 from azure_swarm.engine_api import ApiObject, names
 from azure_swarm.providers.swarm.services import convergence, judgement, ports
-from azure_swarm.providers.swarm.transport.cluster import Cluster
+from azure_swarm.providers.swarm.transport.swarm_client import SwarmClient
 
 
 def keep_networks(spec: ApiObject, live: ApiObject, replaced: Mapping[str, str | None]) -> dict[str, Any]:
@@ -27,7 +27,7 @@ def keep_networks(spec: ApiObject, live: ApiObject, replaced: Mapping[str, str |
 
 
 async def detach_services(
-    cluster: Cluster, network_id: str, application: str, *, seconds: float, progress: Callable[[str], None]
+    client: SwarmClient, network_id: str, application: str, *, seconds: float, progress: Callable[[str], None]
 ) -> None:
     """Let the services of an application leave a network, and wait until they are complete.
 
@@ -36,28 +36,28 @@ async def detach_services(
     """
     services = [
         service
-        for service in await cluster.request("GET", "/services") or []
+        for service in await client.request("GET", "/services") or []
         if any(network["Target"] == network_id for network in _get_networks(service["Spec"]))
         and names.get_stack(service["Spec"].get("Labels")) == application
     ]
     entries = [service for service in services if ports.is_entry(service["Spec"])]
-    detach = functools.partial(_detach, cluster, network_id, seconds=seconds, progress=progress)
+    detach = functools.partial(_detach, client, network_id, seconds=seconds, progress=progress)
     await asyncio.gather(*(detach(service) for service in services if service not in entries))
     for entry in entries:
         await detach(entry)
 
 
 async def _detach(
-    cluster: Cluster, network_id: str, service: ApiObject, *, seconds: float, progress: Callable[[str], None]
+    client: SwarmClient, network_id: str, service: ApiObject, *, seconds: float, progress: Callable[[str], None]
 ) -> None:
     def leave(spec: dict[str, Any]) -> None:
         others = [network for network in _get_networks(spec) if network["Target"] != network_id]
         spec.update(_set_networks(spec, others))
 
     name, path = service["Spec"]["Name"], f"/services/{service['ID']}"
-    baseline = judgement.make_baseline(await convergence.list_tasks(cluster, {"service": [service["ID"]]}))
-    await cluster.change(path, leave)
-    await convergence.wait_until_complete(cluster, name, service["ID"], baseline, seconds=seconds, progress=progress)
+    baseline = judgement.make_baseline(await convergence.list_tasks(client, {"service": [service["ID"]]}))
+    await client.change(path, leave)
+    await convergence.wait_until_complete(client, name, service["ID"], baseline, seconds=seconds, progress=progress)
 
 
 def _get_networks(spec: ApiObject) -> list[ApiObject]:

@@ -13,7 +13,7 @@ from typing import Any
 from azure_swarm.engine_api import ApiObject, constraints, names
 from azure_swarm.providers import kit
 from azure_swarm.providers.swarm.services import convergence, judgement
-from azure_swarm.providers.swarm.transport.cluster import Cluster, ignore_missing
+from azure_swarm.providers.swarm.transport.swarm_client import SwarmClient, ignore_missing
 
 Port = tuple[str, int]
 """The protocol and the published port."""
@@ -104,31 +104,31 @@ def _get_key(port: ApiObject) -> Port:
     return port.get("Protocol", "tcp"), port.get("PublishedPort", 0)
 
 
-async def release(cluster: Cluster, moves: Iterable[Move]) -> None:
+async def release(client: SwarmClient, moves: Iterable[Move]) -> None:
     """Take ports from their holders, except those of nodes, which follow one by one (`free_node`)."""
     for move in moves:
         if not move.of_nodes:
             path, alter = f"/services/{move.holder['ID']}", functools.partial(_drop_port, port=move.port)
-            await ignore_missing(cluster.change(path, alter))
+            await ignore_missing(client.change(path, alter))
 
 
 def _drop_port(spec: dict[str, Any], port: Port) -> None:
     spec.update(remove_ports(spec, [port]))
 
 
-async def free_node(cluster: Cluster, moves: Iterable[Move], tasks: Sequence[ApiObject]) -> None:
+async def free_node(client: SwarmClient, moves: Iterable[Move], tasks: Sequence[ApiObject]) -> None:
     """Keep the holder of a node's port off the node where a task of the new service waits for it.
 
     So the update of the new service sets the pace: the other nodes still answer.
     """
     waiting = [task for task in tasks if _TAKEN in str(task["Status"].get("Err")) and judgement.finds_no_node([task])]
     for holder in {move.holder["ID"] for move in moves if move.of_nodes} if waiting else ():
-        tasks = await convergence.list_tasks(cluster, {"service": [holder]})
+        tasks = await convergence.list_tasks(client, {"service": [holder]})
         running = [task for task in tasks if task["Status"]["State"] == "running"]
         # A task that is stopping frees its port soon.
         if running and all(task["DesiredState"] == "running" for task in running):
             node = waiting[0].get("NodeID") or running[0]["NodeID"]
-            await cluster.change(f"/services/{holder}", functools.partial(constraints.exclude_node, node_id=node))
+            await client.change(f"/services/{holder}", functools.partial(constraints.exclude_node, node_id=node))
 
 
 def find_losses(wanted: Any, live: ApiObject, nodes: Sequence[ApiObject]) -> dict[str, kit.Change]:

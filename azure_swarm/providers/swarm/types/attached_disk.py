@@ -3,9 +3,10 @@
 from azure_swarm.engine_api import disk
 from azure_swarm.providers import kit
 from azure_swarm.providers.kit import Plain
-from azure_swarm.providers.swarm.services.disk_move import DiskMove
-from azure_swarm.providers.swarm.transport import azure_login, resource_manager, snapshots
-from azure_swarm.providers.swarm.transport.cluster import Cluster, ClusterSource
+from azure_swarm.providers.swarm.transport import azure_login, resource_manager
+from azure_swarm.providers.swarm.transport.swarm_client import SwarmClient, SwarmClientSource
+from azure_swarm.providers.swarm.volumes import snapshots
+from azure_swarm.providers.swarm.volumes.disk_move import DiskMove
 
 
 class AttachedDisk(kit.ResourceType):
@@ -23,9 +24,9 @@ class AttachedDisk(kit.ResourceType):
     }
 
     def __init__(
-        self, cluster: ClusterSource, azure: resource_manager.ResourceManager, precaution: snapshots.Precaution
+        self, client: SwarmClientSource, azure: resource_manager.ResourceManager, precaution: snapshots.Precaution
     ) -> None:
-        self._cluster = cluster
+        self._client = client
         self._azure = azure
         self._precaution = precaution
 
@@ -34,30 +35,30 @@ class AttachedDisk(kit.ResourceType):
     ) -> dict[str, kit.Change]:
         """Find that the disk is not on its host, for example since a run was killed or the machine is a new one."""
 
-        async def read(cluster: Cluster) -> bool:
-            return await self._make_move(cluster, context, inputs).is_complete()
+        async def read(client: SwarmClient) -> bool:
+            return await self._make_move(client, context, inputs).is_complete()
 
-        return {"host": kit.Change(kit.ChangeKind.UPDATE)} if await self._cluster.try_read(read) is False else {}
+        return {"host": kit.Change(kit.ChangeKind.UPDATE)} if await self._client.try_read(read) is False else {}
 
-    def _make_move(self, cluster: Cluster, context: kit.Context, inputs: Plain) -> DiskMove:
-        return DiskMove(cluster, self._azure, context, inputs)
+    def _make_move(self, client: SwarmClient, context: kit.Context, inputs: Plain) -> DiskMove:
+        return DiskMove(client, self._azure, context, inputs)
 
     async def preview_create(self, context: kit.Context, inputs: Plain) -> Plain:
         """Say which services stop. Refuse volumes that do not fit, and a login that only azure-native has."""
         disk_id = "" if inputs["diskId"] is kit.UNKNOWN else inputs["diskId"]
         azure_login.require_login(resource_manager.read_subscription(disk_id))
-        await self._cluster.try_read(lambda cluster: self._make_move(cluster, context, inputs).announce())
+        await self._client.try_read(lambda client: self._make_move(client, context, inputs).announce())
         return self.predict_create(inputs)
 
     async def preview_update(self, context: kit.Context, state: Plain, inputs: Plain) -> Plain:
         """Say which services stop. Refuse volumes that do not fit."""
         _warn_of_new_names(context, state, inputs)
-        await self._cluster.try_read(lambda cluster: self._make_move(cluster, context, inputs).announce())
+        await self._client.try_read(lambda client: self._make_move(client, context, inputs).announce())
         return self.predict_update(state, inputs)
 
     async def create(self, context: kit.Context, inputs: Plain) -> kit.CreateResult:
         """Bring the disk to its host, with all volumes."""
-        await self._make_move(self._cluster.get(), context, inputs).perform(self._precaution)
+        await self._make_move(self._client.get(), context, inputs).perform(self._precaution)
         return kit.CreateResult(inputs["diskId"], {})
 
     async def read(self, context: kit.Context, resource_id: str, state: Plain) -> kit.ReadResult | None:
@@ -67,7 +68,7 @@ class AttachedDisk(kit.ResourceType):
     async def update(self, context: kit.Context, resource_id: str, state: Plain, inputs: Plain) -> Plain:
         """Do the same."""
         _warn_of_new_names(context, state, inputs)
-        await self._make_move(self._cluster.get(), context, inputs).perform(self._precaution)
+        await self._make_move(self._client.get(), context, inputs).perform(self._precaution)
         return {}
 
     async def delete(self, context: kit.Context, resource_id: str, state: Plain) -> None:

@@ -6,8 +6,8 @@ import shlex
 
 from azure_swarm.providers import kit
 from azure_swarm.providers.kit import Plain
-from azure_swarm.providers.swarm.transport.cluster import ClusterSource, ignore_missing
 from azure_swarm.providers.swarm.transport.hosts import GONE, Engine, EngineError, HostUnreachable
+from azure_swarm.providers.swarm.transport.swarm_client import SwarmClientSource, ignore_missing
 
 _PULL_SECONDS = 600
 
@@ -27,22 +27,22 @@ class Container(kit.ResourceType):
     }
     outputs = {"containerId": kit.Property("string", "The container's id.")}
 
-    def __init__(self, cluster: ClusterSource) -> None:
-        self._cluster = cluster
+    def __init__(self, client: SwarmClientSource) -> None:
+        self._client = client
 
     def deletes_first(self, state: Plain, inputs: Plain) -> bool:
         """Return whether the old container goes first: on another host it can stay until the new one runs."""
         return bool(state.get("host") == inputs.get("host"))
 
     async def _engine(self, host: str) -> Engine:
-        return await self._cluster.get().hosts.engine(host)
+        return await self._client.get().hosts.engine(host)
 
     async def create(self, context: kit.Context, inputs: Plain) -> kit.CreateResult:
         """Pull the image if the host lacks it, and start the container, after removing what a killed run left."""
         host, image = inputs["host"], shlex.quote(inputs["spec"]["Image"])
         context.progress("waiting for the image")
         pull = f"docker image inspect {image} >/dev/null 2>&1 || docker pull --quiet {image}"
-        await self._cluster.get().hosts.run(host, pull, seconds=_PULL_SECONDS)
+        await self._client.get().hosts.run(host, pull, seconds=_PULL_SECONDS)
         engine = await self._engine(host)
         await _remove(engine, inputs["name"])
         created = await engine.request(

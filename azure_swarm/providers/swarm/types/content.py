@@ -16,7 +16,7 @@ from azure_swarm.engine_api.nodes import read_hostname
 from azure_swarm.providers import kit
 from azure_swarm.providers.kit import Plain
 from azure_swarm.providers.swarm.services import convergence
-from azure_swarm.providers.swarm.transport.cluster import Cluster, ClusterSource, ignore_missing
+from azure_swarm.providers.swarm.transport.swarm_client import SwarmClient, SwarmClientSource, ignore_missing
 from azure_swarm.providers.swarm.types import objects
 
 # Inputs that are fields of the engine's spec.
@@ -39,8 +39,8 @@ class _Content(kit.ResourceType, abc.ABC):
         ),
     }
 
-    def __init__(self, cluster: ClusterSource) -> None:
-        self._cluster = cluster
+    def __init__(self, client: SwarmClientSource) -> None:
+        self._client = client
 
     def check(self, inputs: Plain, old_inputs: Plain) -> kit.CheckResult:
         """Find content that is not base64, a name that the managers would refuse, and labels that are not strings."""
@@ -59,7 +59,7 @@ class _Content(kit.ResourceType, abc.ABC):
         self, context: kit.Context, resource_id: str, state: Plain, inputs: Plain
     ) -> dict[str, kit.Change]:
         """Find out whether somebody has deleted it."""
-        return await objects.find_deletion(self._cluster, context, self.path, resource_id, self.identifier)
+        return await objects.find_deletion(self._client, context, self.path, resource_id, self.identifier)
 
     def predict_create(self, inputs: Plain) -> Plain:
         """Return the name, which follows from the content, and an unknown id."""
@@ -69,36 +69,36 @@ class _Content(kit.ResourceType, abc.ABC):
         """Return the id and name of an object to adopt."""
         if kit.contains_unknown(inputs):
             return self.predict_create(inputs)
-        self._cluster.plan(f"{self.kind}:{inputs['name']}")
-        adopted = await self._cluster.try_read(lambda cluster: self._find_adopted(cluster, inputs))
+        self._client.plan(f"{self.kind}:{inputs['name']}")
+        adopted = await self._client.try_read(lambda client: self._find_adopted(client, inputs))
         return self._make_outputs(adopted) if adopted else self.predict_create(inputs)
 
     async def create(self, context: kit.Context, inputs: Plain) -> kit.CreateResult:
         """Create the object, or adopt the stack's object of the same content."""
-        cluster, name = self._cluster.get(), _add_hash(inputs)
-        adopted, plain = await self._find(cluster, inputs)
+        client, name = self._client.get(), _add_hash(inputs)
+        adopted, plain = await self._find(client, inputs)
         if adopted is None:
             body = {"Name": name, "Data": inputs.get("data", ""), "Labels": inputs["labels"]}
             body |= {field: inputs[key] for key, field in _SPEC_KEYS.items() if key in inputs}
-            answer = await objects.create_or_find(cluster, self.path, body, lambda: self._find_adopted(cluster, inputs))
+            answer = await objects.create_or_find(client, self.path, body, lambda: self._find_adopted(client, inputs))
             adopted = {"Spec": {"Name": name, "Labels": inputs["labels"]}, **answer}
         if (adopted["Spec"].get("Labels") or {}) != inputs["labels"]:
             await self._relabel(adopted["ID"], inputs["labels"])
         if plain is not None and plain["ID"] != adopted["ID"]:
-            cluster.superseded.add(f"{self.path}/{plain['ID']}")
-            await objects.sweep(cluster, context.warn)
+            client.superseded.add(f"{self.path}/{plain['ID']}")
+            await objects.sweep(client, context.warn)
         return kit.CreateResult(adopted["ID"], self._make_outputs(adopted))
 
-    async def _find_adopted(self, cluster: Cluster, inputs: Plain) -> Plain | None:
-        return (await self._find(cluster, inputs))[0]
+    async def _find_adopted(self, client: SwarmClient, inputs: Plain) -> Plain | None:
+        return (await self._find(client, inputs))[0]
 
-    async def _find(self, cluster: Cluster, inputs: Plain) -> tuple[Plain | None, Plain | None]:
+    async def _find(self, client: SwarmClient, inputs: Plain) -> tuple[Plain | None, Plain | None]:
         """Return the object to adopt, and the stack's object with the plain name, whatever its content.
 
         The object to adopt has the name with the hash, or else the plain name and the same content.
         """
         name = _add_hash(inputs)
-        existing = await objects.find_by_name(cluster, self.path, inputs["name"])
+        existing = await objects.find_by_name(client, self.path, inputs["name"])
         hashed, plain = existing.get(name), existing.get(inputs["name"])
         if plain is not None:
             owner = names.get_stack(plain["Spec"].get("Labels"))
@@ -110,10 +110,10 @@ class _Content(kit.ResourceType, abc.ABC):
         if plain is None:
             return None, None
         same = all((plain["Spec"].get(field) or None) == inputs.get(key) for key, field in _SPEC_KEYS.items())
-        return plain if same and await self._has_data(cluster, plain, inputs) else None, plain
+        return plain if same and await self._has_data(client, plain, inputs) else None, plain
 
     @abc.abstractmethod
-    async def _has_data(self, cluster: Cluster, existing: Plain, inputs: Plain) -> bool:
+    async def _has_data(self, client: SwarmClient, existing: Plain, inputs: Plain) -> bool:
         """True if an object has the wanted data."""
 
     def _make_outputs(self, existing: Plain) -> Plain:
@@ -121,7 +121,7 @@ class _Content(kit.ResourceType, abc.ABC):
 
     async def read(self, context: kit.Context, resource_id: str, state: Plain) -> kit.ReadResult | None:
         """Return the object with its labels; nothing else can change."""
-        existing = await objects.read_object(self._cluster, self.path, resource_id, state, self._find_adopted)
+        existing = await objects.read_object(self._client, self.path, resource_id, state, self._find_adopted)
         if existing is None:
             return None
         inputs = {key: state[key] for key in self.inputs if key in state}
@@ -134,13 +134,13 @@ class _Content(kit.ResourceType, abc.ABC):
         return self.predict_update(state, inputs)
 
     async def _relabel(self, object_id: str, labels: Plain) -> None:
-        await self._cluster.get().change(f"{self.path}/{object_id}", lambda spec: spec.update(Labels=labels))
+        await self._client.get().change(f"{self.path}/{object_id}", lambda spec: spec.update(Labels=labels))
 
     async def delete(self, context: kit.Context, resource_id: str, state: Plain) -> None:
         """Delete the object; the engine refuses while a service uses it."""
-        cluster = self._cluster.get()
-        with objects.gone_with_swarm(cluster):
-            await ignore_missing(cluster.request("DELETE", f"{self.path}/{resource_id}"))
+        client = self._client.get()
+        with objects.gone_with_swarm(client):
+            await ignore_missing(client.request("DELETE", f"{self.path}/{resource_id}"))
 
 
 def _add_hash(inputs: Plain) -> Any:
@@ -160,7 +160,7 @@ class Config(_Content):
         "objectName": kit.Property("string", "The name on the swarm, with the hash of the content."),
     }
 
-    async def _has_data(self, cluster: Cluster, existing: Plain, inputs: Plain) -> bool:
+    async def _has_data(self, client: SwarmClient, existing: Plain, inputs: Plain) -> bool:
         return base64.b64decode(existing["Spec"].get("Data") or "") == base64.b64decode(inputs["data"])
 
 
@@ -184,7 +184,7 @@ class Secret(_Content):
         "objectName": kit.Property("string", "The name on the swarm, with the hash of the content."),
     }
 
-    async def _has_data(self, cluster: Cluster, existing: Plain, inputs: Plain) -> bool:
+    async def _has_data(self, client: SwarmClient, existing: Plain, inputs: Plain) -> bool:
         """Compare hashes on a host that has the secret, since the engine never returns its data.
 
         The file says nothing about the data if a driver or a template produces it.
@@ -194,17 +194,17 @@ class Secret(_Content):
         if "templating" in inputs:
             return False
         wanted = hashlib.sha256(base64.b64decode(inputs["data"])).hexdigest()
-        for host, container in (await _list_users(cluster, existing["ID"]))[:_MOST_HOSTS]:
-            digest = await _hash_on_host(cluster, host, container, existing["ID"])
+        for host, container in (await _list_users(client, existing["ID"]))[:_MOST_HOSTS]:
+            digest = await _hash_on_host(client, host, container, existing["ID"])
             if digest:
                 return digest == wanted
         return False
 
 
-async def _list_users(cluster: Cluster, secret_id: str) -> list[tuple[str, str]]:
+async def _list_users(client: SwarmClient, secret_id: str) -> list[tuple[str, str]]:
     """List the running tasks that use a secret, as host and container."""
-    tasks = await convergence.list_tasks(cluster, {"desired-state": ["running"]})
-    hosts = {node["ID"]: read_hostname(node) for node in await cluster.request("GET", "/nodes")}
+    tasks = await convergence.list_tasks(client, {"desired-state": ["running"]})
+    hosts = {node["ID"]: read_hostname(node) for node in await client.request("GET", "/nodes")}
     return [
         (hosts[task["NodeID"]], str((task["Status"].get("ContainerStatus") or {}).get("ContainerID", "")))
         for task in tasks
@@ -217,11 +217,11 @@ def _uses(task: Mapping[str, Any], secret_id: str) -> bool:
     return any(secret["SecretID"] == secret_id for secret in container.get("Secrets") or [])
 
 
-async def _hash_on_host(cluster: Cluster, host: str, container: str, secret_id: str) -> str:
+async def _hash_on_host(client: SwarmClient, host: str, container: str, secret_id: str) -> str:
     """Return the hash of the secret's file in a container; empty if the host cannot tell."""
     try:
-        root = (await (await cluster.hosts.engine(host)).request("GET", "/info"))["DockerRootDir"]
+        root = (await (await client.hosts.engine(host)).request("GET", "/info"))["DockerRootDir"]
         file = f"{root}/containers/{container}/mounts/secrets/{secret_id}"
-        return (await cluster.hosts.run(host, f"sudo sha256sum '{file}'")).partition(" ")[0]
+        return (await client.hosts.run(host, f"sudo sha256sum '{file}'")).partition(" ")[0]
     except kit.ResourceError:
         return ""

@@ -8,8 +8,8 @@ from azure_swarm.providers import kit
 from azure_swarm.providers.kit import Plain
 from azure_swarm.providers.swarm.membership import membership, planner
 from azure_swarm.providers.swarm.transport import waiting
-from azure_swarm.providers.swarm.transport.cluster import ClusterSource
 from azure_swarm.providers.swarm.transport.hosts import EngineError, HostUnreachable
+from azure_swarm.providers.swarm.transport.swarm_client import SwarmClientSource
 
 _READY_SECONDS = 900
 _LOGIN_SECONDS = 20
@@ -60,8 +60,8 @@ class HostReady(kit.ResourceType):
         "memoryBytes": kit.Property("integer", "How much memory."),
     }
 
-    def __init__(self, cluster: ClusterSource) -> None:
-        self._cluster = cluster
+    def __init__(self, client: SwarmClientSource) -> None:
+        self._client = client
 
     def diff(self, state: Plain, inputs: Plain) -> dict[str, kit.Change]:
         """Return the changes. Another access is none as soon as a host answers; see `find_drift`."""
@@ -74,7 +74,7 @@ class HostReady(kit.ResourceType):
         access = inputs.get("access")
         if access in (None, state.get("access")) or kit.contains_unknown(access):
             return {}
-        answered = await self._cluster.try_read(lambda _cluster: self._reach_any(resource_id))
+        answered = await self._client.try_read(lambda _client: self._reach_any(resource_id))
         return {} if answered else {"access": kit.Change(kit.ChangeKind.UPDATE)}
 
     async def create(self, context: kit.Context, inputs: Plain) -> kit.CreateResult:
@@ -101,7 +101,7 @@ class HostReady(kit.ResourceType):
     async def _quote_log(self, host: str) -> str:
         """Return the last lines that the host's installation has logged, as a sentence; empty if there are none."""
         try:
-            lines = (await self._cluster.get().hosts.run(host, READ_LOG, seconds=_LOGIN_SECONDS)).strip()
+            lines = (await self._client.get().hosts.run(host, READ_LOG, seconds=_LOGIN_SECONDS)).strip()
         except kit.ResourceError:
             # This must not hide the failure itself.
             return ""
@@ -115,7 +115,7 @@ class HostReady(kit.ResourceType):
         async def probe(waiter: waiting.Waiter) -> str | None:
             try:
                 limit = seconds or max(_get_remaining(deadline), 1)
-                return await self._cluster.get().hosts.run(host, command, seconds=limit)
+                return await self._client.get().hosts.run(host, command, seconds=limit)
             except HostUnreachable as error:
                 waiter.last_seen = str(error).rstrip(".")
                 return None
@@ -129,13 +129,13 @@ class HostReady(kit.ResourceType):
             except (HostUnreachable, EngineError) as error:
                 waiter.last_seen = str(error).rstrip(".")
                 # The user may have joined the group docker after this login, and groups only change with a new one.
-                await self._cluster.get().hosts.disconnect(host)
+                await self._client.get().hosts.disconnect(host)
                 return None
 
         return await waiting.wait_for(f"the engine of host '{host}'", probe, seconds=_get_remaining(deadline))
 
     async def _read_outputs(self, host: str) -> Plain:
-        info = await (await self._cluster.get().hosts.engine(host)).request("GET", "/info")
+        info = await (await self._client.get().hosts.engine(host)).request("GET", "/info")
         return {"engineVersion": info["ServerVersion"], "cpus": info["NCPU"], "memoryBytes": info["MemTotal"]}
 
     async def read(self, context: kit.Context, resource_id: str, state: Plain) -> kit.ReadResult | None:
@@ -175,9 +175,9 @@ class HostReady(kit.ResourceType):
 
     async def _reach_any(self, host: str) -> bool:
         """Connect to this host and to the managers. Raises a `HostUnreachable` if none of them answers."""
-        cluster = self._cluster.get()
-        names = dict.fromkeys([host, *cluster.known_managers])
-        attempts = [cluster.hosts.run(name, "true", seconds=_LOGIN_SECONDS) for name in names]
+        client = self._client.get()
+        names = dict.fromkeys([host, *client.known_managers])
+        attempts = [client.hosts.run(name, "true", seconds=_LOGIN_SECONDS) for name in names]
         results = await asyncio.gather(*attempts, return_exceptions=True)
         failures = [result for result in results if isinstance(result, HostUnreachable)]
         if len(failures) == len(results):
@@ -189,7 +189,7 @@ class HostReady(kit.ResourceType):
         if not state.get("drainSeconds"):
             return
         leaving = membership.Membership(
-            self._cluster.get(),
+            self._client.get(),
             planner.NodeSpec(resource_id, Role.WORKER, "active", {}),
             seconds=_LOGIN_SECONDS,
             drain_seconds=state["drainSeconds"],

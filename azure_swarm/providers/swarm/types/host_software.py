@@ -6,7 +6,7 @@ from azure_swarm import boot
 from azure_swarm.boot import upkeep
 from azure_swarm.providers import kit
 from azure_swarm.providers.kit import Plain
-from azure_swarm.providers.swarm.transport.cluster import ClusterSource
+from azure_swarm.providers.swarm.transport.swarm_client import SwarmClientSource
 
 # Packages may have to be installed.
 _SECONDS = 600
@@ -31,8 +31,8 @@ class HostSoftware(kit.ResourceType):
         ),
     }
 
-    def __init__(self, cluster: ClusterSource) -> None:
-        self._cluster = cluster
+    def __init__(self, client: SwarmClientSource) -> None:
+        self._client = client
 
     async def create(self, context: kit.Context, inputs: Plain) -> kit.CreateResult:
         """Write the files that differ, and let their readers know."""
@@ -43,7 +43,7 @@ class HostSoftware(kit.ResourceType):
         )
         script = upkeep.make_script(wanted, flatcar=inputs["flatcar"])
         command = shlex.join(["sudo", "sh", "-c", script])
-        changed = (await self._cluster.get().hosts.run(inputs["host"], command, seconds=_SECONDS)).split()
+        changed = (await self._client.get().hosts.run(inputs["host"], command, seconds=_SECONDS)).split()
         if changed:
             context.info(f"changed on the host: {', '.join(changed)}")
         return kit.CreateResult(inputs["host"], {})

@@ -6,8 +6,8 @@ import shlex
 
 from azure_swarm.providers import kit
 from azure_swarm.providers.kit import Plain
-from azure_swarm.providers.swarm.transport.cluster import ClusterSource
 from azure_swarm.providers.swarm.transport.hosts import HostUnreachable
+from azure_swarm.providers.swarm.transport.swarm_client import SwarmClientSource
 
 # Each text has a file of its own in a hidden folder, and readers get all of them in one. Without a text there is none.
 _WRITE = """\
@@ -40,11 +40,11 @@ class HostText(kit.ResourceType):
         ),
     }
 
-    def __init__(self, cluster: ClusterSource) -> None:
-        self._cluster = cluster
+    def __init__(self, client: SwarmClientSource) -> None:
+        self._client = client
 
     async def _run(self, host: str, *words: str) -> None:
-        await self._cluster.get().hosts.run(host, shlex.join(["sudo", *words]))
+        await self._client.get().hosts.run(host, shlex.join(["sudo", *words]))
 
     async def create(self, context: kit.Context, inputs: Plain) -> kit.CreateResult:
         """Add the text, unless an interrupted run did."""

@@ -6,8 +6,8 @@ swarm without the label keeps its network.
 """
 
 from azure_swarm.providers.swarm.transport import waiting
-from azure_swarm.providers.swarm.transport.cluster import Cluster
 from azure_swarm.providers.swarm.transport.hosts import EngineError
+from azure_swarm.providers.swarm.transport.swarm_client import SwarmClient
 from azure_swarm.providers.swarm.types import network
 
 _UNFINISHED = "azure-swarm.ingress"
@@ -18,44 +18,44 @@ _SECONDS = 60
 _TAKEN = 409
 
 
-async def finish(cluster: Cluster) -> None:
+async def finish(client: SwarmClient) -> None:
     """Give a new swarm its network, unless an earlier run has done so."""
-    swarm = await cluster.request("GET", "/swarm")
+    swarm = await client.request("GET", "/swarm")
     if _UNFINISHED not in (swarm["Spec"].get("Labels") or {}):
         return
     # Somebody may have deployed services since an interrupted run, and they need the network.
-    is_used = bool(await cluster.request("GET", "/services"))
+    is_used = bool(await client.request("GET", "/services"))
 
     async def probe(waiter: waiting.Waiter) -> bool | None:
-        networks = await cluster.request("GET", "/networks")
+        networks = await client.request("GET", "/networks")
         existing = next((item for item in networks if item.get("Ingress")), None)
         if existing is None:
-            waiter.last_seen = await _create(cluster)
+            waiter.last_seen = await _create(client)
             return None
         if is_used or network.has_mtu(existing):
             return True
         # A new network has no driver until the managers have given it its options.
         if existing["Driver"]:
-            await _remove(cluster, existing["Id"])
+            await _remove(client, existing["Id"])
         return None
 
     await waiting.wait_for("the swarm's new network 'ingress'", probe, seconds=_SECONDS)
-    await cluster.change("/swarm", lambda spec: spec["Labels"].pop(_UNFINISHED, None))
+    await client.change("/swarm", lambda spec: spec["Labels"].pop(_UNFINISHED, None))
 
 
-async def _remove(cluster: Cluster, network_id: str) -> None:
+async def _remove(client: SwarmClient, network_id: str) -> None:
     try:
-        await cluster.request("DELETE", f"/networks/{network_id}")
+        await client.request("DELETE", f"/networks/{network_id}")
     except EngineError as error:
         # The engine forgets it a moment after the managers. Its status is 500 until then.
         if "not found" not in str(error):
             raise
 
 
-async def _create(cluster: Cluster) -> str:
+async def _create(client: SwarmClient) -> str:
     """Create the network, and return the engine's answer: it forgets the old one a moment after the managers."""
     try:
-        await cluster.request("POST", "/networks/create", body=_SPEC)
+        await client.request("POST", "/networks/create", body=_SPEC)
     except EngineError as error:
         if error.status != _TAKEN:
             raise

@@ -14,8 +14,8 @@ from azure_swarm.providers import kit
 from azure_swarm.providers.kit import Plain
 from azure_swarm.providers.swarm.services import networks
 from azure_swarm.providers.swarm.transport import waiting
-from azure_swarm.providers.swarm.transport.cluster import Cluster, ClusterSource, ignore_missing
 from azure_swarm.providers.swarm.transport.hosts import EngineError
+from azure_swarm.providers.swarm.transport.swarm_client import SwarmClient, SwarmClientSource, ignore_missing
 from azure_swarm.providers.swarm.types import objects
 
 _DELETE_SECONDS = 60
@@ -44,8 +44,8 @@ class Network(kit.ResourceType):
         "replaced": kit.Property("array", "The ids of the networks that it replaces, until Pulumi deletes them."),
     }
 
-    def __init__(self, cluster: ClusterSource) -> None:
-        self._cluster = cluster
+    def __init__(self, client: SwarmClientSource) -> None:
+        self._client = client
         # The ids of the networks that are being replaced, by the name of the new one.
         self._replaced: dict[str, list[str]] = {}
 
@@ -64,58 +64,56 @@ class Network(kit.ResourceType):
             leaving = [*state.get("replaced", ()), *([state["networkId"]] if replaced else ())]
             self._replaced[str(inputs.get("name"))] = leaving
             application = names.get_stack(state.get("spec", {}).get("Labels"))
-            self._cluster.replaced_networks |= dict.fromkeys(leaving, application)
+            self._client.replaced_networks |= dict.fromkeys(leaving, application)
         return replaced
 
     async def find_drift(
         self, context: kit.Context, resource_id: str, state: Plain, inputs: Plain
     ) -> dict[str, kit.Change]:
         """Find out whether somebody has deleted it."""
-        return await objects.find_deletion(self._cluster, context, "/networks", resource_id, "networkId")
+        return await objects.find_deletion(self._client, context, "/networks", resource_id, "networkId")
 
     async def preview_create(self, context: kit.Context, inputs: Plain) -> Plain:
         """Return the id of a network to adopt. Raises a `ResourceError` if the network cannot be created."""
         if kit.contains_unknown(inputs):
             return self.predict_create(inputs)
-        self._cluster.plan(f"net:{inputs['name']}")
-        adopted = await self._cluster.try_read(lambda cluster: self._find_adopted(cluster, inputs))
+        self._client.plan(f"net:{inputs['name']}")
+        adopted = await self._client.try_read(lambda client: self._find_adopted(client, inputs))
         return _make_outputs(adopted) if adopted else self.predict_create(inputs)
 
     async def create(self, context: kit.Context, inputs: Plain) -> kit.CreateResult:
         """Create the network, or adopt the stack's network with the same options."""
-        cluster = self._cluster.get()
-        adopted, plain = await self._find(cluster, inputs)
+        client = self._client.get()
+        adopted, plain = await self._find(client, inputs)
         if adopted is None:
             name = names.add_hash(inputs["name"], inputs["spec"]) if plain else inputs["name"]
             body = {**add_mtu(inputs["spec"]), "Name": name, "CheckDuplicate": True}
-            answer = await objects.create_or_find(
-                cluster, "/networks", body, lambda: self._find_adopted(cluster, inputs)
-            )
+            answer = await objects.create_or_find(client, "/networks", body, lambda: self._find_adopted(client, inputs))
             adopted = {"Name": name, **answer}
         if plain is not None and plain["Id"] != adopted["Id"]:
-            cluster.superseded.add(f"/networks/{plain['Id']}")
-            await objects.sweep(cluster, context.warn)
-        replaced = await self._list_replaced(cluster, inputs["name"], adopted["Id"])
+            client.superseded.add(f"/networks/{plain['Id']}")
+            await objects.sweep(client, context.warn)
+        replaced = await self._list_replaced(client, inputs["name"], adopted["Id"])
         return kit.CreateResult(adopted["Id"], {**_make_outputs(adopted), "replaced": replaced})
 
-    async def _list_replaced(self, cluster: Cluster, name: str, adopted: str) -> list[str]:
+    async def _list_replaced(self, client: SwarmClient, name: str, adopted: str) -> list[str]:
         """List the networks that Pulumi deletes at the end of this run, or of a later one."""
         # A change that is taken back adopts one of them.
-        self._cluster.replaced_networks.pop(adopted, None)
+        self._client.replaced_networks.pop(adopted, None)
         leaving = {*self._replaced.get(name, ())} - {adopted}
-        existing = await cluster.request("GET", "/networks") if leaving else ()
+        existing = await client.request("GET", "/networks") if leaving else ()
         return [network["Id"] for network in existing if network["Id"] in leaving]
 
-    async def _find_adopted(self, cluster: Cluster, inputs: Plain) -> Plain | None:
-        return (await self._find(cluster, inputs))[0]
+    async def _find_adopted(self, client: SwarmClient, inputs: Plain) -> Plain | None:
+        return (await self._find(client, inputs))[0]
 
-    async def _find(self, cluster: Cluster, inputs: Plain) -> tuple[Plain | None, Plain | None]:
+    async def _find(self, client: SwarmClient, inputs: Plain) -> tuple[Plain | None, Plain | None]:
         """Return the network to adopt, and the one with the plain name.
 
         Raises a `ResourceError` if a name belongs to others, or if there is nothing to adopt and a subnet is taken.
         """
         name, spec = inputs["name"], inputs["spec"]
-        existing = await objects.find_by_name(cluster, "/networks", name)
+        existing = await objects.find_by_name(client, "/networks", name)
         adopted = None
         for candidate in (name, names.add_hash(name, spec)):
             if candidate in existing:
@@ -124,12 +122,12 @@ class Network(kit.ResourceType):
                 if adopted is None and _matches(network, spec):
                     adopted = network
         if adopted is None and _list_subnets(spec):
-            _refuse_overlap(name, spec, await cluster.request("GET", "/networks") or [])
+            _refuse_overlap(name, spec, await client.request("GET", "/networks") or [])
         return adopted, existing.get(name)
 
     async def read(self, context: kit.Context, resource_id: str, state: Plain) -> kit.ReadResult | None:
         """Return the network, with the parts of its spec that differ from the wanted one."""
-        network = await objects.read_object(self._cluster, "/networks", resource_id, state, self._find_adopted)
+        network = await objects.read_object(self._client, "/networks", resource_id, state, self._find_adopted)
         if network is None:
             return None
         wanted = state.get("spec", {})
@@ -145,7 +143,7 @@ class Network(kit.ResourceType):
         application = names.get_stack(state.get("spec", {}).get("Labels"))
         if application:
             await networks.detach_services(
-                self._cluster.get(),
+                self._client.get(),
                 resource_id,
                 application,
                 seconds=context.timeout or _DETACH_SECONDS,
@@ -154,11 +152,11 @@ class Network(kit.ResourceType):
 
     async def delete(self, context: kit.Context, resource_id: str, state: Plain) -> None:
         """Delete the network as soon as no task is attached to it."""
-        cluster = self._cluster.get()
+        client = self._client.get()
 
         async def probe(waiter: waiting.Waiter) -> bool | None:
             try:
-                await ignore_missing(cluster.request("DELETE", f"/networks/{resource_id}"))
+                await ignore_missing(client.request("DELETE", f"/networks/{resource_id}"))
             except EngineError as error:
                 # A task that is shutting down uses its network for a moment.
                 if _IN_USE not in str(error):
@@ -167,7 +165,7 @@ class Network(kit.ResourceType):
                 return None
             return True
 
-        with objects.gone_with_swarm(cluster):
+        with objects.gone_with_swarm(client):
             await self._detach_services(context, resource_id, state)
             context.progress("waiting for its last tasks to end")
             try:

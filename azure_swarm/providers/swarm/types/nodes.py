@@ -11,7 +11,7 @@ from azure_swarm.providers import kit
 from azure_swarm.providers.kit import Plain
 from azure_swarm.providers.swarm.membership import evacuation, membership, planner, quorum, traffic
 from azure_swarm.providers.swarm.transport import waiting
-from azure_swarm.providers.swarm.transport.cluster import Cluster, ClusterSource
+from azure_swarm.providers.swarm.transport.swarm_client import SwarmClient, SwarmClientSource
 from azure_swarm.providers.swarm.types import objects
 
 _STEP_SECONDS = 180
@@ -36,7 +36,7 @@ class LeaveQueue:
 
     @contextlib.asynccontextmanager
     async def enter(
-        self, cluster: Cluster, host: str, node_id: str, progress: Callable[[str], None]
+        self, client: SwarmClient, host: str, node_id: str, progress: Callable[[str], None]
     ) -> AsyncIterator[None]:
         """Wait until the worker may leave; at the end, let the next one go.
 
@@ -44,7 +44,7 @@ class LeaveQueue:
         """
         self._waiting.add(node_id)
         try:
-            await self._await_turn(cluster, host, node_id, progress)
+            await self._await_turn(client, host, node_id, progress)
             self._leaving.add(node_id)
             try:
                 yield
@@ -58,10 +58,10 @@ class LeaveQueue:
             self._changed = asyncio.Event()
             self._listing = None
 
-    async def _await_turn(self, cluster: Cluster, host: str, node_id: str, progress: Callable[[str], None]) -> None:
+    async def _await_turn(self, client: SwarmClient, host: str, node_id: str, progress: Callable[[str], None]) -> None:
         while True:
             changed = self._changed
-            nodes = await self._list_nodes(cluster)
+            nodes = await self._list_nodes(client)
             if changed.is_set():
                 continue
             serves = any(node.node_id == node_id and node.ready and node.availability == "active" for node in nodes)
@@ -70,7 +70,7 @@ class LeaveQueue:
                     f"Node '{host}' stays, since '{self._failed}' failed to leave before it; fix that node, "
                     "then run again."
                 )
-            limit = cluster.max_unavailable
+            limit = client.max_unavailable
             if planner.may_start_leaving(node_id, nodes, leaving=self._leaving, waiting=self._waiting, limit=limit):
                 return
             progress("waiting for other workers to leave")
@@ -78,9 +78,9 @@ class LeaveQueue:
                 async with asyncio.timeout(_CHECK_SECONDS):
                     await changed.wait()
 
-    async def _list_nodes(self, cluster: Cluster) -> list[Node]:
+    async def _list_nodes(self, client: SwarmClient) -> list[Node]:
         """List the nodes. Workers that need the list at the same time share it: in a large swarm, it takes a while."""
-        listing = self._listing = self._listing or asyncio.ensure_future(cluster.list_nodes())
+        listing = self._listing = self._listing or asyncio.ensure_future(client.list_nodes())
         try:
             return await asyncio.shield(listing)
         finally:
@@ -123,8 +123,8 @@ class SwarmNode(kit.ResourceType):
         "address": kit.Property("string", "The node's address on the subnet."),
     }
 
-    def __init__(self, cluster: ClusterSource) -> None:
-        self._cluster = cluster
+    def __init__(self, client: SwarmClientSource) -> None:
+        self._client = client
         # Nodes join in parallel and a few workers leave at once, but only one manager changes at a time.
         self._managers = asyncio.Lock()
         self._queue = LeaveQueue()
@@ -143,25 +143,25 @@ class SwarmNode(kit.ResourceType):
         """
         wanted = str(inputs.get("availability"))
 
-        async def read(cluster: Cluster) -> bool:
-            nodes = [read_node(node) for node in await cluster.read_shared("/nodes", math.inf)]
+        async def read(client: SwarmClient) -> bool:
+            nodes = [read_node(node) for node in await client.read_shared("/nodes", math.inf)]
             node = next((node for node in nodes if node.node_id == state.get("nodeId")), None)
             if node is None:
-                await _refuse_other_swarm(cluster, state["host"], nodes)
+                await _refuse_other_swarm(client, state["host"], nodes)
                 return False
             if not node.ready:
-                engine = await cluster.inspect(state["host"])
+                engine = await client.inspect(state["host"])
                 return engine is not None and engine.state is LocalState.ERROR
             if node.availability == "active" or wanted not in ("active", "drain"):
                 return False
-            return await traffic.must_repair(cluster, state["host"], wanted)
+            return await traffic.must_repair(client, state["host"], wanted)
 
-        drifts = await self._cluster.try_read(read)
+        drifts = await self._client.try_read(read)
         return {"availability": kit.Change(kit.ChangeKind.UPDATE)} if drifts else {}
 
     def _make_membership(self, context: kit.Context, inputs: Plain) -> membership.Membership:
         return membership.Membership(
-            self._cluster.get(),
+            self._client.get(),
             _make_spec(inputs),
             seconds=context.timeout or inputs.get("timeoutSeconds", _STEP_SECONDS),
             drain_seconds=inputs.get("drainSeconds", 0),
@@ -188,7 +188,7 @@ class SwarmNode(kit.ResourceType):
             # Nothing has changed, and the host may be in another swarm.
             raise
         except (kit.ResourceError, asyncio.CancelledError) as error:
-            engine = await self._cluster.get().inspect(inputs["host"])
+            engine = await self._client.get().inspect(inputs["host"])
             # A host that has fallen silent may have changed, too.
             member_id = state.get("nodeId", "") if engine is None else engine.node_id
             if not member_id and (engine is not None or not member.has_asked_to_join):
@@ -207,7 +207,7 @@ class SwarmNode(kit.ResourceType):
         if _is_manager(state) or _is_manager(inputs):
             limit = self._enter_managers(context)
         elif drains:
-            limit = self._queue.enter(self._cluster.get(), inputs["host"], node_id, context.progress)
+            limit = self._queue.enter(self._client.get(), inputs["host"], node_id, context.progress)
         async with limit:
             await member.perform(planner.plan_join(_make_spec(inputs), await member.take_snapshot()))
         node = await member.find_node()
@@ -226,9 +226,9 @@ class SwarmNode(kit.ResourceType):
         Raises `InitializationFailed` if that is uncertain: the node stays in the state, so that the next `up` repairs
         it or makes it leave.
         """
-        cluster, host = self._cluster.get(), state.get("host", resource_id)
+        client, host = self._client.get(), state.get("host", resource_id)
         try:
-            node = await membership.find_member(cluster, host, state.get("nodeId", ""))
+            node = await membership.find_member(client, host, state.get("nodeId", ""))
         except waiting.DeadlineReached as error:
             node_id = state.get("nodeId", "")
             kept = {key: state[key] for key in self.inputs if key in state}
@@ -239,7 +239,7 @@ class SwarmNode(kit.ResourceType):
         if node is None:
             return None
         # An interrupted leave may have stopped the traffic only. Then the next `up` must resume it.
-        leaves = node.availability == "active" and not await traffic.gets_traffic(cluster, host)
+        leaves = node.availability == "active" and not await traffic.gets_traffic(client, host)
         inputs = {
             **{key: state[key] for key in self.inputs if key in state},
             "host": host,
@@ -252,8 +252,8 @@ class SwarmNode(kit.ResourceType):
     async def preview_update(self, context: kit.Context, state: Plain, inputs: Plain) -> Plain:
         """Refuse to drain a node on which a service would leave its data behind."""
         if inputs.get("availability") == "drain" != state.get("availability"):
-            await self._cluster.try_read(
-                lambda cluster: evacuation.refuse_lost_data(cluster, state["nodeId"], context.warn)
+            await self._client.try_read(
+                lambda client: evacuation.refuse_lost_data(client, state["nodeId"], context.warn)
             )
         return self.predict_update(state, inputs)
 
@@ -263,18 +263,18 @@ class SwarmNode(kit.ResourceType):
 
     async def delete(self, context: kit.Context, resource_id: str, state: Plain) -> None:
         """Remove the node without losing requests or the quorum."""
-        node_id, host, cluster = state.get("nodeId", resource_id), state["host"], self._cluster.get()
+        node_id, host, client = state.get("nodeId", resource_id), state["host"], self._client.get()
         if _is_manager(state):
             # It may be the only one that still has a part in the swarm.
-            cluster.remember([host])
-        if not await cluster.exists() and not await cluster.await_return(context.progress):
+            client.remember([host])
+        if not await client.exists() and not await client.await_return(context.progress):
             await self._leave_without_managers(context, state, node_id)
             return
         limit: contextlib.AbstractAsyncContextManager[None]
         if _is_manager(state):
             limit = self._enter_managers(context)
         else:
-            limit = self._queue.enter(cluster, host, node_id, context.progress)
+            limit = self._queue.enter(client, host, node_id, context.progress)
         member = self._make_membership(context, state)
         async with limit:
             snapshot = await member.take_snapshot()
@@ -288,11 +288,11 @@ class SwarmNode(kit.ResourceType):
 
         Raises `NoAnswer` if that could cost the swarm its quorum: Pulumi deletes the machine next.
         """
-        cluster, host = self._cluster.get(), state["host"]
-        engine = await cluster.inspect(host)
-        silent = ", ".join(cluster.possible_members)
+        client, host = self._client.get(), state["host"]
+        engine = await client.inspect(host)
+        silent = ", ".join(client.possible_members)
         if engine is None:
-            if cluster.has_ended:
+            if client.has_ended:
                 return
             raise kit.NoAnswer(
                 f"Node '{host}' may still be alive: neither its host nor a manager answers ({silent}). "
@@ -300,27 +300,27 @@ class SwarmNode(kit.ResourceType):
             )
         if node_id and engine.node_id not in ("", node_id):
             return
-        if not cluster.has_ended and engine.state is not LocalState.INACTIVE:
-            if cluster.has_answered or _is_manager(state):
+        if not client.has_ended and engine.state is not LocalState.INACTIVE:
+            if client.has_answered or _is_manager(state):
                 raise kit.NoAnswer(f"Node '{host}' cannot leave in order: no manager answers ({silent}).")
             context.warn(
                 f"No manager of the swarm answers ({silent}), so node '{host}' leaves by force once its traffic has "
                 "stopped."
             )
             await self._make_membership(context, state).stop_serving()
-        await membership.leave_swarm(cluster, host, by_force=True)
+        await membership.leave_swarm(client, host, by_force=True)
 
 
 def _is_manager(inputs: Plain) -> bool:
     return bool(inputs.get("role") == Role.MANAGER.value)
 
 
-async def _refuse_other_swarm(cluster: Cluster, host: str, nodes: Sequence[Node]) -> None:
+async def _refuse_other_swarm(client: SwarmClient, host: str, nodes: Sequence[Node]) -> None:
     """Raise `Refused` if a manager runs another swarm than Pulumi knows, to which no wanted manager belongs."""
     names = [node.hostname for node in nodes]
-    if any(host_names.matches_any(name, cluster.wanted_managers) for name in names):
+    if any(host_names.matches_any(name, client.wanted_managers) for name in names):
         return
-    engine = await cluster.inspect(host)
+    engine = await client.inspect(host)
     if engine and engine.cluster_id:
         raise quorum.Refused(
             f"Manager '{host}' has its swarm still, but an update that was refused has started another one on "

@@ -13,8 +13,8 @@ from azure_swarm.providers import kit
 from azure_swarm.providers.kit import Plain
 from azure_swarm.providers.swarm.transport import waiting
 from azure_swarm.providers.swarm.transport.absence import NoManager
-from azure_swarm.providers.swarm.transport.cluster import Cluster, ClusterSource, ignore_missing
 from azure_swarm.providers.swarm.transport.hosts import GONE, EngineError
+from azure_swarm.providers.swarm.transport.swarm_client import SwarmClient, SwarmClientSource, ignore_missing
 
 # The engine's answers when a name exists already; for networks, 20.10 answers 403.
 _TAKEN = (403, 409)
@@ -26,18 +26,18 @@ class Taken(kit.ResourceError):
 
 
 @contextlib.contextmanager
-def gone_with_swarm(cluster: Cluster) -> Iterator[None]:
+def gone_with_swarm(client: SwarmClient) -> Iterator[None]:
     """Delete an object: if the swarm has ended, there is nothing left to do."""
     try:
         yield
     except NoManager:
-        if not cluster.has_ended:
+        if not client.has_ended:
             raise
 
 
-async def find_by_name(cluster: Cluster, path: str, prefix: str) -> dict[str, Plain]:
+async def find_by_name(client: SwarmClient, path: str, prefix: str) -> dict[str, Plain]:
     """Return the objects whose names start with a prefix, by name. Networks of a single host are left out."""
-    objects = await cluster.request("GET", path, query={"filters": json.dumps({"name": [prefix]})}) or []
+    objects = await client.request("GET", path, query={"filters": json.dumps({"name": [prefix]})}) or []
     return {
         str(item.get("Name") or item.get("Spec", {}).get("Name")): item
         for item in objects
@@ -45,21 +45,21 @@ async def find_by_name(cluster: Cluster, path: str, prefix: str) -> dict[str, Pl
     }
 
 
-async def find_ids(cluster: Cluster, references: list[str]) -> dict[str, str]:
+async def find_ids(client: SwarmClient, references: list[str]) -> dict[str, str]:
     """Return the ids behind references, without those of missing objects."""
-    ids = await asyncio.gather(*(_find_id(cluster, reference) for reference in references))
+    ids = await asyncio.gather(*(_find_id(client, reference) for reference in references))
     return {reference: object_id for reference, object_id in zip(references, ids, strict=True) if object_id is not None}
 
 
-async def _find_id(cluster: Cluster, reference: str) -> str | None:
+async def _find_id(client: SwarmClient, reference: str) -> str | None:
     prefix, _, name = reference.partition(":")
     if prefix != "net":
-        existing = await find_by_name(cluster, f"/{names.KINDS[prefix]}s", name)
+        existing = await find_by_name(client, f"/{names.KINDS[prefix]}s", name)
         return str(existing[name]["ID"]) if name in existing else None
     try:
         # Unlike the list of networks, this also finds the engine's own `host`.
         path = f"/networks/{urllib.parse.quote(name, safe='')}"
-        return str((await cluster.request("GET", path, query={"scope": "swarm"}))["Id"])
+        return str((await client.request("GET", path, query={"scope": "swarm"}))["Id"])
     except EngineError as error:
         if error.status != GONE:
             raise
@@ -67,14 +67,14 @@ async def _find_id(cluster: Cluster, reference: str) -> str | None:
 
 
 async def create_or_find(
-    cluster: Cluster, path: str, body: Plain, find: Callable[[], Awaitable[Plain | None]], **options: Any
+    client: SwarmClient, path: str, body: Plain, find: Callable[[], Awaitable[Plain | None]], **options: Any
 ) -> Plain:
     """Create an object and return the answer with its id; if the name is taken, return the object that `find` adopts.
 
     A request whose answer is lost is sent again, and then the object of the first one has the name.
     """
     try:
-        answer: Plain = await cluster.request("POST", f"{path}/create", body=body, **options)
+        answer: Plain = await client.request("POST", f"{path}/create", body=body, **options)
     except EngineError as error:
         existing = await find() if error.status in _TAKEN else None
         if existing is None:
@@ -91,29 +91,29 @@ def refuse_foreign(kind: str, name: str, labels: Plain | None, wanted: Plain | N
         raise Taken(f"{kind} '{name}' exists already and {origin}; remove it or choose another name.")
 
 
-async def sweep(cluster: Cluster, warn: Callable[[str], None]) -> None:
+async def sweep(client: SwarmClient, warn: Callable[[str], None]) -> None:
     """Delete the objects that were replaced in this run and that no service uses any more.
 
     Pulumi does not know these objects: `docker stack deploy` created them. A failure is only a warning, since the
     resource that calls this is complete.
     """
-    if not cluster.superseded:
+    if not client.superseded:
         return
     try:
-        used = json.dumps([service["Spec"] for service in await cluster.request("GET", "/services") or []])
+        used = json.dumps([service["Spec"] for service in await client.request("GET", "/services") or []])
     except kit.ResourceError as error:
-        _warn_of_leftovers(cluster.superseded, error, warn)
+        _warn_of_leftovers(client.superseded, error, warn)
         return
-    free = {path for path in cluster.superseded if path.rsplit("/", 1)[1] not in used}
+    free = {path for path in client.superseded if path.rsplit("/", 1)[1] not in used}
     # Several services may get here at the same time.
-    cluster.superseded -= free
-    await asyncio.gather(*(_delete_superseded(cluster, path, warn) for path in sorted(free)))
+    client.superseded -= free
+    await asyncio.gather(*(_delete_superseded(client, path, warn) for path in sorted(free)))
 
 
-async def _delete_superseded(cluster: Cluster, path: str, warn: Callable[[str], None]) -> None:
+async def _delete_superseded(client: SwarmClient, path: str, warn: Callable[[str], None]) -> None:
     async def probe(waiter: waiting.Waiter) -> bool | None:
         try:
-            await ignore_missing(cluster.request("DELETE", path))
+            await ignore_missing(client.request("DELETE", path))
         except EngineError as error:
             # A task that is shutting down uses it for a moment.
             waiter.last_seen = str(error)
@@ -124,9 +124,9 @@ async def _delete_superseded(cluster: Cluster, path: str, warn: Callable[[str], 
         await waiting.wait_for(f"{path} to be free", probe, seconds=_SWEEP_SECONDS)
     except waiting.DeadlineReached:
         # Something other than a service uses it; the next service tries again.
-        cluster.superseded.add(path)
+        client.superseded.add(path)
     except kit.ResourceError as error:
-        cluster.superseded.add(path)
+        client.superseded.add(path)
         _warn_of_leftovers([path], error, warn)
 
 
@@ -140,10 +140,10 @@ def _warn_of_leftovers(paths: Iterable[str], error: kit.ResourceError, warn: Cal
 
 
 async def find_deletion(
-    source: ClusterSource, context: kit.Context, path: str, object_id: str, key: str
+    source: SwarmClientSource, context: kit.Context, path: str, object_id: str, key: str
 ) -> dict[str, kit.Change]:
     """Return the change at `key` that creates an object again, if it did not exist when this run first looked."""
-    items = await source.try_read(lambda cluster: cluster.read_shared(path, math.inf))
+    items = await source.try_read(lambda client: client.read_shared(path, math.inf))
     if items is None or any(object_id in (item.get("ID"), item.get("Id")) for item in items):
         return {}
     context.info("This no longer exists, so it is created again.")
@@ -151,11 +151,11 @@ async def find_deletion(
 
 
 async def read_object(
-    source: ClusterSource,
+    source: SwarmClientSource,
     path: str,
     resource_id: str,
     state: Plain,
-    find: Callable[[Cluster, Plain], Awaitable[Plain | None]],
+    find: Callable[[SwarmClient, Plain], Awaitable[Plain | None]],
 ) -> Any:
     """Return an object, or None if it is gone.
 

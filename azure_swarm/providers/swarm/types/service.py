@@ -8,10 +8,10 @@ from typing import Any
 from azure_swarm.engine_api import comparison, constraints, names
 from azure_swarm.providers import kit
 from azure_swarm.providers.kit import Plain
-from azure_swarm.providers.swarm.services import changes, convergence, images, judgement, networks, ports, volumes
-from azure_swarm.providers.swarm.transport import snapshots
-from azure_swarm.providers.swarm.transport.cluster import Cluster, ClusterSource, ignore_missing
+from azure_swarm.providers.swarm.services import changes, convergence, images, judgement, networks, ports
+from azure_swarm.providers.swarm.transport.swarm_client import SwarmClient, SwarmClientSource, ignore_missing
 from azure_swarm.providers.swarm.types import objects
+from azure_swarm.providers.swarm.volumes import data_loss, snapshots
 
 _CONVERGE_SECONDS = 600
 _IMAGE = "spec.TaskTemplate.ContainerSpec.Image"
@@ -50,8 +50,8 @@ class Service(kit.ResourceType):
     # `_read_outputs` leaves out what was deferred.
     applied = ("spec",)
 
-    def __init__(self, cluster: ClusterSource, precaution: snapshots.Precaution) -> None:
-        self._cluster = cluster
+    def __init__(self, client: SwarmClientSource, precaution: snapshots.Precaution) -> None:
+        self._client = client
         self._precaution = precaution
         self._images = images.Images()
         # The published ports of the program's services, by name.
@@ -92,80 +92,80 @@ class Service(kit.ResourceType):
         """
         await self._refuse_other_swarm(context, resource_id, state)
 
-        async def read(cluster: Cluster) -> dict[str, kit.Change]:
+        async def read(client: SwarmClient) -> dict[str, kit.Change]:
             live, nodes = await asyncio.gather(
-                _find_live_spec(cluster, resource_id), cluster.read_shared("/nodes", math.inf)
+                _find_live_spec(client, resource_id), client.read_shared("/nodes", math.inf)
             )
             # An unknown part makes an update anyway.
             if live is None or kit.contains_unknown(inputs["spec"]):
                 return {}
-            moved = await self._images.has_moved(cluster, inputs, live)
+            moved = await self._images.has_moved(client, inputs, live)
             changed = {_IMAGE: kit.Change(kit.ChangeKind.UPDATE)} if moved else {}
             return changed | ports.find_losses(inputs["spec"], live, nodes)
 
-        deletion = await objects.find_deletion(self._cluster, context, "/services", resource_id, "serviceId")
-        return deletion or await self._cluster.try_read(read) or {}
+        deletion = await objects.find_deletion(self._client, context, "/services", resource_id, "serviceId")
+        return deletion or await self._client.try_read(read) or {}
 
     async def _refuse_other_swarm(self, context: kit.Context, resource_id: str, state: Plain) -> None:
-        cluster = self._cluster.find()
-        if cluster is None or not context.former_configs or _get_mode(state["spec"]).startswith("Global"):
+        client = self._client.find()
+        if client is None or not context.former_configs or _get_mode(state["spec"]).startswith("Global"):
             return
 
-        async def is_missing(cluster: Cluster) -> bool:
-            return await _find_live_spec(cluster, resource_id) is None
+        async def is_missing(client: SwarmClient) -> bool:
+            return await _find_live_spec(client, resource_id) is None
 
-        missing = await self._cluster.try_read(is_missing)
+        missing = await self._client.try_read(is_missing)
         if missing is None:
             # A preview cannot ask managers that do not exist yet.
-            known = {*cluster.known_managers}
+            known = {*client.known_managers}
             former = [config.get("managers") or [] for config in context.former_configs]
             missing = any(managers and known.isdisjoint(managers) for managers in former)
         if missing:
             data = constraints.list_local_volumes(state["spec"])
-            losses = [volumes.SwarmMove(state["name"], name) for name in data]
-            volumes.refuse_losses(losses, cluster.allow_data_loss, context.warn)
+            losses = [data_loss.SwarmMove(state["name"], name) for name in data]
+            data_loss.refuse_losses(losses, client.allow_data_loss, context.warn)
 
     async def preview_create(self, context: kit.Context, inputs: Plain) -> Plain:
         """Report what the adoption of an existing service would change. Refuses missing external objects."""
 
-        async def read(cluster: Cluster) -> str | None:
-            ids = await self._find_ids(cluster, inputs)
-            existing = None if kit.contains_unknown(inputs["name"]) else await _find_existing(cluster, inputs)
-            await self._warn_of_moves(cluster, context, inputs)
+        async def read(client: SwarmClient) -> str | None:
+            ids = await self._find_ids(client, inputs)
+            existing = None if kit.contains_unknown(inputs["name"]) else await _find_existing(client, inputs)
+            await self._warn_of_moves(client, context, inputs)
             if existing is None:
-                await self._images.pin(context, cluster, inputs, inputs["spec"])
+                await self._images.pin(context, client, inputs, inputs["spec"])
                 return None
             live = existing["Spec"]
-            await volumes.check_placement(cluster, context, existing, inputs["spec"])
+            await data_loss.check_placement(client, context, existing, inputs["spec"])
             if _get_mode(inputs["spec"]) not in ("", _get_mode(live)):
                 context.warn(
                     f"Service '{inputs['name']}' is deleted and created again, since swarm cannot change its mode from "
                     f"{_get_mode(live)} to {_get_mode(inputs['spec'])}; it does not answer in between."
                 )
                 return None
-            spec = await self._images.pin(context, cluster, inputs, inputs["spec"], live)
+            spec = await self._images.pin(context, client, inputs, inputs["spec"], live)
             changed = changes.list_changes(names.replace_references(spec, ids), live)
             # To Pulumi an adoption is a create without a diff, and with `--diff` it only shows warnings and errors.
             show = context.warn if changed else context.info
             show(changes.describe_adoption(inputs["name"], changed))
             return str(existing["ID"])
 
-        service_id = await self._cluster.try_read(read) if _has_known_fields(inputs["spec"]) else None
+        service_id = await self._client.try_read(read) if _has_known_fields(inputs["spec"]) else None
         return self.predict_create(inputs) if service_id is None else {"serviceId": service_id}
 
     async def preview_update(self, context: kit.Context, state: Plain, inputs: Plain) -> Plain:
         """Report the digests behind a new image. Refuses missing external objects."""
 
-        async def read(cluster: Cluster) -> None:
-            await self._find_ids(cluster, inputs)
-            await self._warn_of_moves(cluster, context, inputs)
-            live = await _find_live_spec(cluster, state["serviceId"])
-            await volumes.check_placement(cluster, context, {"ID": state["serviceId"], "Spec": live}, inputs["spec"])
-            await self._images.pin(context, cluster, inputs, inputs["spec"], live)
+        async def read(client: SwarmClient) -> None:
+            await self._find_ids(client, inputs)
+            await self._warn_of_moves(client, context, inputs)
+            live = await _find_live_spec(client, state["serviceId"])
+            await data_loss.check_placement(client, context, {"ID": state["serviceId"], "Spec": live}, inputs["spec"])
+            await self._images.pin(context, client, inputs, inputs["spec"], live)
             before, after = state.get("registryAuth"), inputs.get("registryAuth")
             # An unknown password is a new one.
             if after not in (before, None):
-                service, tasks, _ = await convergence.read_service(cluster, state["serviceId"])
+                service, tasks, _ = await convergence.read_service(client, state["serviceId"])
                 if judgement.has_moved_tasks(service, tasks):
                     context.warn(
                         f"Service '{inputs['name']}' gets another registry account, so its tasks that have moved from "
@@ -173,31 +173,31 @@ class Service(kit.ResourceType):
                     )
 
         if _has_known_fields(inputs["spec"]):
-            await self._cluster.try_read(read)
+            await self._client.try_read(read)
         return self.predict_update(state, inputs)
 
-    async def _warn_of_moves(self, cluster: Cluster, context: kit.Context, inputs: Plain) -> None:
-        for move in await self._find_moves(cluster, inputs["name"], inputs["spec"]):
+    async def _warn_of_moves(self, client: SwarmClient, context: kit.Context, inputs: Plain) -> None:
+        for move in await self._find_moves(client, inputs["name"], inputs["spec"]):
             context.warn(move.describe(inputs["name"]))
 
-    async def _find_moves(self, cluster: Cluster, name: str, spec: Plain) -> list[ports.Move]:
+    async def _find_moves(self, client: SwarmClient, name: str, spec: Plain) -> list[ports.Move]:
         """List the published ports that the service takes from others."""
         if not ports.read_ports(spec):
             return []
-        services, nodes = await asyncio.gather(cluster.request("GET", "/services"), cluster.request("GET", "/nodes"))
+        services, nodes = await asyncio.gather(client.request("GET", "/services"), client.request("GET", "/nodes"))
         return ports.find_moves(name, spec, services or [], nodes, self._ports)
 
-    async def _find_ids(self, cluster: Cluster, inputs: Plain) -> dict[str, str]:
+    async def _find_ids(self, client: SwarmClient, inputs: Plain) -> dict[str, str]:
         """Return the ids behind the spec's references. Raises a `ResourceError` if an object is missing.
 
         An object that this preview creates is not missing.
         """
         references = names.list_references(inputs.get("spec"))
-        ids = await objects.find_ids(cluster, references)
+        ids = await objects.find_ids(client, references)
         missing = [
             names.describe_reference(reference)
             for reference in references
-            if reference not in ids and not self._cluster.is_planned(reference)
+            if reference not in ids and not self._client.is_planned(reference)
         ]
         if missing:
             raise kit.ResourceError(
@@ -208,7 +208,7 @@ class Service(kit.ResourceType):
 
     async def create(self, context: kit.Context, inputs: Plain) -> kit.CreateResult:
         """Create the service, or adopt the one of this stack, and wait until it is complete."""
-        service = await _find_existing(self._cluster.get(), inputs)
+        service = await _find_existing(self._client.get(), inputs)
         if service is not None and _get_mode(service["Spec"]) != _get_mode(inputs["spec"]):
             if context.is_claimed(service["ID"]):
                 raise objects.Taken(f"Service '{inputs['name']}' belongs to another resource of the program already.")
@@ -222,33 +222,33 @@ class Service(kit.ResourceType):
 
         Ports of other services come last, once this one runs.
         """
-        cluster = self._cluster.get()
-        await volumes.check_placement(cluster, context, service, inputs["spec"])
-        spec = names.replace_references(inputs["spec"], await self._find_ids(cluster, inputs))
-        spec = await self._images.pin(context, cluster, inputs, spec, service and service["Spec"])
+        client = self._client.get()
+        await data_loss.check_placement(client, context, service, inputs["spec"])
+        spec = names.replace_references(inputs["spec"], await self._find_ids(client, inputs))
+        spec = await self._images.pin(context, client, inputs, spec, service and service["Spec"])
         if "diskId" in inputs and service and service["Spec"] and changes.restarts_tasks(spec, service["Spec"]):
             await self._precaution.take(context, inputs["diskId"])
-        moves = await self._find_moves(cluster, inputs["name"], spec)
+        moves = await self._find_moves(client, inputs["name"], spec)
         if moves:
             first = ports.remove_ports(spec, [move.port for move in moves])
             service = {"ID": await self._write(context, inputs, first, service), "Spec": first}
-            await ports.release(cluster, moves)
+            await ports.release(client, moves)
         return await self._write(context, inputs, spec, service, moves)
 
     async def _write(
         self, context: kit.Context, inputs: Plain, spec: Plain, service: Plain | None, moves: Sequence[ports.Move] = ()
     ) -> str:
         """Create or update the service, wait until it is complete, and return its id."""
-        cluster = self._cluster.get()
+        client = self._client.get()
         if service is None:
             body, auth = {**spec, "Name": inputs["name"]}, inputs.get("registryAuth")
             service = await objects.create_or_find(
-                cluster, "/services", body, lambda: _find_existing(cluster, inputs), registry_auth=auth
+                client, "/services", body, lambda: _find_existing(client, inputs), registry_auth=auth
             )
         # Only an existing service comes with its spec, which may differ.
         baseline = judgement.Baseline()
         if "Spec" in service:
-            baseline = await _update(cluster, service["ID"], inputs, spec, self._cluster.replaced_networks)
+            baseline = await _update(client, service["ID"], inputs, spec, self._client.replaced_networks)
         await self._await_complete(context, service["ID"], inputs, baseline, moves)
         return str(service["ID"])
 
@@ -261,23 +261,23 @@ class Service(kit.ResourceType):
         moves: Sequence[ports.Move],
     ) -> None:
         """Wait until the service is complete, then delete what it does not use any more."""
-        cluster, seconds = self._cluster.get(), context.timeout or inputs["timeoutSeconds"]
+        client, seconds = self._client.get(), context.timeout or inputs["timeoutSeconds"]
         try:
             await convergence.wait_until_complete(
-                cluster,
+                client,
                 inputs["name"],
                 service_id,
                 baseline,
                 seconds=seconds,
                 progress=context.progress,
-                on_tasks=lambda tasks: ports.free_node(cluster, moves, tasks),
+                on_tasks=lambda tasks: ports.free_node(client, moves, tasks),
             )
         except (kit.ResourceError, asyncio.CancelledError) as error:
             # The swarm has the spec already, so the next `up` must change the service even if the edit is taken back.
             reason = str(error) or f"Service '{inputs['name']}' was interrupted before it was complete."
             outputs = {"serviceId": service_id}
             raise kit.InitializationFailed(reason, resource_id=service_id, outputs=outputs) from error
-        await objects.sweep(cluster, context.warn)
+        await objects.sweep(client, context.warn)
 
     async def read(self, context: kit.Context, resource_id: str, state: Plain) -> kit.ReadResult | None:
         """Return the service in the notation of its state, so that only manual changes show.
@@ -285,10 +285,10 @@ class Service(kit.ResourceType):
         Raises `InitializationFailed` for a failed service, or one whose create was interrupted, or else the next `up`
         would take it for complete.
         """
-        service = await objects.read_object(self._cluster, "/services", resource_id, state, _find_existing)
+        service = await objects.read_object(self._client, "/services", resource_id, state, _find_existing)
         if service is None:
             return None
-        ids = await objects.find_ids(self._cluster.get(), names.list_references(state.get("spec")))
+        ids = await objects.find_ids(self._client.get(), names.list_references(state.get("spec")))
         references = {object_id: reference for reference, object_id in ids.items()}
         live = {key: value for key, value in service["Spec"].items() if key != "Name"}
         inputs = {
@@ -297,7 +297,7 @@ class Service(kit.ResourceType):
             "spec": comparison.normalize(state.get("spec"), names.replace_references(live, references)),
         }
         service_id = service["ID"]
-        outputs, failure = {"serviceId": service_id}, await convergence.find_failure(self._cluster.get(), service_id)
+        outputs, failure = {"serviceId": service_id}, await convergence.find_failure(self._client.get(), service_id)
         if failure is not None or resource_id != service_id:
             reason = f"Service '{inputs['name']}' is not complete: {failure or 'its create was interrupted'}."
             raise kit.InitializationFailed(reason, resource_id=service_id, outputs=outputs, inputs=inputs)
@@ -305,22 +305,22 @@ class Service(kit.ResourceType):
 
     async def update(self, context: kit.Context, resource_id: str, state: Plain, inputs: Plain) -> Plain:
         """Write the spec and the registry's account, and wait; a new account alone restarts no task."""
-        live = await _find_live_spec(self._cluster.get(), resource_id)
+        live = await _find_live_spec(self._client.get(), resource_id)
         await self._deploy(context, inputs, {"ID": resource_id, "Spec": live})
         return await self._read_outputs(resource_id, inputs)
 
     async def _read_outputs(self, service_id: str, inputs: Plain) -> Plain:
         """Return the outputs, with the spec as it was applied: the next preview shows what was deferred."""
-        service = await self._cluster.get().request("GET", f"/services/{service_id}")
+        service = await self._client.get().request("GET", f"/services/{service_id}")
         return {"serviceId": service_id, "spec": comparison.defer_keepalive(inputs["spec"], service["Spec"])}
 
     async def delete(self, context: kit.Context, resource_id: str, state: Plain) -> None:
         """Delete the service and wait until its tasks have ended, which frees its networks and secrets."""
-        cluster, seconds = self._cluster.get(), context.timeout or state.get("timeoutSeconds", _CONVERGE_SECONDS)
-        with objects.gone_with_swarm(cluster):
-            await ignore_missing(cluster.request("DELETE", f"/services/{resource_id}"))
+        client, seconds = self._client.get(), context.timeout or state.get("timeoutSeconds", _CONVERGE_SECONDS)
+        with objects.gone_with_swarm(client):
+            await ignore_missing(client.request("DELETE", f"/services/{resource_id}"))
             context.progress("waiting for its tasks to end")
-            await convergence.wait_until_gone(cluster, state["name"], resource_id, seconds=seconds)
+            await convergence.wait_until_gone(client, state["name"], resource_id, seconds=seconds)
 
 
 def _compare(old: Any, new: Any) -> dict[str, kit.Change]:
@@ -330,29 +330,29 @@ def _compare(old: Any, new: Any) -> dict[str, kit.Change]:
     return comparison.compare(old, new, "spec") if restarts else changed
 
 
-async def _find_existing(cluster: Cluster, inputs: Plain) -> Plain | None:
+async def _find_existing(client: SwarmClient, inputs: Plain) -> Plain | None:
     """Return the service to adopt. Raises a `ResourceError` if it belongs to others."""
     name = inputs["name"]
-    service = (await objects.find_by_name(cluster, "/services", name)).get(name)
+    service = (await objects.find_by_name(client, "/services", name)).get(name)
     if service is not None:
         objects.refuse_foreign("Service", name, service["Spec"].get("Labels"), inputs["spec"].get("Labels"))
     return service
 
 
-async def _find_live_spec(cluster: Cluster, service_id: str) -> Plain | None:
+async def _find_live_spec(client: SwarmClient, service_id: str) -> Plain | None:
     """Return the spec of a service as it was when this run first looked."""
-    services = await cluster.read_shared("/services", math.inf)
+    services = await client.read_shared("/services", math.inf)
     return next((service["Spec"] for service in services if service["ID"] == service_id), None)
 
 
 async def _update(
-    cluster: Cluster, service_id: str, inputs: Plain, spec: Plain, replaced_networks: Mapping[str, str | None]
+    client: SwarmClient, service_id: str, inputs: Plain, spec: Plain, replaced_networks: Mapping[str, str | None]
 ) -> judgement.Baseline:
     """Write a spec over a live one, and return the tasks before it.
 
     Nothing is written if nothing would change: any write makes a job run again.
     """
-    live, tasks, nodes = await convergence.read_service(cluster, service_id)
+    live, tasks, nodes = await convergence.read_service(client, service_id)
     wanted = {**networks.keep_networks(spec, live["Spec"], replaced_networks), "Name": inputs["name"]}
     auth = inputs.get("registryAuth")
     differences = changes.list_changes(wanted, live["Spec"])
@@ -365,7 +365,7 @@ async def _update(
         live.clear()
         live.update(wanted, TaskTemplate=template)
 
-    await cluster.change(f"/services/{service_id}", alter, registry_auth=auth)
+    await client.change(f"/services/{service_id}", alter, registry_auth=auth)
     return judgement.make_baseline(tasks, changes_endpoint=changes.replaces_endpoints(differences))
 
 

@@ -9,10 +9,10 @@ from azure_swarm.engine_api.nodes import LocalState, Node, Role, read_node
 from azure_swarm.providers import kit
 from azure_swarm.providers.kit import Plain
 from azure_swarm.providers.swarm.membership import membership, planner, quorum, unlocking
-from azure_swarm.providers.swarm.services import volumes
 from azure_swarm.providers.swarm.transport.absence import NoManager
-from azure_swarm.providers.swarm.transport.cluster import Cluster, ClusterSource
+from azure_swarm.providers.swarm.transport.swarm_client import SwarmClient, SwarmClientSource
 from azure_swarm.providers.swarm.types import ingress
+from azure_swarm.providers.swarm.volumes import data_loss
 
 _HISTORY = 5
 _HOUR = 3_600 * 10**9
@@ -71,8 +71,8 @@ class Swarm(kit.ResourceType):
         ),
     }
 
-    def __init__(self, cluster: ClusterSource) -> None:
-        self._cluster = cluster
+    def __init__(self, client: SwarmClientSource) -> None:
+        self._client = client
 
     def check(self, inputs: Plain, old_inputs: Plain) -> kit.CheckResult:
         """Find an empty list of managers."""
@@ -83,9 +83,9 @@ class Swarm(kit.ResourceType):
 
     def diff(self, state: Plain, inputs: Plain) -> dict[str, kit.Change]:
         """Return the changes, and remember the address book: nodes come later, and may need it to join."""
-        cluster = self._cluster.find()
-        if cluster is not None:
-            cluster.remember(state.get("addressBook", []), state.get("swarmId", ""))
+        client = self._client.find()
+        if client is not None:
+            client.remember(state.get("addressBook", []), state.get("swarmId", ""))
         return super().diff(state, inputs)
 
     async def find_drift(
@@ -96,18 +96,18 @@ class Swarm(kit.ResourceType):
         It also reports a lost quorum, and checks the data on hosts that an `up` which failed was to delete.
         """
 
-        async def read(cluster: Cluster) -> bool:
-            nodes = [read_node(node) for node in await cluster.read_shared("/nodes", math.inf)]
+        async def read(client: SwarmClient) -> bool:
+            nodes = [read_node(node) for node in await client.read_shared("/nodes", math.inf)]
             hosts = _list_hosts(inputs)
             known = [*_list_hosts(state), *hosts]
-            if leftovers := planner.list_leftovers(nodes, cluster.wanted_managers, known_hosts=known):
+            if leftovers := planner.list_leftovers(nodes, client.wanted_managers, known_hosts=known):
                 names = ", ".join(node.hostname or node.node_id for node in leftovers)
                 context.info(f"The swarm still lists {names}, but their machines are gone: 'up' removes them from it.")
             old = planner.list_replaced(nodes, hosts)
-            return bool(leftovers or old or await _needs_key(cluster, nodes, state, inputs))
+            return bool(leftovers or old or await _needs_key(client, nodes, state, inputs))
 
-        found, cluster = await self._cluster.try_read(read), self._cluster.find()
-        lost = found is None and cluster is not None and cluster.lacks_leader
+        found, client = await self._client.try_read(read), self._client.find()
+        lost = found is None and client is not None and client.lacks_leader
         return {"addressBook": kit.Change(kit.ChangeKind.UPDATE)} if found or lost else {}
 
     def predict_update(self, state: Plain, inputs: Plain) -> Plain:
@@ -122,83 +122,83 @@ class Swarm(kit.ResourceType):
     async def preview_create(self, context: kit.Context, inputs: Plain) -> Plain:
         """Refuse to adopt a swarm that started with other values, and to lose its volumes."""
 
-        async def check(cluster: Cluster) -> None:
-            if await cluster.exists():
-                await _check_change(cluster, context, inputs)
+        async def check(client: SwarmClient) -> None:
+            if await client.exists():
+                await _check_change(client, context, inputs)
             else:
-                await _refuse_second(cluster, context, inputs)
+                await _refuse_second(client, context, inputs)
 
-        await self._cluster.try_read(check)
+        await self._client.try_read(check)
         return self.predict_create(inputs)
 
     async def preview_update(self, context: kit.Context, state: Plain, inputs: Plain) -> Plain:
         """Refuse to change what is fixed since the swarm started, and to lose volumes or a locked manager."""
 
-        async def check(cluster: Cluster) -> None:
-            if locked := await unlocking.find_locked(cluster, state.get("addressBook", [])):
-                await unlocking.find_keys(cluster, locked, state.get("unlockKey", ""))
+        async def check(client: SwarmClient) -> None:
+            if locked := await unlocking.find_locked(client, state.get("addressBook", [])):
+                await unlocking.find_keys(client, locked, state.get("unlockKey", ""))
                 context.info(f"'up' unlocks {', '.join(locked)}.")
-            await _check_change(cluster, context, inputs, state)
+            await _check_change(client, context, inputs, state)
 
-        await self._cluster.try_read(check)
+        await self._client.try_read(check)
         return self.predict_update(state, inputs)
 
     async def create(self, context: kit.Context, inputs: Plain) -> kit.CreateResult:
         """Adopt the swarm that a manager is in, or start one on the first manager."""
-        cluster, managers = self._cluster.get(), inputs["managers"]
+        client, managers = self._client.get(), inputs["managers"]
         context.progress("waiting for the managers to answer")
-        known = _merge(managers, cluster.known_managers)
-        await unlocking.unlock_all(cluster, known, "")
-        cluster.expect_manager()
-        await cluster.await_leader(known)
-        engines = await cluster.inspect_all(known)
+        known = _merge(managers, client.known_managers)
+        await unlocking.unlock_all(client, known, "")
+        client.expect_manager()
+        await client.await_leader(known)
+        engines = await client.inspect_all(known)
         if quorum.must_start_swarm(engines):
-            await _refuse_second(cluster, context, inputs)
+            await _refuse_second(client, context, inputs)
             host = managers[0]
             context.progress(f"starting a swarm on {host}")
             engine = engines[host]
             if engine is not None and engine.state is not LocalState.INACTIVE:
                 # The engine must leave what an interrupted join left before it can start a swarm.
-                await membership.leave_swarm(cluster, host, by_force=True)
-            address = await membership.find_address(cluster, host)
+                await membership.leave_swarm(client, host, by_force=True)
+            address = await membership.find_address(client, host)
             fixed = {field: inputs[key] for key, (field, _) in _FIXED.items() if key in inputs}
             spec = {"Labels": ingress.LABELS}
             body = {"ListenAddr": membership.LISTEN_ADDRESS, "AdvertiseAddr": address, "Spec": spec, **fixed}
-            await (await cluster.hosts.engine(host)).request("POST", "/swarm/init", body=body)
-        await _check_change(cluster, context, inputs)
-        await ingress.finish(cluster)
-        await _apply_settings(cluster, inputs)
-        swarm_id = await cluster.cluster_id()
-        return kit.CreateResult(swarm_id, await _read_outputs(cluster, swarm_id, managers))
+            await (await client.hosts.engine(host)).request("POST", "/swarm/init", body=body)
+        await _check_change(client, context, inputs)
+        await ingress.finish(client)
+        await _apply_settings(client, inputs)
+        swarm_id = await client.cluster_id()
+        return kit.CreateResult(swarm_id, await _read_outputs(client, swarm_id, managers))
 
     async def read(self, context: kit.Context, resource_id: str, state: Plain) -> kit.ReadResult | None:
         """Return the swarm; None if its managers say that they have all left. Then the next `up` starts a new one."""
-        cluster = self._cluster.get()
-        cluster.remember(state.get("addressBook", []), resource_id)
+        client = self._client.get()
+        client.remember(state.get("addressBook", []), resource_id)
         try:
-            swarm = await cluster.request("GET", "/swarm")
+            swarm = await client.request("GET", "/swarm")
         except NoManager:
-            if cluster.has_ended:
+            if client.has_ended:
                 return None
             raise
         inputs = {key: state[key] for key in self.inputs if key in state}
         inputs |= _read_settings(swarm)
         inputs |= {key: value for key, value in _read_start(swarm).items() if key in state}
-        outputs = await _read_outputs(cluster, resource_id, inputs.get("managers", []))
+        outputs = await _read_outputs(client, resource_id, inputs.get("managers", []))
         return kit.ReadResult(resource_id, outputs, inputs)
 
     async def update(self, context: kit.Context, resource_id: str, state: Plain, inputs: Plain) -> Plain:
         """Unlock managers, change settings, rotate tokens, and add new managers to the address book."""
-        cluster, book = self._cluster.get(), state.get("addressBook", [])
-        cluster.remember(book, resource_id)
+        client, book = self._client.get(), state.get("addressBook", [])
+        client.remember(book, resource_id)
         context.progress("waiting for the managers to answer")
-        await unlocking.unlock_all(cluster, book, state.get("unlockKey", ""))
-        await _check_change(cluster, context, inputs, state)
+        await unlocking.unlock_all(client, book, state.get("unlockKey", ""))
+        await _check_change(client, context, inputs, state)
         # First, since the unlock key does not change while a manager is missing.
-        await _remove_leftovers(cluster, context, state, inputs)
+        await _remove_leftovers(client, context, state, inputs)
         rotates = state.get("tokenRotation", "") != inputs["tokenRotation"]
-        await _apply_settings(cluster, inputs, _ROTATION if rotates else None)
-        return await _read_outputs(cluster, resource_id, inputs["managers"])
+        await _apply_settings(client, inputs, _ROTATION if rotates else None)
+        return await _read_outputs(client, resource_id, inputs["managers"])
 
 
 def _list_hosts(inputs: Plain) -> list[str]:
@@ -207,43 +207,43 @@ def _list_hosts(inputs: Plain) -> list[str]:
     return [] if kit.contains_unknown(hosts) else [*hosts]
 
 
-async def _refuse_second(cluster: Cluster, context: kit.Context, inputs: Plain) -> None:
+async def _refuse_second(client: SwarmClient, context: kit.Context, inputs: Plain) -> None:
     """Raise `Refused` if the program has a swarm already, although no wanted manager is in it.
 
     The managers in the state know that. If it has none, since the provider is new, the other hosts do.
     """
     former = [manager for config in context.former_configs for manager in config.get("managers", [])]
-    others = {*(former or inputs.get("nodes") or {})} - {*cluster.known_managers}
-    quorum.refuse_second_swarm(await cluster.inspect_all(others))
+    others = {*(former or inputs.get("nodes") or {})} - {*client.known_managers}
+    quorum.refuse_second_swarm(await client.inspect_all(others))
 
 
-async def _check_change(cluster: Cluster, context: kit.Context, inputs: Plain, state: Plain | None = None) -> None:
+async def _check_change(client: SwarmClient, context: kit.Context, inputs: Plain, state: Plain | None = None) -> None:
     """Raise a `ResourceError` if the swarm started with other values, or if services would lose their volumes.
 
     All nodes depend on the swarm, so none has changed yet.
     """
-    await _refuse_other_start(cluster, inputs, state)
+    await _refuse_other_start(client, inputs, state)
     wanted = inputs.get("nodes")
     if wanted is None or kit.contains_unknown(wanted):
         return
     # After an election, living nodes are not ready for a moment.
-    await cluster.list_nodes()
-    services, tasks, nodes = [await cluster.request("GET", path) or [] for path in ("/services", "/tasks", "/nodes")]
+    await client.list_nodes()
+    services, tasks, nodes = [await client.request("GET", path) or [] for path in ("/services", "/tasks", "/nodes")]
     before = {} if state is None else state.get("nodes") or wanted
     moving = inputs.get("movingVolumes") or ()
     moves = []
     for service in services:
-        moves += volumes.list_node_moves(service, tasks, nodes, before, wanted, moving)
-    volumes.refuse_losses(moves, cluster.allow_data_loss, context.warn)
+        moves += data_loss.list_node_moves(service, tasks, nodes, before, wanted, moving)
+    data_loss.refuse_losses(moves, client.allow_data_loss, context.warn)
 
 
-async def _refuse_other_start(cluster: Cluster, inputs: Plain, state: Plain | None = None) -> None:
+async def _refuse_other_start(client: SwarmClient, inputs: Plain, state: Plain | None = None) -> None:
     """Raise a `ResourceError` if the swarm started with other values.
 
     A value that is absent may be any, but one that was taken back stands for the default.
     """
     wanted = {key: default for key, (_, default) in _FIXED.items() if key in (state or {})} | inputs
-    for key, value in _read_start(await cluster.request("GET", "/swarm")).items():
+    for key, value in _read_start(await client.request("GET", "/swarm")).items():
         if key in wanted and not kit.contains_unknown(wanted[key]) and wanted[key] != value:
             raise kit.ResourceError(
                 f"'{key}' must stay {value!r}, since a swarm keeps what it started with; got {wanted[key]!r}."
@@ -254,21 +254,21 @@ def _read_start(swarm: Plain) -> Plain:
     return {key: swarm.get(field) or default for key, (field, default) in _FIXED.items()}
 
 
-async def _needs_key(cluster: Cluster, nodes: list[Node], state: Plain, inputs: Plain) -> bool:
+async def _needs_key(client: SwarmClient, nodes: list[Node], state: Plain, inputs: Plain) -> bool:
     """True if a manager needs the unlock key, or if the state does: it may have been rotated by hand."""
-    if inputs["autolock"] and await unlocking.read_key(cluster) != state.get("unlockKey"):
+    if inputs["autolock"] and await unlocking.read_key(client) != state.get("unlockKey"):
         return True
     missing = [node for node in quorum.list_managers(nodes) if not node.reachable]
-    return bool(missing and await unlocking.find_locked(cluster, state.get("addressBook", [])))
+    return bool(missing and await unlocking.find_locked(client, state.get("addressBook", [])))
 
 
-async def _remove_leftovers(cluster: Cluster, context: kit.Context, state: Plain, inputs: Plain) -> None:
-    nodes = await cluster.list_nodes()
+async def _remove_leftovers(client: SwarmClient, context: kit.Context, state: Plain, inputs: Plain) -> None:
+    nodes = await client.list_nodes()
     known = [*_list_hosts(state), *_list_hosts(inputs)]
-    for node in planner.list_leftovers(nodes, cluster.wanted_managers, state.get("managers", []), known):
+    for node in planner.list_leftovers(nodes, client.wanted_managers, state.get("managers", []), known):
         spec = planner.NodeSpec(node.hostname or node.node_id, node.role, node.availability, node.labels)
         member = membership.Membership(
-            cluster,
+            client,
             spec,
             seconds=_REMOVAL_SECONDS,
             drain_seconds=0,
@@ -276,21 +276,21 @@ async def _remove_leftovers(cluster: Cluster, context: kit.Context, state: Plain
             progress=context.progress,
             warn=context.warn,
         )
-        snapshot = planner.Snapshot("", await cluster.list_nodes(), None, cluster.wanted_managers)
+        snapshot = planner.Snapshot("", await client.list_nodes(), None, client.wanted_managers)
         await member.perform(planner.plan_leave(spec.host, node.node_id, snapshot))
 
 
-async def _apply_settings(cluster: Cluster, inputs: Plain, rotation: Mapping[str, str] | None = None) -> None:
+async def _apply_settings(client: SwarmClient, inputs: Plain, rotation: Mapping[str, str] | None = None) -> None:
     def alter(spec: dict[str, Any]) -> None:
         spec.setdefault("EncryptionConfig", {})["AutoLockManagers"] = inputs["autolock"]
         spec.setdefault("Orchestration", {})["TaskHistoryRetentionLimit"] = inputs["taskHistoryLimit"]
         spec.setdefault("CAConfig", {})["NodeCertExpiry"] = inputs["certificateHours"] * _HOUR
 
-    live = _read_settings(await cluster.request("GET", "/swarm"))
+    live = _read_settings(await client.request("GET", "/swarm"))
     if live["autolock"] and (rotation or not inputs["autolock"]):
-        await unlocking.await_managers(cluster)
+        await unlocking.await_managers(client)
     if rotation or any(inputs[key] != value for key, value in live.items()):
-        await cluster.change("/swarm", alter, query=rotation)
+        await client.change("/swarm", alter, query=rotation)
 
 
 def _read_settings(swarm: Plain) -> Plain:
@@ -303,14 +303,14 @@ def _read_settings(swarm: Plain) -> Plain:
     }
 
 
-async def _read_outputs(cluster: Cluster, swarm_id: str, managers: list[str]) -> Plain:
-    book, key = await _list_managers(cluster, managers), await unlocking.read_key(cluster)
+async def _read_outputs(client: SwarmClient, swarm_id: str, managers: list[str]) -> Plain:
+    book, key = await _list_managers(client, managers), await unlocking.read_key(client)
     return {"swarmId": swarm_id, "addressBook": book, "unlockKey": key}
 
 
-async def _list_managers(cluster: Cluster, wanted: list[str]) -> list[str]:
+async def _list_managers(client: SwarmClient, wanted: list[str]) -> list[str]:
     """List the wanted managers, then the others that the swarm has."""
-    managers = {node.hostname for node in await cluster.list_nodes() if node.role is Role.MANAGER}
+    managers = {node.hostname for node in await client.list_nodes() if node.role is Role.MANAGER}
     return _merge(wanted, sorted(name for name in managers if not host_names.matches_any(name, wanted)))
 
 

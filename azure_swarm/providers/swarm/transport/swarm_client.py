@@ -1,0 +1,370 @@
+"""The API of a swarm: finds a manager that answers, and sends all requests through it."""
+
+import asyncio
+import contextlib
+import enum
+import math
+from collections.abc import Awaitable, Callable, Iterable, Mapping, Sequence
+from typing import Any, TypeVar
+
+from azure_swarm.engine_api import ApiObject, nodes
+from azure_swarm.engine_api.nodes import EngineInfo, LocalState, Node
+from azure_swarm.providers import kit
+from azure_swarm.providers.swarm.transport import waiting
+from azure_swarm.providers.swarm.transport.absence import (
+    UNREACHABLE,
+    NoManager,
+    QuorumLost,
+    SwarmLocked,
+    make_no_manager,
+    make_quorum_lost,
+)
+from azure_swarm.providers.swarm.transport.hosts import GONE, Engine, EngineError, Hosts, HostUnreachable
+
+_CONFLICT = "update out of sequence"
+_ELECTION_SECONDS = 60
+MAX_UNAVAILABLE = 4
+"""How many workers may leave at the same time, unless the configuration says otherwise."""
+_ELSEWHERE = "in another swarm"
+# What a host says that is no manager of the swarm, and will not be one by itself.
+_OUTSIDE = (LocalState.INACTIVE.value, _ELSEWHERE)
+# How long to wait for a manager that answered earlier in this run: its sshd may restart, or the network may be down.
+_RETURN_SECONDS = 30
+# If no manager answers, the other resources of the run do not search again for this long.
+_ABSENCE_SECONDS = 30
+# How long a preview waits for an answer.
+_PREVIEW_SECONDS = 20
+_T = TypeVar("_T")
+
+
+class ResolveImage(enum.StrEnum):
+    """When a service gets the digest that its image's tag means: at every `up`, or only with another image."""
+
+    ALWAYS = "always"
+    CHANGED = "changed"
+    NEVER = "never"
+
+
+class SwarmClient:
+    """The swarm of a provider's configuration. All resources of a run share it."""
+
+    def __init__(
+        self,
+        hosts: Hosts,
+        managers: Iterable[str],
+        max_unavailable: int = MAX_UNAVAILABLE,
+        resolve_image: ResolveImage = ResolveImage.ALWAYS,
+        allow_data_loss: Sequence[str] = (),
+    ) -> None:
+        self.hosts = hosts
+        self.max_unavailable = max_unavailable
+        self.resolve_image = resolve_image
+        self.allow_data_loss = allow_data_loss
+        self.wanted_managers = list(managers)
+        # Paths of the objects that were replaced in this run; they are deleted once no service uses them.
+        self.superseded: set[str] = set()
+        # By host, the nodes that get no more requests in this run: others that leave must not rely on them.
+        self.retired: dict[str, str] = {}
+        self.first_seen: dict[tuple[str, str], float] = {}  # when nodes serve, for `successors.Ages`
+        # The managers that may still be in the swarm although the last search failed.
+        self.possible_members: list[str] = []
+        self._return_deadline: float | None = None
+        self._remembered: list[str] = []
+        self._swarm_id = ""
+        # The manager that requests go to, and the search for it.
+        self._manager = ""
+        self._search = asyncio.Lock()
+        self.has_answered = False
+        """Whether a manager has answered in this run."""
+        self._absence: NoManager | QuorumLost | None = None
+        self._absent_until = 0.0
+        # Managers without a leader, with their addresses; hosts that do not answer, with the cause.
+        self._leaderless: dict[str, str] = {}
+        self._causes: dict[str, str] = {}
+        # The latest shared listings by path, with their times.
+        self._listings: dict[str, tuple[float, asyncio.Task[list[ApiObject] | None]]] = {}
+
+    def remember(self, managers: Iterable[str], swarm_id: str = "") -> None:
+        """Add managers of earlier runs: while hosts change, the wanted ones may not be members yet.
+
+        With an id, only managers of that swarm count from now on: a new host may be in a swarm of its own.
+        """
+        self._remembered += [name for name in managers if name not in self._remembered]
+        if swarm_id not in ("", self._swarm_id):
+            self._swarm_id, self._manager = swarm_id, ""
+            self.expect_manager()
+
+    @property
+    def known_managers(self) -> list[str]:
+        """The wanted managers, then the remembered ones."""
+        return [*self.wanted_managers, *(name for name in self._remembered if name not in self.wanted_managers)]
+
+    async def inspect(self, host: str) -> EngineInfo | None:
+        """Return the membership that a host's own engine reports, or None if the host cannot be reached."""
+        try:
+            info = (await (await self.hosts.engine(host)).request("GET", "/info"))["Swarm"]
+        except HostUnreachable as error:
+            self._note_failure(host, str(error))
+            return None
+        engine = nodes.read_info(info)
+        self._leaderless.pop(host, None)
+        # A manager without a leader does not know its cluster's id.
+        if info.get("ControlAvailable") and not engine.cluster_id:
+            self._leaderless[host] = info.get("NodeAddr", "")
+        return engine
+
+    def _note_failure(self, host: str, cause: str) -> None:
+        self._leaderless.pop(host, None)
+        self._causes[host] = cause.rstrip(".")
+
+    async def inspect_all(self, hosts: Iterable[str]) -> dict[str, EngineInfo | None]:
+        """Inspect several hosts at once."""
+        names = list(hosts)
+        return dict(zip(names, await asyncio.gather(*(self.inspect(name) for name in names)), strict=True))
+
+    async def request(self, method: str, path: str, **options: Any) -> Any:
+        """Send a request to a manager; wait out an election. Raises `NoManager`, `QuorumLost`, `EngineError`."""
+
+        async def attempt(waiter: waiting.Waiter) -> tuple[Any] | None:
+            try:
+                # In a tuple, since an empty answer is None, which would mean to try again.
+                return ((await (await self.manager()).request(method, path, **options)),)
+            except (EngineError, HostUnreachable) as error:
+                if isinstance(error, EngineError) and not error.is_transient:
+                    raise
+                self._manager = ""
+                waiter.last_seen = str(error).rstrip(".")
+                return None
+
+        return (await waiting.wait_for("a manager that answers", attempt, seconds=_ELECTION_SECONDS))[0]
+
+    async def fetch(self, path: str, **options: Any) -> bytes:
+        """Return an answer that is not JSON. Raises `NoManager`, `EngineError`, `HostUnreachable`."""
+        return await (await self.manager()).fetch(path, **options)
+
+    async def manager(self) -> Engine:
+        """Return the engine of a manager that answers and has a leader. Raises `NoManager`, `QuorumLost`."""
+        async with self._search:
+            if self._manager:
+                with contextlib.suppress(HostUnreachable):
+                    return await self.hosts.engine(self._manager)
+            self._manager = ""
+            self._manager = await self._find_manager()
+            self.has_answered = True
+            return await self.hosts.engine(self._manager)
+
+    def expect_manager(self) -> None:
+        """Forget that no manager answered: one has joined or is about to."""
+        self._absence = None
+        self._listings.clear()
+
+    @property
+    def lacks_leader(self) -> bool:
+        """True if a manager answered last that it has no leader, or if all that answered are locked."""
+        return bool(self._leaderless) or isinstance(self._absence, QuorumLost)
+
+    @property
+    def has_ended(self) -> bool:
+        """True if all known managers answered last that they are in no swarm or in another one."""
+        return isinstance(self._absence, NoManager) and not self.possible_members
+
+    async def await_leader(self, hosts: Iterable[str]) -> None:
+        """Wait until these hosts have elected a leader, if they are managers. Raises `QuorumLost`."""
+        await self.inspect_all(hosts)
+        if self._leaderless:
+            await self.manager()
+
+    async def _find_manager(self) -> str:
+        """Find a manager that answers. Waits for an election, and for managers that answered before in this run."""
+        if self._absence is not None and waiting.get_time() < self._absent_until:
+            # A copy, since each raise adds to the traceback of an exception.
+            raise type(self._absence)(str(self._absence))
+        states, start = dict[str, str](), waiting.get_time()
+
+        async def attempt(_waiter: waiting.Waiter) -> str | None:
+            manager = await self._inspect_managers(states)
+            # Hosts that have left the swarm answer and say so; those that do not answer may come back.
+            away = self.has_answered and all(state == UNREACHABLE for state in states.values())
+            may_return = away and waiting.get_time() - start < _RETURN_SECONDS
+            # During a refresh, the resources of the swarm tell which other managers it had.
+            unasked = any(host not in states for host in self.known_managers)
+            return manager or (None if self._leaderless or may_return or unasked else "")
+
+        with contextlib.suppress(waiting.DeadlineReached):
+            if manager := await waiting.wait_for("a leader", attempt, seconds=_ELECTION_SECONDS):
+                return manager
+        self.possible_members = [host for host, state in states.items() if state not in _OUTSIDE]
+        if locked := sorted(host for host, state in states.items() if state == LocalState.LOCKED.value):
+            self._absence = SwarmLocked(f"The swarm is locked until an 'up' unlocks {', '.join(locked)}.")
+        elif self._leaderless:
+            self._absence = make_quorum_lost(states, self._leaderless)
+        else:
+            self._absence = make_no_manager(states, self._causes)
+        self._absent_until = waiting.get_time() + _ABSENCE_SECONDS
+        raise self._absence
+
+    async def _inspect_managers(self, states: dict[str, str]) -> str:
+        """Return the first known manager of the swarm that answers, or nothing. Add the others to `states`."""
+
+        async def try_inspect(host: str) -> tuple[str, EngineInfo | None]:
+            try:
+                return host, await self.inspect(host)
+            except EngineError as error:
+                # Other managers may be healthy.
+                self._note_failure(host, f"the engine of '{host}' answers: {error}")
+                return host, None
+
+        inspections = [asyncio.ensure_future(try_inspect(host)) for host in self.known_managers]
+        try:
+            # Do not wait for the others: a host that is gone costs the whole timeout of a connection.
+            for inspection in asyncio.as_completed(inspections):
+                host, engine = await inspection
+                states[host] = engine.summary if engine else UNREACHABLE
+                if engine is not None and engine.state is LocalState.ACTIVE and engine.cluster_id:
+                    if self._swarm_id in ("", engine.cluster_id):
+                        return host
+                    states[host] = _ELSEWHERE
+            return ""
+        finally:
+            for inspection in inspections:
+                inspection.cancel()
+            await asyncio.gather(*inspections, return_exceptions=True)
+
+    async def exists(self) -> bool:
+        """True if a manager answers. Raises `QuorumLost`, since a swarm without a leader still exists."""
+        try:
+            await self.manager()
+        except (NoManager, HostUnreachable):
+            return False
+        return True
+
+    async def await_return(self, progress: Callable[[str], None]) -> bool:
+        """Wait, once in a run, for the managers that may still be in the swarm.
+
+        Returns whether one answers. Raises `QuorumLost` if one answers but has no leader.
+        """
+        self._return_deadline = self._return_deadline or waiting.get_time() + _RETURN_SECONDS
+        remaining = self._return_deadline - waiting.get_time()
+        if not self.possible_members or remaining <= 0:
+            return False
+        progress(f"waiting for {', '.join(self.possible_members)} to answer")
+
+        async def attempt(_waiter: waiting.Waiter) -> bool | None:
+            self.expect_manager()
+            if await self.exists():
+                return True
+            return None if self.possible_members else False
+
+        with contextlib.suppress(waiting.DeadlineReached):
+            return await waiting.wait_for("a manager that answers", attempt, seconds=remaining)
+        return False
+
+    async def read_shared(self, path: str, seconds: float) -> list[ApiObject]:
+        """Return the objects of a path as they were less than `seconds` ago: many resources need them at once."""
+        now = waiting.get_time()
+        since, listing = self._listings.get(path, (-math.inf, None))
+        failed = listing is not None and listing.done() and (listing.cancelled() or listing.exception() is not None)
+        if listing is None or failed or now - since >= seconds:
+            listing = asyncio.ensure_future(self.request("GET", path))
+            self._listings[path] = now, listing
+        # Shielded, since a caller that gives up must not cancel it for the others.
+        return await asyncio.shield(listing) or []
+
+    async def list_nodes(self) -> list[Node]:
+        """List the nodes. After an election, wait until the new leader knows which of them are alive."""
+
+        async def attempt(waiter: waiting.Waiter) -> list[Node] | None:
+            listed = [nodes.read_node(node) for node in await self.request("GET", "/nodes")]
+            unheard = [node.hostname for node in listed if node.unheard]
+            waiter.last_seen = f"not yet: {', '.join(unheard)}"
+            return None if unheard else listed
+
+        return await waiting.wait_for("the new leader to hear from all nodes", attempt, seconds=_ELECTION_SECONDS)
+
+    async def cluster_id(self) -> str:
+        """Return the swarm's id."""
+        return str((await self.request("GET", "/swarm"))["ID"])
+
+    async def change(
+        self,
+        path: str,
+        alter: Callable[[dict[str, Any]], None],
+        *,
+        query: Mapping[str, str] | None = None,
+        registry_auth: Mapping[str, str] | None = None,
+    ) -> None:
+        """Read a versioned object, alter its spec and write it back; try again if another writer was faster.
+
+        `alter` may run several times, each time on the present spec.
+        """
+
+        async def attempt(waiter: waiting.Waiter) -> bool | None:
+            current = await self.request("GET", path)
+            spec, version = current["Spec"], {"version": str(current["Version"]["Index"])}
+            alter(spec)
+            try:
+                await self.request(
+                    "POST", f"{path}/update", query={**version, **(query or {})}, body=spec, registry_auth=registry_auth
+                )
+            except EngineError as error:
+                if _CONFLICT not in str(error):
+                    raise
+                waiter.last_seen = str(error)
+                return None
+            return True
+
+        await waiting.wait_for(f"an update of {path} without a conflict", attempt, seconds=_ELECTION_SECONDS)
+
+
+class SwarmClientSource:
+    """Holds the cluster for the resource types, which exist before the provider is configured."""
+
+    def __init__(self) -> None:
+        self._client: SwarmClient | None = None
+        self._planned: set[str] = set()
+        self.replaced_networks: dict[str, str | None] = {}
+        """The ids of the networks that this run replaces, with their applications, whose services stay attached."""
+
+    def plan(self, reference: str) -> None:
+        """Note in a preview that this run creates an object (`net:x`, `config:x`, `secret:x`)."""
+        self._planned.add(reference)
+
+    def is_planned(self, reference: str) -> bool:
+        """True if this run creates the object."""
+        return reference in self._planned
+
+    def set(self, client: SwarmClient) -> None:
+        """Set the configured cluster."""
+        self._client = client
+
+    def find(self) -> SwarmClient | None:
+        """Return the cluster, or None in a preview that does not know its addresses yet."""
+        return self._client
+
+    async def try_read(self, read: Callable[[SwarmClient], Awaitable[_T]]) -> _T | None:
+        """Read from the cluster in a preview; None if it is unknown, does not exist or does not answer soon."""
+        if self._client is None:
+            return None
+        try:
+            async with asyncio.timeout(_PREVIEW_SECONDS):
+                return await read(self._client)
+        except (NoManager, QuorumLost, HostUnreachable, waiting.DeadlineReached, TimeoutError):
+            return None
+
+    def get(self) -> SwarmClient:
+        """Return the cluster. Raises a `ResourceError` if the provider instance has no configuration."""
+        if self._client is None:
+            raise kit.ResourceError(
+                "The swarm provider is not configured: pass the resource a provider of type swarm.Provider "
+                "(opts=ResourceOptions(provider=cluster.provider))."
+            )
+        return self._client
+
+
+async def ignore_missing(request: Awaitable[Any]) -> None:
+    """Await a request; it is no error if the object does not exist."""
+    try:
+        await request
+    except EngineError as error:
+        if error.status != GONE:
+            raise

@@ -1,0 +1,245 @@
+"""Brings the disk with the volumes to a host: no service writes while it moves, and none starts without its data.
+
+Each step looks at the facts first: where Azure says that the disk is, what the hosts have, and which services wait. So
+an interrupted move continues with the next `up`.
+"""
+
+import contextlib
+import dataclasses
+import functools
+from collections.abc import Mapping, Sequence
+
+from azure_swarm.boot import host_names
+from azure_swarm.engine_api import ApiObject, constraints, disk
+from azure_swarm.engine_api.nodes import read_hostname
+from azure_swarm.providers import kit
+from azure_swarm.providers.swarm.transport import resource_manager, waiting
+from azure_swarm.providers.swarm.transport.hosts import HostUnreachable
+from azure_swarm.providers.swarm.transport.swarm_client import SwarmClient
+from azure_swarm.providers.swarm.volumes import data_loss, disk_services, local_volumes, managed_disk, snapshots
+from azure_swarm.providers.swarm.volumes.host_disk import HostDisk
+
+_KIB_PER_GIB = 2**20
+# What a file system needs itself.
+_USABLE = 0.95
+
+
+@dataclasses.dataclass(frozen=True)
+class _Plan:
+    """The services that stop, the volumes that are copied, and the hosts that get the disk one after the other."""
+
+    stopping: Sequence[ApiObject]
+    copied: Sequence[local_volumes.LocalVolume]
+    route: Sequence[str]
+
+
+class DiskMove:
+    """A move to the host in the inputs of an `AttachedDisk`."""
+
+    def __init__(
+        self, client: SwarmClient, azure: resource_manager.ResourceManager, context: kit.Context, inputs: kit.Plain
+    ) -> None:
+        self._client = client
+        self._context = context
+        self._inputs = inputs
+        self._disk = managed_disk.ManagedDisk(azure, inputs["diskId"])
+        self._host: str = inputs["host"]
+        self._services: Mapping[str, Sequence[str]] = inputs["services"]
+        self._volumes = disk.collect_volumes(self._services)
+
+    async def is_complete(self) -> bool:
+        """True if the managers say that the disk is on its host, and no service waits for it."""
+        nodes = await self._client.read_shared("/nodes", waiting.LONGEST_INTERVAL)
+        # A machine that was lost has the name of the one in its place.
+        present = max(_list_named(nodes, self._host), key=constraints.is_ready, default=None)
+        is_there = [node for node in nodes if disk.is_on(node)] == [present]
+        return is_there and not await self._list_waiting()
+
+    async def announce(self) -> None:
+        """Say which services stop. Raise a `ResourceError` if the move cannot succeed."""
+        plan = await self._plan()
+        if moving := [service for service in plan.stopping if not self._is_replaced(service)]:
+            self._context.info(
+                f"Stops while the disk with its volumes moves to {self._host}, on Azure for 1 to 4 minutes: "
+                f"{disk_services.name(moving)}."
+            )
+        if replaced := [service for service in plan.stopping if self._is_replaced(service)]:
+            self._context.info(f"Stops before another service gets its volume: {disk_services.name(replaced)}.")
+
+    async def perform(self, precaution: snapshots.Precaution) -> None:
+        """Move the disk, copy to it what hosts have, and start the services beside it."""
+        plan = await self._plan()
+        if any(_is_on_disk(service) for service in plan.stopping):
+            await precaution.take(self._context, self._inputs["diskId"])
+        if not await self._disk.find_machine():
+            # This takes minutes on Azure, and may be refused. No service has to stop for it.
+            await self._bring(plan.route[0])
+        await disk_services.stop(self._client, self._context, plan.stopping)
+        for host in plan.route[:-1]:
+            await self._bring(host)
+            await self._take(host, [volume.name for volume in plan.copied if volume.host == host])
+        if not await self._bring(self._host):
+            await self._grow_unmounted()
+        used = {volume for service in plan.stopping for volume in disk.list_volumes(service["Spec"])}
+        await self._take(self._host, sorted(self._volumes | used))
+        await self._label(self._host)
+        await disk_services.start(self._client, self._context, await self._list_waiting())
+
+    async def _plan(self) -> _Plan:
+        """Look at swarm, hosts and Azure. Raise a `ResourceError` for what would fail once services have stopped."""
+        users = await self._list_users()
+        copied = await local_volumes.list_volumes(self._client, users, self._host)
+        route = [*sorted({volume.host for volume in copied} - {self._host}), self._host]
+        moves = len(route) > 1 or not await self.is_complete()
+        stopping = [
+            service for service in users if moves or self._is_replaced(service) or not disk.follows(service["Spec"])
+        ]
+        if moves:
+            await self._refuse_other_zone()
+        self._refuse_small_disk(copied)
+        following = [service for service in stopping if service["Spec"]["Name"] in self._services]
+        await data_loss.check_disk_host(self._client, self._context, following, self._host)
+        if moves or copied:
+            await self._refuse_strangers(users, route)
+        for volume in copied:
+            if volume.others:
+                others = ", ".join(volume.others)
+                self._context.warn(f"Volume '{volume.name}' gets the data of {volume.host}; {others} has some, too.")
+        return _Plan(stopping, copied, route)
+
+    async def _list_users(self) -> list[ApiObject]:
+        """List the services that are on the disk, and those whose volumes are to be there.
+
+        Some may no longer be in the program: Pulumi deletes them last.
+        """
+        services = await self._client.request("GET", "/services") or []
+        existing = {service["Spec"]["Name"] for service in services}
+        of_new = disk.collect_volumes({name: names for name, names in self._services.items() if name not in existing})
+
+        def is_user(spec: ApiObject) -> bool:
+            wanted = self._volumes if spec["Name"] in self._services else of_new
+            # Any change would run a job again.
+            is_job = any(mode.endswith("Job") for mode in spec["Mode"])
+            return disk.follows(spec) or not (is_job or wanted.isdisjoint(disk.list_volumes(spec)))
+
+        return [service for service in services if is_user(service["Spec"])]
+
+    def _is_replaced(self, service: ApiObject) -> bool:
+        """True if another service gets its volume, as after a new name. Two databases would destroy their files."""
+        spec = service["Spec"]
+        return spec["Name"] not in self._services and not self._volumes.isdisjoint(disk.list_volumes(spec))
+
+    async def _list_waiting(self) -> list[ApiObject]:
+        """List the services that wait for the disk, also since an earlier run."""
+        users = await self._list_users()
+        return [service for service in users if disk.is_paused(service["Spec"]) and not self._is_replaced(service)]
+
+    async def _refuse_other_zone(self) -> None:
+        if self._inputs["diskId"] is kit.UNKNOWN:
+            return
+        if reason := await self._disk.explain_zone(self._inputs.get("zone", "")):
+            raise kit.ResourceError(
+                f"Host '{self._host}' cannot have the volumes: {reason}. Choose another storageHost."
+            )
+
+    def _refuse_small_disk(self, copied: Sequence[local_volumes.LocalVolume]) -> None:
+        needed = sum(volume.kib for volume in copied) / _KIB_PER_GIB
+        if needed > self._inputs["sizeGib"] * _USABLE:
+            names = ", ".join(volume.name for volume in copied)
+            raise kit.ResourceError(
+                f"storageDiskGib must be at least {2 * needed:.0f}, since there are {needed:.0f} GiB in {names}; "
+                f"got {self._inputs['sizeGib']}."
+            )
+
+    async def _refuse_strangers(self, users: Sequence[ApiObject], route: Sequence[str]) -> None:
+        """Refuse to take a volume from a container that no `up` stops, such as one that was started by hand."""
+        nodes = await self._client.request("GET", "/nodes")
+        hosts = [read_hostname(node) for node in nodes if constraints.is_ready(node)]
+        present = [read_hostname(node) for node in nodes if disk.is_on(node)]
+        # Swarm names the container of a task after its service.
+        ours = tuple(f"{service['Spec']['Name']}." for service in users)
+        for host in [host for host in hosts if host in (*present, *route)]:
+            on_host = HostDisk(self._client, host)
+            containers = []
+            # Managers need some seconds to notice that a host is lost.
+            with contextlib.suppress(HostUnreachable):
+                containers += await on_host.list_local_users(self._volumes) if host in route else []
+                containers += await on_host.list_users() if [host] != route else []
+            if strangers := [container for container in containers if not container.startswith(ours)]:
+                raise kit.ResourceError(
+                    f"The volumes cannot move while other containers use them; remove {', '.join(strangers)} on "
+                    f"host '{host}' first."
+                )
+
+    async def _bring(self, host: str) -> bool:
+        """Attach the disk to a host, and mount it there. Return False if it must be unmounted to grow."""
+        folder, _, _ = self._inputs["machineId"].rpartition("/")
+        wanted = f"{folder}/{host}"
+        present = await self._disk.find_machine()
+        if present.lower() != wanted.lower():
+            self._context.progress(f"moving the disk to {host}")
+            await self._label("")
+            if present:
+                await self._release(present)
+            await self._disk.attach(wanted)
+        return await HostDisk(self._client, host).mount()
+
+    async def _release(self, machine_id: str) -> None:
+        """Take the disk from a machine. One that hangs is stopped first, or it could still write."""
+        host = machine_id.rpartition("/")[2]
+        if not _list_named(await self._client.request("GET", "/nodes"), host):
+            raise kit.ResourceError(
+                f"The disk must be free, or on a host of the swarm; it is attached to {machine_id}."
+            )
+        try:
+            await self._unmount(host)
+        except HostUnreachable:
+            if any(map(constraints.is_ready, _list_named(await self._client.request("GET", "/nodes"), host))):
+                raise
+            self._context.progress(f"stopping {host}, which does not answer")
+            await self._disk.stop(machine_id)
+        await self._disk.detach(machine_id)
+
+    async def _grow_unmounted(self) -> None:
+        await disk_services.stop(self._client, self._context, await self._list_users())
+        await self._unmount(self._host)
+        await self._bring(self._host)
+
+    async def _unmount(self, host: str) -> None:
+        """Wait until no container of a host uses the disk, and unmount it."""
+        on_host = HostDisk(self._client, host)
+
+        async def probe(waiter: waiting.Waiter) -> bool | None:
+            users = await on_host.list_users()
+            waiter.last_seen = ", ".join(users)
+            return None if users else True
+
+        seconds = self._context.timeout or disk_services.STOP_SECONDS
+        await waiting.wait_for(f"the containers on {host} that use its volumes to end", probe, seconds=seconds)
+        await on_host.release()
+
+    async def _take(self, host: str, names: Sequence[str]) -> None:
+        self._context.progress(f"putting {', '.join(names) or 'nothing'} on the disk")
+        left = await HostDisk(self._client, host).take(names)
+        for volume, kept in left.items():
+            self._context.warn(
+                f"Volume '{volume}' is on the disk already, so what {host} had is not copied; it is in volume "
+                f"'{kept}' there, until the host is replaced."
+            )
+
+    async def _label(self, host: str) -> None:
+        """Let services of the disk run on this host, and on no other."""
+        nodes = await self._client.request("GET", "/nodes")
+        for node in nodes:
+            wanted = constraints.is_ready(node) and host != "" and node in _list_named(nodes, host)
+            if disk.is_on(node) is not wanted:
+                await self._client.change(f"/nodes/{node['ID']}", functools.partial(disk.set_label, wanted=wanted))
+
+
+def _list_named(nodes: Sequence[ApiObject], host: str) -> list[ApiObject]:
+    return [node for node in nodes if host_names.matches(read_hostname(node), host)]
+
+
+def _is_on_disk(service: ApiObject) -> bool:
+    """True if a service writes to the disk. One that waits has stopped in a run that took a snapshot before."""
+    return disk.follows(service["Spec"]) and not disk.is_paused(service["Spec"])

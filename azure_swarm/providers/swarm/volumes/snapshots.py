@@ -1,0 +1,100 @@
+"""Snapshots of the disk with the volumes.
+
+Backups are in a resource group of their own, which no stack contains, so they outlive the environment. The snapshots
+that an `up` takes are beside the disk, and go with it.
+"""
+
+import asyncio
+import dataclasses
+import datetime
+import re
+
+from azure_swarm.providers import kit
+from azure_swarm.providers.swarm.transport import resource_manager
+from azure_swarm.providers.swarm.volumes import managed_disk
+
+_BEFORE_UP = "before-up"
+_KEPT_BEFORE_UP = 5
+_GROUPS_VERSION = "2024-03-01"
+_BACKUPS = "-backups"
+_LONGEST_GROUP = 90
+
+
+@dataclasses.dataclass(frozen=True)
+class Snapshot:
+    """A snapshot, and when it was taken in ISO 8601."""
+
+    name: str
+    id: str
+    created: str
+
+
+def get_group(disk_id: str) -> str:
+    """Return the id of a disk's resource group."""
+    return disk_id.partition("/providers/")[0]
+
+
+def make_backup_group(group_id: str) -> str:
+    """Return the id of the resource group with the backups of an environment."""
+    folder, _, name = group_id.rpartition("/")
+    # A long name ends with a hash.
+    return f"{folder}/{(name + _BACKUPS)[-_LONGEST_GROUP:]}"
+
+
+async def list_snapshots(azure: resource_manager.ResourceManager, *group_ids: str) -> list[Snapshot]:
+    """List the snapshots in resource groups, the newest first."""
+    found = []
+    for group_id in group_ids:
+        items = await azure.list_all(_make_path(group_id), version=managed_disk.VERSION)
+        found += [Snapshot(item["name"], item["id"], item["properties"]["timeCreated"]) for item in items]
+    return sorted(found, key=lambda snapshot: datetime.datetime.fromisoformat(snapshot.created), reverse=True)
+
+
+async def back_up(azure: resource_manager.ResourceManager, disk_id: str, stack: str, keep: int | None) -> Snapshot:
+    """Take a backup, and delete all but the newest `keep`."""
+    group_id = make_backup_group(get_group(disk_id))
+    location = (await managed_disk.ManagedDisk(azure, disk_id).read())["location"]
+    await azure.send("PUT", group_id, {"location": location}, version=_GROUPS_VERSION)
+    return await _take(azure, disk_id, group_id, stack, keep)
+
+
+async def _take(
+    azure: resource_manager.ResourceManager, disk_id: str, group_id: str, prefix: str, keep: int | None
+) -> Snapshot:
+    """Take a snapshot, and delete older ones with its prefix and a time. Those that people have named stay."""
+    name = f"{prefix}-{datetime.datetime.now(datetime.UTC):%Y%m%d-%H%M%S}"
+    snapshot_id = f"{_make_path(group_id)}/{name}"
+    taken = await managed_disk.ManagedDisk(azure, disk_id).take_snapshot(snapshot_id)
+    if keep is not None:
+        others = [other for other in await list_snapshots(azure, group_id) if other.name != name]
+        older = [other for other in others if re.fullmatch(rf"{re.escape(prefix)}-\d{{8}}-\d+", other.name)]
+        for snapshot in older[keep - 1 :]:
+            await managed_disk.ManagedDisk(azure, snapshot.id).delete()
+    return Snapshot(name, snapshot_id, taken["properties"]["timeCreated"])
+
+
+def _make_path(group_id: str) -> str:
+    return f"{group_id}/providers/Microsoft.Compute/snapshots"
+
+
+class Precaution:
+    """The snapshot that a run takes before it first stops or restarts a service on a disk."""
+
+    def __init__(self, azure: resource_manager.ResourceManager) -> None:
+        self._azure = azure
+        self._lock = asyncio.Lock()
+        self._disks = set[str]()
+
+    async def take(self, context: kit.Context, disk_id: str) -> None:
+        """Take it, unless this run has tried. If Azure refuses, only warn: the update may be the repair of prod."""
+        async with self._lock:
+            if disk_id in self._disks:
+                return
+            self._disks.add(disk_id)
+            context.progress("taking a snapshot of the volumes")
+            try:
+                snapshot = await _take(self._azure, disk_id, get_group(disk_id), _BEFORE_UP, _KEPT_BEFORE_UP)
+            except (kit.ResourceError, TimeoutError) as error:
+                context.warn(f"The update goes on without a snapshot of the volumes. {error}")
+            else:
+                context.info(f"Snapshot {snapshot.name} has the volumes as they were before this update.")

@@ -1,0 +1,180 @@
+"""Images with a tag are pinned to the digest that their registry gives."""
+
+import asyncio
+from typing import Any
+
+import pytest
+
+from azure_swarm.providers import kit
+from azure_swarm.providers.swarm.transport.swarm_client import ResolveImage
+from tests.doubles import swarm_provider
+
+_MOVED = {"spec.TaskTemplate.ContainerSpec.Image": kit.Change(kit.ChangeKind.UPDATE)}
+
+
+def _service(image: Any = "web:1", name: str = "shop_web", **container: Any) -> dict[str, Any]:
+    template = {"ContainerSpec": {"Image": image, **container}}
+    return {"name": name, "spec": {"TaskTemplate": template, "Mode": {"Replicated": {"Replicas": 2}}}}
+
+
+def _shop() -> swarm_provider.SwarmProvider:
+    provider = swarm_provider.SwarmProvider("manager-0")
+    provider.join_all()
+    provider.swarm.objects.digests = {"web:1": "sha256:aa", "web:2": "sha256:bb"}
+    return provider
+
+
+def _move_tag(provider: swarm_provider.SwarmProvider) -> None:
+    provider.swarm.objects.digests["web:1"] = "sha256:cc"
+
+
+def _list_images(provider: swarm_provider.SwarmProvider) -> list[str]:
+    """Return the images of the running tasks."""
+    tasks = provider.swarm.objects.tasks.values()
+    return [task["Spec"]["ContainerSpec"]["Image"] for task in tasks if task["Status"]["State"] == "running"]
+
+
+def test_a_new_service_gets_the_digest_of_its_tag() -> None:
+    provider = _shop()
+
+    provider.foresee("Service", _service())
+    service = provider.create("Service", _service())
+
+    assert provider.infos == ["Service 'shop_web' gets the image web:1@sha256:aa."] * 2
+    assert _list_images(provider) == ["web:1@sha256:aa"] * 2
+    assert provider.find_drift(service) == {}
+    assert provider.read(service) == service
+
+
+def test_a_tag_that_has_moved_is_an_update_of_all_tasks() -> None:
+    provider = _shop()
+    service = provider.create("Service", _service())
+    _move_tag(provider)
+
+    drift = provider.find_drift(service)
+    provider.preview_update(service)
+    news = list(provider.warnings)
+    provider.update(service)
+
+    assert drift == _MOVED
+    assert news == [
+        "Service 'shop_web' gets another image, since the tag has moved: web:1@sha256:aa -> web:1@sha256:cc."
+    ]
+    assert _list_images(provider) == ["web:1@sha256:cc"] * 2
+    assert provider.find_drift(service) == {}
+
+
+@pytest.mark.parametrize(
+    ("before", "after", "news"),
+    [
+        ("web:1", "web:2", ["Service 'shop_web' gets another image: web:1@sha256:aa -> web:2@sha256:bb."]),
+        ("web@sha256:cc", "web:1", ["Service 'shop_web' gets another image: web@sha256:cc -> web:1@sha256:aa."]),
+        (
+            "web:1",
+            "web:3",
+            [
+                "Service 'shop_web' gets the image web:3 without a digest, so each node pulls what the tag means at "
+                "that moment. The registry's answer: manifest unknown: manifest unknown"
+            ],
+        ),
+        ("web:1", "web:1", []),
+        ("web:1@sha256:aa", "web:2@sha256:bb", []),
+        ("web:1", kit.UNKNOWN, []),
+    ],
+)
+def test_a_preview_names_the_digests_unless_pulumis_diff_does(before: str, after: Any, news: list[str]) -> None:
+    provider = _shop()
+    service = provider.create("Service", _service(before))
+
+    provider.preview_update(service, **_service(after))
+
+    assert provider.warnings == news
+
+
+@pytest.mark.parametrize("digests", [{}, {"other:1": "sha256:dd"}])
+def test_a_registry_that_gives_no_digest_changes_nothing(digests: dict[str, str]) -> None:
+    provider = _shop()
+    service = provider.create("Service", _service())
+    provider.swarm.objects.digests = digests
+
+    drift = provider.find_drift(service)
+    provider.update(service, **_service(Env=["A=1"]))
+
+    assert drift == {}
+    assert _list_images(provider) == ["web:1@sha256:aa"] * 2
+    assert provider.warnings == []
+
+
+def test_a_service_without_a_digest_gets_one_from_the_next_up() -> None:
+    provider = _shop()
+    provider.swarm.objects.digests = {}
+    service = provider.create("Service", _service())
+    provider.swarm.objects.digests = {"web:1": "sha256:aa"}
+
+    assert provider.find_drift(service) == _MOVED
+
+
+def test_a_run_asks_for_each_tag_once_and_for_no_digest() -> None:
+    provider = _shop()
+    inputs = [_service("web:1", "a"), _service("web:1", "b"), _service("web:2@sha256:bb", "c")]
+    services = [provider.create("Service", service) for service in inputs]
+    provider.swarm.objects.resolved.clear()
+
+    _find_drift_of_all(provider, services)
+
+    assert provider.swarm.objects.resolved == ["web:1"]
+
+
+def test_a_silent_registry_delays_a_preview_once() -> None:
+    provider = _shop()
+    services = [provider.create("Service", _service(f"web:{number}", f"a{number}")) for number in (1, 2)]
+    provider.swarm.objects.registry_seconds = 60
+
+    assert _find_drift_of_all(provider, services) == pytest.approx(5, abs=0.1)
+
+
+def _find_drift_of_all(provider: swarm_provider.SwarmProvider, services: list[swarm_provider.Resource]) -> float:
+    """Look at one service after another in one run, and return how long that takes."""
+
+    async def look(type_: kit.ResourceType) -> float:
+        start = asyncio.get_running_loop().time()
+        for service in services:
+            assert await type_.find_drift(provider.context(), service.id, service.state, service.inputs) == {}
+        return asyncio.get_running_loop().time() - start
+
+    return provider.run("Service", look)
+
+
+@pytest.mark.parametrize(
+    ("resolve_image", "other"), [(ResolveImage.CHANGED, "web:2@sha256:bb"), (ResolveImage.NEVER, "web:2")]
+)
+def test_a_setting_ignores_tags_that_move(resolve_image: ResolveImage, other: str) -> None:
+    provider = _shop()
+    service = provider.create("Service", _service())
+    provider.resolve_image = resolve_image
+    _move_tag(provider)
+
+    drift = provider.find_drift(service)
+    service = provider.update(service, **_service(Env=["A=1"]))
+    kept = _list_images(provider)
+    provider.update(service, **_service("web:2"))
+
+    assert drift == {}
+    assert kept == ["web:1@sha256:aa"] * 2
+    assert _list_images(provider) == [other] * 2
+
+
+def test_an_adopted_service_keeps_its_tasks_until_the_tag_moves() -> None:
+    provider = _shop()
+    provider.create("Service", _service("web:1@sha256:aa"))
+
+    provider.foresee("Service", _service())
+    _move_tag(provider)
+    provider.foresee("Service", _service())
+
+    assert provider.infos == ["Service 'shop_web' exists already and is adopted as it is; no task restarts."]
+    assert provider.warnings == [
+        "Service 'shop_web' gets another image, since the tag has moved: web:1@sha256:aa -> web:1@sha256:cc.",
+        "Service 'shop_web' exists already and is adopted; its tasks restart. Changes:\n"
+        "  TaskTemplate.ContainerSpec.Image: 'web:1@sha256:aa' -> 'web:1@sha256:cc'",
+    ]

@@ -1,0 +1,299 @@
+"""Edits of services and hosts that meet the disk with the volumes. Azure and the hosts' files are in memory here.
+
+tests/sandbox/test_attached_disk.py has the same steps on real hosts.
+"""
+
+import copy
+import dataclasses
+from typing import Any
+
+import pytest
+
+from azure_swarm.engine_api import disk
+from azure_swarm.providers import kit
+from azure_swarm.providers.swarm.transport import resource_manager
+from azure_swarm.providers.swarm.volumes import snapshots
+from azure_swarm.providers.swarm.volumes.host_disk import HostDisk
+from azure_swarm.providers.swarm.volumes.managed_disk import ManagedDisk
+from tests.doubles import swarm_provider
+
+_VOLUME = {"Type": "volume", "Source": "shop_data", "Target": "/data"}
+_OTHER = {"Type": "volume", "Source": "blog_data", "Target": "/data"}
+_FOLDER = {"Type": "bind", "Source": "/srv/pg", "Target": "/dumps"}
+_STORE = {"store": ["shop_data"]}
+_HOSTS = ("manager-0", "worker-0", "worker-1")
+
+
+@dataclasses.dataclass
+class World:
+    """The swarm, the machine with the disk, and by host its own volumes and containers. `steps` has what was done."""
+
+    provider: swarm_provider.SwarmProvider
+    nodes: dict[str, swarm_provider.Resource]
+    machine: str = ""
+    local: dict[str, dict[str, int]] = dataclasses.field(default_factory=dict)
+    containers: dict[str, list[str]] = dataclasses.field(default_factory=dict)
+    steps: list[str] = dataclasses.field(default_factory=list)
+
+    def note(self, step: str) -> None:
+        self.steps.append(f"{step} while {', '.join(self.list_running()) or 'nothing'} runs")
+
+    def list_running(self) -> list[str]:
+        """List the tasks as service@host."""
+        swarm = self.provider.swarm
+        services = swarm.objects.stored["services"]
+        return sorted(
+            f"{services[task['ServiceID']]['Spec']['Name']}@{swarm.nodes[task['NodeID']]['Description']['Hostname']}"
+            for task in swarm.objects.tasks.values()
+            if task["Status"]["State"] == "running"
+        )
+
+    def deploy(self, name: str, spec: dict[str, Any]) -> swarm_provider.Resource:
+        on_disk = {"diskId": "/disk"} if disk.follows(spec) else {}
+        return self.provider.create("Service", {"name": name, "spec": spec, **on_disk})
+
+    def bring(self, host: str, services: dict[str, list[str]] = _STORE) -> swarm_provider.Resource:
+        inputs = {"diskId": "/disk", "host": host, "machineId": f"/machines/{host}", "sizeGib": 8}
+        return self.provider.create("AttachedDisk", {**inputs, "services": services})
+
+
+def make_spec(*mounts: dict[str, Any], on: str = "", replicas: int = 1, **more: Any) -> dict[str, Any]:
+    container = {"Image": "store@sha256:1", **({"Mounts": copy.deepcopy(list(mounts))} if mounts else {})}
+    template = {"ContainerSpec": container, "Placement": {"Constraints": [on] if on else []}}
+    return {"TaskTemplate": template, "Mode": {"Replicated": {"Replicas": replicas}}, **more}
+
+
+def following(spec: dict[str, Any]) -> dict[str, Any]:
+    disk.follow(spec)
+    return spec
+
+
+@pytest.fixture
+def world(monkeypatch: pytest.MonkeyPatch) -> World:
+    provider = swarm_provider.SwarmProvider(*_HOSTS)
+    world = World(provider, provider.join_all())
+
+    async def read(_disk):
+        return {"managedBy": world.machine, "sku": {"name": "Premium_LRS"}}
+
+    async def attach(_disk, machine_id):
+        world.note(f"attach to {machine_id.rpartition('/')[2]}")
+        world.machine = machine_id
+
+    async def detach(_disk, _machine_id):
+        world.note("detach")
+        world.machine = ""
+
+    async def take_snapshot(*_arguments):
+        world.note("snapshot")
+        return snapshots.Snapshot("before-up-1", "/snapshot", "")
+
+    async def list_local(on_host, _volumes):
+        return world.local.get(on_host._host, {})
+
+    async def list_users(on_host, *_volumes):
+        return world.containers.get(on_host._host, [])
+
+    for owner, name, double in (
+        (ManagedDisk, "read", read),
+        (ManagedDisk, "attach", attach),
+        (ManagedDisk, "detach", detach),
+        (snapshots, "_take", take_snapshot),
+        (HostDisk, "list_local", list_local),
+        (HostDisk, "list_users", list_users),
+        (HostDisk, "list_local_users", list_users),
+    ):
+        monkeypatch.setattr(owner, name, double)
+    return world
+
+
+@pytest.fixture
+def store(world: World) -> swarm_provider.Resource:
+    """A service on the disk, which is on worker-0."""
+    world.bring("worker-0")
+    store = world.deploy("store", following(make_spec(_VOLUME)))
+    world.steps.clear()
+    return store
+
+
+def test_a_snapshot_is_taken_before_the_services_stop_for_a_move(world: World, store) -> None:
+    world.bring("worker-1")
+
+    assert world.steps == [
+        "snapshot while store@worker-0 runs",
+        "detach while nothing runs",
+        "attach to worker-1 while nothing runs",
+    ]
+    assert world.list_running() == ["store@worker-1"]
+
+
+def test_a_snapshot_is_taken_before_a_service_on_the_disk_restarts(world: World, store) -> None:
+    spec = following(make_spec(_VOLUME, Labels={"team": "shop"}))
+    labelled = world.provider.update(store, spec=copy.deepcopy(spec))
+    assert world.steps == []
+
+    spec["TaskTemplate"]["ContainerSpec"]["Image"] = "store@sha256:2"
+    world.provider.update(labelled, spec=spec)
+
+    assert world.steps == ["snapshot while store@worker-0 runs"]
+
+
+def test_an_update_goes_on_if_azure_refuses_the_snapshot(world: World, store, monkeypatch) -> None:
+    async def refuse(*_arguments):
+        raise resource_manager.RequestRefused(403, "No right.")
+
+    monkeypatch.setattr(snapshots, "_take", refuse)
+
+    world.bring("worker-1")
+
+    assert world.provider.warnings == [
+        "The update goes on without a snapshot of the volumes. Azure Resource Manager: No right."
+    ]
+    assert world.list_running() == ["store@worker-1"]
+
+
+def test_a_service_that_gets_its_first_volume_does_not_stop_for_the_disk(world: World) -> None:
+    world.deploy("store", make_spec(on="node.hostname==worker-1"))
+
+    world.bring("worker-0")
+
+    assert world.list_running() == ["store@worker-1"]
+
+
+def test_a_new_disk_is_attached_before_a_service_stops_for_its_copy(world: World) -> None:
+    world.deploy("store", make_spec(_VOLUME, on="node.hostname==worker-0"))
+    world.local = {"worker-0": {"shop_data": 1}}
+
+    world.bring("worker-0")
+
+    assert world.steps == ["attach to worker-0 while store@worker-0 runs"]
+
+
+@pytest.mark.parametrize("more", [{"replicas": 2}, {"UpdateConfig": {"Order": "start-first"}}], ids=str)
+def test_a_service_that_the_disk_could_not_carry_comes_there_with_one_task(world: World, more) -> None:
+    world.deploy("store", make_spec(_VOLUME, **more))
+
+    world.bring("worker-1")
+
+    assert world.list_running() == ["store@worker-1"]
+
+
+def test_a_service_that_the_program_no_longer_has_stops_for_a_move(world: World, store) -> None:
+    world.deploy("blog", following(make_spec(_OTHER)))
+
+    world.bring("worker-1")
+
+    assert "detach while nothing runs" in world.steps
+    assert world.list_running() == ["blog@worker-1", "store@worker-1"]
+
+
+def test_a_renamed_service_stops_before_the_new_one_gets_its_volume(world: World, store) -> None:
+    renamed = world.bring("worker-0", {"db": ["shop_data"]})
+    world.deploy("db", following(make_spec(_VOLUME)))
+
+    assert world.list_running() == ["db@worker-0"]
+    assert world.provider.find_drift(renamed) == {}
+
+    world.provider.update(renamed, services=_STORE)
+
+    assert world.list_running() == ["store@worker-0"]
+
+
+def test_a_volume_that_gets_another_name_is_pointed_out(world: World, store) -> None:
+    world.provider.preview_update(world.bring("worker-0"), services={"blog": ["blog_data"]})
+
+    assert world.provider.warnings[0].startswith("No service has shop_data any more, and blog_data does not get its")
+
+
+def test_the_disk_visits_no_host_for_old_data_of_a_service_that_is_on_it(world: World, store) -> None:
+    world.local = {"manager-0": {"shop_data": 1}}
+
+    world.bring("worker-1")
+
+    assert [step for step in world.steps if "manager-0" in step] == []
+
+
+def test_no_service_stops_for_a_move_that_another_container_prevents(world: World, store) -> None:
+    world.containers = {"worker-0": ["store.1.abc", "eager_turing"]}
+
+    with pytest.raises(kit.ResourceError, match="remove eager_turing on host 'worker-0' first"):
+        world.bring("worker-1")
+
+    assert world.list_running() == ["store@worker-0"]
+
+
+def test_no_service_stops_for_a_disk_that_is_too_small(world: World) -> None:
+    world.deploy("store", make_spec(_VOLUME, on="node.hostname==worker-0"))
+    world.local = {"worker-0": {"shop_data": 10 * 2**20}}
+
+    with pytest.raises(kit.ResourceError, match="storageDiskGib must be at least 20, since there are 10 GiB"):
+        world.bring("worker-0")
+
+    assert world.list_running() == ["store@worker-0"]
+
+
+def test_a_service_does_not_follow_the_disk_away_from_its_folder(world: World) -> None:
+    world.bring("worker-0")
+    world.deploy("store", following(make_spec(_VOLUME, _FOLDER)))
+
+    with pytest.raises(kit.ResourceError, match="has folder '/srv/pg' on node 'worker-0'"):
+        world.bring("worker-1")
+
+    assert world.list_running() == ["store@worker-0"]
+
+
+def test_a_volume_whose_host_is_silent_does_not_begin_empty_on_the_disk(world: World) -> None:
+    world.deploy("store", make_spec(_VOLUME, on="node.hostname==worker-0"))
+    world.provider.machines.kill("worker-0")
+    world.provider.swarm.nodes[world.nodes["worker-0"].id]["Status"]["State"] = "down"
+
+    with pytest.raises(kit.ResourceError, match="since its host 'worker-0' does not answer"):
+        world.bring("worker-1")
+
+
+def test_a_service_does_not_leave_the_disk_for_an_empty_volume(world: World, store) -> None:
+    with pytest.raises(kit.ResourceError) as refused:
+        world.provider.update(store, spec=make_spec(_VOLUME, replicas=2))
+
+    assert str(refused.value).startswith(
+        "Service 'store' has volume 'shop_data' on the disk for volumes, but after this change it has 2 tasks, so it "
+        "can start where the volume is empty, such as on 'manager-0'; to accept that"
+    )
+    assert world.list_running() == ["store@worker-0"]
+
+
+def make_nodes(storage_host: str, *hosts: str) -> dict[str, Any]:
+    return {
+        host: {"Role": host.partition("-")[0], "Labels": {"storage": "true"} if host == storage_host else {}}
+        for host in hosts
+    }
+
+
+@pytest.fixture
+def released(world: World) -> swarm_provider.Resource:
+    """The swarm of a release without the disk, whose store is on the host with the label."""
+    world.provider.update(world.nodes["worker-0"], labels={"storage": "true"})
+    world.deploy("store", make_spec(_VOLUME, on="node.labels.storage==true"))
+    return world.provider.make_swarm(nodes=make_nodes("worker-0", *_HOSTS))
+
+
+def test_the_update_that_brings_the_disk_may_replace_the_host_with_the_data(world: World, released) -> None:
+    nodes = make_nodes("worker-2", "manager-0", "worker-1", "worker-2")
+
+    world.provider.update(released, nodes=nodes, movingVolumes=["shop_data"])
+
+    assert world.provider.warnings == []
+
+
+def test_it_may_not_take_the_label_from_that_host_before_the_copy(world: World, released) -> None:
+    with pytest.raises(kit.ResourceError, match="would move along after an 'up' in which that node answers and stays"):
+        world.provider.update(released, nodes=make_nodes("worker-1", *_HOSTS), movingVolumes=["shop_data"])
+
+
+def test_it_may_not_replace_that_host_while_it_is_silent(world: World, released) -> None:
+    world.provider.machines.kill("worker-0")
+    world.provider.swarm.nodes[world.nodes["worker-0"].id]["Status"]["State"] = "down"
+    nodes = make_nodes("worker-2", "manager-0", "worker-1", "worker-2")
+
+    with pytest.raises(kit.ResourceError, match="would move along after an 'up' in which that node answers and stays"):
+        world.provider.update(released, nodes=nodes, movingVolumes=["shop_data"])

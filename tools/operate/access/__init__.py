@@ -1,0 +1,1 @@
+"""The ways from this machine to the hosts of a stack."""

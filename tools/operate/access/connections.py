@@ -1,0 +1,28 @@
+"""Connections to the hosts of a stack, for the time of one piece of work."""
+
+from collections.abc import Callable
+from typing import Any
+
+import tools
+from azure_swarm import ssh
+from azure_swarm.providers.swarm.transport.hosts import Hosts
+
+__all__ = ["Connect", "connect"]
+
+# The type of `connect`. Tests pass a function that connects to hosts in memory.
+Connect = Callable[[ssh.SshAccess[str], Callable[[Hosts], Any]], Any]
+
+
+def connect(access: ssh.SshAccess[str], work: Callable[[Hosts], Any]) -> Any:
+    """Run a coroutine function on the hosts, return its result, and close every connection."""
+    # Imported here because `make up` and `make url`, which do not connect, would wait for it.
+    from azure_swarm.providers.swarm.transport import ssh_hosts
+
+    async def main() -> Any:
+        hosts = ssh_hosts.SshHosts(access)
+        try:
+            return await work(hosts)
+        finally:
+            await hosts.close()
+
+    return tools.run(main())

@@ -1,0 +1,46 @@
+"""The way to a registry that only its own host reaches, for commands that need it without a provider of the stack."""
+
+import asyncio
+import contextlib
+import threading
+from collections.abc import Iterator, Mapping
+from concurrent import futures
+from typing import Any
+
+from tools.operate.access import connections
+from tools.operate.stack import state
+
+__all__ = ["forward_ports"]
+
+
+@contextlib.contextmanager
+def forward_ports(export: Mapping[str, Any], connect: connections.Connect = connections.connect) -> Iterator[None]:
+    """Let local addresses end at the registry's host meanwhile, as the provider does during an `up`.
+
+    The export must show secrets. There is nothing to do for other registries.
+    """
+    ends, access = state.list_forwards(export), state.find_access(export)
+    if not ends or access is None:
+        yield
+        return
+    # Imported here because `make up`, which needs no such way, would wait for it.
+    from azure_swarm.providers.swarm.transport import forwards
+
+    listening, done = futures.Future[None](), threading.Event()
+
+    async def serve(hosts: Any) -> None:
+        ports = forwards.Forwards(hosts, ends)
+        listening.set_result(None)
+        await asyncio.to_thread(done.wait)
+        ports.close()
+
+    # In a thread of its own, since Pulumi must run in the main one, which gets Ctrl-C.
+    with futures.ThreadPoolExecutor(1) as pool:
+        serving = pool.submit(connect, access, serve)
+        futures.wait([serving, listening], return_when=futures.FIRST_COMPLETED)
+        try:
+            if listening.done():
+                yield
+        finally:
+            done.set()
+            serving.result()

@@ -1,0 +1,1 @@
+"""What commands ask of Azure themselves, without the program."""

@@ -1,0 +1,1 @@
+"""Looks at a running stack, and says what is wrong with it. Changes nothing."""

@@ -1,0 +1,309 @@
+"""A snapshot for `make status` and `make doctor`: hosts, swarm, endpoints, and drift from Pulumi's state. Pure.
+
+Docker's objects keep the form of the Engine API (https://docs.docker.com/engine/api/v1.41/).
+"""
+
+import collections
+import dataclasses
+import datetime
+from collections.abc import Mapping, Sequence
+from typing import Any
+
+from azure_swarm.boot import host_names
+from azure_swarm.engine_api import comparison, disk
+from azure_swarm.engine_api.nodes import has_expired, read_hostname, read_node
+from azure_swarm.providers.swarm.membership import quorum
+from azure_swarm.providers.swarm.services import judgement
+from tools.operate import messages
+from tools.operate.health import endpoints
+from tools.operate.stack import state
+
+__all__ = [
+    "DIGEST_LENGTH",
+    "DISK_LIMIT",
+    "NOTHING",
+    "Drift",
+    "Host",
+    "HostReport",
+    "LastBackup",
+    "Plain",
+    "Quorum",
+    "Snapshot",
+    "Swarm",
+    "list_drift",
+]
+
+Plain = Mapping[str, Any]
+
+NOTHING = "nothing"
+# A slot with this many failures is in a restart loop, unless its newest task is stable.
+_LOOP_FAILURES = 3
+_STABLE_SECONDS = 300.0
+DIGEST_LENGTH = len("sha256:") + 12
+DISK_LIMIT = 0.85
+"""The share from which a disk counts as nearly full."""
+
+
+@dataclasses.dataclass(frozen=True)
+class HostReport:
+    """What a host reports about itself. Times are seconds since 1970.
+
+    `clock_offset` is how far its clock is ahead of this machine's. `leaving_since` is 0 unless the host is leaving.
+    `restart` is "pending", "interrupted" or empty. `ports` maps published ports to readiness answers, `disks` paths to
+    the used share, and `expiries` certificates to their end.
+    """
+
+    clock_offset: float = 0
+    clock_uncertainty: float = 0
+    leaving_since: float = 0
+    restart: str = ""
+    ports: Mapping[str, str] = dataclasses.field(default_factory=dict)
+    disks: Mapping[str, float] = dataclasses.field(default_factory=dict)
+    expiries: Mapping[str, float] = dataclasses.field(default_factory=dict)
+
+
+@dataclasses.dataclass(frozen=True)
+class Host:
+    """A host: its engine's answer to `GET /info` or the error instead, and its report if one was requested."""
+
+    name: str
+    info: Plain = dataclasses.field(default_factory=dict)
+    error: str = ""
+    report: HostReport | None = None
+
+    @property
+    def membership(self) -> Plain:
+        """Return what the engine says about its swarm."""
+        return self.info.get("Swarm") or {}
+
+
+@dataclasses.dataclass(frozen=True)
+class Quorum:
+    """The managers as they list themselves; `leader` is empty while there is none.
+
+    https://docs.docker.com/engine/swarm/admin_guide/#maintain-the-quorum-of-managers
+    """
+
+    managers: int
+    reachable: int
+    leader: str
+
+    @property
+    def spare(self) -> int:
+        """Return how many more managers may be lost; negative without a quorum."""
+        return self.reachable - (self.managers // 2 + 1)
+
+    def __str__(self) -> str:
+        leader = f"leader {self.leader}" if self.leader else "no leader"
+        spare = f"{self.spare} may be lost" if self.spare >= 0 else "no quorum"
+        return f"{messages.count(self.managers, 'manager')}, {self.reachable} reachable, {leader}; {spare}"
+
+
+@dataclasses.dataclass(frozen=True)
+class Swarm:
+    """The swarm as one of its managers describes it."""
+
+    manager: str
+    nodes: Sequence[Plain] = ()
+    services: Sequence[Plain] = ()
+    tasks: Sequence[Plain] = ()
+
+    def name_node(self, node_id: str) -> str:
+        """Return a node's host name, or its id if the name is unknown."""
+        node = next((node for node in self.nodes if node["ID"] == node_id), {})
+        return read_hostname(node) or node_id
+
+    @property
+    def quorum(self) -> Quorum:
+        """Return the quorum of the managers that take part in the consensus."""
+        managers = quorum.list_managers([read_node(node) for node in self.nodes])
+        leader = next((self.name_node(node.node_id) for node in managers if node.leader), "")
+        return Quorum(len(managers), sum(node.reachable for node in managers), leader)
+
+    def list_restart_loops(self, now: float) -> dict[str, list[Plain]]:
+        """List the failed tasks of each restart loop by service and slot, the latest first."""
+        names = {service["ID"]: service["Spec"]["Name"] for service in self.services}
+        slots: dict[str, list[Plain]] = collections.defaultdict(list)
+        for task in self.tasks:
+            if name := names.get(task["ServiceID"]):
+                slot = f".{task['Slot']}" if task.get("Slot") else f" on {self.name_node(task.get('NodeID', ''))}"
+                slots[name + slot].append(task)
+        loops = {}
+        for slot, tasks in slots.items():
+            tasks.sort(key=_get_timestamp, reverse=True)
+            failed = [task for task in tasks if task["Status"]["State"] in judgement.FAILED_STATES]
+            if len(failed) >= _LOOP_FAILURES and not _is_stable(tasks[0], failed, now):
+                loops[slot] = failed
+        return loops
+
+
+def _get_timestamp(task: Plain) -> str:
+    return str(task["Status"].get("Timestamp") or task.get("UpdatedAt") or "")
+
+
+def _is_stable(newest: Plain, failed: Sequence[Plain], now: float) -> bool:
+    """True if the newest task of a slot has run for a while, or runs a spec that has not failed."""
+    if newest["Status"]["State"] != "running":
+        return False
+    try:
+        started = datetime.datetime.fromisoformat(_get_timestamp(newest)).timestamp()
+    except ValueError:
+        started = now
+    return now - started > _STABLE_SECONDS or all(task["Spec"] != newest["Spec"] for task in failed)
+
+
+@dataclasses.dataclass(frozen=True)
+class LastBackup:
+    """The newest backup of the volumes, or why Azure does not say. Without a backup, `age` is that of the disk."""
+
+    name: str = ""
+    age: datetime.timedelta = datetime.timedelta()
+    error: str = ""
+
+    def __str__(self) -> str:
+        if not self.name:
+            return f"unknown: {self.error}" if self.error else "none: 'make backup' takes one"
+        hours = self.age // datetime.timedelta(hours=1)
+        age = messages.count(hours, "hour") if hours < 48 else messages.count(self.age.days, "day")
+        return f"{self.name}, {age} old"
+
+
+@dataclasses.dataclass(frozen=True)
+class Snapshot:
+    """Everything that `make doctor` examines.
+
+    `swarm` is None if no manager answers, and `swarm_error` is the reason. `logs` has the last lines of tasks by id,
+    `refused_logins` the answers of registries by server, `jump_host` the jump host's address, `jump_failure` why its
+    installation failed, `lost_nodes` the nodes that are in the outputs but not in the state, `autolock` whether
+    managers need a key, `stopped` the machines that are stopped, and `compose_files` the files by application.
+    """
+
+    commands: messages.MakeCommands
+    desired: state.DesiredSwarm
+    hosts: Sequence[Host] = ()
+    swarm: Swarm | None = None
+    swarm_error: str = ""
+    urls: Mapping[str, str] = dataclasses.field(default_factory=dict)
+    answers: Mapping[str, endpoints.Answer] = dataclasses.field(default_factory=dict)
+    logs: Mapping[str, Sequence[str]] = dataclasses.field(default_factory=dict)
+    refused_logins: Mapping[str, str] = dataclasses.field(default_factory=dict)
+    jump_host: str = ""
+    jump_failure: str = ""
+    lost_nodes: Sequence[str] = ()
+    autolock: bool = False
+    stopped: Sequence[str] = ()
+    compose_files: Mapping[str, str] = dataclasses.field(default_factory=dict)
+    last_backup: LastBackup | None = None
+    now: float = 0
+
+    @property
+    def paused(self) -> list[str]:
+        """List the services that wait for the disk with the volumes."""
+        specs = [service["Spec"] for service in self.swarm.services] if self.swarm else []
+        return [spec["Name"] for spec in specs if disk.is_paused(spec)]
+
+    @property
+    def is_blocked(self) -> bool:
+        """True if no host is reachable: a blocked connection is more likely than the loss of every machine."""
+        return bool(self.hosts) and all(host.error and host.report is None for host in self.hosts)
+
+    @property
+    def expired(self) -> list[str]:
+        """List the hosts that were stopped until their certificates had expired, and cannot return to the swarm."""
+        return [host.name for host in self.hosts if has_expired(host.membership)]
+
+    @property
+    def reports(self) -> dict[str, HostReport]:
+        """Return the reports of hosts by name."""
+        return {host.name: host.report for host in self.hosts if host.report is not None}
+
+    @property
+    def targets(self) -> dict[str, HostReport]:
+        """Return the reports of the hosts behind the load balancer: the workers, or the managers if there are none."""
+        managers = self.desired.managers
+        alone = all(host.name in managers for host in self.hosts)
+        return {name: report for name, report in self.reports.items() if alone or name not in managers}
+
+
+@dataclasses.dataclass(frozen=True)
+class Drift:
+    """A difference between the state (`recorded`) and the swarm (`found`)."""
+
+    what: str
+    recorded: str
+    found: str
+
+    def __str__(self) -> str:
+        return f"{self.what}: expected {self.recorded}, found {self.found}"
+
+
+def list_drift(desired: state.DesiredSwarm, swarm: Swarm) -> list[Drift]:
+    """List the differences between the state and the swarm, nodes first."""
+    return [*_compare_nodes(desired, swarm), *_compare_services(desired, swarm)]
+
+
+def _compare_nodes(desired: state.DesiredSwarm, swarm: Swarm) -> list[Drift]:
+    nodes = {}
+    for node in swarm.nodes:
+        hostname = swarm.name_node(node["ID"])
+        # The state may know the host by a name with a domain.
+        nodes[next((host for host in desired.nodes if host_names.matches(hostname, host)), hostname)] = node
+    drift = [
+        Drift(f"node {host}", str(desired.nodes[host]["role"]), NOTHING) for host in desired.nodes if host not in nodes
+    ]
+    drift += [
+        Drift(f"node {host}", NOTHING, nodes[host]["Spec"]["Role"]) for host in nodes if host not in desired.nodes
+    ]
+    for host in [host for host in nodes if host in desired.nodes]:
+        inputs, spec = desired.nodes[host], nodes[host]["Spec"]
+        drift += [
+            Drift(f"node {host} {key}", expected, found)
+            for key, expected, found in (
+                ("role", inputs.get("role", ""), spec["Role"]),
+                ("availability", inputs.get("availability", "active"), spec["Availability"]),
+                ("labels", _show_labels(inputs.get("labels")), _show_labels(spec.get("Labels"))),
+            )
+            if expected != found
+        ]
+    return drift
+
+
+def _show_labels(labels: Any) -> str:
+    """Return the labels as text, without the one that is set where the disk is."""
+    return ", ".join(f"{key}={value}" for key, value in sorted(disk.drop_label(labels).items())) or "none"
+
+
+def _compare_services(desired: state.DesiredSwarm, swarm: Swarm) -> list[Drift]:
+    running = {service["Spec"]["Name"]: service["Spec"] for service in swarm.services}
+    drift = []
+    for name, spec in desired.services.items():
+        if name not in running:
+            drift.append(Drift(f"service {name}", "a service", NOTHING))
+            continue
+        spec = comparison.defer_keepalive(spec, running[name])
+        live = comparison.normalize(spec, {key: value for key, value in running[name].items() if key != "Name"})
+        if not comparison.compare(spec, live, ""):
+            continue
+        before, after = _flatten(spec), _flatten(live)
+        external = any(path.startswith("TaskTemplate.Networks[net:") for path in before)
+        for path in sorted(before.keys() | after.keys()):
+            expected, found = _show(path, before.get(path)), _show(path, after.get(path))
+            # The state refers to external objects by name, the engine by id.
+            refers = (external and ".Networks" in path) or expected.startswith(("config:", "secret:"))
+            if before.get(path) != after.get(path) and not refers:
+                drift.append(Drift(f"service {name} {path}", expected, found))
+    return [
+        *drift,
+        *(Drift(f"service {name}", NOTHING, "a service") for name in running if name not in desired.services),
+    ]
+
+
+def _flatten(spec: Plain) -> dict[str, Any]:
+    return {path: value for path, value in comparison.flatten(spec) if not comparison.is_empty(value)}
+
+
+def _show(path: str, value: Any) -> str:
+    if path.endswith(".Image") and value:
+        name, _, digest = str(value).partition("@")
+        return digest[:DIGEST_LENGTH] or name
+    return NOTHING if value is None else str(comparison.hide(path, value))

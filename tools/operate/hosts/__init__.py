@@ -1,0 +1,1 @@
+"""Stops, starts and restarts the hosts of a stack."""

@@ -1,0 +1,162 @@
+"""Reports the state of a host as JSON. It runs on the host, so it imports nothing else from this project.
+
+python3 host_script.py doctor ADDRESS PORT...    disks, certificates, restarts, and the readiness of these ports
+python3 host_script.py audit                     what the rules of docker-bench-security examine; as root
+"""
+
+from __future__ import annotations
+
+import glob
+import grp
+import json
+import os
+import pathlib
+import pwd
+import stat
+import subprocess
+import sys
+import time
+import urllib.error
+import urllib.request
+
+LEAVING = "/run/azure-swarm/leaving"
+RESTART_REQUIRED = "/var/run/reboot-required"
+# `make reboot` leaves this file on a host until the host serves again (tools/operate/hosts/restarts.py).
+RESTARTING = "/var/lib/azure-swarm/restarting"
+# How often it touches that file meanwhile. One that gets older was left by an interrupted run.
+BEAT_SECONDS = 5.0
+READINESS = "http://{address}:9180/ready/{port}"
+READINESS_SECONDS = 3.0
+DISKS = ("/", "/var/lib/docker", "/var/lib/azure-swarm/volumes")
+CERTIFICATES = {
+    "swarm node": "/var/lib/docker/swarm/certificates/swarm-node.crt",
+    "swarm root": "/var/lib/docker/swarm/certificates/swarm-root-ca.crt",
+    "SSH host": "/etc/ssh/ssh_host_ed25519_key-cert.pub",
+}
+AUDITED_FILES = (
+    "/etc/docker",
+    "/etc/docker/daemon.json",
+    "/etc/default/docker",
+    "/etc/sysconfig/docker",
+    "/lib/systemd/system/docker.service",
+    "/lib/systemd/system/docker.socket",
+    "/var/run/docker.sock",
+    "/run/containerd",
+    "/run/containerd/containerd.sock",
+    "/etc/containerd/config.toml",
+    "/var/lib/docker",
+    "/usr/bin/docker",
+    "/usr/bin/dockerd",
+    "/usr/sbin/dockerd",
+    "/usr/bin/containerd",
+    "/usr/bin/containerd-shim",
+    "/usr/bin/containerd-shim-runc-v1",
+    "/usr/bin/containerd-shim-runc-v2",
+    "/usr/bin/runc",
+)
+
+
+def read_text(path: str) -> str:
+    """Return the text of a file, or an empty string if there is none."""
+    try:
+        return pathlib.Path(path).read_text(encoding="utf-8", errors="replace")
+    except OSError:
+        return ""
+
+
+def run(*command: str) -> str | None:
+    """Return the output of a command, or None if it failed or is missing."""
+    try:
+        done = subprocess.run(command, capture_output=True, text=True, timeout=30, check=False)
+    except OSError:
+        return None
+    return done.stdout if done.returncode == 0 else None
+
+
+def find_restart() -> str:
+    """Return whether a restart is pending or was interrupted, or an empty string."""
+    if os.path.exists(RESTARTING):
+        age = time.time() - os.stat(RESTARTING).st_mtime
+        return "interrupted" if age > 2 * BEAT_SECONDS else ""
+    return "pending" if os.path.exists(RESTART_REQUIRED) else ""
+
+
+def measure_disks() -> dict[str, float]:
+    """Return the used share of the disks, each disk once."""
+    disks: dict[int, tuple[str, float]] = {}
+    for path in DISKS:
+        if os.path.isdir(path):
+            disk = os.statvfs(path)
+            usable = disk.f_blocks - disk.f_bfree + disk.f_bavail
+            disks.setdefault(os.stat(path).st_dev, (path, 1 - disk.f_bavail / usable if usable else 0))
+    return dict(disks.values())
+
+
+def query_readiness(address: str, port: str) -> str:
+    """Return the readiness responder's answer for a port, at the address that the load balancer uses."""
+    opener = urllib.request.build_opener(urllib.request.ProxyHandler({}))
+    try:
+        with opener.open(READINESS.format(address=address, port=port), timeout=READINESS_SECONDS) as answer:
+            return str(answer.read().decode().strip())
+    except urllib.error.HTTPError as error:
+        return error.read().decode().strip()
+    except OSError as error:
+        return f"no answer: {error}"
+
+
+def report_health(address: str, *ports: str) -> dict[str, object]:
+    """Return what `make doctor` checks."""
+    return {
+        "leaving_since": os.stat(LEAVING).st_mtime if os.path.exists(LEAVING) else 0,
+        "restart": find_restart(),
+        "disks": measure_disks(),
+        "certificates": {name: read_text(path) for name, path in CERTIFICATES.items()},
+        "ports": {port: query_readiness(address, port) for port in ports},
+    }
+
+
+def query_engine(path: str) -> object:
+    """Return the engine's answer to a request, or None if it refuses."""
+    answer = run("curl", "-fsS", "--unix-socket", "/var/run/docker.sock", f"http://localhost{path}")
+    return json.loads(answer) if answer else None
+
+
+def report_audit() -> dict[str, object]:
+    """Return what `make audit` checks."""
+    summaries = query_engine("/containers/json")
+    ids = [container["Id"] for container in summaries] if isinstance(summaries, list) else []
+    containers = {key: details for key in ids if (details := query_engine(f"/containers/{key}/json"))}
+    engine, secrets, swarm = (run("pidof", "dockerd") or "").split(), query_engine("/secrets"), query_engine("/swarm")
+    certificates = sorted(glob.glob("/etc/docker/certs.d/*/*"))
+    return {
+        "info": query_engine("/info"),
+        "arguments": read_text(f"/proc/{engine[0]}/cmdline").split("\0")[:-1] if engine else [],
+        "daemon": json.loads(read_text("/etc/docker/daemon.json") or "{}"),
+        "firewall": run("iptables", "-w", "-S"),
+        "audit_loaded": run("auditctl", "-l"),
+        "audit_written": "".join(read_text(path) for path in sorted(glob.glob("/etc/audit/rules.d/*.rules"))),
+        "files": {path: describe_file(path) for path in (*AUDITED_FILES, *certificates) if os.path.exists(path)},
+        "mounts": [line.split()[1] for line in read_text("/proc/mounts").splitlines()],
+        "docker_users": grp.getgrnam("docker").gr_mem,
+        "containers": list(containers.values()),
+        "processes": {key: (run("docker", "top", key, "-o", "pid,comm") or "").splitlines()[1:] for key in containers},
+        "networks": query_engine("/networks"),
+        "services": query_engine("/services"),
+        "secrets": len(secrets) if isinstance(secrets, list) else None,
+        # Join tokens stay on the host. Workers have no answer.
+        "swarm": {key: value for key, value in swarm.items() if key != "JoinTokens"}
+        if isinstance(swarm, dict)
+        else None,
+        "listening": [line.split()[3] for line in (run("ss", "-H", "-l", "-n", "-t") or "").splitlines()],
+    }
+
+
+def describe_file(path: str) -> dict[str, str]:
+    """Return the owner, group and mode of a file."""
+    status = os.stat(path)
+    owner, group = pwd.getpwuid(status.st_uid).pw_name, grp.getgrgid(status.st_gid).gr_name
+    return {"owner": f"{owner}:{group}", "mode": f"{stat.S_IMODE(status.st_mode):o}"}
+
+
+if __name__ == "__main__":
+    print(json.dumps(report_health(*sys.argv[2:]) if sys.argv[1] == "doctor" else report_audit()))
