@@ -3,7 +3,8 @@
 import gc
 import importlib.metadata
 
-# A run lives for seconds and keeps nearly all it makes; looking for garbage costs a quarter of a second of its start.
+# A run lives for seconds and keeps nearly all it makes; looking for garbage costs a
+# quarter of a second of its start.
 gc.disable()
 
 from azure_swarm import failures, plugins  # noqa: E402

@@ -10,7 +10,13 @@ import pulumi
 
 from azure_swarm import transformations
 
-__all__ = ["PREVENTED", "explain", "prevent_deletes", "prevent_later_deletes", "print_alone"]
+__all__ = [
+    "PREVENTED",
+    "explain",
+    "prevent_deletes",
+    "prevent_later_deletes",
+    "print_alone",
+]
 
 _EXPLAINED = 32
 """The exit code by which the language host knows that the user has read why, and adds nothing of its own."""
@@ -22,10 +28,13 @@ PREVENTED = "_prevents_deletes"
 def print_alone() -> None:
     """If an error ends the program, change nothing, and print the text of a `RunError` alone.
 
-    Pulumi would deploy what was declared before the error, and add that an unhandled error occurred.
+    Pulumi would deploy what was declared before the error, and add that an unhandled
+    error occurred.
     """
     root = pulumi.runtime.get_root_resource()
-    if not isinstance(root, pulumi.runtime.stack.Stack) or "register_outputs" in vars(root):
+    if not isinstance(root, pulumi.runtime.stack.Stack) or "register_outputs" in vars(
+        root
+    ):
         return
     register = root.register_outputs
 
@@ -57,16 +66,21 @@ def _forget_declared() -> None:
 
 
 def explain(sentence: str) -> NoReturn:
-    """End the program with a sentence. In `Output.apply`, a `RunError` would be printed several times."""
+    """End the program with a sentence.
+
+    In `Output.apply`, a `RunError` would be printed several times.
+    """
     pulumi.log.error(sentence)
     sys.exit(_EXPLAINED)
 
 
 def prevent_deletes() -> None:
-    """Let `pulumi up --continue-on-error` delete nothing once a resource has failed. Call this before declaring any.
+    """Let `pulumi up --continue-on-error` delete nothing once a resource has failed.
 
-    Pulumi would go on to delete what is no longer declared, such as a host whose replacement has just failed. If the
-    program itself fails, it deletes nothing.
+    Call this before declaring any.
+
+    Pulumi would go on to delete what is no longer declared, such as a host whose
+    replacement has just failed. If the program itself fails, it deletes nothing.
     """
     declared = transformations.collect_resources()
     root = pulumi.runtime.get_root_resource()
@@ -75,7 +89,8 @@ def prevent_deletes() -> None:
 
     async def fail_with_them() -> None:
         if await _has_failure(declared):
-            # Pulumi keeps the outputs that a failed update does not set. They describe the last one that succeeded.
+            # Pulumi keeps the outputs that a failed update does not set. They describe
+            # the last one that succeeded.
             root.outputs.clear()
             explain(_KEPT)
 
@@ -85,11 +100,15 @@ def prevent_deletes() -> None:
 def prevent_later_deletes(parent: pulumi.Resource | None) -> None:
     """Do the same for the resources that are declared from now on, unless somebody has called either function before.
 
-    This is for components, which have a parent or none: `pulumi.run`, which a program may call once, is left to the
-    program.
+    This is for components, which have a parent or none: `pulumi.run`, which a program
+    may call once, is left to the program.
     """
     root = pulumi.runtime.get_root_resource()
-    if root is None or vars(root).get(PREVENTED) is True or PREVENTED in vars(parent or root):
+    if (
+        root is None
+        or vars(root).get(PREVENTED) is True
+        or PREVENTED in vars(parent or root)
+    ):
         return
     declared = transformations.collect_resources(parent)
 
@@ -102,12 +121,18 @@ def prevent_later_deletes(parent: pulumi.Resource | None) -> None:
 
 
 async def _has_failure(declared: Sequence[pulumi.Resource]) -> bool:
-    return not pulumi.runtime.is_dry_run() and any([await _has_failed(resource) for resource in declared])
+    return not pulumi.runtime.is_dry_run() and any(
+        [await _has_failed(resource) for resource in declared]
+    )
 
 
 async def _has_failed(resource: pulumi.Resource) -> bool:
     """True if Pulumi could not create or update a resource: then it knows none of the properties."""
     properties = [
-        value for key, value in vars(resource).items() if isinstance(value, pulumi.Output) and key not in ("id", "urn")
+        value
+        for key, value in vars(resource).items()
+        if isinstance(value, pulumi.Output) and key not in ("id", "urn")
     ]
-    return bool(properties) and not any([await value.is_known() for value in properties])
+    return bool(properties) and not any(
+        [await value.is_known() for value in properties]
+    )

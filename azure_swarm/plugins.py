@@ -1,6 +1,7 @@
 """Lets Pulumi find the swarm provider, and starts plugins while the program is still being loaded.
 
-`python -m azure_swarm.plugins` is for a machine that only refreshes or destroys, and so never runs a program.
+`python -m azure_swarm.plugins` is for a machine that only refreshes or destroys, and so
+never runs a program.
 """
 
 import contextlib
@@ -17,7 +18,8 @@ from pulumi.runtime.proto import resource_pb2, resource_pb2_grpc
 __all__ = ["install", "is_run_by_pulumi", "provide", "start"]
 
 _PACKAGE = pathlib.Path(__file__).parent
-# Resources ask for no version, so every program uses this one folder and brings the provider that it was written for.
+# Resources ask for no version, so every program uses this one folder and brings the
+# provider that it was written for.
 _PLUGIN = "plugins/resource-swarm-v0.0.0/pulumi-resource-swarm"
 _SCRIPT = """#!/bin/sh
 # The swarm provider of the program that ran last. azure-swarm writes this file, since Pulumi does not look for plugins
@@ -44,9 +46,14 @@ def provide() -> None:
 
 def install() -> None:
     """Write a script that starts the provider with this Python to where Pulumi looks for plugins."""
-    path = pathlib.Path(os.environ.get("PULUMI_HOME") or _find_home() / ".pulumi") / _PLUGIN
+    path = (
+        pathlib.Path(os.environ.get("PULUMI_HOME") or _find_home() / ".pulumi")
+        / _PLUGIN
+    )
     folder = pathlib.Path(sys.executable).parent
-    script = _SCRIPT.format(folder=shlex.quote(str(folder)), python=shlex.quote(sys.executable))
+    script = _SCRIPT.format(
+        folder=shlex.quote(str(folder)), python=shlex.quote(sys.executable)
+    )
     if path.exists() and path.read_text(encoding="utf-8") == script:
         return
     path.parent.mkdir(parents=True, exist_ok=True)
@@ -71,7 +78,8 @@ def _find_home() -> pathlib.Path:
 def start(**versions: str) -> None:
     """Start the default providers of some packages, by the versions of their SDKs, in the background.
 
-    Otherwise Pulumi starts them one after the other when it meets their first resources, and does nothing meanwhile.
+    Otherwise Pulumi starts them one after the other when it meets their first
+    resources, and does nothing meanwhile.
     """
     monitor = settings.get_monitor()
     assert monitor is not None
@@ -79,10 +87,15 @@ def start(**versions: str) -> None:
     def ask() -> None:
         for package, version in versions.items():
             name = package.replace("_", "-")
-            # No provider has this function, but Pulumi starts the provider to find out. Whatever else fails here fails
-            # again, with its message, at the first resource.
+            # No provider has this function, but Pulumi starts the provider to find out.
+            # Whatever else fails here fails again, with its message, at the first
+            # resource.
             with contextlib.suppress(Exception):
-                monitor.Invoke(resource_pb2.ResourceInvokeRequest(tok=f"{name}:index:none", version=version))
+                monitor.Invoke(
+                    resource_pb2.ResourceInvokeRequest(
+                        tok=f"{name}:index:none", version=version
+                    )
+                )
 
     threading.Thread(target=ask, daemon=True).start()
 

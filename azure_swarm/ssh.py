@@ -25,7 +25,10 @@ class SshAccess(Generic[Text]):
     operator_private_key: Text = dataclasses.field(repr=False)
     """The operator's private key in OpenSSH form."""
     user: Text | str = ADMIN_USER
-    """The user on jump host and hosts. On hosts, it must be in the group docker and may use sudo."""
+    """The user on jump host and hosts.
+
+    On hosts, it must be in the group docker and may use sudo.
+    """
     jump_host: Text | None = None
     """The jump host's address."""
     jump_port: int | None = None
@@ -33,11 +36,15 @@ class SshAccess(Generic[Text]):
     jump_name: Text | None = None
     """The principal in the jump host's certificate; the address if absent."""
     proxy_command: Text | None = None
-    """A command whose input and output are a connection to a host's SSH, in place of a jump host. %h and %p in it stand
-    for the host's name and port, as in OpenSSH."""
+    """A command whose input and output are a connection to a host's SSH, in place of a
+    jump host. %h and %p in it stand for the host's name and port, as in OpenSSH.
+    """
     addresses: Mapping[str, Text] | None = None
-    """The hosts' private addresses by name, for a way that may not resolve names. `SwarmCluster` adds those of its
-    hosts, unless this is None: then their names lead to them."""
+    """The hosts' private addresses by name, for a way that may not resolve names.
+
+    `SwarmCluster` adds those of its hosts, unless this is None: then their names lead
+    to them.
+    """
 
 
 def read_access(config: Mapping[str, Any]) -> SshAccess[str]:
@@ -57,18 +64,21 @@ def read_access(config: Mapping[str, Any]) -> SshAccess[str]:
 def find_target(access: SshAccess[str], host: str) -> str:
     """Return what a connection to a host is opened to: its address, or its name for a proxy command.
 
-    A jump host may know no names: Azure's DNS has them under a domain that Debian's image does not search.
+    A jump host may know no names: Azure's DNS has them under a domain that Debian's
+    image does not search.
     """
     if access.proxy_command:
         return host
     return (access.addresses or {}).get(host, host)
 
 
-def make_config(access: SshAccess[str], domain: str, hosts: Sequence[str], folder: pathlib.Path) -> str:
+def make_config(
+    access: SshAccess[str], domain: str, hosts: Sequence[str], folder: pathlib.Path
+) -> str:
     """Return a configuration for OpenSSH that calls the hosts manager-0.DOMAIN and so on.
 
-    Names without the generation still fit when a host has been replaced. The folder holds the files `known_hosts` and
-    `key`.
+    Names without the generation still fit when a host has been replaced. The folder
+    holds the files `known_hosts` and `key`.
     """
     aliases = [
         f"Host {host_names.strip_generation(host)}.{domain} {host}.{domain}\n"
@@ -78,7 +88,8 @@ def make_config(access: SshAccess[str], domain: str, hosts: Sequence[str], folde
     proxy = f"    ProxyCommand {access.proxy_command}\n" if access.proxy_command else ""
     if access.jump_host:
         aliases.append(
-            f"Host jump.{domain}\n    HostName {access.jump_host}\n    Port {access.jump_port or PORT}\n"
+            f"Host jump.{domain}\n    HostName {access.jump_host}\n"
+            f"    Port {access.jump_port or PORT}\n"
             f"    HostKeyAlias {access.jump_name or access.jump_host}\n    ProxyJump none\n"
         )
         proxy = f"    ProxyJump jump.{domain}\n"

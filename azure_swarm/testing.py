@@ -55,7 +55,9 @@ class Deployment:
 
     def all(self, token: str) -> list[arm.Resource]:
         """List the resources of a type by name."""
-        return [resource for resource in arm.sort(self.resources) if resource.token == token]
+        return [
+            resource for resource in arm.sort(self.resources) if resource.token == token
+        ]
 
     def names(self, token: str) -> list[str]:
         """List the names of the resources of a type."""
@@ -63,8 +65,12 @@ class Deployment:
 
     def one(self, token: str, name: str | None = None) -> arm.Resource:
         """Return the only resource of a type, or of a type and a name."""
-        matches = [resource for resource in self.all(token) if name in (None, resource.name)]
-        assert len(matches) == 1, f"{len(matches)} resources {token} {name}: {self.names(token)}"
+        matches = [
+            resource for resource in self.all(token) if name in (None, resource.name)
+        ]
+        assert len(matches) == 1, (
+            f"{len(matches)} resources {token} {name}: {self.names(token)}"
+        )
         return matches[0]
 
 
@@ -79,23 +85,29 @@ def deploy(
     failing: Collection[str] = (),
     answers: Mapping[str, Mapping[str, Any]] | None = None,
 ) -> Deployment:
-    """Run a function, or the program in the folder of a project, to its end. An exception in it reaches the caller.
+    """Run a function, or the program in the folder of a project, to its end.
 
-    A folder's Pulumi.yaml has the project's name and the defaults of its settings. Settings without a namespace belong
-    to the project. In a preview, computed outputs are unknown. The resources named in `failing` fail, and the program
-    goes on without them, as in `pulumi up --continue-on-error`. `answers` has outputs of resources by name, beside
-    those that the mocks compute, and the results of functions by token.
+    An exception in it reaches the caller.
+
+    A folder's Pulumi.yaml has the project's name and the defaults of its settings.
+    Settings without a namespace belong to the project. In a preview, computed outputs
+    are unknown. The resources named in `failing` fail, and the program goes on without
+    them, as in `pulumi up --continue-on-error`. `answers` has outputs of resources by
+    name, beside those that the mocks compute, and the results of functions by token.
     """
-    deployment, defaults = Deployment(), dict[str, str]()
+    deployment = Deployment()
+    defaults = dict[str, str]()
     modules: contextlib.AbstractContextManager[None] = contextlib.nullcontext()
     if isinstance(program, pathlib.Path):
-        folder, (project, defaults) = program.resolve(), _read_project(program)
+        folder = program.resolve()
+        project, defaults = _read_project(program)
         modules = _import_anew(folder)
         program = functools.partial(runpy.run_path, str(folder), run_name="__main__")
     else:
         folder = pathlib.Path.cwd()
     named = {
-        key if ":" in key else f"{project}:{key}": value for key, value in (defaults | dict(settings or {})).items()
+        key if ":" in key else f"{project}:{key}": value
+        for key, value in (defaults | dict(settings or {})).items()
     }
 
     def run() -> None:
@@ -107,7 +119,12 @@ def deploy(
         monitor = _Monitor(Mocks(preview, answers), deployment.resources, failing)
         config.set_all_config(named)
         mocks.set_mocks(
-            monitor.mocks, project=project, stack=stack, preview=preview, monitor=monitor, organization=organization
+            monitor.mocks,
+            project=project,
+            stack=stack,
+            preview=preview,
+            monitor=monitor,
+            organization=organization,
         )
         mocks.test(lambda: _run_and_read_outputs(program, deployment))()  # type: ignore[no-untyped-call]
 
@@ -126,7 +143,9 @@ def _import_anew(folder: pathlib.Path) -> Iterator[None]:
     finally:
         for name in sys.modules.keys() - known:
             package, _, short_name = name.rpartition(".")
-            if _lies_in(folder, sys.modules[name]) and not name.startswith(f"{__package__}."):
+            if _lies_in(folder, sys.modules[name]) and not name.startswith(
+                f"{__package__}."
+            ):
                 del sys.modules[name]
                 if package in sys.modules:
                     # `from package import module` looks there first.
@@ -134,9 +153,18 @@ def _import_anew(folder: pathlib.Path) -> Iterator[None]:
 
 
 def _lies_in(folder: pathlib.Path, module: types.ModuleType) -> bool:
-    """True if a module is in a folder, and not in a virtual environment there. A package may have no file."""
-    places = [getattr(module, "__file__", None) or "/", *getattr(module, "__path__", [])]
-    return any(pathlib.Path(place).is_relative_to(folder) and "site-packages" not in place for place in places)
+    """True if a module is in a folder, and not in a virtual environment there.
+
+    A package may have no file.
+    """
+    places = [
+        getattr(module, "__file__", None) or "/",
+        *getattr(module, "__path__", []),
+    ]
+    return any(
+        pathlib.Path(place).is_relative_to(folder) and "site-packages" not in place
+        for place in places
+    )
 
 
 def _read_project(folder: pathlib.Path) -> tuple[str, dict[str, str]]:
@@ -144,14 +172,23 @@ def _read_project(folder: pathlib.Path) -> tuple[str, dict[str, str]]:
     project = yaml.safe_load((folder / "Pulumi.yaml").read_text(encoding="utf-8"))
     entries = {
         # Settings of the project have a default, those of others a value.
-        key: entry.get("value", entry.get("default")) if isinstance(entry, dict) else entry
+        key: entry.get("value", entry.get("default"))
+        if isinstance(entry, dict)
+        else entry
         for key, entry in (project.get("config") or {}).items()
     }
-    texts = {key: value if isinstance(value, str) else json.dumps(value) for key, value in entries.items()}
-    return project["name"], {key: texts[key] for key, value in entries.items() if value is not None}
+    texts = {
+        key: value if isinstance(value, str) else json.dumps(value)
+        for key, value in entries.items()
+    }
+    return project["name"], {
+        key: texts[key] for key, value in entries.items() if value is not None
+    }
 
 
-def _run_and_read_outputs(program: Callable[[], object], deployment: Deployment) -> pulumi.Output[Any]:
+def _run_and_read_outputs(
+    program: Callable[[], object], deployment: Deployment
+) -> pulumi.Output[Any]:
     # The root of `set_mocks` has ended already, so it refuses `pulumi.run`.
     pulumi.runtime.settings.set_root_resource(None)  # type: ignore[arg-type]
     root = pulumi.runtime.stack.Stack()
@@ -166,8 +203,12 @@ def _run_and_read_outputs(program: Callable[[], object], deployment: Deployment)
             deployment.secret_outputs.add(name)
         deployment.outputs[name] = await output.future()
 
-    outputs = {name: pulumi.Output.from_input(value) for name, value in root.outputs.items()}
-    reads: list[pulumi.Output[None]] = [pulumi.Output.from_input(read(*output)) for output in outputs.items()]
+    outputs = {
+        name: pulumi.Output.from_input(value) for name, value in root.outputs.items()
+    }
+    reads: list[pulumi.Output[None]] = [
+        pulumi.Output.from_input(read(*output)) for output in outputs.items()
+    ]
     return pulumi.Output.all(*reads)
 
 
@@ -176,24 +217,41 @@ def _run_hooks(args: pulumi.ResourceTransformationArgs) -> None:
     if isinstance(args.resource, pulumi.CustomResource) or args.opts.hooks is None:
         return
     for hook in args.opts.hooks.before_create or []:
-        if isinstance(hook, pulumi.ResourceHook) and hook.opts is not None and hook.opts.on_dry_run:
-            hook(pulumi.ResourceHookArgs("", "", args.name, args.type_, new_inputs=args.props))
+        if (
+            isinstance(hook, pulumi.ResourceHook)
+            and hook.opts is not None
+            and hook.opts.on_dry_run
+        ):
+            hook(
+                pulumi.ResourceHookArgs(
+                    "", "", args.name, args.type_, new_inputs=args.props
+                )
+            )
 
 
 class _Monitor(mocks.MockMonitor):
     """Keeps every resource that a program registers."""
 
-    def __init__(self, answers: mocks.Mocks, resources: list[arm.Resource], failing: Collection[str]) -> None:
+    def __init__(
+        self,
+        answers: mocks.Mocks,
+        resources: list[arm.Resource],
+        failing: Collection[str],
+    ) -> None:
         super().__init__(answers)
         self._kept = resources
         self._failed = set(failing)
 
     def RegisterResource(self, request: Any) -> Any:
-        if self._failed.intersection([request.name, *map(_get_name, request.dependencies)]):
+        if self._failed.intersection(
+            [request.name, *map(_get_name, request.dependencies)]
+        ):
             # Pulumi skips what depends on a failed resource.
             self._failed.add(request.name)
             urn = self.make_urn(request.parent, request.type, request.name)
-            return resource_pb2.RegisterResourceResponse(urn=urn, result=resource_pb2.Result.FAIL)
+            return resource_pb2.RegisterResourceResponse(
+                urn=urn, result=resource_pb2.Result.FAIL
+            )
         response = super().RegisterResource(request)  # type: ignore[no-untyped-call]
         if request.type != "pulumi:pulumi:Stack":
             state = self.resources[response.urn]
@@ -201,14 +259,21 @@ class _Monitor(mocks.MockMonitor):
         for name in set(request.additionalSecretOutputs) & set(response.object):
             # A copy, since the update clears the value first.
             value = copy.deepcopy(response.object[name])
-            response.object.update({name: {rpc._special_sig_key: rpc._special_secret_sig, "value": value}})
+            response.object.update(
+                {name: {rpc._special_sig_key: rpc._special_secret_sig, "value": value}}
+            )
         return response
 
 
 def _read_resource(request: Any, id_: str, outputs: dict[str, Any]) -> arm.Resource:
     inputs = rpc.deserialize_properties(request.object)
     aliases = (
-        alias.urn or ", ".join(f"{field.name}: {value}" for field, value in alias.spec.ListFields() if value)
+        alias.urn
+        or ", ".join(
+            f"{field.name}: {value}"
+            for field, value in alias.spec.ListFields()
+            if value
+        )
         for alias in request.aliases
     )
     return arm.Resource(
@@ -227,9 +292,14 @@ def _read_resource(request: Any, id_: str, outputs: dict[str, Any]) -> arm.Resou
         provider=_get_name(request.provider.rpartition("::")[0]),
         replace_on_changes=tuple(request.replaceOnChanges),
         ignore_changes=tuple(request.ignoreChanges),
-        delete_before_replace=request.deleteBeforeReplace if request.deleteBeforeReplaceDefined else None,
+        delete_before_replace=request.deleteBeforeReplace
+        if request.deleteBeforeReplaceDefined
+        else None,
         retain_on_delete=request.retainOnDelete,
-        custom_timeouts={field.name: str(value) for field, value in request.customTimeouts.ListFields()},
+        custom_timeouts={
+            field.name: str(value)
+            for field, value in request.customTimeouts.ListFields()
+        },
         import_id=request.importId,
         aliases=sorted(aliases),
     )
@@ -262,36 +332,64 @@ def unwrap(value: Any) -> Any:
 
 
 class Mocks(mocks.Mocks):
-    """Answers as the providers do. In a preview it omits computed outputs, so the program does not know them."""
+    """Answers as the providers do.
 
-    def __init__(self, preview: bool, answers: Mapping[str, Mapping[str, Any]] | None = None) -> None:
+    In a preview it omits computed outputs, so the program does not know them.
+    """
+
+    def __init__(
+        self, preview: bool, answers: Mapping[str, Mapping[str, Any]] | None = None
+    ) -> None:
         self._preview = preview
         self._answers = answers or {}
 
-    def new_resource(self, args: mocks.MockResourceArgs) -> tuple[str | None, dict[str, Any]]:
+    def new_resource(
+        self, args: mocks.MockResourceArgs
+    ) -> tuple[str | None, dict[str, Any]]:
         """Answer the registration of a resource with its id and its outputs."""
-        inputs, chosen = unwrap(args.inputs), self._answers.get(args.name, {})
+        inputs = unwrap(args.inputs)
+        chosen = self._answers.get(args.name, {})
         if self._preview:
             # The answer about a machine's identity has another form than the request.
-            return None, {key: value for key, value in inputs.items() if key != "identity"} | dict(chosen)
+            return None, {
+                key: value for key, value in inputs.items() if key != "identity"
+            } | dict(chosen)
         type_ = catalogue.TYPES.get(args.typ)
-        compute = type_.mock_outputs if type_ else _OUTPUTS.get(args.typ, lambda name, inputs: {})
+        compute = (
+            type_.mock_outputs
+            if type_
+            else _OUTPUTS.get(args.typ, lambda name, inputs: {})
+        )
         computed = {**_name_outputs(args.typ, args.name), **compute(args.name, inputs)}
         name = inputs.get(type_.name_inputs[-1], args.name) if type_ else args.name
-        return catalogue.make_id(args.typ, inputs) or args.name, {"name": name, **inputs, **computed, **chosen}
+        return catalogue.make_id(args.typ, inputs) or args.name, {
+            "name": name,
+            **inputs,
+            **computed,
+            **chosen,
+        }
 
-    def call(self, args: mocks.MockCallArgs) -> tuple[dict[str, Any], list[tuple[str, str]]]:
+    def call(
+        self, args: mocks.MockCallArgs
+    ) -> tuple[dict[str, Any], list[tuple[str, str]]]:
         """Answer a function call."""
         if args.token in self._answers:
             return dict(self._answers[args.token]), []
         if args.token == "azure-native:authorization:getClientConfig":
-            return dict.fromkeys(("tenantId", "subscriptionId", "clientId", "objectId"), catalogue.SUBSCRIPTION), []
-        raise AssertionError(f"The mocks have no answer to {args.token}: pass one in `answers`.")
+            return dict.fromkeys(
+                ("tenantId", "subscriptionId", "clientId", "objectId"),
+                catalogue.SUBSCRIPTION,
+            ), []
+        raise AssertionError(
+            f"The mocks have no answer to {args.token}: pass one in `answers`."
+        )
 
 
 def _name_outputs(token: str, resource: str) -> dict[str, str]:
     """Return a value for each output of a type of the swarm provider, such as nodeId-of-worker-0."""
-    kind = getattr(sdk, token.rpartition(":")[2]) if token.startswith("swarm:") else None
+    kind = (
+        getattr(sdk, token.rpartition(":")[2]) if token.startswith("swarm:") else None
+    )
     names = [base.make_wire_name(name) for name in kind.__annotations__] if kind else []
     return {name: f"{name}-of-{resource}" for name in names}
 
@@ -309,11 +407,19 @@ _OUTPUTS: dict[str, Callable[[str, dict[str, Any]], dict[str, Any]]] = {
         "privateKey": f"private-{name}",
         "certificate": f"certificate-{name}",
     },
-    "swarm:index:HostReady": lambda name, inputs: {"engineVersion": "28.0", "cpus": 2, "memoryBytes": 4_000_000_000},
+    "swarm:index:HostReady": lambda name, inputs: {
+        "engineVersion": "28.0",
+        "cpus": 2,
+        "memoryBytes": 4_000_000_000,
+    },
     "swarm:index:RandomToken": lambda name, inputs: {"value": f"token-{name}"},
     "swarm:index:RegistryPassword": lambda name, inputs: {"value": "pass-word"},
-    "swarm:index:ImageCopy": lambda name, inputs: {"digest": inputs["source"].partition("@")[2] or DIGEST},
-    "swarm:index:Network": lambda name, inputs: {"networkId": f"id-of-{inputs['name']}"},
+    "swarm:index:ImageCopy": lambda name, inputs: {
+        "digest": inputs["source"].partition("@")[2] or DIGEST
+    },
+    "swarm:index:Network": lambda name, inputs: {
+        "networkId": f"id-of-{inputs['name']}"
+    },
     "swarm:index:Config": lambda name, inputs: {
         "configId": f"id-of-{inputs['name']}",
         "objectName": f"{inputs['name']}-hash",
@@ -322,6 +428,10 @@ _OUTPUTS: dict[str, Callable[[str, dict[str, Any]], dict[str, Any]]] = {
         "secretId": f"id-of-{inputs['name']}",
         "objectName": f"{inputs['name']}-hash",
     },
-    "docker:index/remoteImage:RemoteImage": lambda name, inputs: {"imageId": f"image-{name}"},
-    "docker:index/registryImage:RegistryImage": lambda name, inputs: {"sha256Digest": DIGEST},
+    "docker:index/remoteImage:RemoteImage": lambda name, inputs: {
+        "imageId": f"image-{name}"
+    },
+    "docker:index/registryImage:RegistryImage": lambda name, inputs: {
+        "sha256Digest": DIGEST
+    },
 }

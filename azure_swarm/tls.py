@@ -25,32 +25,55 @@ _SIGNS = x509.KeyUsage(
 class Authority:
     """Signs certificates that are valid until a given moment. All texts are in PEM form."""
 
-    def __init__(self, name: str, key: ec.EllipticCurvePrivateKey, until: datetime.datetime) -> None:
-        self._name, self._key, self._until = name, key, until
+    def __init__(
+        self, name: str, key: ec.EllipticCurvePrivateKey, until: datetime.datetime
+    ) -> None:
+        self._name = name
+        self._key = key
+        self._until = until
 
     def certify_itself(self) -> bytes:
         """Return the authority's own certificate, which clients trust."""
-        return self._certify(self._name, self._key, x509.BasicConstraints(True, 0), _SIGNS)
+        return self._certify(
+            self._name, self._key, x509.BasicConstraints(True, 0), _SIGNS
+        )
 
     def certify_server(self, address: str) -> tuple[bytes, bytes]:
         """Return a new key and its certificate for a server at an IP address."""
         key = create_key()
-        names = x509.SubjectAlternativeName([x509.IPAddress(ipaddress.ip_address(address))])
+        names = x509.SubjectAlternativeName(
+            [x509.IPAddress(ipaddress.ip_address(address))]
+        )
         return export_key(key), self._certify(address, key, names)
 
-    def _certify(self, name: str, key: ec.EllipticCurvePrivateKey, *extensions: x509.ExtensionType) -> bytes:
+    def _certify(
+        self,
+        name: str,
+        key: ec.EllipticCurvePrivateKey,
+        *extensions: x509.ExtensionType,
+    ) -> bytes:
         # Python 3.13 refuses certificates that do not name their keys.
         keys = (
             x509.SubjectKeyIdentifier.from_public_key(key.public_key()),
             x509.AuthorityKeyIdentifier.from_issuer_public_key(self._key.public_key()),
         )
-        subject, issuer = (x509.Name([x509.NameAttribute(NameOID.COMMON_NAME, text)]) for text in (name, self._name))
+        subject, issuer = (
+            x509.Name([x509.NameAttribute(NameOID.COMMON_NAME, text)])
+            for text in (name, self._name)
+        )
         # A client's clock may be a little slow.
-        start, number = datetime.datetime.now(datetime.UTC) - datetime.timedelta(hours=1), x509.random_serial_number()
-        builder = x509.CertificateBuilder(issuer, subject, key.public_key(), number, start, self._until)
+        start = datetime.datetime.now(datetime.UTC) - datetime.timedelta(hours=1)
+        number = x509.random_serial_number()
+        builder = x509.CertificateBuilder(
+            issuer, subject, key.public_key(), number, start, self._until
+        )
         for extension in (*extensions, *keys):
-            builder = builder.add_extension(extension, critical=isinstance(extension, x509.BasicConstraints))
-        return builder.sign(self._key, hashes.SHA256()).public_bytes(serialization.Encoding.PEM)
+            builder = builder.add_extension(
+                extension, critical=isinstance(extension, x509.BasicConstraints)
+            )
+        return builder.sign(self._key, hashes.SHA256()).public_bytes(
+            serialization.Encoding.PEM
+        )
 
 
 def create_key() -> ec.EllipticCurvePrivateKey:
@@ -60,5 +83,6 @@ def create_key() -> ec.EllipticCurvePrivateKey:
 
 def export_key(key: ec.EllipticCurvePrivateKey) -> bytes:
     """Return a key in PEM form, which is not encrypted."""
-    private_format, encryption = serialization.PrivateFormat.PKCS8, serialization.NoEncryption()
+    private_format = serialization.PrivateFormat.PKCS8
+    encryption = serialization.NoEncryption()
     return key.private_bytes(serialization.Encoding.PEM, private_format, encryption)

@@ -8,24 +8,40 @@ import pulumi
 from azure_swarm import arm
 from azure_swarm.arm import catalogue
 
-__all__ = ["add_tags", "collect_resources", "drop_version_aliases", "without_version_aliases"]
+__all__ = [
+    "add_tags",
+    "collect_resources",
+    "drop_version_aliases",
+    "without_version_aliases",
+]
 
 
 def add_tags(own: Mapping[str, str]) -> None:
     """Tag every resource that the program declares from now on, if its type takes tags.
 
-    The tags are `project` and `environment`, the program's own, and the resource's. The latter take precedence.
+    The tags are `project` and `environment`, the program's own, and the resource's. The
+    latter take precedence.
     """
-    tags = _merge_tags({"project": pulumi.get_project(), "environment": pulumi.get_stack()}, own)
+    tags = _merge_tags(
+        {"project": pulumi.get_project(), "environment": pulumi.get_stack()}, own
+    )
 
-    def transform(args: pulumi.ResourceTransformationArgs) -> pulumi.ResourceTransformationResult | None:
+    def transform(
+        args: pulumi.ResourceTransformationArgs,
+    ) -> pulumi.ResourceTransformationResult | None:
         if not _takes_tags(args):
             return None
         given: Any = args.props.get("tags")
         if given is None:
-            return pulumi.ResourceTransformationResult({**args.props, "tags": tags}, args.opts)
-        merged = pulumi.Output.from_input(given).apply(lambda more: _merge_tags(tags, more))
-        return pulumi.ResourceTransformationResult({**args.props, "tags": merged}, args.opts)
+            return pulumi.ResourceTransformationResult(
+                {**args.props, "tags": tags}, args.opts
+            )
+        merged = pulumi.Output.from_input(given).apply(
+            lambda more: _merge_tags(tags, more)
+        )
+        return pulumi.ResourceTransformationResult(
+            {**args.props, "tags": merged}, args.opts
+        )
 
     pulumi.runtime.register_stack_transformation(transform)
 
@@ -45,13 +61,17 @@ def _takes_tags(args: pulumi.ResourceTransformationArgs) -> bool:
 def _merge_tags(tags: Mapping[str, str], more: Mapping[str, str]) -> dict[str, str]:
     """Return tags with more of them. Azure ignores the case of a tag's name."""
     names = {name.lower() for name in more}
-    return {**{name: value for name, value in tags.items() if name.lower() not in names}, **more}
+    return {
+        **{name: value for name, value in tags.items() if name.lower() not in names},
+        **more,
+    }
 
 
 def collect_resources(parent: pulumi.Resource | None = None) -> list[pulumi.Resource]:
     """Return a list that gets every resource that the program declares from now on, except for components.
 
-    Pulumi applies the transformations that a parent had when it was declared. So name the one that exists already.
+    Pulumi applies the transformations that a parent had when it was declared. So name
+    the one that exists already.
     """
     declared: list[pulumi.Resource] = []
 
@@ -68,18 +88,25 @@ def collect_resources(parent: pulumi.Resource | None = None) -> list[pulumi.Reso
 def drop_version_aliases() -> None:
     """Drop the aliases that azure-native adds for each API version, from every resource declared from now on.
 
-    They find resources in the state of a program that once named an API version in a type, which no program here did.
-    The SDK creates a dozen tasks for each alias, and an interface has sixty: a preview of a hundred hosts takes a third
-    of the time without them.
+    They find resources in the state of a program that once named an API version in a
+    type, which no program here did. The SDK creates a dozen tasks for each alias, and
+    an interface has sixty: a preview of a hundred hosts takes a third of the time
+    without them.
     """
     pulumi.runtime.register_stack_transformation(without_version_aliases)
 
 
-def without_version_aliases(args: pulumi.ResourceTransformationArgs) -> pulumi.ResourceTransformationResult | None:
+def without_version_aliases(
+    args: pulumi.ResourceTransformationArgs,
+) -> pulumi.ResourceTransformationResult | None:
     """Return a resource's options without these aliases, or None if it has none."""
     aliases = args.opts.aliases or []
     others = [
-        alias for alias in aliases if not (isinstance(alias, pulumi.Alias) and str(alias.type_).startswith(arm.AZURE))
+        alias
+        for alias in aliases
+        if not (
+            isinstance(alias, pulumi.Alias) and str(alias.type_).startswith(arm.AZURE)
+        )
     ]
     if len(others) == len(aliases):
         return None

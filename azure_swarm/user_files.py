@@ -26,8 +26,16 @@ def is_file(path: pathlib.Path) -> bool:
 
 
 def read(file: pathlib.Path, most: int = _MOST_BYTES) -> bytes:
-    """Return the content of a file. Raise an `OSError` if it has more bytes than `most`, or is a pipe or a device."""
-    if file.exists() and not file.is_file() and not file.is_dir() and file.parent != _PASSED:
+    """Return the content of a file.
+
+    Raise an `OSError` if it has more bytes than `most`, or is a pipe or a device.
+    """
+    if (
+        file.exists()
+        and not file.is_file()
+        and not file.is_dir()
+        and file.parent != _PASSED
+    ):
         raise OSError(errno.EINVAL, "Is a pipe or a device")
     with file.open("rb") as opened:
         data = opened.read(most + 1)
@@ -49,7 +57,9 @@ def edit(file: pathlib.Path, change: Callable[[bytes], bytes]) -> None:
         return
     temporary = target.with_name(f".{target.name}.{os.getpid()}")
     try:
-        with open(os.open(temporary, os.O_WRONLY | os.O_CREAT | os.O_TRUNC, 0o600), "wb") as written:
+        with open(
+            os.open(temporary, os.O_WRONLY | os.O_CREAT | os.O_TRUNC, 0o600), "wb"
+        ) as written:
             if target.exists():
                 status = target.stat()
                 # Only root may give a file to a colleague, but the colleague's group keeps it.

@@ -63,7 +63,8 @@ def join_path(base: str, key: str | int) -> str:
 def changed_paths(old: Any, new: Any, base: str = "") -> dict[str, Change]:
     """Return the changes from `old` to `new` by path, as deep as both have the same shape.
 
-    An absent key equals None, since Pulumi drops null properties. An unknown value counts as changed.
+    An absent key equals None, since Pulumi drops null properties. An unknown value
+    counts as changed.
     """
     changes: dict[str, Change] = {}
     if isinstance(old, dict) and isinstance(new, dict):
@@ -75,6 +76,12 @@ def changed_paths(old: Any, new: Any, base: str = "") -> dict[str, Change]:
             after = new[index] if index < len(new) else None
             changes |= changed_paths(before, after, join_path(base, index))
     elif new is UNKNOWN or old != new or isinstance(old, bool) != isinstance(new, bool):
-        kind = ChangeKind.ADD if old is None else ChangeKind.DELETE if new is None else ChangeKind.UPDATE
+        kind = (
+            ChangeKind.ADD
+            if old is None
+            else ChangeKind.DELETE
+            if new is None
+            else ChangeKind.UPDATE
+        )
         changes[base] = Change(kind)
     return changes

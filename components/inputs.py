@@ -1,6 +1,9 @@
-"""Inputs of components. The annotation of a field contains its type and its rules, and `check` applies them.
+"""Inputs of components.
 
-A rule is a function that returns what it expects in place of a value, or None if the value is valid:
+The annotation of a field contains its type and its rules, and `check` applies them.
+
+A rule is a function that returns what it expects in place of a value, or None if the
+value is valid:
 
     size: NotRequired[Annotated[str, rules.size]]
 
@@ -23,7 +26,8 @@ _LONGEST_VALUE = 120
 # A damaged list may have thousands of entries.
 _MOST_SENTENCES = 20
 _TYPES = {str: "a string", int: "a whole number", bool: "true or false"}
-_LISTS, _MAPS = (tuple, Sequence), (dict, Mapping)
+_LISTS = (tuple, Sequence)
+_MAPS = (dict, Mapping)
 
 
 class Hidden(str):
@@ -34,7 +38,10 @@ class Hidden(str):
 
 
 class ComponentError(pulumi.RunError):
-    """Base of the errors that components raise. If one ends the program, Pulumi prints its text and nothing else."""
+    """Base of the errors that components raise.
+
+    If one ends the program, Pulumi prints its text and nothing else.
+    """
 
     def __init__(self, text: str) -> None:
         super().__init__(text)
@@ -50,19 +57,38 @@ class Conflict(NamedTuple):
 
 
 class InputError(ComponentError):
-    """A component refuses inputs. There is a sentence for each, with the expected value and the actual one."""
+    """A component refuses inputs.
+
+    There is a sentence for each, with the expected value and the actual one.
+    """
 
     def __init__(self, owner: str, conflicts: Iterable[Conflict]) -> None:
         self.conflicts = list(conflicts)
-        shown, more = self.conflicts[:_MOST_SENTENCES], len(self.conflicts) - _MOST_SENTENCES
-        sentences = [f"{owner}: {field} must be {expected}; got {show(value)}." for field, expected, value in shown]
+        shown = self.conflicts[:_MOST_SENTENCES]
+        more = len(self.conflicts) - _MOST_SENTENCES
+        sentences = [
+            f"{owner}: {field} must be {expected}; got {show(value)}."
+            for field, expected, value in shown
+        ]
         super().__init__(
-            "\n".join([*sentences, *([f"{owner}: {more} other values are wrong, too."] if more > 0 else [])])
+            "\n".join(
+                [
+                    *sentences,
+                    *(
+                        [f"{owner}: {more} other values are wrong, too."]
+                        if more > 0
+                        else []
+                    ),
+                ]
+            )
         )
 
 
 class Checks:
-    """Collects what is wrong with the inputs of one owner. The end of its `with` block raises one `InputError`."""
+    """Collects what is wrong with the inputs of one owner.
+
+    The end of its `with` block raises one `InputError`.
+    """
 
     def __init__(self, owner: str) -> None:
         self._owner = owner
@@ -71,7 +97,12 @@ class Checks:
     def __enter__(self) -> "Checks":
         return self
 
-    def __exit__(self, kind: type[BaseException] | None, error: BaseException | None, traceback: object) -> None:
+    def __exit__(
+        self,
+        kind: type[BaseException] | None,
+        error: BaseException | None,
+        traceback: object,
+    ) -> None:
         # If a check fails on a value that an earlier one refused, only that refusal matters.
         if self._conflicts and (error is None or isinstance(error, Exception)):
             raise InputError(self._owner, self._conflicts.values()) from None
@@ -83,7 +114,10 @@ class Checks:
         return expected is None
 
     def refuse(self, conflicts: Iterable[Conflict]) -> None:
-        """Refuse values that are valid by themselves but not together. Such checks need valid values."""
+        """Refuse values that are valid by themselves but not together.
+
+        Such checks need valid values.
+        """
         if not self._conflicts:
             for conflict in conflicts:
                 self._conflicts.setdefault(conflict.field, conflict)
@@ -92,7 +126,9 @@ class Checks:
         """Refuse the values that do not fit the fields of `kind`, a TypedDict or a dataclass."""
         hints = read_hints(kind)
         for field in sorted(set(values) - set(hints)):
-            self._conflicts[field] = Conflict("every input", f"one of {', '.join(sorted(hints))}", field)
+            self._conflicts[field] = Conflict(
+                "every input", f"one of {', '.join(sorted(hints))}", field
+            )
         for field in sorted(getattr(kind, "__required_keys__", ())):
             self.require(field, None, "given" if values.get(field) is None else None)
         for field, hint in hints.items():
@@ -100,7 +136,8 @@ class Checks:
                 self._check_value(field, hint, values[field])
 
     def _check_value(self, field: str, hint: Any, value: Any) -> bool:
-        origin, arguments = typing.get_origin(hint), typing.get_args(hint)
+        origin = typing.get_origin(hint)
+        arguments = typing.get_args(hint)
         if origin in (Required, NotRequired):
             return self._check_value(field, arguments[0], value)
         if origin is Annotated:
@@ -110,10 +147,13 @@ class Checks:
         if origin in _LISTS or origin in _MAPS:
             return self._check_items(field, hint, value)
         if origin in (typing.Union, types.UnionType) or hint is Any:
-            # A union, such as `pulumi.Input`, may be an output, whose value only a deployment knows.
+            # A union, such as `pulumi.Input`, may be an output, whose value only a
+            # deployment knows.
             return True
         # Values only show the class of a generic type, such as `SshAccess[str]`.
-        fits = isinstance(value, origin or hint) and (hint is not int or not isinstance(value, bool))
+        fits = isinstance(value, origin or hint) and (
+            hint is not int or not isinstance(value, bool)
+        )
         return self.require(field, value, None if fits else describe(hint))
 
     def _check_items(self, field: str, hint: Any, value: Any) -> bool:
@@ -122,14 +162,24 @@ class Checks:
         # A string is a sequence in Python, so reject it first.
         kind = Mapping if typing.get_origin(hint) in _MAPS else Sequence
         if not self.require(
-            field, value, None if isinstance(value, kind) and not isinstance(value, str) else describe(hint)
+            field,
+            value,
+            None
+            if isinstance(value, kind) and not isinstance(value, str)
+            else describe(hint),
         ):
             return False
         if kind is Mapping:
             valid = [self._check_value(field, arguments[0], key) for key in value]
-            valid += [self._check_value(f"{field}[{key!r}]", arguments[1], item) for key, item in value.items()]
+            valid += [
+                self._check_value(f"{field}[{key!r}]", arguments[1], item)
+                for key, item in value.items()
+            ]
         else:
-            valid = [self._check_value(f"{field}[{index}]", arguments[0], item) for index, item in enumerate(value)]
+            valid = [
+                self._check_value(f"{field}[{index}]", arguments[0], item)
+                for index, item in enumerate(value)
+            ]
         return all(valid)
 
 
@@ -157,7 +207,9 @@ def check(owner: str, kind: Any, values: Mapping[str, Any]) -> None:
 def read_hints(kind: Any) -> dict[str, Any]:
     """Return the annotations of the fields, with their rules."""
     # `pulumi.Input` names its own types in strings, which Python looks up in the module of `kind`.
-    return typing.get_type_hints(kind, localns={"Output": pulumi.Output, "T": Any}, include_extras=True)
+    return typing.get_type_hints(
+        kind, localns={"Output": pulumi.Output, "T": Any}, include_extras=True
+    )
 
 
 def describe(hint: Any) -> str:
@@ -167,7 +219,9 @@ def describe(hint: Any) -> str:
         return describe(typing.get_args(hint)[0])
     if origin in (*_LISTS, *_MAPS):
         return "a list" if origin in _LISTS else "a map"
-    return _TYPES.get(hint, f"{'an' if hint.__name__[0] in 'AEIOU' else 'a'} {hint.__name__}")
+    return _TYPES.get(
+        hint, f"{'an' if hint.__name__[0] in 'AEIOU' else 'a'} {hint.__name__}"
+    )
 
 
 def show(value: object) -> str:

@@ -1,7 +1,7 @@
 """Options that several components share. The options of a single component are in its own file.
 
-A field is declared once, with its type and its rule. Where the program reads it from its settings, the key in
-Pulumi.yaml is the field's name in camelCase.
+A field is declared once, with its type and its rule. Where the program reads it from
+its settings, the key in Pulumi.yaml is the field's name in camelCase.
 """
 
 import dataclasses
@@ -37,13 +37,20 @@ class NetworkOptions(inputs.Options):
     location: Annotated[str, validators.location] = "westeurope"
     """The Azure region; fixed once the resource group exists."""
     address_space: Annotated[str, validators.address_space] = "10.80.0.0/16"
-    """The virtual network's IPv4 network. Hosts get its first half. With `subnet_id`, the range of that subnet."""
+    """The virtual network's IPv4 network.
+
+    Hosts get its first half. With `subnet_id`, the range of that subnet.
+    """
     subnet_id: Annotated[str, validators.subnet_id] = ""
-    """The id of an existing subnet for the hosts. No network is created then, and the subnet's owner provides outbound
-    access."""
+    """The id of an existing subnet for the hosts.
+
+    No network is created then, and the subnet's owner provides outbound access.
+    """
     swarm_address_pool: Annotated[str, validators.network] = "10.0.0.0/8"
-    """The IPv4 network that holds the subnets of the swarm's networks. This and the next two are fixed once the swarm
-    runs."""
+    """The IPv4 network that holds the subnets of the swarm's networks.
+
+    This and the next two are fixed once the swarm runs.
+    """
     swarm_subnet_size: Annotated[int, validators.subnet_size] = 24
     """The prefix length of these subnets."""
     data_path_port: Annotated[int, validators.data_path_port] = 4789
@@ -52,13 +59,20 @@ class NetworkOptions(inputs.Options):
     @property
     def host_subnet(self) -> str:
         """The hosts' subnet."""
-        return self.address_space if self.subnet_id else validators.find_host_subnet(self.address_space)
+        return (
+            self.address_space
+            if self.subnet_id
+            else validators.find_host_subnet(self.address_space)
+        )
 
     def list_conflicts(self) -> Iterator[inputs.Conflict]:
         """List a pool without room for a subnet, and an overlap of hosts and swarm."""
-        pool, size = self.swarm_address_pool, self.swarm_subnet_size
+        pool = self.swarm_address_pool
+        size = self.swarm_subnet_size
         if size < int(pool.partition("/")[2]):
-            yield inputs.Conflict("swarm_subnet_size", f"the size of a subnet in {pool}", size)
+            yield inputs.Conflict(
+                "swarm_subnet_size", f"the size of a subnet in {pool}", size
+            )
         elif expected := validators.outside_overlays(self.address_space, pool, size):
             yield inputs.Conflict("address_space", expected, self.address_space)
 
@@ -66,7 +80,10 @@ class NetworkOptions(inputs.Options):
         """List a conflict if the subnet is too small: during a replacement, old and new hosts need an address."""
         bits = int(self.host_subnet.partition("/")[2])
         if 2 ** (32 - bits) < 2 * hosts + _AZURE_ADDRESSES:
-            expected = f"large enough for {hosts} hosts and their replacements in {self.host_subnet}"
+            expected = (
+                f"large enough for {hosts} hosts and their replacements in "
+                f"{self.host_subnet}"
+            )
             yield inputs.Conflict("address_space", expected, self.address_space)
 
 
@@ -84,7 +101,10 @@ class AccessOptions(inputs.Options):
     access: Annotated[str, validators.one_of(*AccessKind)] = AccessKind.JUMP
     """jump, bastion or private."""
     proxy_command: Annotated[str, validators.proxy_command] = ""
-    """A command that connects to a host's SSH, in place of a jump host; %h and %p are replaced. Implies private."""
+    """A command that connects to a host's SSH, in place of a jump host; %h and %p are replaced.
+
+    Implies private.
+    """
     jump_size: Annotated[str, validators.size] = "Standard_B2ats_v2"
     """The jump host's VM size."""
 
@@ -96,17 +116,24 @@ class AccessOptions(inputs.Options):
 
 @dataclasses.dataclass(frozen=True, kw_only=True)
 class HostOptions(inputs.Options):
-    """What all hosts have in common. A change of image, disk, encryption or engine replaces every host."""
+    """What all hosts have in common.
+
+    A change of image, disk, encryption or engine replaces every host.
+    """
 
     host_image: Annotated[str, images.rule] = images.DEBIAN
-    """debian-13, debian-12, ubuntu-24.04 or flatcar, each with or without ':version'; publisher:offer:sku:version; or
-    the id of your own image."""
+    """debian-13, debian-12, ubuntu-24.04 or flatcar, each with or without ':version';
+    publisher:offer:sku:version; or the id of your own image.
+    """
     host_disk_gib: Annotated[int, validators.between(30, 4095)] = 64
     """The size of the OS disk in GiB."""
     host_disk_type: Annotated[str, validators.one_of(*_DISK_TYPES)] = "StandardSSD_LRS"
     """StandardSSD_LRS or Premium_LRS."""
     encryption_at_host: bool = False
-    """Whether hosts encrypt caches and temporary disks. The subscription needs the feature EncryptionAtHost."""
+    """Whether hosts encrypt caches and temporary disks.
+
+    The subscription needs the feature EncryptionAtHost.
+    """
     docker_version: Annotated[str, validators.docker_version] = ""
     """The engine's version from Docker's repository, such as 28.5.1; empty for the distribution's engine."""
     unattended_upgrades: bool = False
@@ -124,23 +151,35 @@ class HostOptions(inputs.Options):
 
     def check_size(self, size: str, image: str = "") -> str | None:
         """Return what is expected in place of a VM size that does not fit the image or the type of disk, or None."""
-        return images.check_size(size, image or self.host_image) or sizes.check_disk(size, self.host_disk_type)
+        return images.check_size(size, image or self.host_image) or sizes.check_disk(
+            size, self.host_disk_type
+        )
 
 
-def list_network_conflicts(network: NetworkOptions, access: AccessOptions) -> Iterator[inputs.Conflict]:
+def list_network_conflicts(
+    network: NetworkOptions, access: AccessOptions
+) -> Iterator[inputs.Conflict]:
     """List why Azure Bastion cannot be in a network."""
     if access.kind is not AccessKind.BASTION:
         return
     if network.subnet_id:
-        expected = "jump or private with an existing subnet, since Azure Bastion needs its own subnet"
+        expected = (
+            "jump or private with an existing subnet, "
+            "since Azure Bastion needs its own subnet"
+        )
         yield inputs.Conflict("access", expected, access.access)
     elif expected_space := validators.room_for_bastion(network.address_space):
         yield inputs.Conflict("address_space", expected_space, network.address_space)
 
 
 def list_lockouts(access: AccessOptions) -> Iterator[inputs.Conflict]:
-    """List why nobody would reach the hosts. Only Azure itself knows no private addresses: mocks and the sandbox do."""
+    """List why nobody would reach the hosts.
+
+    Only Azure itself knows no private addresses: mocks and the sandbox do.
+    """
     if access.kind is AccessKind.PRIVATE or not resources.runs_on_azure():
         return
     if expected := validators.reachable_from(access.operator_networks):
-        yield inputs.Conflict("operator_networks", expected, list(access.operator_networks))
+        yield inputs.Conflict(
+            "operator_networks", expected, list(access.operator_networks)
+        )

@@ -1,6 +1,9 @@
-"""Rules of plain values. Each returns what it expects in place of a value, or None if the value is valid.
+"""Rules of plain values.
 
-The annotations of options and of components' inputs contain them. `inputs.check` checks the type first. Pure.
+Each returns what it expects in place of a value, or None if the value is valid.
+
+The annotations of options and of components' inputs contain them. `inputs.check` checks
+the type first. Pure.
 """
 
 import datetime
@@ -22,21 +25,34 @@ HOST_PORTS = (22, 2377, 4789, 7946, boot.READINESS_PORT)
 _HIGHEST_PORT = 65_535
 _GOSSIP_PORT = 7946
 _NETWORK = re.compile(r"[0-9.]+/[0-9]+")
-_LARGEST_NETWORK_BITS, _SMALLEST_SUBNET_BITS = 8, 29
+_LARGEST_NETWORK_BITS = 8
+_SMALLEST_SUBNET_BITS = 29
 # Azure Bastion needs a /26.
 _BASTION_BITS = 26
 # Swarm takes one subnet after the other from its pool. No environment has more networks than this.
 _MOST_OVERLAY_BITS = 8
-# https://learn.microsoft.com/azure/virtual-network/virtual-networks-faq: multicast, loopback, link-local, Azure's DNS.
+# https://learn.microsoft.com/azure/virtual-network/virtual-networks-faq: multicast,
+# loopback, link-local, Azure's DNS.
 _RESERVED = [
     ipaddress.IPv4Network(text)
-    for text in ("224.0.0.0/4", "255.255.255.255/32", "127.0.0.0/8", "169.254.0.0/16", "168.63.129.16/32")
+    for text in (
+        "224.0.0.0/4",
+        "255.255.255.255/32",
+        "127.0.0.0/8",
+        "169.254.0.0/16",
+        "168.63.129.16/32",
+    )
 ]
-_PRIVATE = [ipaddress.IPv4Network(text) for text in ("10.0.0.0/8", "172.16.0.0/12", "192.168.0.0/16")]
+_PRIVATE = [
+    ipaddress.IPv4Network(text)
+    for text in ("10.0.0.0/8", "172.16.0.0/12", "192.168.0.0/16")
+]
 # RFC 5737: nobody has an address in it, except the sandbox's operator.
 _DOCUMENTATION = ipaddress.IPv4Network("203.0.113.0/24")
 # Azure accepts 50 tags per resource; two are the program's own.
-_MOST_TAGS, _LONGEST_TAG_NAME, _LONGEST_TAG_VALUE = 48, 512, 256
+_MOST_TAGS = 48
+_LONGEST_TAG_NAME = 512
+_LONGEST_TAG_VALUE = 256
 _RESERVED_TAG_NAMES = ("azure", "microsoft", "windows")
 _TAG_NAME = re.compile(r"[^<>%&\\?/]+")
 _LARGEST_USER_DATA = 65_535
@@ -51,52 +67,80 @@ def matches(pattern: str, expected: str) -> Rule:
 
 def between(least: int, most: int) -> Rule:
     """Return the rule that a number lies in a range."""
-    return lambda number: None if least <= int(str(number)) <= most else f"a whole number from {least} to {most}"
+    return lambda number: (
+        None
+        if least <= int(str(number)) <= most
+        else f"a whole number from {least} to {most}"
+    )
 
 
 def at_least(least: int) -> Rule:
     """Return the rule that a number is at least this."""
-    return lambda number: None if int(str(number)) >= least else f"a whole number, {least} or more"
+    return lambda number: (
+        None if int(str(number)) >= least else f"a whole number, {least} or more"
+    )
 
 
 def one_of(*values: object) -> Rule:
     """Return the rule that a value is one of these."""
-    return lambda value: None if value in values else f"one of {', '.join(map(str, values))}"
+    return lambda value: (
+        None if value in values else f"one of {', '.join(map(str, values))}"
+    )
 
 
 def host_name(longest: int = LONGEST_HOST_NAME) -> Rule:
-    """Return the rule for a logical host name. With its generation it becomes a DNS label and a computer name."""
+    """Return the rule for a logical host name.
+
+    With its generation it becomes a DNS label and a computer name.
+    """
     expected = f"lower-case letters, digits and '-', a letter first, at most {longest} characters"
     return matches(rf"(?=.{{1,{longest}}}\Z)[a-z]([a-z0-9-]*[a-z0-9])?", expected)
 
 
 location = matches("[a-z]+[a-z0-9]*", "an Azure region such as 'westeurope'")
-size = matches(r"Standard_[A-Z]+\d+[A-Za-z0-9-]*(_[A-Za-z0-9]+)*", "an Azure size such as 'Standard_B2als_v2'")
+size = matches(
+    r"Standard_[A-Z]+\d+[A-Za-z0-9-]*(_[A-Za-z0-9]+)*",
+    "an Azure size such as 'Standard_B2als_v2'",
+)
 docker_version = matches(
-    r"([0-9]+\.[0-9]+\.[0-9]+)?", "a version of Docker's engine such as '28.5.1', or '' for the distribution's"
+    r"([0-9]+\.[0-9]+\.[0-9]+)?",
+    "a version of Docker's engine such as '28.5.1', or '' for the distribution's",
 )
 subnet_size = between(16, 29)
 zone = matches("[123]?", "'1', '2', '3' or '' for none")
-dns_name = matches("[A-Za-z0-9]([A-Za-z0-9.-]*[A-Za-z0-9])?", "a DNS name such as 'worker-0' or 'worker-0.example.org'")
+dns_name = matches(
+    "[A-Za-z0-9]([A-Za-z0-9.-]*[A-Za-z0-9])?",
+    "a DNS name such as 'worker-0' or 'worker-0.example.org'",
+)
 label = matches(
-    "[A-Za-z0-9]([A-Za-z0-9._/-]*[A-Za-z0-9])?", "letters, digits, '.', '_', '/' and '-', such as 'storage'"
+    "[A-Za-z0-9]([A-Za-z0-9._/-]*[A-Za-z0-9])?",
+    "letters, digits, '.', '_', '/' and '-', such as 'storage'",
 )
 repository = matches(
-    r"[a-z0-9]+((\.|_|__|-+|/)[a-z0-9]+)*", "lower-case words joined by '/', '-', '_' or '.', such as 'shop/web'"
+    r"[a-z0-9]+((\.|_|__|-+|/)[a-z0-9]+)*",
+    "lower-case words joined by '/', '-', '_' or '.', such as 'shop/web'",
 )
 probe_path = matches("/[!-~]*", "a path that begins with '/', such as '/ready'")
-group_name = matches(r"[\w.()-]{0,89}[\w()-]", "at most 90 letters, digits and any of '._()-', no '.' last")
+group_name = matches(
+    r"[\w.()-]{0,89}[\w()-]",
+    "at most 90 letters, digits and any of '._()-', no '.' last",
+)
 registry = matches(
     r"(?=.*[.:])[A-Za-z0-9][A-Za-z0-9.-]*(:[0-9]+)?",
-    "the server of a registry as in the names of its images, such as 'registry.example.org:5000' or 'docker.io'",
+    "the server of a registry as in the names of its images, "
+    "such as 'registry.example.org:5000' or 'docker.io'",
 )
-digest = matches("sha256:[0-9a-f]{64}", "a digest such as 'sha256:…' with 64 hexadecimal digits")
+digest = matches(
+    "sha256:[0-9a-f]{64}", "a digest such as 'sha256:…' with 64 hexadecimal digits"
+)
 stack = matches("[A-Za-z0-9._-]*", "the name of a stack such as 'test'")
 image_with_digest = matches(
-    r".+@sha256:[0-9a-f]{64}", "an image with its digest, such as 'redis:8@sha256:…', since a tag can move"
+    r".+@sha256:[0-9a-f]{64}",
+    "an image with its digest, such as 'redis:8@sha256:…', since a tag can move",
 )
 image_pattern = matches(
-    r"\*|[^/]*[.:*][^/]*/.+", "a pattern of full names such as '*', 'docker.io/*' or 'docker.io/library/redis'"
+    r"\*|[^/]*[.:*][^/]*/.+",
+    "a pattern of full names such as '*', 'docker.io/*' or 'docker.io/library/redis'",
 )
 registry_account = matches("[^:]+:.+", "an account such as 'user:password'")
 registry_name = matches("([a-zA-Z0-9]{5,50})?", "5 to 50 letters and digits")
@@ -104,18 +148,24 @@ vault_name = matches(
     "((?!.*--)[a-zA-Z][a-zA-Z0-9-]{1,22}[a-zA-Z0-9])?",
     "3 to 24 letters, digits and single '-', a letter first, no '-' last",
 )
-secret_name = matches("[a-zA-Z0-9-]{1,127}", "letters, digits and '-', such as 'registry-password'")
-mail_address = matches(r"[^@\s]+@[^@\s]+\.[^@\s]+", "an e-mail address such as 'team@example.org'")
+secret_name = matches(
+    "[a-zA-Z0-9-]{1,127}", "letters, digits and '-', such as 'registry-password'"
+)
+mail_address = matches(
+    r"[^@\s]+@[^@\s]+\.[^@\s]+", "an e-mail address such as 'team@example.org'"
+)
 subnet_id = matches(
     r"(/subscriptions/[0-9a-fA-F-]{36}/resourceGroups/[^/]+/providers/Microsoft\.Network/virtualNetworks/[^/]+/subnets"
     r"/[^/]+)?",
-    "the id of a subnet, /subscriptions/…/resourceGroups/…/providers/Microsoft.Network/virtualNetworks/…/subnets/…",
+    "the id of a subnet, "
+    "/subscriptions/…/resourceGroups/…/providers/Microsoft.Network/virtualNetworks/…/subnets/…",
 )
 
 
 disk_source = matches(
     r"(/subscriptions/[0-9a-fA-F-]{36}/resourceGroups/[^/]+/providers/Microsoft\.Compute/(snapshots|disks)/[^/]+)?",
-    "the id of a snapshot or a disk, /subscriptions/…/resourceGroups/…/providers/Microsoft.Compute/snapshots/…",
+    "the id of a snapshot or a disk, "
+    "/subscriptions/…/resourceGroups/…/providers/Microsoft.Compute/snapshots/…",
 )
 
 
@@ -141,9 +191,15 @@ def at_most(count: int, what: str) -> Callable[[Collection[object]], str | None]
 
 def published_port(port: object) -> str | None:
     """Require a port that hosts do not need themselves."""
-    fits = isinstance(port, int) and 1 <= port <= _HIGHEST_PORT and port not in HOST_PORTS
+    fits = (
+        isinstance(port, int) and 1 <= port <= _HIGHEST_PORT and port not in HOST_PORTS
+    )
     reserved = ", ".join(map(str, HOST_PORTS))
-    return None if fits else f"a port from 1 to {_HIGHEST_PORT} that hosts do not need themselves ({reserved})"
+    return (
+        None
+        if fits
+        else f"a port from 1 to {_HIGHEST_PORT} that hosts do not need themselves ({reserved})"
+    )
 
 
 def data_path_port(port: object) -> str | None:
@@ -166,7 +222,11 @@ def proxy_command(command: str) -> str | None:
 def day(text: str) -> str | None:
     """Require a day of the calendar, or nothing."""
     try:
-        return None if not text or datetime.date.fromisoformat(text).isoformat() == text else _DAY
+        return (
+            None
+            if not text or datetime.date.fromisoformat(text).isoformat() == text
+            else _DAY
+        )
     except ValueError:
         return _DAY
 
@@ -179,8 +239,13 @@ def tags(values: Mapping[str, str]) -> str | None:
     if len(values) > _MOST_TAGS or len({name.lower() for name in values}) < len(values):
         return f"at most {_MOST_TAGS} tags whose names differ in more than case"
     if any(name.lower().startswith(_RESERVED_TAG_NAMES) for name in values):
-        return "tags whose names do not begin with azure, microsoft or windows, which Azure reserves"
-    names = all(_TAG_NAME.fullmatch(name) and len(name) <= _LONGEST_TAG_NAME for name in values)
+        return (
+            "tags whose names do not begin with azure, microsoft or windows, "
+            "which Azure reserves"
+        )
+    names = all(
+        _TAG_NAME.fullmatch(name) and len(name) <= _LONGEST_TAG_NAME for name in values
+    )
     if names and all(len(value) <= _LONGEST_TAG_VALUE for value in values.values()):
         return None
     sizes = f"at most {_LONGEST_TAG_NAME} and values of at most {_LONGEST_TAG_VALUE} characters"
@@ -191,7 +256,9 @@ def certificate(text: str) -> str | None:
     """Require certificates that a client can trust."""
     try:
         # Comments may have other letters.
-        ssl.SSLContext(ssl.PROTOCOL_TLS_CLIENT).load_verify_locations(cadata=text.encode("ascii", "ignore").decode())
+        ssl.SSLContext(ssl.PROTOCOL_TLS_CLIENT).load_verify_locations(
+            cadata=text.encode("ascii", "ignore").decode()
+        )
     except (ValueError, ssl.SSLError):
         return "a certificate that begins with '-----BEGIN CERTIFICATE-----'"
     return None
@@ -204,7 +271,11 @@ def user_data(text: str) -> str | None:
     # Ignition has files as URLs.
     plain = urllib.parse.unquote(text)
     secret = len(_PRIVATE_KEY.findall(plain)) > 1 or _TOKEN.search(plain)
-    return "without join tokens, account keys and private keys other than the host's own" if secret else None
+    return (
+        "without join tokens, account keys and private keys other than the host's own"
+        if secret
+        else None
+    )
 
 
 # ---- networks ----
@@ -234,10 +305,17 @@ def address_space(prefix: str) -> str | None:
 
 def outside_overlays(space: str, pool: str, subnet_size: int) -> str | None:
     """Require an address space that does not overlap with the swarm's own networks."""
-    first, largest = pool.partition("/")[0], ipaddress.IPv4Network(pool).prefixlen
-    overlays = ipaddress.IPv4Network(f"{first}/{max(largest, subnet_size - _MOST_OVERLAY_BITS)}")
+    first = pool.partition("/")[0]
+    largest = ipaddress.IPv4Network(pool).prefixlen
+    overlays = ipaddress.IPv4Network(
+        f"{first}/{max(largest, subnet_size - _MOST_OVERLAY_BITS)}"
+    )
     overlaps = ipaddress.IPv4Network(space).overlaps(overlays)
-    return f"outside {overlays}, where the swarm's overlay networks are" if overlaps else None
+    return (
+        f"outside {overlays}, where the swarm's overlay networks are"
+        if overlaps
+        else None
+    )
 
 
 def operator_network(prefix: str) -> str | None:
@@ -245,22 +323,32 @@ def operator_network(prefix: str) -> str | None:
     if expected := network(prefix):
         return expected
     small = ipaddress.IPv4Network(prefix).prefixlen >= _LARGEST_NETWORK_BITS
-    return None if small else f"a network of /{_LARGEST_NETWORK_BITS} or smaller, not the whole internet"
+    return (
+        None
+        if small
+        else f"a network of /{_LARGEST_NETWORK_BITS} or smaller, not the whole internet"
+    )
 
 
 def disjoint(prefixes: Sequence[str]) -> str | None:
     """Require networks that do not overlap: Azure refuses a security rule in which two do."""
     # In this order, a network that contains others comes right before one of them.
-    for first, second in itertools.pairwise(sorted(map(ipaddress.IPv4Network, prefixes))):
+    for first, second in itertools.pairwise(
+        sorted(map(ipaddress.IPv4Network, prefixes))
+    ):
         if first.overlaps(second):
-            return f"a list of networks that do not overlap, unlike {first} and {second}"
+            return (
+                f"a list of networks that do not overlap, unlike {first} and {second}"
+            )
     return None
 
 
 def list_public_networks(prefixes: Sequence[str]) -> list[str]:
     """List the networks that a key vault's firewall accepts: it refuses private ones."""
     return [
-        prefix for prefix in prefixes if not any(ipaddress.IPv4Network(prefix).overlaps(block) for block in _PRIVATE)
+        prefix
+        for prefix in prefixes
+        if not any(ipaddress.IPv4Network(prefix).overlaps(block) for block in _PRIVATE)
     ]
 
 
@@ -269,7 +357,10 @@ def reachable_from(prefixes: Sequence[str]) -> str | None:
     public = map(ipaddress.IPv4Network, list_public_networks(prefixes))
     if any(not prefix.subnet_of(_DOCUMENTATION) for prefix in public):
         return None
-    return "a list with the public network that you connect from, or nobody reaches the hosts on Azure"
+    return (
+        "a list with the public network that you connect from, "
+        "or nobody reaches the hosts on Azure"
+    )
 
 
 def allow_own_address(stack: str) -> str:
@@ -283,13 +374,20 @@ def find_host_subnet(space: str) -> str:
 
 
 def find_last_address(subnet: str) -> str:
-    """Return the last address of a subnet that Azure does not keep. It assigns addresses from the first one on."""
+    """Return the last address of a subnet that Azure does not keep.
+
+    It assigns addresses from the first one on.
+    """
     return str(ipaddress.IPv4Network(subnet)[-2])
 
 
 def find_bastion_subnet(space: str) -> str:
     """Return the last /26 of an address space, where Azure Bastion is."""
-    last = int(ipaddress.IPv4Network(space).broadcast_address) + 1 - 2 ** (32 - _BASTION_BITS)
+    last = (
+        int(ipaddress.IPv4Network(space).broadcast_address)
+        + 1
+        - 2 ** (32 - _BASTION_BITS)
+    )
     return f"{ipaddress.IPv4Address(last)}/{_BASTION_BITS}"
 
 
@@ -299,5 +397,8 @@ def room_for_bastion(space: str) -> str | None:
     return (
         None
         if fits
-        else f"larger than a /{_BASTION_BITS}, since Azure Bastion needs a /{_BASTION_BITS} in its second half"
+        else (
+            f"larger than a /{_BASTION_BITS}, since Azure Bastion needs a "
+            f"/{_BASTION_BITS} in its second half"
+        )
     )

@@ -1,7 +1,8 @@
 """The addresses that the sandbox assigns: public ones from its own block, private ones from a subnet.
 
-A subnet has the range that the program requests, unless another network on this machine uses it. Then the subnet has
-another range of the same size, recorded as a fact; only `range_of` and `translate` deal with the difference.
+A subnet has the range that the program requests, unless another network on this machine
+uses it. Then the subnet has another range of the same size, recorded as a fact; only
+`range_of` and `translate` deal with the difference.
 """
 
 import ipaddress
@@ -14,20 +15,31 @@ from sandbox.store import Record, Store
 
 # Azure reserves the first four addresses of a subnet and the last one.
 _RESERVED = 4
-# Outside the ranges that Docker assigns by itself: 172.17.0.0 and up to bridges, 10.0.0.0 and up to overlay networks.
-_SPARE = tuple(ipaddress.IPv4Network(space) for space in ("172.16.0.0/12", "10.128.0.0/9", "192.168.0.0/16"))
+# Outside the ranges that Docker assigns by itself: 172.17.0.0 and up to bridges,
+# 10.0.0.0 and up to overlay networks.
+_SPARE = tuple(
+    ipaddress.IPv4Network(space)
+    for space in ("172.16.0.0/12", "10.128.0.0/9", "192.168.0.0/16")
+)
 ROUTES = pathlib.Path("/proc/net/route")
 
 
 def take_public(store: Store, block: str, record: Record) -> str:
-    """Return a resource's address, or the lowest free one of a block. `block` is its first three octets."""
+    """Return a resource's address, or the lowest free one of a block.
+
+    `block` is its first three octets.
+    """
     if "address" in record.facts:
         return str(record.facts["address"])
     taken = {record.facts.get("address") for record in store.list_all()}
     for address in (f"{block}.{number}" for number in range(4, 255)):
         if address not in taken:
             return address
-    raise arm.ArmError(400, "PublicIPCountLimitReached", "Cannot create more than 251 public IP addresses.")
+    raise arm.ArmError(
+        400,
+        "PublicIPCountLimitReached",
+        "Cannot create more than 251 public IP addresses.",
+    )
 
 
 def take_private(subnet: Record, taken: Collection[str]) -> str:
@@ -42,7 +54,9 @@ def take_private(subnet: Record, taken: Collection[str]) -> str:
 
 def range_of(subnet: Record) -> ipaddress.IPv4Network:
     """Return the range of a subnet on this machine."""
-    return ipaddress.IPv4Network(subnet.facts.get("range", subnet.inputs["addressPrefix"]))
+    return ipaddress.IPv4Network(
+        subnet.facts.get("range", subnet.inputs["addressPrefix"])
+    )
 
 
 def gateway_of(subnet: Record) -> str:
@@ -52,13 +66,16 @@ def gateway_of(subnet: Record) -> str:
 
 def translate(subnet: Record, sources: Iterable[str]) -> list[str]:
     """Return the sources of a security rule with the subnet's requested range replaced by its actual one."""
-    requested, actual = ipaddress.IPv4Network(subnet.inputs["addressPrefix"]), range_of(subnet)
+    requested = ipaddress.IPv4Network(subnet.inputs["addressPrefix"])
+    actual = range_of(subnet)
     if requested == actual:
         return list(sources)
     translated: list[str] = []
     for source in sources:
         # Service tags and * have no range.
-        network = ipaddress.IPv4Network(source, strict=False) if source[0].isdigit() else None
+        network = (
+            ipaddress.IPv4Network(source, strict=False) if source[0].isdigit() else None
+        )
         if network is not None and network.subnet_of(requested):
             offset = int(network.network_address) - int(requested.network_address)
             translated.append(f"{actual.network_address + offset}/{network.prefixlen}")
@@ -71,12 +88,17 @@ def translate(subnet: Record, sources: Iterable[str]) -> list[str]:
 
 def list_ranges(prefix: str) -> Iterator[str]:
     """List the ranges that a subnet can have on this machine: the requested one if it is free, then unrouted ones."""
-    requested, routes = ipaddress.IPv4Network(prefix), list(_list_routes())
+    requested = ipaddress.IPv4Network(prefix)
+    routes = list(_list_routes())
     # A wider route, such as a VPN's to all of 10.0.0.0/8, does not conflict: the narrower one wins.
     if not any(route.subnet_of(requested) for route in routes):
         yield prefix
     for space in _SPARE:
-        for network in space.subnets(new_prefix=requested.prefixlen) if requested.prefixlen >= space.prefixlen else ():
+        for network in (
+            space.subnets(new_prefix=requested.prefixlen)
+            if requested.prefixlen >= space.prefixlen
+            else ()
+        ):
             if not any(route.overlaps(network) for route in routes):
                 yield str(network)
 
@@ -84,8 +106,13 @@ def list_ranges(prefix: str) -> Iterator[str]:
 def _list_routes() -> Iterator[ipaddress.IPv4Network]:
     """List the networks that this machine has a route to, except the default route."""
     for line in ROUTES.read_text(encoding="ascii").splitlines()[1:]:
-        _interface, destination, _gateway, _flags, _count, _use, _metric, mask, *_ = line.split()
+        _interface, destination, _gateway, _flags, _count, _use, _metric, mask, *_ = (
+            line.split()
+        )
         # The kernel prints both in the byte order of its memory.
-        address, bits = (int.from_bytes(bytes.fromhex(column), "little") for column in (destination, mask))
+        address, bits = (
+            int.from_bytes(bytes.fromhex(column), "little")
+            for column in (destination, mask)
+        )
         if bits:
             yield ipaddress.IPv4Network((address, bits.bit_count()))

@@ -25,7 +25,10 @@ GROUP_PATH = f"/subscriptions/{SUBSCRIPTION}/resourceGroups/{{resourceGroupName}
 # How many days a deleted resource of a type keeps its name
 # (https://learn.microsoft.com/azure/key-vault/general/soft-delete-overview,
 # https://learn.microsoft.com/rest/api/loganalytics/workspaces/delete).
-_KEPT_DAYS = {"azure-native:keyvault:Vault": 90, "azure-native:operationalinsights:Workspace": 14}
+_KEPT_DAYS = {
+    "azure-native:keyvault:Vault": 90,
+    "azure-native:operationalinsights:Workspace": 14,
+}
 _GROUP_ID = re.compile(r"/subscriptions/[^/]+/resourceGroups/([^/]+)", re.IGNORECASE)
 
 
@@ -34,7 +37,9 @@ class ArmError(kit.ResourceError):
 
     def __init__(self, status: int, code: str, message: str) -> None:
         super().__init__(f'Status={status} Code="{code}" Message="{message}"')
-        self.status, self.code, self.message = status, code, message
+        self.status = status
+        self.code = code
+        self.message = message
 
 
 def string(description: str, *, required: bool = False) -> kit.Property:
@@ -59,8 +64,8 @@ def tracked_resource(name_input: str) -> dict[str, kit.Property]:
 class ArmType(azure_native.AzureNativeType):
     """A type of Azure Resource Manager.
 
-    `validate`, `allocate`, `defaults`, `describe` and `in_use` give Azure's answers; `provision` and `deprovision`
-    create and remove what runs in Docker.
+    `validate`, `allocate`, `defaults`, `describe` and `in_use` give Azure's answers;
+    `provision` and `deprovision` create and remove what runs in Docker.
     """
 
     # True if the resource needs a network or container.
@@ -69,11 +74,14 @@ class ArmType(azure_native.AzureNativeType):
     covered_values: ClassVar[Mapping[str, Any]] = {}
     # What Azure adds to a request that leaves it out.
     defaults: ClassVar[Mapping[str, Any]] = {}
-    # The path `object.property` of a secret, which Azure does not return. The store does not hold it.
+    # The path `object.property` of a secret, which Azure does not return. The store
+    # does not hold it.
     secret: ClassVar[str] = ""
-    # How Azure refuses a name that somebody else has, if it must be unique in all of Azure: as `in_use`, with {name}.
+    # How Azure refuses a name that somebody else has, if it must be unique in all of
+    # Azure: as `in_use`, with {name}.
     taken: ClassVar[tuple[int, str, str] | None] = None
-    # How Azure refuses to delete a resource that others use: status, code and message, with {id}, {name} and {user}.
+    # How Azure refuses to delete a resource that others use: status, code and message,
+    # with {id}, {name} and {user}.
     in_use: ClassVar[tuple[int, str, str] | None] = None
     outputs: ClassVar[Mapping[str, kit.Property]] = {
         "name": string("The name."),
@@ -91,7 +99,9 @@ class ArmType(azure_native.AzureNativeType):
         """Refuse properties and values that the sandbox does not cover."""
         checked = super().check(inputs, old_inputs)
         failures = [
-            kit.CheckFailure(key, f"the sandbox covers {key}: {value!r} only; got {inputs[key]!r}")
+            kit.CheckFailure(
+                key, f"the sandbox covers {key}: {value!r} only; got {inputs[key]!r}"
+            )
             for key, value in self.covered_values.items()
             if key in inputs and inputs[key] not in (value, kit.UNKNOWN)
         ]
@@ -101,24 +111,39 @@ class ArmType(azure_native.AzureNativeType):
         """Return the recorded resource, or None if its network or container is gone."""
         authorize("GET", resource_id)
         record = self._store.find(resource_id)
-        return self._answer(record) if record is not None and await self.exists(record) else None
+        return (
+            self._answer(record)
+            if record is not None and await self.exists(record)
+            else None
+        )
 
     async def put(self, resource_id: str, inputs: kit.Plain) -> kit.Plain:
         """Record, provision and connect the resource."""
         authorize("PUT", resource_id, rights.list_links(resource_id, inputs))
-        group, known = group_of(resource_id), self._store.find(resource_id)
-        if self.token != GROUP_TOKEN and not any(record.token == GROUP_TOKEN for record in self._store.list_in(group)):
-            raise ArmError(404, "ResourceGroupNotFound", f"Resource group '{group}' could not be found.")
+        group = group_of(resource_id)
+        known = self._store.find(resource_id)
+        if self.token != GROUP_TOKEN and not any(
+            record.token == GROUP_TOKEN for record in self._store.list_in(group)
+        ):
+            raise ArmError(
+                404,
+                "ResourceGroupNotFound",
+                f"Resource group '{group}' could not be found.",
+            )
         old = known if known is not None and await self.exists(known) else None
         inputs = {**self.defaults, **inputs}
         # One transaction, or the plugin of another stack could take the same address.
         with self._store.transaction() as records:
             # A resource whose container was lost keeps its address when it is created again.
             facts = known.facts if known is not None else {}
-            record = Record(resource_id, self.token, group, self._without_secret(inputs), facts)
+            record = Record(
+                resource_id, self.token, group, self._without_secret(inputs), facts
+            )
             self._refuse_taken_name(record)
             self.validate(record, inputs, old)
-            record = dataclasses.replace(record, facts={**facts, **self.allocate(record, inputs)})
+            record = dataclasses.replace(
+                record, facts={**facts, **self.allocate(record, inputs)}
+            )
             records[record.id.lower()] = record
         await self._provision(record, inputs, old)
         answer = self._answer(record)
@@ -127,14 +152,19 @@ class ArmType(azure_native.AzureNativeType):
             _poll(record.id)
         except (kit.ResourceError, asyncio.CancelledError) as error:
             reason = str(error) or "The operation was interrupted."
-            raise kit.InitializationFailed(reason, resource_id=record.id, outputs=answer) from error
+            raise kit.InitializationFailed(
+                reason, resource_id=record.id, outputs=answer
+            ) from error
         return answer
 
-    async def _provision(self, record: Record, inputs: kit.Plain, old: Record | None) -> None:
+    async def _provision(
+        self, record: Record, inputs: kit.Plain, old: Record | None
+    ) -> None:
         try:
             await self.provision(record, inputs, old)
         except (kit.ResourceError, asyncio.CancelledError):
-            # Pulumi does not record a failed create, so the next `up` must not find the resource here.
+            # Pulumi does not record a failed create, so the next `up` must not find the
+            # resource here.
             if old is None:
                 self._store.remove(record.id)
                 await self.deprovision(record)
@@ -157,30 +187,54 @@ class ArmType(azure_native.AzureNativeType):
     def forget(self, record: Record) -> None:
         """Remove the record of a deleted resource, which may keep its name for some time."""
         if record.token in _KEPT_DAYS:
-            end = datetime.datetime.now(datetime.UTC) + datetime.timedelta(_KEPT_DAYS[record.token])
-            self._deleted.put(dataclasses.replace(record, facts={"until": end.isoformat()}))
+            end = datetime.datetime.now(datetime.UTC) + datetime.timedelta(
+                _KEPT_DAYS[record.token]
+            )
+            self._deleted.put(
+                dataclasses.replace(record, facts={"until": end.isoformat()})
+            )
         self._store.remove(record.id)
 
     def find_deleted(self, record: Record) -> Record | None:
         """Return a deleted resource that keeps the name of a new one, or None."""
         now = datetime.datetime.now(datetime.UTC).isoformat()
-        kept = [deleted for deleted in self._deleted.list_of(record.token) if deleted.facts["until"] > now]
-        return next((deleted for deleted in kept if deleted.name.lower() == record.name.lower()), None)
+        kept = [
+            deleted
+            for deleted in self._deleted.list_of(record.token)
+            if deleted.facts["until"] > now
+        ]
+        return next(
+            (
+                deleted
+                for deleted in kept
+                if deleted.name.lower() == record.name.lower()
+            ),
+            None,
+        )
 
     def _refuse_taken_name(self, record: Record) -> None:
         """Raise an `ArmError` if another resource has a name that must be unique in all of Azure."""
-        others = [other for other in self._store.list_of(record.token) if other.id.lower() != record.id.lower()]
-        if self.taken is not None and any(other.name.lower() == record.name.lower() for other in others):
+        others = [
+            other
+            for other in self._store.list_of(record.token)
+            if other.id.lower() != record.id.lower()
+        ]
+        if self.taken is not None and any(
+            other.name.lower() == record.name.lower() for other in others
+        ):
             status, code, message = self.taken
             raise ArmError(status, code, message.format(name=record.name))
 
     def _refuse_locked(self, record: Record) -> None:
         """Raise an `ArmError` if a lock is on the resource, its group or, for a group, a resource in it."""
-        for lock in self._store.list_of(LOCK_TOKEN) if record.token != LOCK_TOKEN else ():
+        for lock in (
+            self._store.list_of(LOCK_TOKEN) if record.token != LOCK_TOKEN else ()
+        ):
             scope = lock.inputs["scope"]
             if refers(record.id, scope) or refers(scope, record.id):
                 text = (
-                    f"The scope '{record.id}' cannot perform delete operation because following scope(s) are locked: "
+                    f"The scope '{record.id}' cannot perform delete operation because "
+                    "following scope(s) are locked: "
                     f"'{scope}'. Please remove the lock and try again."
                 )
                 raise ArmError(409, "ScopeLocked", text)
@@ -190,10 +244,16 @@ class ArmType(azure_native.AzureNativeType):
         return self._store.list_of(self.token)
 
     def require(self, resource_id: str) -> Record:
-        """Return the record that another resource refers to. Raise an `ArmError` if it does not exist."""
+        """Return the record that another resource refers to.
+
+        Raise an `ArmError` if it does not exist.
+        """
         record = self._store.find(resource_id)
         if record is None:
-            text = f"Resource {resource_id} was not found. Please make sure that the referenced resource exists."
+            text = (
+                f"Resource {resource_id} was not found. "
+                "Please make sure that the referenced resource exists."
+            )
             raise ArmError(404, "InvalidResourceReference", text)
         return record
 
@@ -202,35 +262,54 @@ class ArmType(azure_native.AzureNativeType):
         return [
             record
             for record in self._store.list_all()
-            if record.id.lower() != resource_id.lower() and refers(record.inputs, resource_id)
+            if record.id.lower() != resource_id.lower()
+            and refers(record.inputs, resource_id)
         ]
 
     def _answer(self, record: Record) -> kit.Plain:
         """Return what was sent, with what Azure adds to it."""
-        below = self.path.partition("/providers/")[2] or "Microsoft.Resources/resourceGroups"
+        below = (
+            self.path.partition("/providers/")[2]
+            or "Microsoft.Resources/resourceGroups"
+        )
         namespace, *segments = below.split("/")
         azure_type = "/".join([namespace, *segments[::2]])
-        common = {"name": record.name, "type": azure_type, "provisioningState": "Succeeded"}
+        common = {
+            "name": record.name,
+            "type": azure_type,
+            "provisioningState": "Succeeded",
+        }
         return {**record.inputs, **common, **self.describe(record)}
 
     def _without_secret(self, inputs: kit.Plain) -> kit.Plain:
         outer, _, inner = self.secret.partition(".")
         if not inner:
             return inputs
-        return {**inputs, outer: {key: value for key, value in inputs[outer].items() if key != inner}}
+        return {
+            **inputs,
+            outer: {key: value for key, value in inputs[outer].items() if key != inner},
+        }
 
     def describe(self, record: Record) -> kit.Plain:
         """Return what Azure adds for this type, such as an address or the resources that use this one."""
         return {}
 
     def validate(self, record: Record, inputs: kit.Plain, old: Record | None) -> None:
-        """Raise an `ArmError` if Azure would refuse the request. `old` is the record before an update."""
+        """Raise an `ArmError` if Azure would refuse the request.
+
+        `old` is the record before an update.
+        """
 
     def allocate(self, record: Record, inputs: kit.Plain) -> kit.Plain:
-        """Return the facts that the sandbox assigns, such as an address. The store is locked meanwhile."""
+        """Return the facts that the sandbox assigns, such as an address.
+
+        The store is locked meanwhile.
+        """
         return {}
 
-    async def provision(self, record: Record, inputs: kit.Plain, old: Record | None) -> None:
+    async def provision(
+        self, record: Record, inputs: kit.Plain, old: Record | None
+    ) -> None:
         """Create the network or container, or change it if `old` is given. May be repeated."""
 
     async def exists(self, record: Record) -> bool:
@@ -242,7 +321,11 @@ class ArmType(azure_native.AzureNativeType):
         users = self.users_of(record.id)
         if self.in_use is not None and users:
             status, code, message = self.in_use
-            raise ArmError(status, code, message.format(id=record.id, name=record.name, user=users[0].id))
+            raise ArmError(
+                status,
+                code,
+                message.format(id=record.id, name=record.name, user=users[0].id),
+            )
 
     async def deprovision(self, record: Record) -> None:
         """Remove the network or container."""
@@ -256,7 +339,8 @@ def authorize(method: str, path: str, links: Iterable[str] = ()) -> None:
     action = rights.find_action(method, path)
     if not rights.is_allowed(action):
         text = (
-            f"{client} does not have authorization to perform action '{action}' over scope '{path}' or the scope is "
+            f"{client} does not have authorization to perform action '{action}' over "
+            f"scope '{path}' or the scope is "
             "invalid. If access was recently granted, please refresh your credentials."
         )
         raise ArmError(403, "AuthorizationFailed", text)
@@ -264,8 +348,10 @@ def authorize(method: str, path: str, links: Iterable[str] = ()) -> None:
         linked_action = rights.find_action("POST", link)
         if not rights.is_allowed(linked_action):
             text = (
-                f"{client} has permission to perform action '{action}' on scope '{path}'; however, it does not have "
-                f"permission to perform action(s) '{linked_action}' on the linked scope(s) '{link.rpartition('/')[0]}' "
+                f"{client} has permission to perform action '{action}' on scope "
+                f"'{path}'; however, it does not have "
+                f"permission to perform action(s) '{linked_action}' on the linked "
+                f"scope(s) '{link.rpartition('/')[0]}' "
                 "(respectively) or the linked scope(s) are invalid."
             )
             raise ArmError(403, "LinkedAuthorizationFailed", text)
@@ -281,7 +367,9 @@ def group_of(resource_id: str) -> str:
     """Return the name of the resource group in an id. Raise an `ArmError` if there is none."""
     match = _GROUP_ID.match(resource_id)
     if match is None:
-        raise ArmError(400, "InvalidScope", f"The id '{resource_id}' is not in a resource group.")
+        raise ArmError(
+            400, "InvalidScope", f"The id '{resource_id}' is not in a resource group."
+        )
     return match[1]
 
 
@@ -291,7 +379,9 @@ def refers(value: Any, resource_id: str) -> bool:
         return any(refers(item, resource_id) for item in value.values())
     if isinstance(value, list):
         return any(refers(item, resource_id) for item in value)
-    return isinstance(value, str) and f"{value.lower()}/".startswith(f"{resource_id.lower()}/")
+    return isinstance(value, str) and f"{value.lower()}/".startswith(
+        f"{resource_id.lower()}/"
+    )
 
 
 def id_of(reference: Any) -> str:
@@ -301,7 +391,9 @@ def id_of(reference: Any) -> str:
 
 def find_change(old: kit.Plain, new: kit.Plain, paths: Iterable[str]) -> str | None:
     """Return the first dotted path at which two inputs differ, or None."""
-    return next((path for path in paths if look_up(old, path) != look_up(new, path)), None)
+    return next(
+        (path for path in paths if look_up(old, path) != look_up(new, path)), None
+    )
 
 
 def look_up(values: Any, path: str) -> Any:

@@ -1,7 +1,7 @@
 """What the plugin azure-native does for every type: which changes replace, what it sends, and what a refresh finds.
 
-These are the rules of version 3, read in its source (docs/azure.md says what that proves). Azure's answers to
-the requests are in `sandbox/arm.py` and `sandbox/types/`.
+These are the rules of version 3, read in its source (docs/azure.md says what that
+proves). Azure's answers to the requests are in `sandbox/arm.py` and `sandbox/types/`.
 """
 
 import abc
@@ -12,8 +12,8 @@ from typing import Any, ClassVar
 
 from azure_swarm.providers import kit
 
-# The properties that replace a resource although they are not in its URL. A change of any other one is sent as an
-# update, which Azure may refuse.
+# The properties that replace a resource although they are not in its URL. A change of
+# any other one is sent as an update, which Azure may refuse.
 _REPLACING: Mapping[str, frozenset[str]] = {
     **dict.fromkeys(
         (
@@ -30,12 +30,17 @@ _REPLACING: Mapping[str, frozenset[str]] = {
         ),
         frozenset({"location"}),
     ),
-    "azure-native:network:PublicIPAddress": frozenset({"location", "publicIPAddressVersion", "sku"}),
+    "azure-native:network:PublicIPAddress": frozenset(
+        {"location", "publicIPAddressVersion", "sku"}
+    ),
 }
 
 
 class AzureNativeType(kit.ResourceType):
-    """A resource type of the plugin. `get`, `put` and `remove` are the requests that it sends to Azure."""
+    """A resource type of the plugin.
+
+    `get`, `put` and `remove` are the requests that it sends to Azure.
+    """
 
     description = "Documented by azure-native."
     # The resource's id; inputs in braces are replaced.
@@ -51,7 +56,10 @@ class AzureNativeType(kit.ResourceType):
 
     @abc.abstractmethod
     async def put(self, resource_id: str, inputs: kit.Plain) -> kit.Plain:
-        """Create or update the resource, and return it as Azure describes it. Raise an `ArmError`."""
+        """Create or update the resource, and return it as Azure describes it.
+
+        Raise an `ArmError`.
+        """
 
     @abc.abstractmethod
     async def remove(self, resource_id: str) -> None:
@@ -59,10 +67,15 @@ class AzureNativeType(kit.ResourceType):
 
     def diff(self, state: kit.Plain, inputs: kit.Plain) -> dict[str, kit.Change]:
         """Compare the inputs in the state with the program's."""
-        replacing = {*re.findall(r"{(\w+)}", self.path), *_REPLACING.get(self.token, ())}
+        replacing = {
+            *re.findall(r"{(\w+)}", self.path),
+            *_REPLACING.get(self.token, ()),
+        }
         changes = super().diff(state, inputs)
         return {
-            path: dataclasses.replace(change, replace=re.split(r"[.[]", path)[0] in replacing)
+            path: dataclasses.replace(
+                change, replace=re.split(r"[.[]", path)[0] in replacing
+            )
             for path, change in changes.items()
         }
 
@@ -71,33 +84,61 @@ class AzureNativeType(kit.ResourceType):
         return True
 
     def predict_update(self, state: kit.Plain, inputs: kit.Plain) -> kit.Plain:
-        """Return the outputs that never change. In a preview, the plugin knows no others of a resource that changes."""
-        return {**dict.fromkeys(self.outputs, kit.UNKNOWN), **{key: state.get(key) for key in ("name", "location")}}
+        """Return the outputs that never change.
+
+        In a preview, the plugin knows no others of a resource that changes.
+        """
+        return {
+            **dict.fromkeys(self.outputs, kit.UNKNOWN),
+            **{key: state.get(key) for key in ("name", "location")},
+        }
 
     async def create(self, context: kit.Context, inputs: kit.Plain) -> kit.CreateResult:
         """Create a resource that does not exist yet."""
         resource_id = self.make_id(inputs)
         if await self.get(resource_id) is not None:
-            raise kit.ResourceError(f"cannot create already existing resource '{resource_id}'")
-        return kit.CreateResult(resource_id, await self.put(resource_id, _resolve(inputs, resource_id)))
+            raise kit.ResourceError(
+                f"cannot create already existing resource '{resource_id}'"
+            )
+        return kit.CreateResult(
+            resource_id, await self.put(resource_id, _resolve(inputs, resource_id))
+        )
 
-    async def read(self, context: kit.Context, resource_id: str, state: kit.Plain) -> kit.ReadResult | None:
+    async def read(
+        self, context: kit.Context, resource_id: str, state: kit.Plain
+    ) -> kit.ReadResult | None:
         """Return the resource, or None if it is gone.
 
-        What differs from the last answer has changed on Azure, so it becomes an input, also if the program never set
-        it. What was there before may be a default, and does not.
+        What differs from the last answer has changed on Azure, so it becomes an input,
+        also if the program never set it. What was there before may be a default, and
+        does not.
         """
         answer = await self.get(resource_id)
         if answer is None:
             return None
-        found, known = ({key: values[key] for key in self.inputs if key in values} for values in (answer, state))
-        return kit.ReadResult(resource_id, answer, _apply(context.inputs, known, found) if state else found)
+        found, known = (
+            {key: values[key] for key in self.inputs if key in values}
+            for values in (answer, state)
+        )
+        return kit.ReadResult(
+            resource_id,
+            answer,
+            _apply(context.inputs, known, found) if state else found,
+        )
 
-    async def update(self, context: kit.Context, resource_id: str, state: kit.Plain, inputs: kit.Plain) -> kit.Plain:
+    async def update(
+        self,
+        context: kit.Context,
+        resource_id: str,
+        state: kit.Plain,
+        inputs: kit.Plain,
+    ) -> kit.Plain:
         """Update the resource in place. Properties that are no longer inputs are not sent."""
         return await self.put(resource_id, _resolve(inputs, resource_id))
 
-    async def delete(self, context: kit.Context, resource_id: str, state: kit.Plain) -> None:
+    async def delete(
+        self, context: kit.Context, resource_id: str, state: kit.Plain
+    ) -> None:
         """Delete the resource."""
         await self.remove(resource_id)
 
@@ -108,15 +149,30 @@ def _resolve(value: Any, resource_id: str) -> Any:
         return {key: _resolve(item, resource_id) for key, item in value.items()}
     if isinstance(value, list):
         return [_resolve(item, resource_id) for item in value]
-    return resource_id + value.removeprefix("$self") if isinstance(value, str) and value.startswith("$self/") else value
+    return (
+        resource_id + value.removeprefix("$self")
+        if isinstance(value, str) and value.startswith("$self/")
+        else value
+    )
 
 
 def _apply(inputs: Any, known: Any, found: Any) -> Any:
     """Return inputs with the changes between two answers."""
     if isinstance(inputs, dict) and isinstance(known, dict) and isinstance(found, dict):
-        kept = {key: value for key, value in inputs.items() if key in found or key not in known}
-        changed = {key: value for key, value in found.items() if key not in known or known[key] != value}
-        return kept | {key: _apply(inputs.get(key), known.get(key), value) for key, value in changed.items()}
+        kept = {
+            key: value
+            for key, value in inputs.items()
+            if key in found or key not in known
+        }
+        changed = {
+            key: value
+            for key, value in found.items()
+            if key not in known or known[key] != value
+        }
+        return kept | {
+            key: _apply(inputs.get(key), known.get(key), value)
+            for key, value in changed.items()
+        }
     if isinstance(inputs, list) and isinstance(known, list) and isinstance(found, list):
         both = [_apply(*items) for items in zip(inputs, known, found, strict=False)]
         return both + found[len(both) :]

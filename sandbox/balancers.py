@@ -1,11 +1,13 @@
 """Public addresses and load balancers as a configuration of haproxy; pure.
 
-One haproxy, in this machine's network namespace, serves a whole sandbox. It forwards TCP, uses the load balancer's
-probes, and neither retries nor redispatches, so it is never more forgiving than Azure. Hosts see clients at
-203.0.113.10 and probes at 168.63.129.16, as the rules of security groups expect.
+One haproxy, in this machine's network namespace, serves a whole sandbox. It forwards
+TCP, uses the load balancer's probes, and neither retries nor redispatches, so it is
+never more forgiving than Azure. Hosts see clients at 203.0.113.10 and probes at
+168.63.129.16, as the rules of security groups expect.
 
-A public address is in 127.0.0.0/8. haproxy listens there on a shifted port, and this machine translates its own packets
-to the real port, so a server of the user's that listens on 0.0.0.0:22 or 0.0.0.0:80 does not conflict.
+A public address is in 127.0.0.0/8. haproxy listens there on a shifted port, and this
+machine translates its own packets to the real port, so a server of the user's that
+listens on 0.0.0.0:22 or 0.0.0.0:80 does not conflict.
 """
 
 import dataclasses
@@ -58,7 +60,9 @@ class Probe:
 
 @dataclasses.dataclass(frozen=True)
 class Forward:
-    """Connections to an address and port, distributed over `targets` by 5-tuple. The name is unique.
+    """Connections to an address and port, distributed over `targets` by 5-tuple.
+
+    The name is unique.
 
     `targets` are pairs of a name and an address; all are reached at `target_port`.
     """
@@ -82,8 +86,15 @@ def listen_port(port: int) -> int:
 
 def render_haproxy(forwards: Iterable[Forward]) -> str:
     """Return the configuration. Its description, which haproxy reports, is a hash of the rest."""
-    text = _HEAD + "".join(_render(forward) for forward in sorted(forwards, key=lambda forward: forward.name))
-    return text.replace("global\n", f"global\n  description {hashlib.sha256(text.encode()).hexdigest()}\n", 1)
+    text = _HEAD + "".join(
+        _render(forward)
+        for forward in sorted(forwards, key=lambda forward: forward.name)
+    )
+    return text.replace(
+        "global\n",
+        f"global\n  description {hashlib.sha256(text.encode()).hexdigest()}\n",
+        1,
+    )
 
 
 def _render(forward: Forward) -> str:
@@ -107,16 +118,25 @@ def _render(forward: Forward) -> str:
         probe = forward.probe
         lines.append(f"backend {forward.name}-probe")
         if probe.path:
-            lines += [f"  option httpchk GET {probe.path}", "  http-check expect status 200"]
-        # Azure takes a host out after `threshold` bad probes in a row, and in after as many good ones:
-        # https://learn.microsoft.com/azure/load-balancer/whats-new (known issues: probeThreshold).
-        # By its page about probes, an HTTP answer may count at once. The product must also bear the slower way.
-        # A probe without an answer is bad when the next one is due, or after 30 s:
+            lines += [
+                f"  option httpchk GET {probe.path}",
+                "  http-check expect status 200",
+            ]
+        # Azure takes a host out after `threshold` bad probes in a row, and in after as
+        # many good ones: https://learn.microsoft.com/azure/load-balancer/whats-new
+        # (known issues: probeThreshold). By its page about probes, an HTTP answer may
+        # count at once. The product must also bear the slower way. A probe without an
+        # answer is bad when the next one is due, or after 30 s:
         # https://learn.microsoft.com/azure/load-balancer/load-balancer-custom-probe-overview
         lines.append(f"  timeout check {min(probe.seconds, _LONGEST_PROBE)}s")
         count = f"fall {probe.threshold} rise {probe.threshold}"
-        check = f"source {packet_filter.PROBE_ADDRESS} check inter {probe.seconds}s {count}"
-        lines += [f"  server {name} {address}:{probe.port} {check}" for name, address in forward.targets]
+        check = (
+            f"source {packet_filter.PROBE_ADDRESS} check inter {probe.seconds}s {count}"
+        )
+        lines += [
+            f"  server {name} {address}:{probe.port} {check}"
+            for name, address in forward.targets
+        ]
     return "\n".join(lines) + "\n"
 
 
@@ -125,9 +145,10 @@ def render_reload(forwards: Sequence[Forward]) -> str:
 
     haproxy misses the signal to reload while it starts, so the script repeats it.
 
-    haproxy assumes that a server is up until a probe fails; Azure sends a host nothing until a probe succeeds. So the
-    script carries the state of known servers over the reload, and new ones start as down. The columns are those of
-    `show servers state` (version 1): backend 2, server 4, address 5, operational state 6, port 19.
+    haproxy assumes that a server is up until a probe fails; Azure sends a host nothing
+    until a probe succeeds. So the script carries the state of known servers over the
+    reload, and new ones start as down. The columns are those of `show servers state`
+    (version 1): backend 2, server 4, address 5, operational state 6, port 19.
     """
     servers = "\n".join(
         f"{forward.name}-probe {name} {address} {forward.probe.port}"
@@ -135,18 +156,21 @@ def render_reload(forwards: Sequence[Forward]) -> str:
         if forward.probe is not None
         for name, address in forward.targets
     )
-    # The state of a server whose probe failed (check status 8, result 2): haproxy 2.6 crashes on one never probed.
+    # The state of a server whose probe failed (check status 8, result 2): haproxy 2.6
+    # crashes on one never probed.
     down = 'print "0", $1, "0", $2, $3, "0 0 1 1 0 8 2 0 6 0 0 0 -", $4, "- 0 0 - - 0"'
     return (
         f"cat > {CONFIG}.new <<'CONFIG'\n{render_haproxy(forwards)}CONFIG\n"
         f"cat > {_STATE}.servers <<'SERVERS'\n{servers}\nSERVERS\n"
         f"version=$(awk '$1 == \"description\" {{ print $2 }}' {CONFIG}.new)\n"
-        f"is_used() {{ echo 'show info' | socat -t 5 - {_SOCKET} | grep -q \"description: $version\"; }}\n"
+        "is_used() "
+        f"{{ echo 'show info' | socat -t 5 - {_SOCKET} | grep -q \"description: $version\"; }}\n"
         "if ! is_used; then\n"
         f"haproxy -c -f {CONFIG}.new\n"
         f"echo 'show servers state' | socat -t 5 - {_SOCKET} > {_STATE}.now\n"
         f'{{ echo 1; awk \'FNR == NR {{ was[$2 " " $4 " " $5 " " $19] = $0; next }} NF == 4 {{\n'
-        f"if ($0 in was) print was[$0]; else {down} }}' {_STATE}.now {_STATE}.servers; }} > {_STATE}\n"
+        f"if ($0 in was) print was[$0]; else {down} "
+        f"}}' {_STATE}.now {_STATE}.servers; }} > {_STATE}\n"
         f"mv {CONFIG}.new {CONFIG}\n"
         "for attempt in $(seq 100); do\n"
         "[ $((attempt % 20)) != 1 ] || kill -USR2 1\n"
@@ -156,23 +180,32 @@ def render_reload(forwards: Sequence[Forward]) -> str:
 
 
 def render_filter(
-    chain: str, published: Iterable[tuple[str, int]], bridges: Iterable[str], ports: Iterable[int]
+    chain: str,
+    published: Iterable[tuple[str, int]],
+    bridges: Iterable[str],
+    ports: Iterable[int],
 ) -> str:
     """Return the shell script for this machine's own packet filter. It may run again.
 
-    It translates public addresses and ports, and admits hosts from their bridges to the sandbox's own `ports`, through
-    which they reach registries: the machine's firewall may drop incoming packets.
+    It translates public addresses and ports, and admits hosts from their bridges to the
+    sandbox's own `ports`, through which they reach registries: the machine's firewall
+    may drop incoming packets.
     """
     translated = [
-        f"-A {chain} -d {address} -p tcp --dport {port} -j DNAT --to-destination {address}:{listen_port(port)}"
+        f"-A {chain} -d {address} -p tcp --dport {port} -j DNAT --to-destination "
+        f"{address}:{listen_port(port)}"
         for address, port in sorted(set(published))
     ]
     admitted = [
-        f"-A {chain} -i {bridge} -p tcp --dport {port} -j ACCEPT" for bridge in bridges for port in sorted(set(ports))
+        f"-A {chain} -i {bridge} -p tcp --dport {port} -j ACCEPT"
+        for bridge in bridges
+        for port in sorted(set(ports))
     ]
     head = f":{chain} - [0:0]"
     lines = ["*nat", head, *translated, "COMMIT", "*filter", head, *admitted, "COMMIT"]
-    return packet_filter.render_script(lines, [(table, "-I", jump) for table, jump in _list_jumps(chain)])
+    return packet_filter.render_script(
+        lines, [(table, "-I", jump) for table, jump in _list_jumps(chain)]
+    )
 
 
 def render_clean_up(chain: str) -> str:
@@ -186,4 +219,7 @@ def render_clean_up(chain: str) -> str:
 
 
 def _list_jumps(chain: str) -> list[tuple[str, str]]:
-    return [("nat", f"OUTPUT -d 127.0.0.0/8 -j {chain}"), ("filter", f"INPUT -j {chain}")]
+    return [
+        ("nat", f"OUTPUT -d 127.0.0.0/8 -j {chain}"),
+        ("filter", f"INPUT -j {chain}"),
+    ]

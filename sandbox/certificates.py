@@ -1,6 +1,7 @@
 """The sandbox's certificate authority, which signs its registries' certificates, and the bundle that clients trust.
 
-`python -m sandbox.certificates FOLDER` creates both unless they exist, and prints the path of the bundle.
+`python -m sandbox.certificates FOLDER` creates both unless they exist, and prints the
+path of the bundle.
 """
 
 import datetime
@@ -39,15 +40,23 @@ def make_server_certificate(folder: pathlib.Path, address: str) -> tuple[bytes, 
 
 
 def _open_authority(key: ec.EllipticCurvePrivateKey) -> tls.Authority:
-    return tls.Authority(_AUTHORITY, key, datetime.datetime.now(datetime.UTC) + datetime.timedelta(days=_DAYS))
+    return tls.Authority(
+        _AUTHORITY,
+        key,
+        datetime.datetime.now(datetime.UTC) + datetime.timedelta(days=_DAYS),
+    )
 
 
 def ensure_bundle(folder: pathlib.Path) -> pathlib.Path:
     """Write the system's authorities and ours into one file, since SSL_CERT_FILE replaces the system's."""
     ensure_authority(folder)
-    system = pathlib.Path(ssl.get_default_verify_paths().cafile or "/etc/ssl/certs/ca-certificates.crt")
+    system = pathlib.Path(
+        ssl.get_default_verify_paths().cafile or "/etc/ssl/certs/ca-certificates.crt"
+    )
     # In the shell of a sandbox this is a bundle, too.
-    trusted, _, _ = system.read_bytes().partition(_OURS) if system.exists() else (b"", b"", b"")
+    trusted, _, _ = (
+        system.read_bytes().partition(_OURS) if system.exists() else (b"", b"", b"")
+    )
     bundle = folder / "bundle.pem"
     home.write_private(bundle, trusted + _OURS + (folder / "ca.pem").read_bytes())
     return bundle

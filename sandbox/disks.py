@@ -1,4 +1,7 @@
-"""Managed disks: each is a file that all machines see, and a loop device in the machine that has it. Pure."""
+"""Managed disks: each is a file that all machines see, and a loop device in the machine that has it.
+
+Pure.
+"""
 
 from collections.abc import Mapping
 
@@ -59,7 +62,10 @@ def render_attachments(disks: Mapping[int, tuple[str, int]]) -> str:
             '    losetup -d "$device"',
             '    rm "$link"',
             "done",
-            *(f"{ATTACH.lstrip()}{lun} {file} {gib}" for lun, (file, gib) in disks.items()),
+            *(
+                f"{ATTACH.lstrip()}{lun} {file} {gib}"
+                for lun, (file, gib) in disks.items()
+            ),
             "",
         ]
     )
@@ -94,7 +100,13 @@ def render_removal(file: str) -> str:
 
 
 def render_permission(container: str) -> str:
-    """Return the script that lets a running container use loop devices. Only version 1 of cgroups can do that."""
+    """Return the script that lets a running container use loop devices.
+
+    Only version 1 of cgroups can do that.
+    """
     lines = "; ".join(f"echo '{rule}' >\"$group/devices.allow\"" for rule in DEVICES)
     # The container's own group comes before those of its services.
-    return f"find {GROUPS}/devices -type d -path '*{container}*' | while read -r group; do {lines}; done\n"
+    return (
+        f"find {GROUPS}/devices -type d -path '*{container}*' | while read -r group; "
+        f"do {lines}; done\n"
+    )

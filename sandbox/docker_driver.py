@@ -1,6 +1,7 @@
 """The driver that creates Docker objects: a bridge for each subnet, and a container for each machine and registry.
 
-One more container, the edge, runs haproxy for all public addresses and load balancers of the sandbox.
+One more container, the edge, runs haproxy for all public addresses and load balancers
+of the sandbox.
 """
 
 import asyncio
@@ -61,7 +62,11 @@ class DockerDriver:
         return f"az{self._home.short_name(record.id)}"
 
     def _labels(self, record: Record) -> dict[str, str]:
-        return {**self._home.labels, RESOURCE_LABEL: record.id, ROLE_LABEL: record.token.rpartition(":")[2]}
+        return {
+            **self._home.labels,
+            RESOURCE_LABEL: record.id,
+            ROLE_LABEL: record.token.rpartition(":")[2],
+        }
 
     async def create_subnet(self, record: Record) -> bool:
         """Create the bridge network. Return False if another Docker network overlaps with it."""
@@ -69,7 +74,14 @@ class DockerDriver:
             "Name": self._name(record),
             "Driver": "bridge",
             "Labels": self._labels(record),
-            "IPAM": {"Config": [{"Subnet": str(addresses.range_of(record)), "Gateway": addresses.gateway_of(record)}]},
+            "IPAM": {
+                "Config": [
+                    {
+                        "Subnet": str(addresses.range_of(record)),
+                        "Gateway": addresses.gateway_of(record),
+                    }
+                ]
+            },
             "Options": {"com.docker.network.bridge.name": self._bridge(record)},
         }
         try:
@@ -80,15 +92,20 @@ class DockerDriver:
             return False
         return True
 
-    async def create_machine(self, record: Record, inputs: kit.Plain, interface: Record) -> None:
+    async def create_machine(
+        self, record: Record, inputs: kit.Plain, interface: Record
+    ) -> None:
         """Boot a machine, after removing the container and disk that a killed one left."""
         user_data = machines.decode_user_data(inputs)
         machines.refuse_other_engine(record.name, user_data)
         await self.remove(record)
         subnet_id = arm.id_of(interface.inputs["ipConfigurations"][0]["subnet"])
-        subnet, script = self._store.find(subnet_id), Topology(self._store.list_all()).script_of(record)
+        subnet = self._store.find(subnet_id)
+        script = Topology(self._store.list_all()).script_of(record)
         if subnet is None or script is None:
-            raise kit.ResourceError(f"Subnet '{subnet_id}' of machine '{record.name}' does not exist.")
+            raise kit.ResourceError(
+                f"Subnet '{subnet_id}' of machine '{record.name}' does not exist."
+            )
         container = machines.Container(
             name=self._name(record),
             image=names.node_image(inputs["storageProfile"]["imageReference"]["offer"]),
@@ -98,29 +115,47 @@ class DockerDriver:
             volume=f"{self._name(record)}-docker",
             shared_volume=self._shared_volume,
         )
-        files = machines.seed_files(record.name, inputs["osProfile"], user_data) | {machines.FILTER: script.encode()}
+        files = machines.seed_files(record.name, inputs["osProfile"], user_data) | {
+            machines.FILTER: script.encode()
+        }
         body = machines.container_body(inputs["osProfile"]["computerName"], container)
         if not inputs.get("identity"):
             await self._start(container.name, body, files, ready=machines.BOOTING)
             return
-        # Its programs act as the identity towards the storage account, whose certificate is the sandbox's.
-        files[machines.AUTHORITIES] = certificates.ensure_bundle(self._home.folder / "ca").read_bytes()
+        # Its programs act as the identity towards the storage account, whose
+        # certificate is the sandbox's.
+        files[machines.AUTHORITIES] = certificates.ensure_bundle(
+            self._home.folder / "ca"
+        ).read_bytes()
         image = names.registry_image()
         await self._require_image(image)
-        files[machines.REGISTRY_ARCHIVE] = await self._engine.fetch(f"/images/{image}/get")
+        files[machines.REGISTRY_ARCHIVE] = await self._engine.fetch(
+            f"/images/{image}/get"
+        )
         await self._start(container.name, body, files, ready=machines.BOOTING)
-        await self._engine.execute(container.name, machines.render_image_load(image, names.REGISTRY))
+        await self._engine.execute(
+            container.name, machines.render_image_load(image, names.REGISTRY)
+        )
 
     async def create_registry(self, record: Record) -> None:
         """Start the registry unless it is running, without accounts."""
-        address, port = record.facts["address"], balancers.listen_port(packet_filter.REGISTRY_PORT)
+        address = record.facts["address"]
+        port = balancers.listen_port(packet_filter.REGISTRY_PORT)
         files = registries.make_files(address, port, self._certify(address))
-        await self._serve(record, names.services_image(), registries.START, files, ready=registries.ANSWERS)
+        await self._serve(
+            record,
+            names.services_image(),
+            registries.START,
+            files,
+            ready=registries.ANSWERS,
+        )
 
     async def create_storage(self, record: Record) -> None:
         """Start a storage account unless it is running."""
         address = record.facts["address"]
-        ports = map(balancers.listen_port, (packet_filter.REGISTRY_PORT, topology.METADATA_PORT))
+        ports = map(
+            balancers.listen_port, (packet_filter.REGISTRY_PORT, topology.METADATA_PORT)
+        )
         await self._serve(
             record,
             names.storage_image(),
@@ -132,26 +167,39 @@ class DockerDriver:
 
     async def create_blob_container(self, record: Record, name: str) -> None:
         """Create a container in a storage account, unless it exists."""
-        await self._engine.execute(self._name(record), storage_accounts.render_container(name))
+        await self._engine.execute(
+            self._name(record), storage_accounts.render_container(name)
+        )
 
-    async def copy_disk(self, source: Record, target: Record, machine: Record | None) -> None:
-        """Copy the file of a disk. The file system of a machine that has it writes nothing meanwhile."""
+    async def copy_disk(
+        self, source: Record, target: Record, machine: Record | None
+    ) -> None:
+        """Copy the file of a disk.
+
+        The file system of a machine that has it writes nothing meanwhile.
+        """
         script = disks.render_copy(source.facts["file"], target.facts["file"])
         running = machine and await self._engine.find_running(self._name(machine))
         if machine and running and not running["State"]["Paused"]:
             await self._engine.execute(self._name(machine), script)
         elif await self._run_on_disks(script) != 0:
-            raise kit.ResourceError(f"The sandbox could not copy '{source.name}'; this machine's disk may be full.")
+            raise kit.ResourceError(
+                f"The sandbox could not copy '{source.name}'; this machine's disk may be full."
+            )
 
     async def _run_on_disks(self, script: str) -> int:
         """Run a script on the files of the disks, and return its exit code."""
         # The helper's container has one name.
         async with self._helping:
-            return await sweep.run(self._home, self._engine, script, {self._shared_volume: disks.SHARED})
+            return await sweep.run(
+                self._home, self._engine, script, {self._shared_volume: disks.SHARED}
+            )
 
     def _certify(self, address: str) -> bytes:
         """Return a key and a certificate for an address."""
-        return b"".join(certificates.make_server_certificate(self._home.folder / "ca", address))
+        return b"".join(
+            certificates.make_server_certificate(self._home.folder / "ca", address)
+        )
 
     async def _serve(
         self,
@@ -163,8 +211,12 @@ class DockerDriver:
         ready: str,
         environment: Iterable[str] = (),
     ) -> None:
-        """Start a server at a public address unless it is running. Replace the container of an older checkout."""
-        name, command = self._name(record), ["sh", "-euc", start]
+        """Start a server at a public address unless it is running.
+
+        Replace the container of an older checkout.
+        """
+        name = self._name(record)
+        command = ["sh", "-euc", start]
         running = await self._engine.find_running(name)
         if running is not None and running["Config"]["Cmd"] == command:
             return
@@ -180,14 +232,22 @@ class DockerDriver:
             "Labels": self._labels(record),
             "Env": list(environment),
             "Cmd": command,
-            "HostConfig": {"NetworkMode": "host", "Mounts": [volume], "RestartPolicy": {"Name": "on-failure"}},
+            "HostConfig": {
+                "NetworkMode": "host",
+                "Mounts": [volume],
+                "RestartPolicy": {"Name": "on-failure"},
+            },
         }
         await self._start(name, body, files, ready=ready)
 
-    async def _start(self, name: str, body: kit.Plain, files: dict[str, bytes], *, ready: str) -> None:
+    async def _start(
+        self, name: str, body: kit.Plain, files: dict[str, bytes], *, ready: str
+    ) -> None:
         """Start a container and wait until the command `ready` succeeds in it."""
         await self._require_image(body["Image"])
-        await self._engine.request("POST", "/containers/create", query={"name": name}, body=body)
+        await self._engine.request(
+            "POST", "/containers/create", query={"name": name}, body=body
+        )
         await self._engine.put_files(name, files)
         await self._boot(name, ready)
 
@@ -197,15 +257,22 @@ class DockerDriver:
 
     async def _boot(self, name: str, ready: str) -> None:
         await self._engine.request("POST", f"/containers/{name}/start")
-        await self._engine.execute(name, f"timeout {_START_SECONDS} sh -c 'until {ready}; do sleep 0.1; done'")
+        await self._engine.execute(
+            name, f"timeout {_START_SECONDS} sh -c 'until {ready}; do sleep 0.1; done'"
+        )
 
     async def exists(self, record: Record) -> bool:
         """True if the network or machine exists, or the registry is running."""
         if record.token == topology.SUBNET:
-            return await self._engine.find(f"/networks/{self._name(record)}") is not None
+            return (
+                await self._engine.find(f"/networks/{self._name(record)}") is not None
+            )
         if record.token == topology.MACHINE:
-            container = await self._engine.find(f"/containers/{self._name(record)}/json")
-            # A stopped machine exists, as on Azure. One that never started was left by a killed run.
+            container = await self._engine.find(
+                f"/containers/{self._name(record)}/json"
+            )
+            # A stopped machine exists, as on Azure. One that never started was left by
+            # a killed run.
             return container is not None and container["State"]["Status"] != "created"
         return await self._engine.find_running(self._name(record)) is not None
 
@@ -214,19 +281,34 @@ class DockerDriver:
 
         One that does not start keeps nothing else from it. Raise its `LocalEngineError` at the end.
         """
-        names = [self._name(record) for record in map(self._store.find, ids) if record is not None]
+        names = [
+            self._name(record)
+            for record in map(self._store.find, ids)
+            if record is not None
+        ]
         failures = await _run_all(self._boot(name, machines.BOOTING) for name in names)
-        await asyncio.gather(*map(self.create_registry, self._store.list_of(topology.REGISTRY)))
-        await asyncio.gather(*map(self.create_storage, self._store.list_of(topology.STORAGE)))
+        await asyncio.gather(
+            *map(self.create_registry, self._store.list_of(topology.REGISTRY))
+        )
+        await asyncio.gather(
+            *map(self.create_storage, self._store.list_of(topology.STORAGE))
+        )
         await self.reconcile()
         if failures:
             raise failures[0]
 
     async def stop_machines(self, ids: Iterable[str]) -> None:
         """Shut machines down; also the others if one fails."""
-        names = [self._name(record) for record in map(self._store.find, ids) if record is not None]
+        names = [
+            self._name(record)
+            for record in map(self._store.find, ids)
+            if record is not None
+        ]
         query = {"t": str(_STOP_SECONDS)}
-        stops = (self._engine.request("POST", f"/containers/{name}/stop", query=query) for name in names)
+        stops = (
+            self._engine.request("POST", f"/containers/{name}/stop", query=query)
+            for name in names
+        )
         if failures := await _run_all(stops):
             raise failures[0]
 
@@ -238,14 +320,17 @@ class DockerDriver:
         elif record.token in (topology.DISK, topology.SNAPSHOT):
             await self._run_on_disks(disks.render_removal(record.facts["file"]))
         elif record.token in (topology.MACHINE, *topology.SERVERS):
-            volume = f"{name}-docker" if record.token == topology.MACHINE else f"{name}-data"
+            volume = (
+                f"{name}-docker" if record.token == topology.MACHINE else f"{name}-data"
+            )
             await self._engine.remove_container(name)
             await self._engine.remove(f"/volumes/{volume}", {"force": "true"})
 
     async def reconcile(self) -> None:
         """Apply packet filters and forwards that differ from what this process last applied.
 
-        Calls that arrive during a run share the next one, which starts after all of their records were written.
+        Calls that arrive during a run share the next one, which starts after all of
+        their records were written.
         """
         self._requested += 1
         mine = self._requested
@@ -253,8 +338,19 @@ class DockerDriver:
             if self._reconciled >= mine:
                 return
             requested = self._requested
-            snapshot = Topology([record for record in self._store.list_all() if await self._has_network(record)])
-            await asyncio.gather(*(self._update(record, script) for record, script in _list_scripts(snapshot)))
+            snapshot = Topology(
+                [
+                    record
+                    for record in self._store.list_all()
+                    if await self._has_network(record)
+                ]
+            )
+            await asyncio.gather(
+                *(
+                    self._update(record, script)
+                    for record, script in _list_scripts(snapshot)
+                )
+            )
             await self._forward(snapshot)
             self._reconciled = requested
 
@@ -263,7 +359,9 @@ class DockerDriver:
         if record.token != topology.SUBNET:
             return True
         network = await self._engine.find(f"/networks/{self._name(record)}")
-        return network is not None and network["IPAM"]["Config"][0]["Gateway"] == addresses.gateway_of(record)
+        return network is not None and network["IPAM"]["Config"][0][
+            "Gateway"
+        ] == addresses.gateway_of(record)
 
     async def _update(self, record: Record, script: str) -> None:
         """Run a script in the container of a resource, if that is running."""
@@ -278,10 +376,17 @@ class DockerDriver:
         boot = f"{container['Id']} {container['State']['StartedAt']}"
         digest = hashlib.sha256(script.encode()).hexdigest()
         if self._applied.get(boot) != digest:
-            if disks.ATTACH in script and not container["HostConfig"].get("DeviceCgroupRules"):
+            if disks.ATTACH in script and not container["HostConfig"].get(
+                "DeviceCgroupRules"
+            ):
                 # The machine of an older sandbox.
                 groups = {disks.GROUPS: disks.GROUPS}
-                await sweep.run(self._home, self._engine, disks.render_permission(container["Id"]), groups)
+                await sweep.run(
+                    self._home,
+                    self._engine,
+                    disks.render_permission(container["Id"]),
+                    groups,
+                )
             await self._engine.execute(container["Name"].removeprefix("/"), script)
             self._applied[boot] = digest
 
@@ -291,7 +396,12 @@ class DockerDriver:
         if not bridges and not snapshot.list_of(topology.REGISTRY):
             await self._remove_edge()
             # Backups outlive their environment.
-            if not any(map(snapshot.list_of, (topology.MACHINE, topology.DISK, topology.SNAPSHOT))):
+            if not any(
+                map(
+                    snapshot.list_of,
+                    (topology.MACHINE, topology.DISK, topology.SNAPSHOT),
+                )
+            ):
                 await self._engine.remove(f"/volumes/{self._shared_volume}")
             return
         edge = await self._engine.find_running(self._edge)
@@ -310,7 +420,9 @@ class DockerDriver:
             for subnet, address in snapshot.list_private()
         )
         script += balancers.render_reload(forwards)
-        script += balancers.render_filter(self._home.chain, snapshot.published(), bridges, gateway_ports)
+        script += balancers.render_filter(
+            self._home.chain, snapshot.published(), bridges, gateway_ports
+        )
         try:
             await self._apply(edge, script)
         except ContainerEnded:
@@ -323,8 +435,13 @@ class DockerDriver:
             "Image": names.services_image(),
             "Labels": {**self._home.labels, ROLE_LABEL: "Edge"},
             "Cmd": ["haproxy", "-W", "-db", "-f", balancers.CONFIG],
-            # In this machine's network namespace, where public addresses are local and the bridges are interfaces.
-            "HostConfig": {"NetworkMode": "host", "CapAdd": ["NET_ADMIN"], "RestartPolicy": {"Name": "on-failure"}},
+            # In this machine's network namespace, where public addresses are local and
+            # the bridges are interfaces.
+            "HostConfig": {
+                "NetworkMode": "host",
+                "CapAdd": ["NET_ADMIN"],
+                "RestartPolicy": {"Name": "on-failure"},
+            },
         }
         files = {balancers.CONFIG: balancers.render_haproxy([]).encode()}
         await self._start(self._edge, body, files, ready=balancers.ANSWERS)
@@ -333,7 +450,8 @@ class DockerDriver:
     async def _remove_edge(self) -> None:
         if await self._engine.find(f"/containers/{self._edge}/json") is not None:
             await sweep.remove_filter(self._home, self._engine)
-            # The container goes last: while it exists, the next run knows that there is something to remove.
+            # The container goes last: while it exists, the next run knows that there is
+            # something to remove.
             await self._engine.remove_container(self._edge)
 
 
@@ -344,7 +462,10 @@ def _list_scripts(snapshot: Topology) -> Iterator[tuple[Record, str]]:
             yield machine, machines.render_filter_update(script)
     for registry in snapshot.list_of(topology.REGISTRY):
         opens = registry.facts.get("opens", 0)
-        yield registry, registries.render_accounts(snapshot.accounts_of(registry), opens)
+        yield (
+            registry,
+            registries.render_accounts(snapshot.accounts_of(registry), opens),
+        )
 
 
 async def _run_all(steps: Iterable[Awaitable[Any]]) -> list[BaseException]:
@@ -356,10 +477,17 @@ async def _run_all(steps: Iterable[Awaitable[Any]]) -> list[BaseException]:
 async def _build(image: str) -> None:
     """Build a missing image. The set-up builds only those that every sandbox needs."""
     offers = [offer for offer in names.HOSTS if names.node_image(offer) == image]
-    offers += ["blobs"] if image in (names.registry_image(), names.storage_image()) else []
+    offers += (
+        ["blobs"] if image in (names.registry_image(), names.storage_image()) else []
+    )
     process = await asyncio.create_subprocess_exec(
-        names.BUILD, *offers, stdin=asyncio.subprocess.DEVNULL, stderr=asyncio.subprocess.PIPE
+        names.BUILD,
+        *offers,
+        stdin=asyncio.subprocess.DEVNULL,
+        stderr=asyncio.subprocess.PIPE,
     )
     _, errors = await process.communicate()
     if process.returncode != 0:
-        raise kit.ResourceError(f"The image {image} could not be built: {errors.decode(errors='replace').strip()}")
+        raise kit.ResourceError(
+            f"The image {image} could not be built: {errors.decode(errors='replace').strip()}"
+        )

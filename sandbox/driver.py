@@ -1,7 +1,7 @@
 """The interface between Azure's types and this machine: a driver creates what resources need to run.
 
-`DockerDriver` (sandbox/docker_driver.py) creates networks and containers. `NullDriver` creates nothing, for previews of
-environments that are too large for this machine.
+`DockerDriver` (sandbox/docker_driver.py) creates networks and containers. `NullDriver`
+creates nothing, for previews of environments that are too large for this machine.
 """
 
 from collections.abc import Iterable
@@ -17,7 +17,9 @@ class Driver(Protocol):
     async def create_subnet(self, record: Record) -> bool:
         """Create the network of a subnet. Return False if another network has its range."""
 
-    async def create_machine(self, record: Record, inputs: kit.Plain, interface: Record) -> None:
+    async def create_machine(
+        self, record: Record, inputs: kit.Plain, interface: Record
+    ) -> None:
         """Create and start a machine, after removing what an earlier one left."""
 
     async def create_registry(self, record: Record) -> None:
@@ -29,7 +31,9 @@ class Driver(Protocol):
     async def create_blob_container(self, record: Record, name: str) -> None:
         """Create a container in a storage account, unless it exists."""
 
-    async def copy_disk(self, source: Record, target: Record, machine: Record | None) -> None:
+    async def copy_disk(
+        self, source: Record, target: Record, machine: Record | None
+    ) -> None:
         """Copy the content of a disk, which a machine may have mounted, as it is at one moment."""
 
     async def stop_machines(self, ids: Iterable[str]) -> None:
@@ -51,7 +55,9 @@ class NullDriver:
     async def create_subnet(self, record: Record) -> bool:
         return True
 
-    async def create_machine(self, record: Record, inputs: kit.Plain, interface: Record) -> None:
+    async def create_machine(
+        self, record: Record, inputs: kit.Plain, interface: Record
+    ) -> None:
         return
 
     async def create_registry(self, record: Record) -> None:
@@ -63,7 +69,9 @@ class NullDriver:
     async def create_blob_container(self, record: Record, name: str) -> None:
         return
 
-    async def copy_disk(self, source: Record, target: Record, machine: Record | None) -> None:
+    async def copy_disk(
+        self, source: Record, target: Record, machine: Record | None
+    ) -> None:
         return
 
     async def stop_machines(self, ids: Iterable[str]) -> None:

@@ -20,7 +20,10 @@ CLIENT_ADDRESS = "203.0.113.10"
 
 @dataclasses.dataclass(frozen=True)
 class Home:
-    """Where a sandbox lives. Two sandboxes run side by side if their folders and prefixes differ."""
+    """Where a sandbox lives.
+
+    Two sandboxes run side by side if their folders and prefixes differ.
+    """
 
     folder: pathlib.Path
     prefix: str
@@ -34,7 +37,9 @@ class Home:
 
     def short_name(self, resource_id: str, digits: int = 10) -> str:
         """Derive a name from a resource id: unique on the Docker engine, and the same in every run."""
-        return hashlib.sha256(f"{self.prefix}{resource_id.lower()}".encode()).hexdigest()[:digits]
+        return hashlib.sha256(
+            f"{self.prefix}{resource_id.lower()}".encode()
+        ).hexdigest()[:digits]
 
     @property
     def chain(self) -> str:
@@ -54,9 +59,16 @@ class Home:
 
     def make_environment(self, environment: Mapping[str, str]) -> dict[str, str]:
         """Return an environment in which our own provider logs in to this sandbox, and never to Azure."""
-        direct = filter(None, [environment.get("no_proxy") or environment.get("NO_PROXY"), "127.0.0.0/8"])
+        direct = filter(
+            None,
+            [environment.get("no_proxy") or environment.get("NO_PROXY"), "127.0.0.0/8"],
+        )
         return {
-            **{key: value for key, value in environment.items() if not key.startswith("ARM_")},
+            **{
+                key: value
+                for key, value in environment.items()
+                if not key.startswith("ARM_")
+            },
             **dict.fromkeys(("no_proxy", "NO_PROXY"), ",".join(direct)),
             # The bundle of `sandbox.certificates`. The client does not read SSL_CERT_FILE.
             "REQUESTS_CA_BUNDLE": str(self.folder / "ca/bundle.pem"),
@@ -75,15 +87,33 @@ def find_home(environment: Mapping[str, str], checkout: pathlib.Path) -> Home:
 
     The default folder is `.sandbox` in the checkout.
     """
-    folder = pathlib.Path(environment.get("SANDBOX_HOME") or checkout / ".sandbox").absolute()
-    prefix = environment.get("SANDBOX_PREFIX") or f"azsw-{hashlib.sha256(str(folder).encode()).hexdigest()[:6]}"
-    socket = environment.get("DOCKER_HOST", "").removeprefix("unix://") or "/var/run/docker.sock"
-    return Home(folder, prefix, socket, tuple(environment.get("SANDBOX_UNAVAILABLE_SIZES", "").split()))
+    folder = pathlib.Path(
+        environment.get("SANDBOX_HOME") or checkout / ".sandbox"
+    ).absolute()
+    prefix = (
+        environment.get("SANDBOX_PREFIX")
+        or f"azsw-{hashlib.sha256(str(folder).encode()).hexdigest()[:6]}"
+    )
+    socket = (
+        environment.get("DOCKER_HOST", "").removeprefix("unix://")
+        or "/var/run/docker.sock"
+    )
+    return Home(
+        folder,
+        prefix,
+        socket,
+        tuple(environment.get("SANDBOX_UNAVAILABLE_SIZES", "").split()),
+    )
 
 
 def write_private(path: pathlib.Path, content: bytes) -> None:
-    """Write a file that only its owner can read. Other processes see the old content or the new, never a part."""
+    """Write a file that only its owner can read.
+
+    Other processes see the old content or the new, never a part.
+    """
     temporary = path.with_suffix(f".{os.getpid()}")
-    with open(os.open(temporary, os.O_WRONLY | os.O_CREAT | os.O_TRUNC, 0o600), "wb") as file:
+    with open(
+        os.open(temporary, os.O_WRONLY | os.O_CREAT | os.O_TRUNC, 0o600), "wb"
+    ) as file:
         file.write(content)
     temporary.replace(path)

@@ -17,7 +17,8 @@ from typing import Any
 from azure_swarm.providers import kit
 
 # The exit statuses of a script whose container ended: the script was killed, or could not start.
-_KILLED, _NOT_STARTED = 137, 126
+_KILLED = 137
+_NOT_STARTED = 126
 _LAST_LINES = 5
 _RESTART_SECONDS = 2.0
 _SECONDS = 120.0
@@ -35,7 +36,10 @@ class ContainerEnded(LocalEngineError):
     """A container does not keep running. The message includes its last lines."""
 
     def __init__(self, container: str, last_lines: str) -> None:
-        super().__init__(0, f"Container '{container}' does not keep running; its last lines: {last_lines}")
+        super().__init__(
+            0,
+            f"Container '{container}' does not keep running; its last lines: {last_lines}",
+        )
 
 
 class LocalEngine:
@@ -43,9 +47,18 @@ class LocalEngine:
 
     def __init__(self, socket: str) -> None:
         self._socket = socket
-        self._client = kit.HttpClient(lambda: asyncio.open_unix_connection(socket), seconds=_SECONDS)
+        self._client = kit.HttpClient(
+            lambda: asyncio.open_unix_connection(socket), seconds=_SECONDS
+        )
 
-    async def request(self, method: str, path: str, *, query: Mapping[str, str] | None = None, body: Any = None) -> Any:
+    async def request(
+        self,
+        method: str,
+        path: str,
+        *,
+        query: Mapping[str, str] | None = None,
+        body: Any = None,
+    ) -> Any:
         """Send a request and return the decoded JSON, or None if the response is empty."""
         content = await self._send(method, path, query=query, body=body)
         return json.loads(content) if content.strip() else None
@@ -70,9 +83,13 @@ class LocalEngine:
             if error.status != http.HTTPStatus.CONFLICT:
                 raise
             # An interrupted run asked for it, and the engine is still busy with it.
-            await self._request_existing("POST", f"/containers/{name}/wait", {"condition": "removed"})
+            await self._request_existing(
+                "POST", f"/containers/{name}/wait", {"condition": "removed"}
+            )
 
-    async def _request_existing(self, method: str, path: str, query: Mapping[str, str] | None = None) -> Any:
+    async def _request_existing(
+        self, method: str, path: str, query: Mapping[str, str] | None = None
+    ) -> Any:
         try:
             return await self.request(method, path, query=query)
         except LocalEngineError as error:
@@ -86,21 +103,32 @@ class LocalEngine:
         with tarfile.open(fileobj=packed, mode="w") as archive:
             for path, content in files.items():
                 entry = tarfile.TarInfo(path.lstrip("/"))
-                entry.size, entry.mode = len(content), 0o600
+                entry.size = len(content)
+                entry.mode = 0o600
                 archive.addfile(entry, io.BytesIO(content))
-        await self._send("PUT", f"/containers/{container}/archive", query={"path": "/"}, content=packed.getvalue())
+        await self._send(
+            "PUT",
+            f"/containers/{container}/archive",
+            query={"path": "/"},
+            content=packed.getvalue(),
+        )
 
     async def find_running(self, container: str) -> Any:
         """Return a running container, or None if it does not exist, has stopped or keeps failing.
 
-        Docker reports a container as running while it waits to restart it. A machine that reboots itself is back after
-        a tenth of a second; for a container that keeps failing the wait doubles each time.
+        Docker reports a container as running while it waits to restart it. A machine
+        that reboots itself is back after a tenth of a second; for a container that
+        keeps failing the wait doubles each time.
         """
         deadline = time.monotonic() + _RESTART_SECONDS
         while True:
             description = await self.find(f"/containers/{container}/json")
             if description is None or not description["State"]["Restarting"]:
-                return description if description and description["State"]["Running"] else None
+                return (
+                    description
+                    if description and description["State"]["Running"]
+                    else None
+                )
             if time.monotonic() >= deadline:
                 return None
             await asyncio.sleep(0.1)
@@ -108,43 +136,68 @@ class LocalEngine:
     async def execute(self, container: str, script: str) -> None:
         """Run a shell script in a running container.
 
-        Raise a `LocalEngineError` with the output if the script fails, and a `ContainerEnded` if the container ends.
+        Raise a `LocalEngineError` with the output if the script fails, and a
+        `ContainerEnded` if the container ends.
         """
-        body = {"Cmd": ["sh", "-euc", script], "AttachStdout": True, "AttachStderr": True, "Tty": True, "User": "root"}
+        body = {
+            "Cmd": ["sh", "-euc", script],
+            "AttachStdout": True,
+            "AttachStderr": True,
+            "Tty": True,
+            "User": "root",
+        }
         try:
-            execution = await self.request("POST", f"/containers/{container}/exec", body=body)
+            execution = await self.request(
+                "POST", f"/containers/{container}/exec", body=body
+            )
             path = f"/exec/{execution['Id']}"
-            output = await self._send("POST", f"{path}/start", body={"Detach": False, "Tty": True})
+            output = await self._send(
+                "POST", f"{path}/start", body={"Detach": False, "Tty": True}
+            )
             status = (await self.request("GET", f"{path}/json"))["ExitCode"]
         except LocalEngineError as error:
             # While it removes a container, the engine answers 409, then 500, then 404.
-            if error.status != http.HTTPStatus.CONFLICT and await self.find_running(container) is not None:
+            if (
+                error.status != http.HTTPStatus.CONFLICT
+                and await self.find_running(container) is not None
+            ):
                 raise
-            status, output = _KILLED, b""
+            status = _KILLED
+            output = b""
         if status in (_KILLED, _NOT_STARTED):
             raise ContainerEnded(container, await self._read_last_lines(container))
         if status:
             text = output.decode(errors="replace").strip()
-            raise LocalEngineError(0, f"A step in container '{container}' failed with status {status}: {text}.")
+            raise LocalEngineError(
+                0,
+                f"A step in container '{container}' failed with status {status}: {text}.",
+            )
 
     async def _read_last_lines(self, container: str) -> str:
         query = {"stdout": "true", "stderr": "true", "tail": str(_LAST_LINES)}
         try:
-            log, text = await self._send("GET", f"/containers/{container}/logs", query=query), b""
+            log = await self._send("GET", f"/containers/{container}/logs", query=query)
+            text = b""
         except LocalEngineError as error:
             # The container is being removed, and its log with it.
             return str(error)
         while log:
             # Each part has a header of eight bytes; the last four are its length.
             end = 8 + int.from_bytes(log[4:8])
-            text, log = text + log[8:end], log[end:]
+            text = text + log[8:end]
+            log = log[end:]
         return text.decode(errors="replace").strip()
 
     async def _send(self, method: str, path: str, **options: Any) -> bytes:
         try:
             status, content = await self._client.send(method, path, **options)
         except OSError as error:
-            raise LocalEngineError(0, f"Docker's engine at {self._socket} does not answer: {error}.") from error
+            raise LocalEngineError(
+                0, f"Docker's engine at {self._socket} does not answer: {error}."
+            ) from error
         if status >= http.HTTPStatus.BAD_REQUEST:
-            raise LocalEngineError(status, f"Docker's engine refused {method} {path}: {kit.read_message(content)}.")
+            raise LocalEngineError(
+                status,
+                f"Docker's engine refused {method} {path}: {kit.read_message(content)}.",
+            )
         return content

@@ -1,7 +1,7 @@
 """The container that stands in for a virtual machine: how it is created, and the files that it boots with; pure.
 
-It is not `--privileged`: that includes SYS_RESOURCE, which this machine may not be able to grant. `CAPABILITIES` are
-those that a booting Linux needs.
+It is not `--privileged`: that includes SYS_RESOURCE, which this machine may not be able
+to grant. `CAPABILITIES` are those that a booting Linux needs.
 """
 
 import base64
@@ -20,7 +20,8 @@ from sandbox.images import names
 
 # For systemd, Docker's engine in the machine, and its networks.
 CAPABILITIES = (
-    "SYS_ADMIN NET_ADMIN NET_RAW SYS_MODULE SYS_PTRACE SYS_CHROOT MKNOD SETFCAP SYS_NICE SYS_TIME SYS_BOOT "
+    "SYS_ADMIN NET_ADMIN NET_RAW SYS_MODULE SYS_PTRACE SYS_CHROOT MKNOD SETFCAP "
+    "SYS_NICE SYS_TIME SYS_BOOT "
     "DAC_READ_SEARCH IPC_LOCK SYSLOG LINUX_IMMUTABLE AUDIT_CONTROL SYS_TTY_CONFIG LEASE"
 )
 _SEED = "/var/lib/cloud/seed/nocloud"
@@ -52,10 +53,15 @@ class Container:
 
 def decode_user_data(inputs: kit.Plain) -> bytes:
     """Return the decoded custom data. Raise an `ArmError` if Azure would refuse it."""
-    message = "Custom data in OSProfile must be in Base64 encoding and with a maximum length of 87380 characters."
+    message = (
+        "Custom data in OSProfile must be in Base64 encoding and with a maximum length "
+        "of 87380 characters."
+    )
     refusal = arm.ArmError(400, "InvalidParameter", message)
     try:
-        content = base64.b64decode(inputs["osProfile"].get("customData") or "", validate=True)
+        content = base64.b64decode(
+            inputs["osProfile"].get("customData") or "", validate=True
+        )
     except binascii.Error as error:
         raise refusal from error
     if len(content) > _MAX_USER_DATA:
@@ -66,12 +72,17 @@ def decode_user_data(inputs: kit.Plain) -> bytes:
 def container_body(computer_name: str, container: Container) -> kit.Plain:
     """Return the body of Docker's ContainerCreate.
 
-    Machines cannot resolve each other's names, as on Azure: its DNS has them under a domain, which DHCP hands out and
-    Debian's image does not search (systemd.network(5): UseDomains= defaults to false, and cloud-init's source for Azure
-    does not set it). Docker would give a container's host name to all others, so the machine sets it itself.
+    Machines cannot resolve each other's names, as on Azure: its DNS has them under a
+    domain, which DHCP hands out and Debian's image does not search (systemd.network(5):
+    UseDomains= defaults to false, and cloud-init's source for Azure does not set it).
+    Docker would give a container's host name to all others, so the machine sets it
+    itself.
     """
     name = shlex.quote(computer_name)
-    naming = f"echo {name} >/etc/hostname\necho {container.address} {name} >>/etc/hosts\nhostname {name}"
+    naming = (
+        f"echo {name} >/etc/hostname\necho {container.address} {name} >>/etc/hosts\n"
+        f"hostname {name}"
+    )
     volumes = {
         # The engine in the machine needs a file system that supports overlays.
         "/var/lib/docker": container.volume,
@@ -87,24 +98,33 @@ def container_body(computer_name: str, container: Container) -> kit.Plain:
             "CapAdd": CAPABILITIES.split(),
             "DeviceCgroupRules": [*disks.DEVICES],
             "SecurityOpt": ["seccomp=unconfined", "apparmor=unconfined"],
-            # The API's form of systempaths=unconfined: systemd and the engine write below /proc/sys.
+            # The API's form of systempaths=unconfined: systemd and the engine write
+            # below /proc/sys.
             "MaskedPaths": [],
             "ReadonlyPaths": [],
             "CgroupnsMode": "private",
-            # A machine that reboots itself comes back; one that is killed or stopped from outside does not.
+            # A machine that reboots itself comes back; one that is killed or stopped
+            # from outside does not.
             "RestartPolicy": {"Name": "on-failure"},
             "Tmpfs": {"/run": "exec", "/run/lock": "", "/tmp": "exec"},
             # Not a mount, whose source must exist: a kernel without modules has no such folder.
             "Binds": ["/lib/modules:/lib/modules:ro"],
             "Mounts": [
-                {"Type": "volume", "Source": name, "Target": path, "VolumeOptions": {"Labels": container.labels}}
+                {
+                    "Type": "volume",
+                    "Source": name,
+                    "Target": path,
+                    "VolumeOptions": {"Labels": container.labels},
+                }
                 for path, name in volumes.items()
             ],
             # A registry's answers arrive at an address in 127.0.0.0/8 (sandbox/packet_filter.py).
             "Sysctls": {"net.ipv4.conf.all.route_localnet": "1"},
         },
         "NetworkingConfig": {
-            "EndpointsConfig": {container.network: {"IPAMConfig": {"IPv4Address": container.address}}}
+            "EndpointsConfig": {
+                container.network: {"IPAMConfig": {"IPv4Address": container.address}}
+            }
         },
     }
 
@@ -113,13 +133,17 @@ def refuse_other_engine(name: str, user_data: bytes) -> None:
     """Raise an error if the user-data installs another Docker engine than the one in the image."""
     if _DOCKER_SITE in user_data:
         raise kit.ResourceError(
-            f"Machine '{name}': a host of the sandbox has Debian's engine in its image and installs none from "
+            f"Machine '{name}': a host of the sandbox has Debian's engine in its "
+            "image and installs none from "
             f"{_DOCKER_SITE.decode()}; set dockerVersion to '' here."
         )
 
 
 def expected_image(reference: Mapping[str, Any]) -> str | None:
-    """Return why the sandbox cannot boot an image, or None if it can. All versions of an offer are the same here."""
+    """Return why the sandbox cannot boot an image, or None if it can.
+
+    All versions of an offer are the same here.
+    """
     if reference.get("offer") in names.HOSTS:
         return None
     image = reference.get("offer") or next(iter(reference.values()), "none")
@@ -129,7 +153,9 @@ def expected_image(reference: Mapping[str, Any]) -> str | None:
     )
 
 
-def seed_files(vm_name: str, os_profile: kit.Plain, user_data: bytes) -> dict[str, bytes]:
+def seed_files(
+    vm_name: str, os_profile: kit.Plain, user_data: bytes
+) -> dict[str, bytes]:
     """Return the files that cloud-init reads: the unchanged user-data, and what Azure's agent would provide.
 
     The instance id is the machine's name: a replacement has a new disk, so cloud-init runs again.
@@ -150,14 +176,17 @@ def seed_files(vm_name: str, os_profile: kit.Plain, user_data: bytes) -> dict[st
     return {
         f"{_SEED}/meta-data": json.dumps(meta_data).encode(),
         f"{_SEED}/user-data": user_data or b"#cloud-config\n{}\n",
-        "/etc/cloud/cloud.cfg.d/91-admin.cfg": yaml.safe_dump({"system_info": {"default_user": admin}}).encode(),
+        "/etc/cloud/cloud.cfg.d/91-admin.cfg": yaml.safe_dump(
+            {"system_info": {"default_user": admin}}
+        ).encode(),
     }
 
 
 def render_image_load(image: str, reference: str) -> str:
     """Return the shell script that puts an image into a machine's engine, as if it had been pulled by digest.
 
-    The engine learns the digest of an image only by pulling it, so the script writes it into the engine's list.
+    The engine learns the digest of an image only by pulling it, so the script writes it
+    into the engine's list.
     """
     name = reference.partition("@")[0]
     listed = "/var/lib/docker/image/overlay2/repositories.json"
@@ -181,6 +210,7 @@ done
 def render_filter_update(script: str) -> str:
     """Return the shell script that installs another packet filter, now and for later boots."""
     return (
-        f"umask 077\nmkdir -p {FILTER.rpartition('/')[0]}\ncat > {FILTER}.new <<'FILTER'\n{script}FILTER\n"
+        f"umask 077\nmkdir -p {FILTER.rpartition('/')[0]}\n"
+        f"cat > {FILTER}.new <<'FILTER'\n{script}FILTER\n"
         f"mv {FILTER}.new {FILTER}\nsh -eu {FILTER}\n"
     )

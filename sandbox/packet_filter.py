@@ -1,13 +1,15 @@
 """Network security rules as a packet filter; pure.
 
-The filter is in the mangle table of each machine's own network namespace, so it sees a packet before Docker in the
-machine translates its address. The source of a packet decides which service tag applies:
+The filter is in the mangle table of each machine's own network namespace, so it sees a
+packet before Docker in the machine translates its address. The source of a packet
+decides which service tag applies:
 
 - 168.63.129.16, which sends the load balancer's probes: `AzureLoadBalancer`;
 - the virtual network's subnet: `VirtualNetwork`;
 - everything else: `Internet`. The operator and all clients connect from 203.0.113.10.
 
-Packets from the bridge's own address are dropped: they come from this machine, which does not exist on Azure.
+Packets from the bridge's own address are dropped: they come from this machine, which
+does not exist on Azure.
 """
 
 import dataclasses
@@ -33,10 +35,22 @@ COVERED = frozenset(
         "destinationPortRanges",
     }
 )
-_CHAINS = {"AzureLoadBalancer": "PROBE", "VirtualNetwork": "INSIDE", "Internet": "OUTSIDE"}
-# Azure's default rules, which come last: they allow the virtual network and the probes, and deny the rest.
+_CHAINS = {
+    "AzureLoadBalancer": "PROBE",
+    "VirtualNetwork": "INSIDE",
+    "Internet": "OUTSIDE",
+}
+# Azure's default rules, which come last: they allow the virtual network and the probes,
+# and deny the rest.
 _DEFAULTS = {"PROBE": "ACCEPT", "INSIDE": "ACCEPT", "OUTSIDE": "DROP"}
-_PROTOCOLS = {"Tcp": ["tcp"], "Udp": ["udp"], "Icmp": ["icmp"], "Esp": ["esp"], "Ah": ["ah"], "*": [""]}
+_PROTOCOLS = {
+    "Tcp": ["tcp"],
+    "Udp": ["udp"],
+    "Icmp": ["icmp"],
+    "Esp": ["esp"],
+    "Ah": ["ah"],
+    "*": [""],
+}
 # The limit of iptables' multiport match.
 _MAX_PORTS = 15
 
@@ -47,9 +61,10 @@ Rule = dict[str, Any]
 class Routes:
     """Where a machine can connect to.
 
-    `subnet` is the subnet's range and `gateway` the bridge's address; `outbound` is true if the machine can reach the
-    internet. `registries` maps a registry's public address to its port at the gateway. `translated` has other addresses
-    and ports that something else stands in for.
+    `subnet` is the subnet's range and `gateway` the bridge's address; `outbound` is
+    true if the machine can reach the internet. `registries` maps a registry's public
+    address to its port at the gateway. `translated` has other addresses and ports that
+    something else stands in for.
     """
 
     subnet: str
@@ -63,12 +78,21 @@ def refuse_uncovered(rule: Rule) -> None:
     """Raise an error for a rule that Azure accepts and the sandbox does not cover."""
     subject = f"Security rule '{rule['name']}'"
     if rule["direction"] != "Inbound":
-        raise kit.ResourceError(f"{subject}: the sandbox covers direction Inbound only; got {rule['direction']!r}.")
+        raise kit.ResourceError(
+            f"{subject}: the sandbox covers direction Inbound only; got {rule['direction']!r}."
+        )
     if rule["protocol"] not in _PROTOCOLS:
         protocols = ", ".join(_PROTOCOLS)
-        raise kit.ResourceError(f"{subject}: protocol must be one of {protocols}; got {rule['protocol']!r}.")
-    if rule.get("destinationAddressPrefix", "*") != "*" or rule.get("sourcePortRange", "*") != "*":
-        raise kit.ResourceError(f"{subject}: the sandbox covers any destination address and any source port only.")
+        raise kit.ResourceError(
+            f"{subject}: protocol must be one of {protocols}; got {rule['protocol']!r}."
+        )
+    if (
+        rule.get("destinationAddressPrefix", "*") != "*"
+        or rule.get("sourcePortRange", "*") != "*"
+    ):
+        raise kit.ResourceError(
+            f"{subject}: the sandbox covers any destination address and any source port only."
+        )
     for source in sources_of(rule):
         try:
             if source not in ("*", *_CHAINS):
@@ -76,7 +100,8 @@ def refuse_uncovered(rule: Rule) -> None:
         except ValueError as error:
             tags = ", ".join(_CHAINS)
             raise kit.ResourceError(
-                f"{subject}: the source must be *, an IPv4 network or a covered tag ({tags}); got {source!r}."
+                f"{subject}: the source must be *, an IPv4 network or a covered tag "
+                f"({tags}); got {source!r}."
             ) from error
 
 
@@ -93,7 +118,11 @@ def open_tcp_ports(rules: Iterable[Rule]) -> list[int]:
     """List the TCP ports that rules open to clients on the internet; port ranges do not count."""
     ports: set[int] = set()
     for rule in rules:
-        if rule["protocol"] in ("Tcp", "*") and rule["access"] == "Allow" and any(map(has_client, sources_of(rule))):
+        if (
+            rule["protocol"] in ("Tcp", "*")
+            and rule["access"] == "Allow"
+            and any(map(has_client, sources_of(rule)))
+        ):
             ports |= {int(port) for port in _ports_of(rule) if port.isdigit()}
     return sorted(ports)
 
@@ -102,11 +131,16 @@ def has_client(source: str) -> bool:
     """True if a source includes the address of the sandbox's clients."""
     if source in ("*", *_CHAINS):
         return source in ("*", "Internet")
-    return ipaddress.IPv4Address(home.CLIENT_ADDRESS) in ipaddress.IPv4Network(source, strict=False)
+    return ipaddress.IPv4Address(home.CLIENT_ADDRESS) in ipaddress.IPv4Network(
+        source, strict=False
+    )
 
 
 def render_filter(rules: Iterable[Rule], routes: Routes) -> str:
-    """Return the shell script that installs a machine's packet filter and address translation. It may run again."""
+    """Return the shell script that installs a machine's packet filter and address translation.
+
+    It may run again.
+    """
     by_priority = sorted(rules, key=lambda rule: int(rule["priority"]))
     lines = [
         "*mangle",
@@ -125,9 +159,11 @@ def render_filter(rules: Iterable[Rule], routes: Routes) -> str:
         "COMMIT",
         "*nat",
         ":REGISTRY - [0:0]",
-        # A registry's address is in 127.0.0.0/8, where a machine would reach itself, so the gateway stands in for it.
+        # A registry's address is in 127.0.0.0/8, where a machine would reach itself, so
+        # the gateway stands in for it.
         *(
-            f"-A REGISTRY -d {address} -p tcp --dport {REGISTRY_PORT} -j DNAT --to-destination {routes.gateway}:{port}"
+            f"-A REGISTRY -d {address} -p tcp --dport {REGISTRY_PORT} -j DNAT "
+            f"--to-destination {routes.gateway}:{port}"
             for address, port in sorted(routes.registries.items())
             if routes.outbound
         ),
@@ -141,8 +177,12 @@ def render_filter(rules: Iterable[Rule], routes: Routes) -> str:
         ("mangle", "-A", "PREROUTING -i eth0 -j NSG"),
         ("mangle", "-A", "POSTROUTING -o eth0 -j EGRESS"),
         ("nat", "-A", "OUTPUT -d 127.0.0.0/8 -j REGISTRY"),
-        *(("nat", "-A", f"OUTPUT -d {address}/32 -j REGISTRY") for address, _ in sorted(routes.translated)),
-        # A packet to 127.0.0.0/8 also has a source address in 127.0.0.0/8, which no answer would reach.
+        *(
+            ("nat", "-A", f"OUTPUT -d {address}/32 -j REGISTRY")
+            for address, _ in sorted(routes.translated)
+        ),
+        # A packet to 127.0.0.0/8 also has a source address in 127.0.0.0/8, which no
+        # answer would reach.
         ("nat", "-A", "POSTROUTING -o eth0 -s 127.0.0.0/8 -j MASQUERADE"),
     )
     return render_script(lines, jumps)
@@ -168,15 +208,25 @@ def _render_chain(chain: str, rules: Sequence[Rule]) -> list[str]:
         for source in sources_of(rule):
             if _CHAINS.get(source, chain) == chain:
                 match = "" if source == "*" or source in _CHAINS else f" -s {source}"
-                lines += [f"-A NSG-{chain}{match}{ports} -j {verdict}" for ports in _match_ports(rule)]
+                lines += [
+                    f"-A NSG-{chain}{match}{ports} -j {verdict}"
+                    for ports in _match_ports(rule)
+                ]
     return [*lines, f"-A NSG-{chain} -j {_DEFAULTS[chain]}"]
 
 
 def _match_ports(rule: Rule) -> list[str]:
     """Return the matches for a rule's protocol and ports, each within the limit of iptables."""
-    protocols, ports = _PROTOCOLS[rule["protocol"]], [port.replace("-", ":") for port in _ports_of(rule) if port != "*"]
+    protocols = _PROTOCOLS[rule["protocol"]]
+    ports = [port.replace("-", ":") for port in _ports_of(rule) if port != "*"]
     if not ports:
         return [f" -p {protocol}" if protocol else "" for protocol in protocols]
-    chunks = [ports[start : start + _MAX_PORTS] for start in range(0, len(ports), _MAX_PORTS)]
+    chunks = [
+        ports[start : start + _MAX_PORTS] for start in range(0, len(ports), _MAX_PORTS)
+    ]
     with_ports = ["tcp", "udp"] if rule["protocol"] == "*" else protocols
-    return [f" -p {protocol} -m multiport --dports {','.join(chunk)}" for protocol in with_ports for chunk in chunks]
+    return [
+        f" -p {protocol} -m multiport --dports {','.join(chunk)}"
+        for protocol in with_ports
+        for chunk in chunks
+    ]

@@ -20,7 +20,9 @@ _VERSION = "3.29.0"
 def make_plugin(home: Home, *, record_only: bool = False) -> provider.Plugin:
     """Return the provider of a sandbox."""
     store = Store(home.folder / "resources.json")
-    types = make_types(store, NullDriver() if record_only else DockerDriver(home, store), home)
+    types = make_types(
+        store, NullDriver() if record_only else DockerDriver(home, store), home
+    )
     tokens = ", ".join(sorted(covered.token for covered in types))
     return provider.Plugin(
         name="azure-native",
@@ -29,15 +31,22 @@ def make_plugin(home: Home, *, record_only: bool = False) -> provider.Plugin:
         # Each program configures the plugin, also if it then asks nothing of it.
         configure=lambda _config: Endpoint(home, types).start(),
         invoke={"azure-native:authorization:getClientConfig": _get_client_config},
-        uncovered=lambda token: f"The sandbox does not cover '{token}'; it covers {tokens}.",
+        uncovered=lambda token: (
+            f"The sandbox does not cover '{token}'; it covers {tokens}."
+        ),
     )
 
 
 async def _get_client_config(_arguments: kit.Plain) -> kit.Plain:
-    return dict.fromkeys(("subscriptionId", "tenantId", "clientId", "objectId"), SUBSCRIPTION)
+    return dict.fromkeys(
+        ("subscriptionId", "tenantId", "clientId", "objectId"), SUBSCRIPTION
+    )
 
 
 if __name__ == "__main__":
     checkout = pathlib.Path(__file__).resolve().parents[1]
     record_only = os.environ.get("SANDBOX_RECORD_ONLY") == "1"
-    server.serve(make_plugin(find_home(os.environ, checkout), record_only=record_only), sys.argv[1:])
+    server.serve(
+        make_plugin(find_home(os.environ, checkout), record_only=record_only),
+        sys.argv[1:],
+    )

@@ -1,7 +1,8 @@
 """The container of a registry: Debian's docker-registry behind haproxy, which knows the accounts; pure.
 
-docker-registry cannot tell who may push, and knows one password per account, while Azure's tokens have two. haproxy
-compares a hash of the login that a request carries. A password has 256 random bits, so its hash needs no salt.
+docker-registry cannot tell who may push, and knows one password per account, while
+Azure's tokens have two. haproxy compares a hash of the login that a request carries. A
+password has 256 random bits, so its hash needs no salt.
 """
 
 import base64
@@ -10,10 +11,14 @@ from collections.abc import Iterable, Mapping
 
 STATE = "/run/sandbox"
 _PROXY = f"haproxy -D -p {STATE}/proxy.pid -f {STATE}/proxy.cfg"
-# The proxy runs in the background. If the registry ends, so does the container, and Docker starts it again.
+# The proxy runs in the background. If the registry ends, so does the container, and
+# Docker starts it again.
 START = f"umask 077\n{_PROXY}\nexec docker-registry serve {STATE}/config.yml"
 # The command that succeeds once the registry answers; the proxy starts before it.
-ANSWERS = f"curl --silent --output /dev/null --unix-socket {STATE}/registry.sock http://registry/v2/"
+ANSWERS = (
+    f"curl --silent --output /dev/null --unix-socket {STATE}/registry.sock "
+    "http://registry/v2/"
+)
 _REGISTRY_CONFIG = f"""\
 version: 0.1
 log: {{level: warn}}
@@ -63,10 +68,18 @@ def hash_login(username: str, password: str) -> str:
     return hashlib.sha256(f"Basic {login}".encode()).hexdigest().upper()
 
 
-def list_accounts(passwords: Mapping[str, Mapping[str, str]], actions: Iterable[str]) -> list[str]:
+def list_accounts(
+    passwords: Mapping[str, Mapping[str, str]], actions: Iterable[str]
+) -> list[str]:
     """List the lines for the passwords of a token, whose scope map has `actions`."""
     rights = {action.rpartition("/")[2] for action in actions}
-    may = "pull" if "write" not in rights else "push-and-delete" if "delete" in rights else "push"
+    may = (
+        "pull"
+        if "write" not in rights
+        else "push-and-delete"
+        if "delete" in rights
+        else "push"
+    )
     return [f"{password['hash']} {may}" for password in passwords.values()]
 
 

@@ -13,13 +13,18 @@ from typing import Any
 ROLE = pathlib.Path(__file__).parents[1] / "docs/azure-role.json"
 _VERBS = {"GET": "read", "PUT": "write", "PATCH": "write", "DELETE": "delete"}
 # A registry of blobs needs the right to assign roles besides (docs/registry.md).
-_BESIDES = frozenset(f"microsoft.authorization/roleassignments/{verb}" for verb in _VERBS.values())
-# What Azure names in the headers `Azure-AsyncOperation` and `Location` after a change, by the namespace of the changed
-# resource, for clients to poll. Taken from the examples in https://github.com/Azure/azure-rest-api-specs, such as
-# TokenDelete.json, LoadBalancerDelete.json and WorkspacesDelete.json; those for compute leave out the path, which is
-# in recordings of Azure's SDKs.
+_BESIDES = frozenset(
+    f"microsoft.authorization/roleassignments/{verb}" for verb in _VERBS.values()
+)
+# What Azure names in the headers `Azure-AsyncOperation` and `Location` after a change,
+# by the namespace of the changed resource, for clients to poll. Taken from the examples
+# in https://github.com/Azure/azure-rest-api-specs, such as TokenDelete.json,
+# LoadBalancerDelete.json and WorkspacesDelete.json; those for compute leave out the
+# path, which is in recordings of Azure's SDKs.
 _POLLED = {
-    "Microsoft.Compute": ("{subscription}/providers/Microsoft.Compute/locations/l/operations/o",),
+    "Microsoft.Compute": (
+        "{subscription}/providers/Microsoft.Compute/locations/l/operations/o",
+    ),
     "Microsoft.ContainerRegistry": ("{id}/operationStatuses/o",),
     "Microsoft.Network": (
         "{subscription}/providers/Microsoft.Network/locations/l/operations/o",
@@ -31,9 +36,12 @@ _POLLED = {
     "Microsoft.Resources": ("{subscription}/operationresults/o",),
 }
 # Disks and snapshots have operations of their own, as the rights of an AKS cluster's identity show.
-_DISK_POLLED = ("{subscription}/providers/Microsoft.Compute/locations/l/diskOperations/o",)
+_DISK_POLLED = (
+    "{subscription}/providers/Microsoft.Compute/locations/l/diskOperations/o",
+)
 _DISKS = ("disks", "snapshots")
-# The action on another resource that a request needs if it refers to that resource, by its namespace.
+# The action on another resource that a request needs if it refers to that resource, by
+# its namespace.
 _LINKS = {"Microsoft.ManagedIdentity": "assign", "Microsoft.Network": "join"}
 
 
@@ -68,20 +76,32 @@ def list_links(resource_id: str, inputs: Any) -> Iterator[str]:
     elif isinstance(inputs, str) and inputs.startswith("/subscriptions/"):
         namespace, words = _split(inputs)
         if words[0] in _DISKS and _split(resource_id)[1][0] in _DISKS:
-            # The right is that for disks, also if the source is a snapshot (kubernetes/kubernetes#93020).
+            # The right is that for disks, also if the source is a snapshot
+            # (kubernetes/kubernetes#93020).
             yield f"{inputs.replace('/snapshots/', '/disks/')}/beginGetAccess"
         action = _LINKS.get(namespace)
-        if action and not resource_id.startswith(inputs) and not inputs.startswith(resource_id):
+        if (
+            action
+            and not resource_id.startswith(inputs)
+            and not inputs.startswith(resource_id)
+        ):
             yield f"{inputs}/{action}"
 
 
 def _split(path: str) -> tuple[str, list[str]]:
     """Return the namespace in a path, and the words after it: types and names in turn."""
     _, provider, named = path.rpartition("/providers/")
-    namespace, *words = named.split("/") if provider else ["Microsoft.Resources", *path.strip("/").split("/")]
+    namespace, *words = (
+        named.split("/")
+        if provider
+        else ["Microsoft.Resources", *path.strip("/").split("/")]
+    )
     return namespace, words
 
 
 @functools.cache
 def _read_role(file: pathlib.Path) -> frozenset[str]:
-    return frozenset(action.lower() for action in json.loads(file.read_text(encoding="utf-8"))["Actions"])
+    return frozenset(
+        action.lower()
+        for action in json.loads(file.read_text(encoding="utf-8"))["Actions"]
+    )

@@ -23,9 +23,16 @@ case $status in 201 | 409) ;; *) echo "Azurite answered $status"; exit 1 ;; esac
 """
 
 
-def make_environment(account: str, address: str, port: int, metadata_port: int) -> list[str]:
+def make_environment(
+    account: str, address: str, port: int, metadata_port: int
+) -> list[str]:
     """Return the variables that the scripts need."""
-    variables = {"ACCOUNT": account, "ADDRESS": address, "PORT": port, "METADATA_PORT": metadata_port}
+    variables = {
+        "ACCOUNT": account,
+        "ADDRESS": address,
+        "PORT": port,
+        "METADATA_PORT": metadata_port,
+    }
     return [f"{key}={value}" for key, value in variables.items()]
 
 

@@ -1,7 +1,8 @@
 """The sandbox's records of its resources: their inputs as last applied, and what the sandbox assigned to them.
 
-The records are one JSON file under a lock, since the plugins of several stacks may run at once. It holds no secrets:
-user-data goes into the machine, and passwords into files of their own.
+The records are one JSON file under a lock, since the plugins of several stacks may run
+at once. It holds no secrets: user-data goes into the machine, and passwords into files
+of their own.
 """
 
 import contextlib
@@ -51,7 +52,11 @@ class Store:
 
     def list_in(self, group: str) -> list[Record]:
         """List the records in a resource group, including the group itself."""
-        return [record for record in self.list_all() if record.group.lower() == group.lower()]
+        return [
+            record
+            for record in self.list_all()
+            if record.group.lower() == group.lower()
+        ]
 
     def put(self, record: Record) -> None:
         """Add or replace a record."""
@@ -65,13 +70,18 @@ class Store:
 
     @contextlib.contextmanager
     def transaction(self) -> Iterator[dict[str, Record]]:
-        """Lock the store and yield all records by lower-case id. Changes are written unless the block raises."""
+        """Lock the store and yield all records by lower-case id.
+
+        Changes are written unless the block raises.
+        """
         self._path.parent.mkdir(parents=True, exist_ok=True, mode=0o700)
         with open(self._path.with_suffix(".lock"), "a", encoding="utf-8") as lock:
             fcntl.flock(lock, fcntl.LOCK_EX)
             records = self._read()
             yield records
-            content = json.dumps([dataclasses.asdict(record) for record in records.values()], indent=1)
+            content = json.dumps(
+                [dataclasses.asdict(record) for record in records.values()], indent=1
+            )
             home.write_private(self._path, content.encode())
 
     def _read(self) -> dict[str, Record]:

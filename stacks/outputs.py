@@ -22,15 +22,27 @@ ACCESS = "access"
 
 def export(deployed: cluster.Cluster) -> None:
     """Export the outputs."""
-    access, members, registry = deployed.network.access, deployed.swarm.members, deployed.registry
+    access = deployed.network.access
+    members = deployed.swarm.members
+    registry = deployed.registry
     # Only hosts reach the address from which they pull.
     blobs = registry if isinstance(registry, blob_registry.BlobRegistry) else None
     pulumi.export(NODES, members)
     pulumi.export(REGISTRY, deployed.registry.server)
     pulumi.export(INGRESS, deployed.urls)
-    pulumi.export(STACKS, {name: stack.images for name, stack in deployed.applications.items()})
-    pulumi.export(IMAGES, _list_images(deployed, blobs.push_login["serveraddress"] if blobs else registry.server))
-    pulumi.export(REGISTRY_LOGIN, pulumi.Output.secret(blobs.push_login if blobs else registry.pull_login))
+    pulumi.export(
+        STACKS, {name: stack.images for name, stack in deployed.applications.items()}
+    )
+    pulumi.export(
+        IMAGES,
+        _list_images(
+            deployed, blobs.push_login["serveraddress"] if blobs else registry.server
+        ),
+    )
+    pulumi.export(
+        REGISTRY_LOGIN,
+        pulumi.Output.secret(blobs.push_login if blobs else registry.pull_login),
+    )
     pulumi.export(OPERATOR_KEY, pulumi.Output.secret(access.operator_private_key))
     pulumi.export(UNLOCK_KEY, pulumi.Output.secret(deployed.swarm.swarm.unlock_key))
     pulumi.export(
@@ -50,14 +62,20 @@ def export(deployed: cluster.Cluster) -> None:
     )
 
 
-def _list_images(deployed: cluster.Cluster, server: pulumi.Input[str]) -> dict[str, pulumi.Output[str]]:
+def _list_images(
+    deployed: cluster.Cluster, server: pulumi.Input[str]
+) -> dict[str, pulumi.Output[str]]:
     """Return the images that other stacks may run, with the server by which operators reach them.
 
     Each stack builds the images of its monitoring itself.
     """
-    stacks = [stack for name, stack in deployed.applications.items() if name != MONITORING]
+    stacks = [
+        stack for name, stack in deployed.applications.items() if name != MONITORING
+    ]
     return {
-        service: pulumi.Output.concat(server, "/", image.apply(lambda text: text.partition("/")[2]))
+        service: pulumi.Output.concat(
+            server, "/", image.apply(lambda text: text.partition("/")[2])
+        )
         for stack in stacks
         for service, image in stack.built_images.items()
     }
@@ -66,24 +84,32 @@ def _list_images(deployed: cluster.Cluster, server: pulumi.Input[str]) -> dict[s
 def read_images(stack: str) -> copied_image.ImageSource:
     """Return the images that another stack of this project runs.
 
-    A failed `up` changes no outputs (`failures.prevent_deletes`), so they name no image that did not work.
+    A failed `up` changes no outputs (`failures.prevent_deletes`), so they name no image
+    that did not work.
     """
     name = "/".join([pulumi.get_organization(), pulumi.get_project(), stack])
     source = pulumi.StackReference("images-from", stack_name=name)
     # A stack has no outputs until an `up` has succeeded.
-    images, login = (source.get_output(output).apply(lambda value: value or {}) for output in (IMAGES, REGISTRY_LOGIN))
+    images, login = (
+        source.get_output(output).apply(lambda value: value or {})
+        for output in (IMAGES, REGISTRY_LOGIN)
+    )
     return copied_image.ImageSource(f"stack {stack}", images, login, _connect(source))
 
 
 def _connect(source: pulumi.StackReference) -> sdk.Provider:
     """Return the way to another stack's registry if only hosts reach that, else a provider without a configuration."""
-    access = source.get_output(ACCESS).apply(lambda known: known if known and known.get("forwards") else {})
+    access = source.get_output(ACCESS).apply(
+        lambda known: known if known and known.get("forwards") else {}
+    )
 
     def read(name: str) -> pulumi.Output[Any]:
         return access.apply(lambda known: known.get(name))
 
     def add(value: Any) -> pulumi.Output[Any]:
-        return pulumi.Output.all(access, value).apply(lambda known: known[1] if known[0] else None)
+        return pulumi.Output.all(access, value).apply(
+            lambda known: known[1] if known[0] else None
+        )
 
     args: sdk.ProviderArgs = {
         "user": read("user"),

@@ -8,7 +8,8 @@ from azure_swarm.components import inputs, validators
 from azure_swarm.components.host import plans
 
 _STORAGE = {"storage": "true"}
-# Far more than a swarm runs well with. A number with too many zeros would otherwise plan hosts until memory ends.
+# Far more than a swarm runs well with. A number with too many zeros would otherwise
+# plan hosts until memory ends.
 _MOST_WORKERS = 1000
 
 
@@ -26,7 +27,10 @@ class ClusterOptions(inputs.Options):
     manager_size: Annotated[str, validators.size]
     worker_size: Annotated[str, validators.size]
     host_sizes: dict[str, Annotated[str, validators.size]]
-    zones: Annotated[tuple[Annotated[str, validators.one_of("1", "2", "3")], ...], validators.distinct]
+    zones: Annotated[
+        tuple[Annotated[str, validators.one_of("1", "2", "3")], ...],
+        validators.distinct,
+    ]
     availability_sets: bool
     fault_domains: Annotated[int, validators.between(1, 3)]
     drained_hosts: Annotated[tuple[str, ...], validators.distinct]
@@ -52,10 +56,18 @@ class ClusterOptions(inputs.Options):
     def list_warnings(self) -> Iterator[str]:
         """List why the failure of one zone or one rack may stop the swarm."""
         in_sets = self.availability_sets and not self.zones
-        places, fix = ("fault domains", "set faultDomains to 3") if in_sets else ("zones", "add a third one to zones")
-        if self.managers > 1 and (self.fault_domains if in_sets else len(self.zones)) == 2:
+        places, fix = (
+            ("fault domains", "set faultDomains to 3")
+            if in_sets
+            else ("zones", "add a third one to zones")
+        )
+        if (
+            self.managers > 1
+            and (self.fault_domains if in_sets else len(self.zones)) == 2
+        ):
             yield (
-                f"Most of the {self.managers} managers are in one of two {places}. If that one fails, the swarm has no "
+                f"Most of the {self.managers} managers are in one of two {places}. "
+                "If that one fails, the swarm has no "
                 f"quorum and cannot be changed; if the region has three {places}, {fix}."
             )
 
@@ -67,10 +79,15 @@ class ClusterOptions(inputs.Options):
             yield inputs.Conflict("storage_host", known, self.storage_host)
         for name in self.host_sizes:
             if name not in [host.name for host in hosts]:
-                yield inputs.Conflict("host_sizes", f"a map from hosts to sizes, each host {known}", name)
+                yield inputs.Conflict(
+                    "host_sizes", f"a map from hosts to sizes, each host {known}", name
+                )
         for index, name in enumerate(self.drained_hosts):
             if name not in [host.name for host in hosts]:
                 yield inputs.Conflict(f"drained_hosts[{index}]", known, name)
         if idle := plans.list_idle_entries(hosts):
-            expected = f"a list without at least one of {', '.join(idle)}, since they receive traffic"
+            expected = (
+                f"a list without at least one of {', '.join(idle)}, "
+                "since they receive traffic"
+            )
             yield inputs.Conflict("drained_hosts", expected, list(self.drained_hosts))

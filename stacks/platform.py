@@ -19,7 +19,9 @@ def deploy(settings: Settings) -> None:
         pulumi.warn(warning)
     if any(options.list_lockouts(settings.access)):
         command = validators.allow_own_address(pulumi.get_stack())
-        pulumi.warn(f"operatorNetworks lets nobody in. To allow your own address, run: {command}")
+        pulumi.warn(
+            f"operatorNetworks lets nobody in. To allow your own address, run: {command}"
+        )
     # Without a name, since a stack has only one.
     deployed = cluster.Cluster("", make_arguments(settings))
     extras.create_extras(settings, deployed)
@@ -28,7 +30,10 @@ def deploy(settings: Settings) -> None:
 
 
 def make_arguments(settings: Settings) -> cluster.ClusterArgs:
-    """Return the arguments of the cluster. To use another kind of registry, add it here as `registry`."""
+    """Return the arguments of the cluster.
+
+    To use another kind of registry, add it here as `registry`.
+    """
     args: cluster.ClusterArgs = {
         "access_options": settings.access,
         "applications": settings.stack.compose_files,
@@ -61,6 +66,7 @@ def make_arguments(settings: Settings) -> cluster.ClusterArgs:
         args["fault_domains"] = settings.cluster.fault_domains
     if server := settings.stack.registry_server:
         args["registry"] = existing_registry.ExistingRegistry(
-            "registry", {"server": server, "account": settings.stack.registry_accounts[server]}
+            "registry",
+            {"server": server, "account": settings.stack.registry_accounts[server]},
         )
     return args

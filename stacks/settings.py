@@ -1,6 +1,7 @@
 """The settings of a stack: Pulumi config, read once into groups of options, which check themselves.
 
-Every field of a group is a setting: `host_image` is `hostImage` in Pulumi.yaml, which has type, meaning and default.
+Every field of a group is a setting: `host_image` is `hostImage` in Pulumi.yaml, which
+has type, meaning and default.
 """
 
 import dataclasses
@@ -35,7 +36,10 @@ class SettingError(inputs.InputError):
 
     def __init__(self, conflicts: Iterable[inputs.Conflict]) -> None:
         project = pulumi.get_project()
-        named = [conflict._replace(field=f"{project}:{make_key(conflict.field)}") for conflict in conflicts]
+        named = [
+            conflict._replace(field=f"{project}:{make_key(conflict.field)}")
+            for conflict in conflicts
+        ]
         super().__init__(f"Pulumi.{pulumi.get_stack()}.yaml", named)
 
 
@@ -43,10 +47,15 @@ def _application(text: str) -> str | None:
     match = _APPLICATION.fullmatch(text)
     if match is None:
         return (
-            "name=compose file, such as 'shop=examples/shop/compose.yaml', the name of lower-case letters, digits "
+            "name=compose file, such as 'shop=examples/shop/compose.yaml', "
+            "the name of lower-case letters, digits "
             "and '-'"
         )
-    return None if pathlib.Path(match[2]).is_file() else "the path of a compose file that exists"
+    return (
+        None
+        if pathlib.Path(match[2]).is_file()
+        else "the path of a compose file that exists"
+    )
 
 
 def _alertmanager(text: str) -> str | None:
@@ -55,7 +64,9 @@ def _alertmanager(text: str) -> str | None:
     except yaml.YAMLError:
         config = text
     has_route = isinstance(config, dict) and {"route", "receivers"} <= config.keys()
-    return None if has_route or not text else "YAML with the keys 'route' and 'receivers'"
+    return (
+        None if has_route or not text else "YAML with the keys 'route' and 'receivers'"
+    )
 
 
 @dataclasses.dataclass(frozen=True, kw_only=True)
@@ -65,9 +76,13 @@ class StackOptions(inputs.Options):
     applications: tuple[Annotated[str, _application], ...]
     compose_allow_outside: bool
     registry_server: str
-    registry_accounts: dict[Annotated[str, validators.registry], Annotated[str, validators.registry_account]]
+    registry_accounts: dict[
+        Annotated[str, validators.registry], Annotated[str, validators.registry_account]
+    ]
     mirrored_images: tuple[Annotated[str, validators.image_pattern], ...]
-    registry_authorities: dict[Annotated[str, validators.registry], Annotated[str, validators.certificate]]
+    registry_authorities: dict[
+        Annotated[str, validators.registry], Annotated[str, validators.certificate]
+    ]
     images_from: Annotated[str, validators.stack]
     image_digests: dict[str, Annotated[str, validators.digest]]
     alertmanager_config: Annotated[str, _alertmanager]
@@ -85,13 +100,21 @@ class StackOptions(inputs.Options):
         """List what conflicts between settings."""
         applications = [text.split("=", 1)[0] for text in self.applications]
         if len(set(applications)) < len(applications):
-            yield inputs.Conflict("applications", "a list without repeated names", applications)
+            yield inputs.Conflict(
+                "applications", "a list without repeated names", applications
+            )
         if self.images_from == pulumi.get_stack():
-            yield inputs.Conflict("images_from", "another stack, or empty to build the images", self.images_from)
+            yield inputs.Conflict(
+                "images_from",
+                "another stack, or empty to build the images",
+                self.images_from,
+            )
         # On Docker Hub, the first part of an image's name is a user's.
         usable = self.registry_accounts.keys() - {names.DOCKER_HUB}
         if self.registry_server and self.registry_server not in usable:
-            expected = "a registry other than docker.io with an account in registryAccounts"
+            expected = (
+                "a registry other than docker.io with an account in registryAccounts"
+            )
             yield inputs.Conflict("registry_server", expected, self.registry_server)
 
 
@@ -117,8 +140,14 @@ class Settings(inputs.Options):
         if self.cluster.availability_sets and self.cluster.zones:
             yield "availabilitySets has no effect with zones, which keep hosts apart by themselves."
         if self.registry.registry_rotation and self.stack.registry_server:
-            yield "registryRotation has no effect on registryServer: change its account in registryAccounts."
-        if self.access.proxy_command and self.access.access == options.AccessKind.BASTION:
+            yield (
+                "registryRotation has no effect on registryServer: "
+                "change its account in registryAccounts."
+            )
+        if (
+            self.access.proxy_command
+            and self.access.access == options.AccessKind.BASTION
+        ):
             yield "access has no effect with proxyCommand: there is no Azure Bastion."
         if self.vault.key_vault_name and not self.vault.secret_expiry:
             yield "keyVaultName has no effect without secretExpiry: there is no key vault."
@@ -127,7 +156,9 @@ class Settings(inputs.Options):
         """List what conflicts between groups."""
         yield from options.list_network_conflicts(self.network, self.access)
         # One more for the jump host, and one for the registry's.
-        yield from self.network.list_size_conflicts(len(self.cluster.hosts) + 1 + self.registry.has_host)
+        yield from self.network.list_size_conflicts(
+            len(self.cluster.hosts) + 1 + self.registry.has_host
+        )
         if self.stack.registry_server and self.registry.has_host:
             reason = f"acr, the default, since registryServer is {self.stack.registry_server}"
             yield inputs.Conflict("registry_kind", reason, self.registry.registry_kind)
@@ -143,28 +174,44 @@ class Settings(inputs.Options):
 
     def _list_monitoring_conflicts(self) -> Iterator[inputs.Conflict]:
         if MONITORING in self.stack.compose_files:
-            expected = f"without the name {MONITORING}, which the setting of this name uses"
-            yield inputs.Conflict("applications", expected, list(self.stack.compose_files))
+            expected = (
+                f"without the name {MONITORING}, which the setting of this name uses"
+            )
+            yield inputs.Conflict(
+                "applications", expected, list(self.stack.compose_files)
+            )
         if all(host.drained for host in self.cluster.hosts if host.role == "manager"):
-            expected = "without at least one manager, since only managers report on the swarm"
-            yield inputs.Conflict("drained_hosts", expected, list(self.cluster.drained_hosts))
+            expected = (
+                "without at least one manager, since only managers report on the swarm"
+            )
+            yield inputs.Conflict(
+                "drained_hosts", expected, list(self.cluster.drained_hosts)
+            )
 
     def _list_sizes(self) -> Iterator[tuple[str, str]]:
         if self.registry.has_host:
             yield "registry_size", self.registry.registry_size
         for host in self.cluster.hosts:
-            yield f"host_sizes.{host.name}" if host.name in self.cluster.host_sizes else f"{host.role}_size", host.size
+            yield (
+                f"host_sizes.{host.name}"
+                if host.name in self.cluster.host_sizes
+                else f"{host.role}_size",
+                host.size,
+            )
 
 
 def load() -> Settings:
     """Read the settings of the selected stack. Raise a `SettingError` that lists all mistakes."""
     config = pulumi.Config()
-    return read(config, list_unknown_keys(config.name, pulumi.runtime.config.CONFIG.get()))
+    return read(
+        config, list_unknown_keys(config.name, pulumi.runtime.config.CONFIG.get())
+    )
 
 
 def read(config: pulumi.Config, conflicts: Iterable[inputs.Conflict] = ()) -> Settings:
     """Read settings. Raise a `SettingError`, also if there are conflicts already."""
-    groups, found = {}, list(conflicts)
+    groups = {}
+    found = list(conflicts)
     for name, kind in inputs.read_hints(Settings).items():
         try:
             groups[name] = _read_group(kind, config)
@@ -181,7 +228,9 @@ def read(config: pulumi.Config, conflicts: Iterable[inputs.Conflict] = ()) -> Se
 def list_keys() -> list[str]:
     """List the keys of all settings."""
     return sorted(
-        make_key(field) for group in inputs.read_hints(Settings).values() for field in inputs.read_hints(group)
+        make_key(field)
+        for group in inputs.read_hints(Settings).values()
+        for field in inputs.read_hints(group)
     )
 
 
@@ -192,27 +241,47 @@ def make_key(field: str) -> str:
 
 def list_unknown_keys(project: str, keys: Iterable[str]) -> list[inputs.Conflict]:
     """List the keys that no setting has: a misspelt one would have no effect."""
-    given = {key.removeprefix(f"{project}:") for key in keys if key.startswith(f"{project}:")}
+    given = {
+        key.removeprefix(f"{project}:") for key in keys if key.startswith(f"{project}:")
+    }
     expected = f"a setting that Pulumi.yaml declares ({', '.join(list_keys())})"
-    return [inputs.Conflict(unknown, expected, unknown) for unknown in sorted(given - set(list_keys()))]
+    return [
+        inputs.Conflict(unknown, expected, unknown)
+        for unknown in sorted(given - set(list_keys()))
+    ]
 
 
 def _read_group(kind: Any, config: pulumi.Config) -> Any:
     with inputs.Checks("Pulumi") as checks:
-        values = {field: _read_value(field, hint, config, checks) for field, hint in inputs.read_hints(kind).items()}
+        values = {
+            field: _read_value(field, hint, config, checks)
+            for field, hint in inputs.read_hints(kind).items()
+        }
         # The rules of what could be read, so that the error has all mistakes.
-        checks.check(kind, {field: value for field, value in values.items() if value is not None})
+        checks.check(
+            kind, {field: value for field, value in values.items() if value is not None}
+        )
     return kind(**values)
 
 
-def _read_value(field: str, hint: Any, config: pulumi.Config, checks: inputs.Checks) -> object:
+def _read_value(
+    field: str, hint: Any, config: pulumi.Config, checks: inputs.Checks
+) -> object:
     """Return the value of a setting, or None if it has the wrong type."""
     kind = typing.get_args(hint)[0] if typing.get_origin(hint) is Annotated else hint
     text = config.get(make_key(field)) or ""
     if len(text) > _LONGEST_VALUE:
-        checks.require(field, _hide(field, text[:_LONGEST_VALUE]), f"at most {_LONGEST_VALUE} characters")
+        checks.require(
+            field,
+            _hide(field, text[:_LONGEST_VALUE]),
+            f"at most {_LONGEST_VALUE} characters",
+        )
         return None
-    getters: dict[Any, Any] = {str: config.get, int: config.get_int, bool: config.get_bool}
+    getters: dict[Any, Any] = {
+        str: config.get,
+        int: config.get_int,
+        bool: config.get_bool,
+    }
     try:
         value = getters.get(kind, config.get_object)(make_key(field))
     except pulumi.ConfigTypeError as error:
@@ -226,5 +295,7 @@ def _hide(field: str, value: Any) -> Any:
     if field not in _HIDDEN or value is None:
         return value
     return (
-        {key: inputs.Hidden(text) for key, text in value.items()} if isinstance(value, dict) else inputs.Hidden(value)
+        {key: inputs.Hidden(text) for key, text in value.items()}
+        if isinstance(value, dict)
+        else inputs.Hidden(value)
     )

@@ -18,31 +18,57 @@ _DAY = datetime.timedelta(days=1)
 
 
 def expire(hosts: Sequence[str], run: Run) -> None:
-    """Give nodes certificates that expired yesterday. The first is a manager. Engines notice when they restart."""
+    """Give nodes certificates that expired yesterday.
+
+    The first is a manager. Engines notice when they restart.
+    """
     # The swarm keeps the key of its own authority to itself, so it gets another authority.
-    key, now = ec.generate_private_key(ec.SECP256R1()), datetime.datetime.now(datetime.UTC)
+    key = ec.generate_private_key(ec.SECP256R1())
+    now = datetime.datetime.now(datetime.UTC)
     name = x509.Name([x509.NameAttribute(x509.NameOID.COMMON_NAME, "swarm-ca")])
-    root = x509.CertificateBuilder(name, name, key.public_key(), 1, now - 400 * _DAY, now + 400 * _DAY)
-    authority = _sign(root.add_extension(x509.BasicConstraints(ca=True, path_length=None), critical=True), key)
-    formats = serialization.Encoding.PEM, serialization.PrivateFormat.PKCS8, serialization.NoEncryption()
+    root = x509.CertificateBuilder(
+        name, name, key.public_key(), 1, now - 400 * _DAY, now + 400 * _DAY
+    )
+    authority = _sign(
+        root.add_extension(
+            x509.BasicConstraints(ca=True, path_length=None), critical=True
+        ),
+        key,
+    )
+    formats = (
+        serialization.Encoding.PEM,
+        serialization.PrivateFormat.PKCS8,
+        serialization.NoEncryption(),
+    )
     _write(run, hosts[0], "/run/ca.pem", authority)
     _write(run, hosts[0], "/run/ca.key", key.private_bytes(*formats).decode())
     run(hosts[0], *_ROTATE.split())
     waiting.wait_for(
-        lambda: {run(host, "cat", f"{_FOLDER}/swarm-root-ca.crt") for host in hosts} == {authority},
+        lambda: (
+            {run(host, "cat", f"{_FOLDER}/swarm-root-ca.crt") for host in hosts}
+            == {authority}
+        ),
         60,
         "all nodes trust the new authority",
     )
     for host in hosts:
-        old = x509.load_pem_x509_certificates(run(host, "cat", f"{_FOLDER}/swarm-node.crt").encode())[0]
-        builder = x509.CertificateBuilder(name, old.subject, old.public_key(), 2, now - 90 * _DAY, now - _DAY)
+        old = x509.load_pem_x509_certificates(
+            run(host, "cat", f"{_FOLDER}/swarm-node.crt").encode()
+        )[0]
+        builder = x509.CertificateBuilder(
+            name, old.subject, old.public_key(), 2, now - 90 * _DAY, now - _DAY
+        )
         for extension in old.extensions:
             builder = builder.add_extension(extension.value, extension.critical)
         _write(run, host, f"{_FOLDER}/swarm-node.crt", _sign(builder, key))
 
 
 def _sign(builder: x509.CertificateBuilder, key: ec.EllipticCurvePrivateKey) -> str:
-    return builder.sign(key, hashes.SHA256()).public_bytes(serialization.Encoding.PEM).decode()
+    return (
+        builder.sign(key, hashes.SHA256())
+        .public_bytes(serialization.Encoding.PEM)
+        .decode()
+    )
 
 
 def _write(run: Run, host: str, path: str, text: str) -> None:

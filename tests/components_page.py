@@ -1,4 +1,6 @@
-"""Writes docs/components.md from the sources of the components, where editors find the same texts."""
+"""Writes docs/components.md from the sources of the components, where editors find the
+same texts.
+"""
 
 import ast
 import pathlib
@@ -18,12 +20,21 @@ _WRAPPERS = ("Annotated", "NotRequired")
 
 def write_page() -> str:
     """Return the page: whole clusters first, then their parts by module."""
-    files = sorted((_ROOT / "components").rglob("*.py"), key=lambda file: (file.name != "cluster.py", file))
-    return "\n".join([_HEAD, *(line for file in files for line in _describe_module(file))])
+    files = sorted(
+        (_ROOT / "components").rglob("*.py"),
+        key=lambda file: (file.name != "cluster.py", file),
+    )
+    return "\n".join(
+        [_HEAD, *(line for file in files for line in _describe_module(file))]
+    )
 
 
 def _describe_module(file: pathlib.Path) -> Iterator[str]:
-    classes = {node.name: node for node in ast.parse(file.read_text()).body if isinstance(node, ast.ClassDef)}
+    classes = {
+        node.name: node
+        for node in ast.parse(file.read_text()).body
+        if isinstance(node, ast.ClassDef)
+    }
     module = f"azure_swarm.{'.'.join(file.relative_to(_ROOT).with_suffix('').parts)}"
     for name, node in classes.items():
         if f"{name}Args" in classes:
@@ -45,12 +56,22 @@ def _make_table(what: str, node: ast.ClassDef) -> Iterator[str]:
     rows = []
     for field, text in zip(node.body, node.body[1:], strict=False):
         if isinstance(field, ast.AnnAssign) and isinstance(field.target, ast.Name):
-            assert isinstance(text, ast.Expr), f"{node.name}.{field.target.id} needs a docstring."
-            assert isinstance(text.value, ast.Constant), f"{node.name}.{field.target.id} needs a docstring."
-            optional = what == "output" or field.value is not None or "NotRequired" in ast.unparse(field.annotation)
+            assert isinstance(text, ast.Expr), (
+                f"{node.name}.{field.target.id} needs a docstring."
+            )
+            assert isinstance(text.value, ast.Constant), (
+                f"{node.name}.{field.target.id} needs a docstring."
+            )
+            optional = (
+                what == "output"
+                or field.value is not None
+                or "NotRequired" in ast.unparse(field.annotation)
+            )
             meaning = " ".join(str(text.value.value).split()).replace("|", "\\|")
             kind = ast.unparse(_unwrap(field.annotation)).replace("|", "\\|")
-            rows.append(f"| `{field.target.id}`{'' if optional else ' (required)'} | `{kind}` | {meaning} |")
+            rows.append(
+                f"| `{field.target.id}`{'' if optional else ' (required)'} | `{kind}` | {meaning} |"
+            )
     if rows:
         yield from (f"| {what} | type | meaning |", "|---|---|---|", *rows, "")
 
@@ -63,7 +84,9 @@ def _unwrap(annotation: ast.expr) -> ast.expr:
             self.generic_visit(node)
             if not isinstance(node.value, ast.Name) or node.value.id not in _WRAPPERS:
                 return node
-            return node.slice.elts[0] if isinstance(node.slice, ast.Tuple) else node.slice
+            return (
+                node.slice.elts[0] if isinstance(node.slice, ast.Tuple) else node.slice
+            )
 
     unwrapped = Unwrapping().visit(annotation)
     assert isinstance(unwrapped, ast.expr)

@@ -1,6 +1,7 @@
 """Writes the generated files: `python -m tests.goldens`.
 
-They are derived from the program, the catalogue of Azure's types and the schema of the swarm provider.
+They are derived from the program, the catalogue of Azure's types and the schema of the
+swarm provider.
 """
 
 import argparse
@@ -33,13 +34,18 @@ def list_goldens() -> Iterator[tuple[pathlib.Path, str]]:
     yield ROLE, json.dumps(catalogue.make_role(), indent=2) + "\n"
     for stack in environments.STACKS:
         resources = environments.dry_run(stack).resources
-        yield SNAPSHOTS / f"{stack}.yaml", arm.format_snapshot(arm.list_azure(resources))
+        yield (
+            SNAPSHOTS / f"{stack}.yaml",
+            arm.format_snapshot(arm.list_azure(resources)),
+        )
         yield TEMPLATES / f"{stack}.json", template.format_template(resources)
 
 
 def main(arguments: Sequence[str]) -> int:
     """Write the golden files and print the names of those that changed."""
-    argparse.ArgumentParser(prog="python -m tests.goldens", description=__doc__).parse_args(arguments)
+    argparse.ArgumentParser(
+        prog="python -m tests.goldens", description=__doc__
+    ).parse_args(arguments)
     os.chdir(environments.ROOT)
     for file, text in list_goldens():
         if not file.exists() or file.read_text(encoding="utf-8") != text:

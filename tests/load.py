@@ -1,4 +1,6 @@
-"""Clients that ask all the time and count what they lose: some with a connection for each request, some with one."""
+"""Clients that ask all the time and count what they lose: some with a connection for
+each request, some with one.
+"""
 
 import dataclasses
 import http.client
@@ -32,7 +34,9 @@ class Tally:
 
 
 class Load:
-    """A load from `fresh` clients that connect for every request and `kept` ones that keep their connection."""
+    """A load from `fresh` clients that connect for every request and `kept` ones that
+    keep their connection.
+    """
 
     def __init__(
         self,
@@ -44,10 +48,17 @@ class Load:
         requests: Sequence[tuple[str, str, bytes | None]] = REQUESTS,
     ) -> None:
         self.tally = Tally()
-        self._host, self._port, self._pause, self._requests = host, port, pause, requests
-        self._stop, self._lock = threading.Event(), threading.Lock()
+        self._host = host
+        self._port = port
+        self._pause = pause
+        self._requests = requests
+        self._stop = threading.Event()
+        self._lock = threading.Lock()
         kinds = [False] * fresh + [True] * kept
-        self._threads = [threading.Thread(target=self._run, args=(kind, index)) for index, kind in enumerate(kinds)]
+        self._threads = [
+            threading.Thread(target=self._run, args=(kind, index))
+            for index, kind in enumerate(kinds)
+        ]
 
     def __enter__(self) -> Self:
         for thread in self._threads:
@@ -62,7 +73,9 @@ class Load:
     def wait_for_more(self, requests: int) -> None:
         """Waits until so many more requests were answered or lost."""
         enough = self.tally.requests + requests
-        waiting.wait_for(lambda: self.tally.requests >= enough, 60, f"{requests} more requests")
+        waiting.wait_for(
+            lambda: self.tally.requests >= enough, 60, f"{requests} more requests"
+        )
 
     def _run(self, keep: bool, first: int) -> None:
         connection = http.client.HTTPConnection(self._host, self._port, timeout=40)
@@ -75,19 +88,36 @@ class Load:
         connection.close()
 
     def _list_requests(self, first: int) -> Iterator[tuple[str, str, bytes | None]]:
-        return itertools.islice(itertools.cycle(self._requests), first % len(self._requests), None)
+        return itertools.islice(
+            itertools.cycle(self._requests), first % len(self._requests), None
+        )
 
-    def _ask(self, connection: http.client.HTTPConnection, method: str, path: str, body: bytes | None) -> None:
+    def _ask(
+        self,
+        connection: http.client.HTTPConnection,
+        method: str,
+        path: str,
+        body: bytes | None,
+    ) -> None:
         began = time.monotonic()
         try:
             connection.request(method, path, body)
             response = connection.getresponse()
             data = response.read()
-            failure = "" if response.status == 200 else f"{method} {path}: {response.status} {data[:200]!r}"
-            names = {value.split()[0] for name, value in response.getheaders() if name.lower().startswith("x-shop-")}
+            failure = (
+                ""
+                if response.status == 200
+                else f"{method} {path}: {response.status} {data[:200]!r}"
+            )
+            names = {
+                value.split()[0]
+                for name, value in response.getheaders()
+                if name.lower().startswith("x-shop-")
+            }
         except (OSError, http.client.HTTPException) as error:
             connection.close()
-            failure, names = f"{method} {path}: {error!r}", set()
+            failure = f"{method} {path}: {error!r}"
+            names = set()
         self._count(failure, names, began)
 
     def _count(self, failure: str, names: set[str], began: float) -> None:

@@ -1,6 +1,8 @@
-"""Mutates the planner of the swarm's membership and counts the mutants that its cases kill: `python -m tests.mutants`.
+"""Mutates the planner of the swarm's membership and counts the mutants that its cases
+kill: `python -m tests.mutants`.
 
-It works on a copy with little in it, so that mutmut reads nothing of the rest, and leaves no trace in the checkout.
+It works on a copy with little in it, so that mutmut reads nothing of the rest, and
+leaves no trace in the checkout.
 """
 
 import argparse
@@ -17,7 +19,10 @@ import tools
 __all__ = ["judge", "main"]
 
 CHECKOUT = pathlib.Path(__file__).resolve().parents[1]
-_TESTS = ("tests/unit/providers/membership/test_planner.py", "tests/unit/providers/membership/test_restarts.py")
+_TESTS = (
+    "tests/unit/providers/membership/test_planner.py",
+    "tests/unit/providers/membership/test_restarts.py",
+)
 _COPIED = ("azure_swarm", "tests/unit/providers/membership/planner", *_TESTS)
 _NEEDED = 0.9
 _SETTINGS = f"""[mutmut]
@@ -35,9 +40,13 @@ use_git_change_detection=False
 
 def judge(counts: dict[str, int]) -> str:
     """Return the sentence on what mutmut counted. Raises `ToolError` when too many mutants live."""
-    killed = counts["killed"] + counts["timeout"] + counts.get("caught_by_type_check", 0)
+    killed = (
+        counts["killed"] + counts["timeout"] + counts.get("caught_by_type_check", 0)
+    )
     share = killed / counts["total"] if counts["total"] else 0.0
-    sentence = f"{killed} of {counts['total']} mutants of the planner died ({share:.1%})"
+    sentence = (
+        f"{killed} of {counts['total']} mutants of the planner died ({share:.1%})"
+    )
     if share < _NEEDED:
         raise tools.ToolError(f"{sentence}; at least {_NEEDED:.0%} must.")
     return f"{sentence}."
@@ -45,7 +54,9 @@ def judge(counts: dict[str, int]) -> str:
 
 def main(arguments: Sequence[str]) -> int:
     """Run mutmut and return the exit code."""
-    argparse.ArgumentParser(prog="python -m tests.mutants", description=__doc__).parse_args(arguments)
+    argparse.ArgumentParser(
+        prog="python -m tests.mutants", description=__doc__
+    ).parse_args(arguments)
     with tempfile.TemporaryDirectory(prefix="azure-swarm-mutants-") as name:
         folder = pathlib.Path(name)
         _copy(folder)
@@ -53,7 +64,11 @@ def main(arguments: Sequence[str]) -> int:
             _mutmut(folder, "run")
             _mutmut(folder, "export-cicd-stats")
             print(_mutmut(folder, "results"), end="")
-            print(judge(json.loads((folder / "mutants/mutmut-cicd-stats.json").read_text())))
+            print(
+                judge(
+                    json.loads((folder / "mutants/mutmut-cicd-stats.json").read_text())
+                )
+            )
         except tools.ToolError as error:
             print(f"azure-swarm: {error}", file=sys.stderr)
             return 1
@@ -62,10 +77,13 @@ def main(arguments: Sequence[str]) -> int:
 
 def _copy(folder: pathlib.Path) -> None:
     for name in _COPIED:
-        source, target = CHECKOUT / name, folder / name
+        source = CHECKOUT / name
+        target = folder / name
         target.parent.mkdir(parents=True, exist_ok=True)
         if source.is_dir():
-            shutil.copytree(source, target, ignore=shutil.ignore_patterns("__pycache__"))
+            shutil.copytree(
+                source, target, ignore=shutil.ignore_patterns("__pycache__")
+            )
         else:
             shutil.copy(source, target)
     (folder / "setup.cfg").write_text(_SETTINGS)
@@ -81,7 +99,9 @@ def _mutmut(folder: pathlib.Path, command: str) -> str:
         text=True,
     )
     if done.returncode != 0:
-        words = done.stdout.rpartition("\r")[2].strip() or f"exit code {done.returncode}"
+        words = (
+            done.stdout.rpartition("\r")[2].strip() or f"exit code {done.returncode}"
+        )
         raise tools.ToolError(f"'mutmut {command}' failed: {words}")
     return done.stdout
 

@@ -1,4 +1,6 @@
-"""Takes the pictures in README.md of a stack that runs in your sandbox: `python -m tests.picture --stack dev`."""
+"""Takes the pictures in README.md of a stack that runs in your sandbox: `python -m
+tests.picture --stack dev`.
+"""
 
 import argparse
 import os
@@ -9,16 +11,33 @@ import subprocess
 from tests import browser
 
 CHECKOUT = pathlib.Path(__file__).resolve().parents[1]
-_WIDTH, _HEIGHT, _SECONDS = 1200, 740, 60.0
+_WIDTH = 1200
+_HEIGHT = 740
+_SECONDS = 60.0
 
 
 def main() -> None:
     """Write docs/page.png, and docs/page-dark.png for readers who prefer dark pages."""
-    parser = argparse.ArgumentParser(prog="python -m tests.picture", description=__doc__)
-    parser.add_argument("--stack", default="dev", help="an environment with a Pulumi.<stack>.yaml")
-    command = ["make", "--no-print-directory", "page", f"STACK={parser.parse_args().stack}"]
+    parser = argparse.ArgumentParser(
+        prog="python -m tests.picture", description=__doc__
+    )
+    parser.add_argument(
+        "--stack", default="dev", help="an environment with a Pulumi.<stack>.yaml"
+    )
+    command = [
+        "make",
+        "--no-print-directory",
+        "page",
+        f"STACK={parser.parse_args().stack}",
+    ]
     with (
-        subprocess.Popen(command, cwd=CHECKOUT, stdout=subprocess.PIPE, text=True, start_new_session=True) as page,
+        subprocess.Popen(
+            command,
+            cwd=CHECKOUT,
+            stdout=subprocess.PIPE,
+            text=True,
+            start_new_session=True,
+        ) as page,
         browser.start() as tab,
     ):
         try:

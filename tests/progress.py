@@ -1,4 +1,5 @@
-"""Tells which file of tests has ended, and each failure at once, while files run side by side: `-p tests.progress`.
+"""Tells which file of tests has ended, and each failure at once, while files run side
+by side: `-p tests.progress`.
 
 pytest's own dots tell neither; its summary at the end stays as it is.
 """
@@ -21,7 +22,9 @@ class Progress:
         self._seconds: dict[str, float] = collections.defaultdict(float)
 
     @pytest.hookimpl(optionalhook=True)
-    def pytest_xdist_node_collection_finished(self, node: object, ids: Sequence[str]) -> None:
+    def pytest_xdist_node_collection_finished(
+        self, node: object, ids: Sequence[str]
+    ) -> None:
         """Every worker collects all."""
         self._left = collections.Counter(_file_of(one) for one in ids)
 
@@ -36,12 +39,17 @@ class Progress:
         file = _file_of(report.nodeid)
         self._seconds[file] += report.duration
         if report.failed:
-            self._tell(f"FAILED {report.nodeid} ({report.when}); the summary has the details", red=True)
+            self._tell(
+                f"FAILED {report.nodeid} ({report.when}); the summary has the details",
+                red=True,
+            )
         if report.when == "teardown":
             self._left[file] -= 1
             if not self._left[file]:
                 del self._left[file]
-                self._tell(f"{file} ended after {self._seconds[file]:.0f} s; {len(self._left)} files to go")
+                self._tell(
+                    f"{file} ended after {self._seconds[file]:.0f} s; {len(self._left)} files to go"
+                )
 
     def _tell(self, line: str, **markup: bool) -> None:
         self._config.get_terminal_writer().line(line, **markup)

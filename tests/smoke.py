@@ -1,7 +1,9 @@
-"""Takes one environment from `up` to `down`, with requests during each change: `make smoke CLOUD=azure`.
+"""Takes one environment from `up` to `down`, with requests during each change: `make
+smoke CLOUD=azure`.
 
-The same run in the sandbox is part of `make test`, so that only Azure itself is untried. On Azure it asks before it
-spends money, and writes a record that can be committed.
+The same run in the sandbox is part of `make test`, so that only Azure itself is
+untried. On Azure it asks before it spends money, and writes a record that can be
+committed.
 """
 
 import argparse
@@ -42,12 +44,15 @@ _TAKEN = (
 # The forms in which Azure's errors arrive.
 CODE = re.compile(r'(?:Code="|ERROR CODE: |"code": ?")(\w+)')
 _FEWEST_REQUESTS = 100
-_HOURS_A_MONTH, _DAYS_A_MONTH = 730, 30
+_HOURS_A_MONTH = 730
+_DAYS_A_MONTH = 30
 
 
 @dataclasses.dataclass(frozen=True)
 class Step:
-    """What a step took, how many requests were sent and lost meanwhile, and the codes of Azure's errors."""
+    """What a step took, how many requests were sent and lost meanwhile, and the codes
+    of Azure's errors.
+    """
 
     name: str
     seconds: float
@@ -57,7 +62,8 @@ class Step:
 
     def __str__(self) -> str:
         return (
-            f"| {self.name} | {self.seconds:.0f} | {self.requests} | {self.lost} | {', '.join(self.codes) or 'none'} |"
+            f"| {self.name} | {self.seconds:.0f} | {self.requests} | {self.lost} | "
+            f"{', '.join(self.codes) or 'none'} |"
         )
 
 
@@ -83,47 +89,81 @@ class Smoke:
         left = self._list_left(group)
         assert left == [], f"{output}\nLeft behind: {', '.join(left)}."
 
-    def _take(self, name: str, action: Callable[[], str], *, loaded: bool = False) -> str:
+    def _take(
+        self, name: str, action: Callable[[], str], *, loaded: bool = False
+    ) -> str:
         print(f"{datetime.datetime.now():%H:%M:%S} {name}", file=sys.stderr, flush=True)
         began = time.monotonic()
-        with self._env.load() if loaded else contextlib.nullcontext(load.Tally()) as tally:
+        with (
+            self._env.load()
+            if loaded
+            else contextlib.nullcontext(load.Tally()) as tally
+        ):
             output = action()
-        seconds, codes = time.monotonic() - began, sorted(set(CODE.findall(output)))
-        self.steps.append(Step(name, seconds, tally.requests, len(tally.failures), codes))
-        assert tally.requests >= (_FEWEST_REQUESTS if loaded else 0), f"Only {tally.requests} requests were answered."
+        seconds = time.monotonic() - began
+        codes = sorted(set(CODE.findall(output)))
+        self.steps.append(
+            Step(name, seconds, tally.requests, len(tally.failures), codes)
+        )
+        assert tally.requests >= (_FEWEST_REQUESTS if loaded else 0), (
+            f"Only {tally.requests} requests were answered."
+        )
         assert tally.failures == [], f"Requests were lost: {tally.failures[:5]}."
         return output
 
     def _change_service(self) -> str:
-        self._env.edit(_COMPOSE, lambda text: text.replace("DRAIN_SECONDS=5", "DRAIN_SECONDS=6", 1))
+        self._env.edit(
+            _COMPOSE, lambda text: text.replace("DRAIN_SECONDS=5", "DRAIN_SECONDS=6", 1)
+        )
         return self._env.make("up")
 
     def _replace_host(self) -> str:
         before = {node["name"] for node in self._env.outputs["nodes"]}
-        self._env.configure(workerSize=choose_other_size(settings_files.read_all(self._env.stack, self._env.folder)))
+        self._env.configure(
+            workerSize=choose_other_size(
+                settings_files.read_all(self._env.stack, self._env.folder)
+            )
+        )
         output = self._env.make("up")
         kept = before & {node["name"] for node in self._env.outputs["nodes"]}
-        assert len(kept) == len(before) - 1, f"{output}\nOf {before}, these hosts are left: {kept}."
+        assert len(kept) == len(before) - 1, (
+            f"{output}\nOf {before}, these hosts are left: {kept}."
+        )
         return output
 
     def _sleep_and_wake(self) -> str:
         shop = f"http://{self._env.address}/api"
-        order = urllib.request.Request(f"{shop}/carts/sleepyhead/honey", b'{"quantity": 7}', method="PUT")
+        order = urllib.request.Request(
+            f"{shop}/carts/sleepyhead/honey", b'{"quantity": 7}', method="PUT"
+        )
         products = json.load(urllib.request.urlopen(order, timeout=10))["products"]
         stopped = self._env.make("sleep")
         refused = self._env.make("up", check=False)
         assert "are stopped: 'make wake" in refused, refused
         started = self._env.make("wake")
-        assert json.load(urllib.request.urlopen(f"{shop}/shop/sleepyhead", timeout=10))["products"] == products
+        assert (
+            json.load(urllib.request.urlopen(f"{shop}/shop/sleepyhead", timeout=10))[
+                "products"
+            ]
+            == products
+        )
         return stopped + started
 
     def _refresh(self) -> str:
-        return self._env.make("refresh") + self._env.pulumi("preview", "--expect-no-changes")
+        return self._env.make("refresh") + self._env.pulumi(
+            "preview", "--expect-no-changes"
+        )
 
     def _find_group(self) -> str:
         """Return the id of the resource group, or an empty string if there is none."""
-        resources = self._env.read("stack", "export")["deployment"].get("resources") or []
-        groups = (item["id"] for item in resources if item["type"] == "azure-native:resources:ResourceGroup")
+        resources = (
+            self._env.read("stack", "export")["deployment"].get("resources") or []
+        )
+        groups = (
+            item["id"]
+            for item in resources
+            if item["type"] == "azure-native:resources:ResourceGroup"
+        )
         return next(groups, "")
 
     def _list_left(self, group: str) -> list[str]:
@@ -131,33 +171,63 @@ class Smoke:
         if self._env.cloud == "sandbox" or not group:
             return self._env.leftovers()
         _, _, subscription, _, name = group.split("/")
-        command = ["az", "group", "exists", "--name", name, "--subscription", subscription]
-        exists = subprocess.run(command, capture_output=True, text=True, check=True).stdout.strip() != "false"
-        return [f"resource group {name}, which 'az group delete --name {name}' deletes"] if exists else []
+        command = [
+            "az",
+            "group",
+            "exists",
+            "--name",
+            name,
+            "--subscription",
+            subscription,
+        ]
+        exists = (
+            subprocess.run(
+                command, capture_output=True, text=True, check=True
+            ).stdout.strip()
+            != "false"
+        )
+        return (
+            [f"resource group {name}, which 'az group delete --name {name}' deletes"]
+            if exists
+            else []
+        )
 
 
 def prepare(folder: pathlib.Path, base: str, cloud: str) -> environment.Environment:
-    """Return an environment of one manager and one worker, with the region, operator and sizes of the stack `base`."""
+    """Return an environment of one manager and one worker, with the region, operator
+    and sizes of the stack `base`.
+    """
     # A name that nobody else has, since the resource group is named after it.
     stack = f"smoke-{secrets.token_hex(3)}"
     copy = environment.copy_checkout(folder)
     own = settings_files.read(base)
-    settings = {key: value for key, value in own.items() if key in _TAKEN or key.startswith("azure-native:")}
+    settings = {
+        key: value
+        for key, value in own.items()
+        if key in _TAKEN or key.startswith("azure-native:")
+    }
     config = {
         key if ":" in key else f"{settings_files.PROJECT}:{key}": value
         for key, value in {**settings, "managers": 1, "workers": 1}.items()
     }
     (copy / f"Pulumi.{stack}.yaml").write_text(yaml.safe_dump({"config": config}))
-    return environment.Environment(copy, folder / "sandbox", f"azsw-{stack}", stack, cloud=cloud)
+    return environment.Environment(
+        copy, folder / "sandbox", f"azsw-{stack}", stack, cloud=cloud
+    )
 
 
 def choose_other_size(settings: Mapping[str, Any]) -> str:
-    """Return the size of the worker that replaces the first one: the managers', or else one of another family."""
-    manager, worker = settings["managerSize"], settings["workerSize"]
+    """Return the size of the worker that replaces the first one: the managers', or else
+    one of another family.
+    """
+    manager = settings["managerSize"]
+    worker = settings["workerSize"]
     if manager != worker:
         return str(manager)
     # Of an unlisted series, such as an Arm one, the size with twice the processors.
-    return sizes.find_alternative(worker) or re.sub(r"\d+", lambda cpus: str(2 * int(cpus[0])), worker, count=1)
+    return sizes.find_alternative(worker) or re.sub(
+        r"\d+", lambda cpus: str(2 * int(cpus[0])), worker, count=1
+    )
 
 
 def list_machines(settings: Mapping[str, Any]) -> list[offers.Machine]:
@@ -167,20 +237,26 @@ def list_machines(settings: Mapping[str, Any]) -> list[offers.Machine]:
         offers.Machine("the jump host", settings["jumpSize"]),
         offers.Machine("the manager", settings["managerSize"], trusted=trusted),
         offers.Machine("the worker", settings["workerSize"], trusted=trusted),
-        offers.Machine("the second worker", choose_other_size(settings), trusted=trusted),
+        offers.Machine(
+            "the second worker", choose_other_size(settings), trusted=trusted
+        ),
     ]
 
 
 def list_problems(settings: Mapping[str, Any]) -> list[str]:
     """List why Azure would refuse machines of the run, as far as its CLI knows."""
-    subscription = settings.get("azure-native:subscriptionId") or os.environ.get("ARM_SUBSCRIPTION_ID", "")
+    subscription = settings.get("azure-native:subscriptionId") or os.environ.get(
+        "ARM_SUBSCRIPTION_ID", ""
+    )
     found = tools.run(offers.ask(settings["location"], subscription))
     return list(found.list_problems(list_machines(settings))) if found else []
 
 
 @dataclasses.dataclass(frozen=True)
 class Price:
-    """The list price of a month in USD, and what it does not include because its price is unknown."""
+    """The list price of a month in USD, and what it does not include because its price
+    is unknown.
+    """
 
     month: float
     unknown: Sequence[str]
@@ -188,24 +264,42 @@ class Price:
     @property
     def remark(self) -> str:
         """What to add to a sentence with the price."""
-        return f", without {', '.join(self.unknown)}, whose price is unknown" if self.unknown else ""
+        return (
+            f", without {', '.join(self.unknown)}, whose price is unknown"
+            if self.unknown
+            else ""
+        )
 
 
 def read_price(env: environment.Environment) -> Price:
     """Return the environment's price. Raise a `ToolError` if its program refuses the settings."""
-    command = [".venv/bin/python", "-m", "tools.record", "cost", "--stack", env.stack, "--json"]
+    command = [
+        ".venv/bin/python",
+        "-m",
+        "tools.record",
+        "cost",
+        "--stack",
+        env.stack,
+        "--json",
+    ]
     done = subprocess.run(command, cwd=env.folder, capture_output=True, text=True)
     if done.returncode != 0:
         raise tools.ToolError(done.stderr.strip().rpartition("azure-swarm: ")[2])
     found = json.loads(done.stdout)
-    return Price(found["month"], [cost["item"] for cost in found["costs"] if cost["month"] is None])
+    return Price(
+        found["month"],
+        [cost["item"] for cost in found["costs"] if cost["month"] is None],
+    )
 
 
 def make_record(steps: Sequence[Step], place: str, price: Price) -> str:
     """Return the page about a complete run."""
     command = ["git", "rev-parse", "--short", "HEAD"]
-    commit = subprocess.run(command, cwd=environment.CHECKOUT, capture_output=True, text=True).stdout.strip()
-    hours, rows = sum(step.seconds for step in steps) / 3600, "\n".join(map(str, steps))
+    commit = subprocess.run(
+        command, cwd=environment.CHECKOUT, capture_output=True, text=True
+    ).stdout.strip()
+    hours = sum(step.seconds for step in steps) / 3600
+    rows = "\n".join(map(str, steps))
     return f"""\
 # The last run on Azure
 
@@ -221,23 +315,38 @@ It took {hours * 60:.0f} minutes, which costs {price.month / _HOURS_A_MONTH * ho
 
 
 def explain(error: Exception) -> str:
-    """Return the reason of a failure: the last line that the failed command printed, or the error itself."""
-    text = getattr(error, "stderr", None) or (str(error) if isinstance(error, AssertionError) else repr(error))
+    """Return the reason of a failure: the last line that the failed command printed, or
+    the error itself.
+    """
+    text = getattr(error, "stderr", None) or (
+        str(error) if isinstance(error, AssertionError) else repr(error)
+    )
     return str(text).strip().rpartition("\n")[2]
 
 
 def run(env: environment.Environment) -> bool:
-    """Take all steps, and destroy the environment also after a failure. Return whether all succeeded."""
+    """Take all steps, and destroy the environment also after a failure.
+
+    Return whether all succeeded.
+    """
     settings = settings_files.read_all(env.stack, env.folder)
-    place, price = str(settings["location"]), read_price(env)
+    place = str(settings["location"])
+    price = read_price(env)
     if env.cloud == "azure":
         for problem in list_problems(settings):
             print(problem, file=sys.stderr)
-        limit = f"{price.month / _DAYS_A_MONTH:.2f} USD, the list price of a whole day{price.remark}"
-        question = f"Deploy an environment in {place}, and destroy it after about an hour? It costs at most {limit}."
+        limit = (
+            f"{price.month / _DAYS_A_MONTH:.2f} USD, "
+            f"the list price of a whole day{price.remark}"
+        )
+        question = (
+            f"Deploy an environment in {place}, and destroy it after about an hour? It "
+            f"costs at most {limit}."
+        )
         if not messages.confirm(question):
             raise tools.ToolError("Nothing was deployed.")
-    smoke, errors = Smoke(env), list[Exception]()
+    smoke = Smoke(env)
+    errors = list[Exception]()
     for work in (smoke.change, smoke.destroy):
         try:
             work()
@@ -245,7 +354,9 @@ def run(env: environment.Environment) -> bool:
             # Whatever went wrong, what was deployed costs money until it is destroyed.
             errors.append(error)
             print(error, file=sys.stderr)
-    record = make_record(smoke.steps, place if env.cloud == "azure" else "the sandbox", price)
+    record = make_record(
+        smoke.steps, place if env.cloud == "azure" else "the sandbox", price
+    )
     print(record)
     if env.cloud == "sandbox":
         environment.sweep(env)
@@ -253,7 +364,10 @@ def run(env: environment.Environment) -> bool:
         env.pulumi("stack", "rm", "--yes")
         RECORD.write_text(record)
     else:
-        print(f"Check that nothing is left: 'make down STACK={env.stack} CLOUD=azure' in {env.folder} continues.")
+        print(
+            f"Check that nothing is left: 'make down STACK={env.stack} CLOUD=azure' "
+            f"in {env.folder} continues."
+        )
     if errors:
         print(f"The run failed: {explain(errors[0])}", file=sys.stderr)
     return not errors
@@ -262,7 +376,11 @@ def run(env: environment.Environment) -> bool:
 def main(arguments: Sequence[str]) -> int:
     """Run the command line and return its exit code."""
     parser = argparse.ArgumentParser(prog="python -m tests.smoke", description=__doc__)
-    parser.add_argument("--stack", default="dev", help="the stack whose region, operatorNetworks and sizes are used")
+    parser.add_argument(
+        "--stack",
+        default="dev",
+        help="the stack whose region, operatorNetworks and sizes are used",
+    )
     parser.add_argument("--cloud", choices=("sandbox", "azure"), default="sandbox")
     options = parser.parse_args(arguments)
     folder = pathlib.Path(tempfile.mkdtemp(prefix="azure-swarm-smoke-"))
@@ -280,6 +398,7 @@ def main(arguments: Sequence[str]) -> int:
 
 
 if __name__ == "__main__":
-    # Ctrl-C reaches Pulumi directly, which then ends its run. This process must live to destroy the environment.
+    # Ctrl-C reaches Pulumi directly, which then ends its run. This process must live to
+    # destroy the environment.
     signal.signal(signal.SIGINT, lambda *_: None)
     sys.exit(main(sys.argv[1:]))

@@ -1,4 +1,7 @@
-"""The resources that a program registers, as data, and the requests that azure-native makes of them. Pure."""
+"""The resources that a program registers, as data, and the requests that azure-native makes of them.
+
+Pure.
+"""
 
 import dataclasses
 from collections.abc import Iterable, Mapping
@@ -14,7 +17,10 @@ AZURE = "azure-native:"
 
 @dataclasses.dataclass(frozen=True, kw_only=True)
 class Resource:
-    """A resource that a program registers. Inputs have their wire names; options refer to other resources by name."""
+    """A resource that a program registers.
+
+    Inputs have their wire names; options refer to other resources by name.
+    """
 
     token: str
     name: str
@@ -45,7 +51,9 @@ class Resource:
 
 def list_azure(resources: Iterable[Resource]) -> list[Resource]:
     """List the resources of azure-native by type and name."""
-    return [resource for resource in sort(resources) if resource.token.startswith(AZURE)]
+    return [
+        resource for resource in sort(resources) if resource.token.startswith(AZURE)
+    ]
 
 
 def sort(resources: Iterable[Resource]) -> list[Resource]:
@@ -56,14 +64,24 @@ def sort(resources: Iterable[Resource]) -> list[Resource]:
 def format_snapshot(resources: Iterable[Resource]) -> str:
     """Return resources as YAML, with secrets masked.
 
-    Hosts have their generation in their names. It appears once, at the top, so that a new one changes a single line.
+    Hosts have their generation in their names. It appears once, at the top, so that a
+    new one changes a single line.
     """
     described = [describe(resource) for resource in sort(resources)]
-    machines = sorted(entry["name"] for entry in described if entry["type"] == catalogue.MACHINE)
-    generations = {name.rpartition("-")[0]: name.rpartition("-")[2] for name in machines}
+    machines = sorted(
+        entry["name"] for entry in described if entry["type"] == catalogue.MACHINE
+    )
+    generations = {
+        name.rpartition("-")[0]: name.rpartition("-")[2] for name in machines
+    }
     names = {name: f"{name.rpartition('-')[0]}-<generation>" for name in machines}
-    document = {"generations": generations, "resources": _replace_names(described, names)}
-    return yaml.dump(document, Dumper=_Dumper, sort_keys=False, width=120, allow_unicode=True)
+    document = {
+        "generations": generations,
+        "resources": _replace_names(described, names),
+    }
+    return yaml.dump(
+        document, Dumper=_Dumper, sort_keys=False, width=120, allow_unicode=True
+    )
 
 
 def describe(resource: Resource) -> dict[str, Any]:
@@ -74,7 +92,9 @@ def describe(resource: Resource) -> dict[str, Any]:
         "parent": resource.parent,
         "deletedWith": resource.deleted_with,
         "protect": resource.protect,
-        "provider": "" if resource.provider.startswith("default") else resource.provider,
+        "provider": ""
+        if resource.provider.startswith("default")
+        else resource.provider,
         "replaceOnChanges": list(resource.replace_on_changes),
         "ignoreChanges": list(resource.ignore_changes),
         "deleteBeforeReplace": resource.delete_before_replace,
@@ -85,14 +105,23 @@ def describe(resource: Resource) -> dict[str, Any]:
         "dependsOn": resource.depends_on,
     }
     changed = {key: value for key, value in options.items() if value}
-    return {"type": resource.token, "name": resource.name, **changed, "inputs": mask(resource)}
+    return {
+        "type": resource.token,
+        "name": resource.name,
+        **changed,
+        "inputs": mask(resource),
+    }
 
 
 def rename(resource: Resource, names: Mapping[str, str]) -> Resource:
     """Replace names of resources wherever they appear in a resource."""
-    name, parent, depends_on = _replace_names([resource.name, resource.parent, resource.depends_on], names)
+    name, parent, depends_on = _replace_names(
+        [resource.name, resource.parent, resource.depends_on], names
+    )
     inputs = _replace_names(resource.inputs, names)
-    return dataclasses.replace(resource, name=name, parent=parent, depends_on=depends_on, inputs=inputs)
+    return dataclasses.replace(
+        resource, name=name, parent=parent, depends_on=depends_on, inputs=inputs
+    )
 
 
 def _replace_names(value: Any, names: Mapping[str, str]) -> Any:
@@ -114,9 +143,15 @@ def mask(resource: Resource) -> Any:
     def mask_value(value: Any, path: str, hidden: bool) -> Any:
         hidden = (hidden or path in resource.secrets) and path not in public
         if isinstance(value, Mapping):
-            return {key: mask_value(value[key], f"{path}.{key}" if path else key, hidden) for key in sorted(value)}
+            return {
+                key: mask_value(value[key], f"{path}.{key}" if path else key, hidden)
+                for key in sorted(value)
+            }
         if isinstance(value, list):
-            return [mask_value(item, f"{path}[{index}]", hidden) for index, item in enumerate(value)]
+            return [
+                mask_value(item, f"{path}[{index}]", hidden)
+                for index, item in enumerate(value)
+            ]
         return SECRET if hidden else value
 
     return mask_value(resource.inputs, "", hidden=False)
@@ -130,27 +165,43 @@ class _Dumper(yaml.SafeDumper):
 
 
 def make_body(resource: Resource) -> dict[str, Any]:
-    """Return the body of the request that azure-native sends. It has no names, since those are in the URL."""
+    """Return the body of the request that azure-native sends.
+
+    It has no names, since those are in the URL.
+    """
     type_ = catalogue.find_type(resource.token)
     own_id = catalogue.make_id(resource.token, resource.inputs)
 
     def convert(value: Any, path: str) -> Any:
         if isinstance(value, dict):
             paths = {key: f"{path}.{key}" if path else key for key in value}
-            return {type_.renamed.get(paths[key], key): convert(item, paths[key]) for key, item in value.items()}
+            return {
+                type_.renamed.get(paths[key], key): convert(item, paths[key])
+                for key, item in value.items()
+            }
         if path == "identity.userAssignedIdentities":
             # A list of ids for azure-native, and an object with these keys for Azure.
             return {id_: {} for id_ in value}
         if isinstance(value, list):
             items = [convert(item, path) for item in value]
-            return [_nest(item, frozenset({"name", "id", "zones"})) for item in items] if path in type_.parts else items
+            return (
+                [_nest(item, frozenset({"name", "id", "zones"})) for item in items]
+                if path in type_.parts
+                else items
+            )
         if isinstance(value, str) and value.startswith("$self/"):
             # azure-native puts the resource's id here.
             return f"{own_id}{value.removeprefix('$self')}"
         return value
 
     in_url = {"resourceGroupName", type_.scope, *type_.name_inputs}
-    return _nest(convert({key: item for key, item in resource.inputs.items() if key not in in_url}, ""), type_.beside)
+    return _nest(
+        convert(
+            {key: item for key, item in resource.inputs.items() if key not in in_url},
+            "",
+        ),
+        type_.beside,
+    )
 
 
 def _nest(values: dict[str, Any], beside: frozenset[str]) -> dict[str, Any]:

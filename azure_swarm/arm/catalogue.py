@@ -18,14 +18,18 @@ _HOURS_A_DAY = 24
 _DISKS = {"Premium": "Premium SSD", "StandardSSD": "Standard SSD"}
 # Of a disk that is kept in three zones, compared with one.
 _ZONE_REDUNDANCY = 1.5
-_ID = re.compile(r"/subscriptions/[^/]+/resourceGroups/[^/]+(?:/providers/(?P<provider>[^/]+)/(?P<path>.+))?")
+_ID = re.compile(
+    r"/subscriptions/[^/]+/resourceGroups/[^/]+(?:/providers/(?P<provider>[^/]+)/(?P<path>.+))?"
+)
 
 
 class UncoveredTypeError(Exception):
     """The catalogue has no entry for a type."""
 
     def __init__(self, token: str) -> None:
-        super().__init__(f"The type must be one of {', '.join(sorted(TYPES))}; got '{token}'.")
+        super().__init__(
+            f"The type must be one of {', '.join(sorted(TYPES))}; got '{token}'."
+        )
 
 
 @dataclasses.dataclass(frozen=True, kw_only=True)
@@ -89,31 +93,57 @@ def _price_disk(disk_type: str, gib: int, prices: Mapping[str, Any]) -> _Charges
     media, _, redundancy = disk_type.partition("_")
     kind = _DISKS[media]
     # Azure bills a disk as the next larger size.
-    billed_gib = min((size for size in prices["perMonth"][kind] if size >= gib), default=gib)
+    billed_gib = min(
+        (size for size in prices["perMonth"][kind] if size >= gib), default=gib
+    )
     month = prices["perMonth"][kind].get(billed_gib)
     if redundancy == "ZRS":
-        return [(f"{kind} of {billed_gib} GiB in three zones", month and month * _ZONE_REDUNDANCY)]
+        return [
+            (
+                f"{kind} of {billed_gib} GiB in three zones",
+                month and month * _ZONE_REDUNDANCY,
+            )
+        ]
     return [(f"{kind} of {billed_gib} GiB", month)]
 
 
 def _price_machine(inputs: _Inputs, prices: Mapping[str, Any]) -> _Charges:
     disk = inputs["storageProfile"]["osDisk"]
     machine = _price_hourly(inputs["hardwareProfile"]["vmSize"])(inputs, prices)
-    return [*machine, *_price_disk(disk["managedDisk"]["storageAccountType"], disk["diskSizeGB"], prices)]
+    return [
+        *machine,
+        *_price_disk(
+            disk["managedDisk"]["storageAccountType"], disk["diskSizeGB"], prices
+        ),
+    ]
 
 
 def _price_workspace(inputs: _Inputs, prices: Mapping[str, Any]) -> _Charges:
     """Return the most that the workspace can cost: it drops what exceeds the daily cap."""
-    cap, days = inputs["workspaceCapping"]["dailyQuotaGb"], prices["hoursPerMonth"] / _HOURS_A_DAY
-    return [(f"Log Analytics of {cap} GB a day, its cap", cap * days * prices["perGigabyte"]["Log Analytics"])]
+    cap = inputs["workspaceCapping"]["dailyQuotaGb"]
+    days = prices["hoursPerMonth"] / _HOURS_A_DAY
+    return [
+        (
+            f"Log Analytics of {cap} GB a day, its cap",
+            cap * days * prices["perGigabyte"]["Log Analytics"],
+        )
+    ]
 
 
 def _expand_identity(identity: _Inputs) -> dict[str, Any]:
     """Return a machine's identity as Azure answers it: the program lists ids, the answer has a value for each."""
-    return {**identity, "userAssignedIdentities": {id_: {} for id_ in identity["userAssignedIdentities"]}}
+    return {
+        **identity,
+        "userAssignedIdentities": {
+            id_: {} for id_ in identity["userAssignedIdentities"]
+        },
+    }
 
 
-_NETWORK, _COMPUTE, _GROUPS, _VAULTS = "2024-05-01", "2024-11-01", "2024-03-01", "2024-11-01"
+_NETWORK = "2024-05-01"
+_COMPUTE = "2024-11-01"
+_GROUPS = "2024-03-01"
+_VAULTS = "2024-11-01"
 _DISK_VERSION = "2024-03-02"
 _REGISTRY_TOKENS = "2024-11-01-preview"
 TYPES: Mapping[str, ResourceType] = {
@@ -124,21 +154,39 @@ TYPES: Mapping[str, ResourceType] = {
         actions=(
             "subscriptions/read",
             "subscriptions/operationresults/read",
-            *(f"subscriptions/resourceGroups/{verb}" for verb in ("read", "write", "delete", "resources/read")),
+            *(
+                f"subscriptions/resourceGroups/{verb}"
+                for verb in ("read", "write", "delete", "resources/read")
+            ),
             # Deploying a template.
-            *(f"deployments/{verb}" for verb in ("read", "write", "cancel/action", "validate/action", "whatIf/action")),
+            *(
+                f"deployments/{verb}"
+                for verb in (
+                    "read",
+                    "write",
+                    "cancel/action",
+                    "validate/action",
+                    "whatIf/action",
+                )
+            ),
             "deployments/operations/read",
             "deployments/operationStatuses/read",
         ),
     ),
     # Only `ArmTemplate` uses it, and the program does not; docs/azure-reference.md lists the additional rights.
     "azure-native:resources:DeploymentStackAtResourceGroup": ResourceType(
-        path="Microsoft.Resources/deploymentStacks/{deploymentStackName}", api_version=_GROUPS, verbs=()
+        path="Microsoft.Resources/deploymentStacks/{deploymentStackName}",
+        api_version=_GROUPS,
+        verbs=(),
     ),
     "azure-native:network:VirtualNetwork": ResourceType(
         path="Microsoft.Network/virtualNetworks/{virtualNetworkName}",
         api_version=_NETWORK,
-        actions=("locations/operations/read", "locations/operationResults/read", "locations/usages/read"),
+        actions=(
+            "locations/operations/read",
+            "locations/operationResults/read",
+            "locations/usages/read",
+        ),
     ),
     "azure-native:network:Subnet": ResourceType(
         path="Microsoft.Network/virtualNetworks/{virtualNetworkName}/subnets/{subnetName}",
@@ -150,7 +198,9 @@ TYPES: Mapping[str, ResourceType] = {
         path="Microsoft.Network/networkSecurityGroups/{networkSecurityGroupName}",
         api_version=_NETWORK,
         parts=frozenset({"securityRules"}),
-        back_references=frozenset({"securityRules.etag", "securityRules.provisioningState"}),
+        back_references=frozenset(
+            {"securityRules.etag", "securityRules.provisioningState"}
+        ),
         actions=("networkSecurityGroups/join/action",),
     ),
     "azure-native:network:PublicIPAddress": ResourceType(
@@ -174,7 +224,14 @@ TYPES: Mapping[str, ResourceType] = {
         path="Microsoft.Network/loadBalancers/{loadBalancerName}",
         api_version=_NETWORK,
         beside=frozenset({"location", "tags", "sku"}),
-        parts=frozenset({"frontendIPConfigurations", "backendAddressPools", "probes", "loadBalancingRules"}),
+        parts=frozenset(
+            {
+                "frontendIPConfigurations",
+                "backendAddressPools",
+                "probes",
+                "loadBalancingRules",
+            }
+        ),
         back_references=frozenset({"backendAddressPools.loadBalancerBackendAddresses"}),
         actions=("loadBalancers/backendAddressPools/join/action",),
         price=_price_hourly("load balancer"),
@@ -193,7 +250,12 @@ TYPES: Mapping[str, ResourceType] = {
         actions=("networkInterfaces/join/action",),
         template_output=("Address", "ipConfigurations[0].properties.privateIPAddress"),
         mock_outputs=lambda name, inputs: {
-            "ipConfigurations": [{**inputs["ipConfigurations"][0], "privateIPAddress": f"address-of-{name}"}]
+            "ipConfigurations": [
+                {
+                    **inputs["ipConfigurations"][0],
+                    "privateIPAddress": f"address-of-{name}",
+                }
+            ]
         },
     ),
     "azure-native:compute:AvailabilitySet": ResourceType(
@@ -212,7 +274,9 @@ TYPES: Mapping[str, ResourceType] = {
             # Azure asks for this right on the source of a copy, be that a disk or a snapshot.
             "disks/beginGetAccess/action",
         ),
-        price=lambda inputs, prices: _price_disk(inputs["sku"]["name"], inputs["diskSizeGB"], prices),
+        price=lambda inputs, prices: _price_disk(
+            inputs["sku"]["name"], inputs["diskSizeGB"], prices
+        ),
     ),
     MACHINE: ResourceType(
         path="Microsoft.Compute/virtualMachines/{vmName}",
@@ -220,7 +284,13 @@ TYPES: Mapping[str, ResourceType] = {
         beside=frozenset({"location", "tags", "zones", "identity", "plan"}),
         parts=frozenset({"networkProfile.networkInterfaces"}),
         back_references=frozenset({"storageProfile.dataDisks"}),
-        public=frozenset({"osProfile.computerName", "osProfile.adminUsername", "osProfile.linuxConfiguration"}),
+        public=frozenset(
+            {
+                "osProfile.computerName",
+                "osProfile.adminUsername",
+                "osProfile.linuxConfiguration",
+            }
+        ),
         actions=(
             "virtualMachines/instanceView/read",
             "virtualMachines/retrieveBootDiagnosticsData/action",
@@ -228,14 +298,19 @@ TYPES: Mapping[str, ResourceType] = {
             "virtualMachines/start/action",
             "virtualMachines/deallocate/action",
             *(f"disks/{verb}" for verb in ("read", "write", "delete")),
-            *(f"{image}/read" for image in ("images", "galleries/images", "galleries/images/versions")),
+            *(
+                f"{image}/read"
+                for image in ("images", "galleries/images", "galleries/images/versions")
+            ),
             "locations/operations/read",
             "locations/usages/read",
             "skus/read",
         ),
         price=_price_machine,
         mock_outputs=lambda name, inputs: (
-            {"identity": _expand_identity(inputs["identity"])} if "identity" in inputs else {}
+            {"identity": _expand_identity(inputs["identity"])}
+            if "identity" in inputs
+            else {}
         ),
     ),
     "azure-native:containerregistry:Registry": ResourceType(
@@ -249,11 +324,16 @@ TYPES: Mapping[str, ResourceType] = {
             "registries/operationStatuses/read",
         ),
         price=lambda inputs, prices: [
-            (f"{inputs['sku']['name']} container registry", prices["perMonth"][inputs["sku"]["name"]])
+            (
+                f"{inputs['sku']['name']} container registry",
+                prices["perMonth"][inputs["sku"]["name"]],
+            )
         ],
         global_prefix="cr",
         template_output=("Server", "loginServer"),
-        mock_outputs=lambda name, inputs: {"loginServer": f"{inputs['registryName']}.azurecr.io"},
+        mock_outputs=lambda name, inputs: {
+            "loginServer": f"{inputs['registryName']}.azurecr.io"
+        },
     ),
     "azure-native:containerregistry:ScopeMap": ResourceType(
         path="Microsoft.ContainerRegistry/registries/{registryName}/scopeMaps/{scopeMapName}",
@@ -273,7 +353,9 @@ TYPES: Mapping[str, ResourceType] = {
         beside=frozenset({"location", "tags", "sku", "kind", "identity"}),
         renamed={"enableHttpsTrafficOnly": "supportsHttpsTrafficOnly"},
         global_prefix="st",
-        mock_outputs=lambda name, inputs: {"primaryEndpoints": {"blob": f"https://{name}.blob.core.windows.net/"}},
+        mock_outputs=lambda name, inputs: {
+            "primaryEndpoints": {"blob": f"https://{name}.blob.core.windows.net/"}
+        },
     ),
     "azure-native:storage:BlobContainer": ResourceType(
         path="Microsoft.Storage/storageAccounts/{accountName}/blobServices/default/containers/{containerName}",
@@ -281,13 +363,19 @@ TYPES: Mapping[str, ResourceType] = {
         beside=frozenset(),
         # Roles leave out `default`, the name of the only blob service.
         verbs=(),
-        actions=tuple(f"storageAccounts/blobServices/containers/{verb}" for verb in ("read", "write", "delete")),
+        actions=tuple(
+            f"storageAccounts/blobServices/containers/{verb}"
+            for verb in ("read", "write", "delete")
+        ),
     ),
     "azure-native:managedidentity:UserAssignedIdentity": ResourceType(
         path="Microsoft.ManagedIdentity/userAssignedIdentities/{resourceName}",
         api_version="2023-01-31",
         actions=("userAssignedIdentities/assign/action",),
-        mock_outputs=lambda name, inputs: {"principalId": f"principal-of-{name}", "clientId": f"client-of-{name}"},
+        mock_outputs=lambda name, inputs: {
+            "principalId": f"principal-of-{name}",
+            "clientId": f"client-of-{name}",
+        },
     ),
     # Not in the operator's role, which assigns none: who uses a registry of blobs needs this right besides.
     "azure-native:authorization:RoleAssignment": ResourceType(
@@ -298,7 +386,10 @@ TYPES: Mapping[str, ResourceType] = {
         verbs=(),
     ),
     "azure-native:authorization:ManagementLockByScope": ResourceType(
-        path="Microsoft.Authorization/locks/{lockName}", api_version="2020-05-01", scope="scope", beside=frozenset()
+        path="Microsoft.Authorization/locks/{lockName}",
+        api_version="2020-05-01",
+        scope="scope",
+        beside=frozenset(),
     ),
     "azure-native:keyvault:Vault": ResourceType(
         path="Microsoft.KeyVault/vaults/{vaultName}",
@@ -346,14 +437,24 @@ def find_type(token: str) -> ResourceType:
     return TYPES[token]
 
 
-def make_id(token: str, inputs: _Inputs, subscription: str = SUBSCRIPTION) -> str | None:
+def make_id(
+    token: str, inputs: _Inputs, subscription: str = SUBSCRIPTION
+) -> str | None:
     """Return the id that a resource has on Azure, or None if its type or its names are unknown."""
     type_ = TYPES.get(token)
     names = [type_.scope or "resourceGroupName", *type_.name_inputs] if type_ else []
     if type_ is None or not all(isinstance(inputs.get(name), str) for name in names):
         return None
-    parent = inputs[names[0]] if type_.scope else make_group_id(inputs["resourceGroupName"], subscription)
-    return f"{parent}/providers/{type_.path.format_map(dict(inputs))}" if type_.path else parent
+    parent = (
+        inputs[names[0]]
+        if type_.scope
+        else make_group_id(inputs["resourceGroupName"], subscription)
+    )
+    return (
+        f"{parent}/providers/{type_.path.format_map(dict(inputs))}"
+        if type_.path
+        else parent
+    )
 
 
 def make_group_id(name: str, subscription: str = SUBSCRIPTION) -> str:
@@ -372,8 +473,14 @@ def parse_id(text: str) -> tuple[str, list[str]] | None:
 
 def make_role() -> dict[str, Any]:
     """Return the custom role that an operator needs in the subscription."""
-    actions = {f"{type_.arm_type}/{verb}" for type_ in TYPES.values() for verb in type_.verbs}
-    actions |= {f"{type_.arm_type.partition('/')[0]}/{action}" for type_ in TYPES.values() for action in type_.actions}
+    actions = {
+        f"{type_.arm_type}/{verb}" for type_ in TYPES.values() for verb in type_.verbs
+    }
+    actions |= {
+        f"{type_.arm_type.partition('/')[0]}/{action}"
+        for type_ in TYPES.values()
+        for action in type_.actions
+    }
     return {
         "Name": "azure-swarm operator",
         "IsCustom": True,

@@ -18,15 +18,20 @@ class Cost:
     """None if docs/prices.yaml has no price for it."""
 
 
-def list_costs(resources: Iterable[arm.Resource], prices: Mapping[str, Any]) -> list[Cost]:
+def list_costs(
+    resources: Iterable[arm.Resource], prices: Mapping[str, Any]
+) -> list[Cost]:
     """List the costs by item."""
     charges: dict[str, list[float | None]] = {}
     for resource in arm.list_azure(resources):
         if resource.token in catalogue.TYPES:
-            for item, month in catalogue.TYPES[resource.token].price(resource.inputs, prices):
+            for item, month in catalogue.TYPES[resource.token].price(
+                resource.inputs, prices
+            ):
                 charges.setdefault(item, []).append(month)
     return [
-        Cost(item, len(months), None if None in months else add_up(months)) for item, months in sorted(charges.items())
+        Cost(item, len(months), None if None in months else add_up(months))
+        for item, months in sorted(charges.items())
     ]
 
 

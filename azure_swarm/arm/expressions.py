@@ -19,7 +19,9 @@ def get_parameter(name: str) -> str:
     return f"parameters('{name}')"
 
 
-def declare(description: str, default: Any = None, kind: str = "string") -> dict[str, Any]:
+def declare(
+    description: str, default: Any = None, kind: str = "string"
+) -> dict[str, Any]:
     """Return the declaration of a parameter. Without a default it is required."""
     defaults = {} if default is None else {"defaultValue": default}
     return {"type": kind, **defaults, "metadata": {"description": description}}
@@ -34,16 +36,28 @@ class Names:
     """The parameters that hold the names of a template's resources, and references that use these parameters."""
 
     def __init__(self, resources: Sequence[arm.Resource]) -> None:
-        self._parameters = {_parse(resource): make_parameter_name(resource.name, "Name") for resource in resources}
-        named = [resource.inputs for resource in resources if "resourceGroupName" in resource.inputs]
-        self._groups = tuple(f"{catalogue.make_group_id(inputs['resourceGroupName'])}/" for inputs in named)
+        self._parameters = {
+            _parse(resource): make_parameter_name(resource.name, "Name")
+            for resource in resources
+        }
+        named = [
+            resource.inputs
+            for resource in resources
+            if "resourceGroupName" in resource.inputs
+        ]
+        self._groups = tuple(
+            f"{catalogue.make_group_id(inputs['resourceGroupName'])}/"
+            for inputs in named
+        )
         self._outputs = dict(self._list_outputs(resources))
 
     def get_parameter(self, resource: arm.Resource) -> str:
         """Return the name of the parameter that holds a resource's name."""
         return self._parameters[_parse(resource)]
 
-    def _list_outputs(self, resources: Sequence[arm.Resource]) -> Iterator[tuple[str, str]]:
+    def _list_outputs(
+        self, resources: Sequence[arm.Resource]
+    ) -> Iterator[tuple[str, str]]:
         """List what Azure computes, such as addresses, with the expression that stands for it."""
         for resource in resources:
             _, path = catalogue.find_type(resource.token).template_output or ("", "")
@@ -70,9 +84,18 @@ class Names:
         """Return the expression of a resource's own id."""
         type_ = catalogue.find_type(resource.token)
         if not type_.scope:
-            return str(self.make_reference(str(catalogue.make_id(resource.token, resource.inputs))))
-        scope = self.make_reference(resource.inputs[type_.scope]) or "resourceGroup().id"
-        return f"extensionResourceId({scope}, '{type_.arm_type}', {get_parameter(self.get_parameter(resource))})"
+            return str(
+                self.make_reference(
+                    str(catalogue.make_id(resource.token, resource.inputs))
+                )
+            )
+        scope = (
+            self.make_reference(resource.inputs[type_.scope]) or "resourceGroup().id"
+        )
+        return (
+            f"extensionResourceId({scope}, '{type_.arm_type}', "
+            f"{get_parameter(self.get_parameter(resource))})"
+        )
 
     def make_own_name(self, resource: arm.Resource) -> str:
         """Return the expression of a resource's name. A child's name begins with its parent's."""
@@ -82,10 +105,15 @@ class Names:
 
     def _make_names(self, type_: str, names: Sequence[str]) -> list[str]:
         """Return the names in an id: a parameter for each resource of the template, and text for the others."""
-        types, expressions = type_.split("/"), []
+        types = type_.split("/")
+        expressions = []
         for index, name in enumerate(names):
             owner = "/".join(types[: index + 2]), tuple(names[: index + 1])
-            expressions.append(get_parameter(self._parameters[owner]) if owner in self._parameters else f"'{name}'")
+            expressions.append(
+                get_parameter(self._parameters[owner])
+                if owner in self._parameters
+                else f"'{name}'"
+            )
         return expressions
 
 
@@ -96,18 +124,26 @@ def _parse(resource: arm.Resource) -> tuple[str, tuple[str, ...]]:
     return type_.arm_type, tuple(str(resource.inputs[name]) for name in names)
 
 
-def convert(value: Any, names: Names, replacements: Mapping[str, str], key: str = "") -> Any:
+def convert(
+    value: Any, names: Names, replacements: Mapping[str, str], key: str = ""
+) -> Any:
     """Convert a value from a request's body to its form in a template.
 
-    Ids become references, and the text of each key in `replacements` becomes the expression given there.
+    Ids become references, and the text of each key in `replacements` becomes the
+    expression given there.
     """
     if key == "tags":
         return {name: escape(value[name]) for name in sorted(value)}
     if isinstance(value, Mapping):
-        return {name: convert(value[name], names, replacements, name) for name in sorted(value)}
+        return {
+            name: convert(value[name], names, replacements, name)
+            for name in sorted(value)
+        }
     if isinstance(value, list):
         return [convert(item, names, replacements, key) for item in value]
     if not isinstance(value, str):
         return value
-    expression = replacements.get(key) or names.find_output(value) or names.make_reference(value)
+    expression = (
+        replacements.get(key) or names.find_output(value) or names.make_reference(value)
+    )
     return f"[{expression}]" if expression else escape(value)

@@ -26,7 +26,10 @@ _FLATCAR_PUBLISHER = "kinvolk"
 # Marketplace offers with a plan, whose terms must be accepted once in a subscription.
 _OFFERS_WITH_PLAN = ("flatcar-container-linux-free", "flatcar-container-linux")
 # In these offers, a SKU without "gen2" in its name is of generation 1.
-_FIRST_GENERATION = (("debian", re.compile(r"debian-.*")), ("canonical", re.compile(r"0001-com-ubuntu-.*")))
+_FIRST_GENERATION = (
+    ("debian", re.compile(r"debian-.*")),
+    ("canonical", re.compile(r"0001-com-ubuntu-.*")),
+)
 _WINDOWS = "microsoftwindows"
 _ARM = re.compile(r"(?<![a-z])arm(64)?(?![a-z])")
 # The offer for x64 has the same name with an ending.
@@ -36,16 +39,26 @@ _PUBLISHERS_NAMING_ARM = ("debian", "canonical", _FLATCAR_PUBLISHER)
 _NAME = r"[A-Za-z0-9][A-Za-z0-9._-]*"
 _GALLERY_IMAGE = rf"{_NAME}/[iI]mages/{_NAME}(/[vV]ersions/{_NAME})?"
 _COMPUTE = r"/subscriptions/[0-9a-fA-F-]{36}/resourceGroups/[\w.()-]+/providers/Microsoft\.Compute"
-# The forms of ids, the key that holds each in an image reference, and whether Azure can launch the image trusted.
+# The forms of ids, the key that holds each in an image reference, and whether Azure can
+# launch the image trusted.
 _IDS = (
     (re.compile(rf"{_COMPUTE}/galleries/{_GALLERY_IMAGE}"), "id", True),
     (re.compile(rf"{_COMPUTE}/images/{_NAME}"), "id", False),
-    (re.compile(rf"/CommunityGalleries/{_GALLERY_IMAGE}"), "community_gallery_image_id", True),
-    (re.compile(rf"/SharedGalleries/{_GALLERY_IMAGE}"), "shared_gallery_image_id", True),
+    (
+        re.compile(rf"/CommunityGalleries/{_GALLERY_IMAGE}"),
+        "community_gallery_image_id",
+        True,
+    ),
+    (
+        re.compile(rf"/SharedGalleries/{_GALLERY_IMAGE}"),
+        "shared_gallery_image_id",
+        True,
+    ),
 )
 _FLATCAR_PREFIX = "flatcar="
 EXPECTED = (
-    f"{', '.join(_SHORT_NAMES)}, each with or without ':version', publisher:offer:sku:version, or the id of an image, "
+    f"{', '.join(_SHORT_NAMES)}, each with or without ':version', "
+    "publisher:offer:sku:version, or the id of an image, "
     f"with '{_FLATCAR_PREFIX}' in front if it is a Flatcar image"
 )
 
@@ -54,8 +67,9 @@ EXPECTED = (
 class Image:
     """An image, and what a VM needs to boot it.
 
-    `text` is the same for all spellings of an image, so that another spelling does not replace hosts. `reference` has
-    Azure's keys. `arm` is None if the architecture is unknown.
+    `text` is the same for all spellings of an image, so that another spelling does not
+    replace hosts. `reference` has Azure's keys. `arm` is None if the architecture is
+    unknown.
     """
 
     text: str
@@ -83,11 +97,17 @@ def find_image(text: str) -> Image | None:
         return _make_marketplace_image(f"{_SHORT_NAMES[name]}:{version}")
     if re.fullmatch(rf"{_NAME}(:{_NAME}){{3}}", text):
         return _make_marketplace_image(text)
-    image_id, is_flatcar = text.removeprefix(_FLATCAR_PREFIX), text.startswith(_FLATCAR_PREFIX)
+    image_id = text.removeprefix(_FLATCAR_PREFIX)
+    is_flatcar = text.startswith(_FLATCAR_PREFIX)
     user_data = boot.Format.IGNITION if is_flatcar else boot.Format.CLOUD_CONFIG
     for pattern, key, trusted in _IDS:
         if pattern.fullmatch(image_id):
-            return Image(text, {key: image_id}, user_data, trusted_launch=trusted and not is_flatcar)
+            return Image(
+                text,
+                {key: image_id},
+                user_data,
+                trusted_launch=trusted and not is_flatcar,
+            )
     return None
 
 
@@ -104,12 +124,22 @@ def rule(text: str) -> str | None:
     image = find_image(text)
     if image is None:
         return EXPECTED
-    publisher, offer, sku = (image.reference.get(key, "").lower() for key in ("publisher", "offer", "sku"))
+    publisher, offer, sku = (
+        image.reference.get(key, "").lower() for key in ("publisher", "offer", "sku")
+    )
     if publisher.startswith(_WINDOWS):
         return "an image of Linux"
-    old_offer = any(publisher == name and pattern.fullmatch(offer) for name, pattern in _FIRST_GENERATION)
-    first_generation = "gen1" in sku or (old_offer and "gen2" not in sku and not image.arm)
-    expected = "an image of generation 2, such as Debian:debian-13:13-gen2:latest: Azure launches no other one trusted"
+    old_offer = any(
+        publisher == name and pattern.fullmatch(offer)
+        for name, pattern in _FIRST_GENERATION
+    )
+    first_generation = "gen1" in sku or (
+        old_offer and "gen2" not in sku and not image.arm
+    )
+    expected = (
+        "an image of generation 2, such as Debian:debian-13:13-gen2:latest: "
+        "Azure launches no other one trusted"
+    )
     return expected if first_generation and image.trusted_launch else None
 
 
@@ -129,7 +159,9 @@ def check_launch(size: str, text: str) -> str | None:
     if image.trusted_launch and not sizes.launches_trusted(size):
         example = "Standard_D2ps_v6" if sizes.is_arm(size) else "Standard_D2as_v5"
         return f"a size with Trusted Launch, such as {example}"
-    if "gen2" in image.reference.get("sku", "") and not sizes.boots_second_generation(size):
+    if "gen2" in image.reference.get("sku", "") and not sizes.boots_second_generation(
+        size
+    ):
         return "a size for images of generation 2, such as Standard_D2as_v5"
     return None
 
@@ -152,9 +184,19 @@ def find_engine(text: str, docker_version: str) -> int | None:
 def _make_marketplace_image(text: str) -> Image:
     publisher, offer, sku, version = text.split(":")
     reference = {"publisher": publisher, "offer": offer, "sku": sku, "version": version}
-    named_arm = _ARM.search(f"{offer}:{sku}".lower()) is not None or offer == _FLATCAR_ARM_OFFER
-    arm = named_arm if named_arm or publisher.lower() in _PUBLISHERS_NAMING_ARM else None
+    named_arm = (
+        _ARM.search(f"{offer}:{sku}".lower()) is not None or offer == _FLATCAR_ARM_OFFER
+    )
+    arm = (
+        named_arm if named_arm or publisher.lower() in _PUBLISHERS_NAMING_ARM else None
+    )
     if publisher.lower() != _FLATCAR_PUBLISHER:
         return Image(text, reference, arm=arm)
-    plan = {"name": sku, "product": offer, "publisher": publisher} if offer in _OFFERS_WITH_PLAN else None
-    return Image(text, reference, boot.Format.IGNITION, trusted_launch=False, plan=plan, arm=arm)
+    plan = (
+        {"name": sku, "product": offer, "publisher": publisher}
+        if offer in _OFFERS_WITH_PLAN
+        else None
+    )
+    return Image(
+        text, reference, boot.Format.IGNITION, trusted_launch=False, plan=plan, arm=arm
+    )

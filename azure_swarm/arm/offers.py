@@ -1,6 +1,7 @@
 """What Azure offers a subscription in a region: VM sizes with their restrictions, and quotas.
 
-https://learn.microsoft.com/rest/api/compute/resource-skus/list, https://learn.microsoft.com/rest/api/compute/usage/list
+https://learn.microsoft.com/rest/api/compute/resource-skus/list,
+https://learn.microsoft.com/rest/api/compute/usage/list
 """
 
 import asyncio
@@ -14,7 +15,8 @@ from azure_swarm.arm import sizes
 
 _PROVIDER = "/subscriptions/{subscription}/providers/Microsoft.Compute"
 _USAGES = f"{_PROVIDER}/locations/{{location}}/usages?api-version=2024-11-01"
-# `az vm list-skus` asks for the sizes of all regions, which takes many seconds, and leaves out the restricted ones.
+# `az vm list-skus` asks for the sizes of all regions, which takes many seconds, and
+# leaves out the restricted ones.
 _SKUS = f"{_PROVIDER}/skus?api-version=2021-07-01&%24filter=location%20eq%20%27{{location}}%27"
 # What az takes for the subscription that it has selected.
 _SELECTED = "{subscriptionId}"
@@ -91,7 +93,10 @@ class Offers:
         if size is None or not size.offered:
             return f"Azure does not offer {machine.size} to your subscription in {self.location}"
         if machine.zone and machine.zone not in size.zones:
-            return f"Azure does not offer {machine.size} to your subscription in zone {machine.zone} of {self.location}"
+            return (
+                f"Azure does not offer {machine.size} to your subscription in zone "
+                f"{machine.zone} of {self.location}"
+            )
         if machine.trusted and not size.trusted:
             return f"Azure has no Trusted Launch for {machine.size}"
         return ""
@@ -102,11 +107,17 @@ class Offers:
         needed = self._count_cpus(machines)
         if found is None or needed <= found.free:
             return ""
-        lack = f"{found.free} free in {self.location}, but {_join(machines)} need {needed}"
+        lack = (
+            f"{found.free} free in {self.location}, but {_join(machines)} need {needed}"
+        )
         return f"Your quota '{found.title}' has {lack}"
 
     def _count_cpus(self, machines: Iterable[Machine]) -> int:
-        return sum(self.sizes[machine.size].cpus for machine in machines if machine.size in self.sizes)
+        return sum(
+            self.sizes[machine.size].cpus
+            for machine in machines
+            if machine.size in self.sizes
+        )
 
     def _suggest(self, machines: Sequence[Machine]) -> str:
         """Return the next size that all these machines could have, or an empty string."""
@@ -114,7 +125,9 @@ class Offers:
         while alternative := sizes.find_alternative(size):
             size = alternative
             others = [dataclasses.replace(machine, size=size) for machine in machines]
-            if not any(map(self._find_lack, others)) and not self._find_lack_of_quota(self.sizes[size].family, others):
+            if not any(map(self._find_lack, others)) and not self._find_lack_of_quota(
+                self.sizes[size].family, others
+            ):
                 return f", such as {size}"
         return ""
 
@@ -129,7 +142,9 @@ async def ask(location: str, subscription: str = "") -> Offers | None:
     Without a subscription, the answer is about the one that the CLI has selected.
     """
     place = {"subscription": subscription or _SELECTED, "location": location}
-    questions = [asyncio.to_thread(_ask, url.format(**place)) for url in (_SKUS, _USAGES)]
+    questions = [
+        asyncio.to_thread(_ask, url.format(**place)) for url in (_SKUS, _USAGES)
+    ]
     try:
         skus, usages = await asyncio.gather(*questions)
         return Offers(location, _read_sizes(skus), _read_quotas(usages))
@@ -140,16 +155,28 @@ async def ask(location: str, subscription: str = "") -> Offers | None:
 def _ask(url: str) -> list[Any]:
     """Return the list that Azure answers with."""
     command = ["az", "rest", "--url", url, "--output", "json"]
-    done = subprocess.run(command, stdin=subprocess.DEVNULL, capture_output=True, check=True, timeout=_ASK_SECONDS)
+    done = subprocess.run(
+        command,
+        stdin=subprocess.DEVNULL,
+        capture_output=True,
+        check=True,
+        timeout=_ASK_SECONDS,
+    )
     return list(json.loads(done.stdout)["value"])
 
 
 def _read_sizes(skus: Iterable[Mapping[str, Any]]) -> dict[str, Size]:
-    return {sku["name"]: _read_size(sku) for sku in skus if sku["resourceType"] == "virtualMachines"}
+    return {
+        sku["name"]: _read_size(sku)
+        for sku in skus
+        if sku["resourceType"] == "virtualMachines"
+    }
 
 
 def _read_size(sku: Mapping[str, Any]) -> Size:
-    features = {capability["name"]: capability["value"] for capability in sku["capabilities"]}
+    features = {
+        capability["name"]: capability["value"] for capability in sku["capabilities"]
+    }
     zones = {zone for place in sku["locationInfo"] for zone in place.get("zones") or ()}
     offered = True
     for restriction in sku["restrictions"]:
@@ -162,12 +189,15 @@ def _read_size(sku: Mapping[str, Any]) -> Size:
         cpus=int(features["vCPUs"]),
         offered=offered,
         zones=frozenset(zones),
-        trusted=features.get("TrustedLaunchDisabled") != "True" and "V2" in features.get("HyperVGenerations", "V2"),
+        trusted=features.get("TrustedLaunchDisabled") != "True"
+        and "V2" in features.get("HyperVGenerations", "V2"),
     )
 
 
 def _read_quotas(usages: Iterable[Mapping[str, Any]]) -> dict[str, Quota]:
     return {
-        usage["name"]["value"].lower(): Quota(usage["name"]["localizedValue"], usage["limit"] - usage["currentValue"])
+        usage["name"]["value"].lower(): Quota(
+            usage["name"]["localizedValue"], usage["limit"] - usage["currentValue"]
+        )
         for usage in usages
     }

@@ -1,4 +1,6 @@
-"""What Azure's common VM sizes offer, and what their names say. Pure; an unknown size has no capacity here.
+"""What Azure's common VM sizes offer, and what their names say.
+
+Pure; an unknown size has no capacity here.
 
 https://learn.microsoft.com/azure/virtual-machines/sizes/overview,
 https://learn.microsoft.com/azure/virtual-machines/vm-naming-conventions
@@ -20,21 +22,37 @@ _SERIES = (
 )
 # Sizes with more processors do not follow the rule above.
 _MOST_CPUS = 48
-_OLDER = {"Standard_B1s": (1, 1), "Standard_B1ms": (1, 2), "Standard_B2s": (2, 4), "Standard_B2ms": (2, 8)}
-# What to try when Azure has no room for a size: common series by growing memory, in these numbers of processors.
-# Each is a family with a quota of its own. Many subscriptions have none for the families of B in version 2.
-_ALTERNATIVES = ("Standard_D{}as_v5", "Standard_D{}s_v5", "Standard_D{}ads_v5", "Standard_E{}as_v5")
+_OLDER = {
+    "Standard_B1s": (1, 1),
+    "Standard_B1ms": (1, 2),
+    "Standard_B2s": (2, 4),
+    "Standard_B2ms": (2, 8),
+}
+# What to try when Azure has no room for a size: common series by growing memory, in
+# these numbers of processors. Each is a family with a quota of its own. Many
+# subscriptions have none for the families of B in version 2.
+_ALTERNATIVES = (
+    "Standard_D{}as_v5",
+    "Standard_D{}s_v5",
+    "Standard_D{}ads_v5",
+    "Standard_E{}as_v5",
+)
 _ALTERNATIVE_CPUS = (2, 4, 8, 16, 32)
 # Family, processors, features: Standard_E4-2ads_v5 is of family E and has a, d and s.
 _NAME = re.compile(r"Standard_([A-Z]+)\d+(?:-\d+)?([a-z]*)(?:_.*)?")
-# In version 2, these families have it, except for sizes with one processor; since version 3, all sizes have it.
-_ACCELERATED = re.compile(r"Standard_([A-Z]+\d\S*_v([3-9]|\d\d)|(B|DS?|F)(?!1_)\d+[a-z]*_v2)")
-_ARM, _PREMIUM = "p", "s"
+# In version 2, these families have it, except for sizes with one processor; since
+# version 3, all sizes have it.
+_ACCELERATED = re.compile(
+    r"Standard_([A-Z]+\d\S*_v([3-9]|\d\d)|(B|DS?|F)(?!1_)\d+[a-z]*_v2)"
+)
+_ARM = "p"
+_PREMIUM = "s"
 # https://learn.microsoft.com/azure/virtual-machines/generation-2#generation-2-vm-sizes
 _FIRST_GENERATION = re.compile(r"Standard_(A\d.*|[DE]\d+(_v[23])?|N[CV]\d+r?|NP\d+s)")
 # https://learn.microsoft.com/azure/virtual-machines/trusted-launch#virtual-machines-sizes
 _UNTRUSTED = re.compile(r"Standard_([DE]\d+p[a-z]*_v5|[DE]C\d.*)")
-# Families in which only sizes with the letter take Premium disks. Some M sizes take them without it.
+# Families in which only sizes with the letter take Premium disks. Some M sizes take
+# them without it.
 _FAMILIES_WITH_LETTER = ("A", "D", "E", "F", "G", "H", "NC", "NV")
 
 
@@ -95,6 +113,13 @@ def launches_trusted(size: str) -> bool:
 def check_disk(size: str, disk_type: str) -> str | None:
     """Return what is expected if a size does not take this type of disk."""
     match = _NAME.fullmatch(size)
-    if disk_type != "Premium_LRS" or match is None or match[1] not in _FAMILIES_WITH_LETTER or _PREMIUM in match[2]:
+    if (
+        disk_type != "Premium_LRS"
+        or match is None
+        or match[1] not in _FAMILIES_WITH_LETTER
+        or _PREMIUM in match[2]
+    ):
         return None
-    return "a size that supports Premium disks (letter s), since the disk is Premium_LRS"
+    return (
+        "a size that supports Premium disks (letter s), since the disk is Premium_LRS"
+    )

@@ -1,6 +1,7 @@
 """The user-data of container hosts and jump hosts for cloud-init.
 
-Hosts of one kind differ only in their keys. The rest is known in every preview, so it can go into the generation.
+Hosts of one kind differ only in their keys. The rest is known in every preview, so it
+can go into the generation.
 """
 
 from collections.abc import Mapping
@@ -33,13 +34,18 @@ MemoryMax=128M
 
 # The minimal images have no locales package, and cloud-init reports an error without the first.
 _COMMON = {"locale": False, "ssh_deletekeys": True}
-# cloud-init writes all commands into one shell script. Without this, only the last command's status would count.
+# cloud-init writes all commands into one shell script. Without this, only the last
+# command's status would count.
 _STOP_AT_ERROR = ["set", "-e"]
-# sshd can limit the ports that it forwards to, but not the networks. So routes to port 22 end at the subnet: the first
-# rule leaves out the default route, and the second refuses the rest. networkd removes rules that are not the kernel's.
+# sshd can limit the ports that it forwards to, but not the networks. So routes to port
+# 22 end at the subnet: the first rule leaves out the default route, and the second
+# refuses the rest. networkd removes rules that are not the kernel's.
 _SSH_IN_SUBNET = [
     f"ip rule add priority {priority} protocol kernel ipproto tcp dport 22 {action}"
-    for priority, action in ((100, "lookup main suppress_prefixlength 0"), (101, "prohibit"))
+    for priority, action in (
+        (100, "lookup main suppress_prefixlength 0"),
+        (101, "prohibit"),
+    )
 ]
 
 
@@ -55,21 +61,32 @@ def make_jump_host(keys: HostKeys, user: str, wanted: Software = PLAIN) -> str:
 
 def list_files(wanted: Software) -> dict[str, str]:
     """Return the files of a container host by path."""
-    files = {**wanted.make_host_files(), **wanted.make_upgrade_files(), **wanted.make_engine_files()}
+    files = {
+        **wanted.make_host_files(),
+        **wanted.make_upgrade_files(),
+        **wanted.make_engine_files(),
+    }
     return files | {
         **software.MODULES,
         f"/etc/systemd/system/{software.FIREWALL}": wanted.make_firewall_unit(),
         "/etc/systemd/system/swarm-ready.socket": _SOCKET,
         "/etc/systemd/system/swarm-ready.service": _SERVICE,
         "/usr/local/lib/azure-swarm/readiness.py": software.read_file("readiness.py"),
-        **{f"/etc/systemd/system/{unit}": text for unit, text in wanted.make_metrics_units().items()},
+        **{
+            f"/etc/systemd/system/{unit}": text
+            for unit, text in wanted.make_metrics_units().items()
+        },
     }
 
 
 def container_host_facts(user: str, wanted: Software = PLAIN) -> dict[str, Any]:
     """Return the part of the user-data that all container hosts share."""
     commands = [_STOP_AT_ERROR, *wanted.list_host_commands(user)]
-    return {**_COMMON, "write_files": _write_files(list_files(wanted)), "runcmd": commands}
+    return {
+        **_COMMON,
+        "write_files": _write_files(list_files(wanted)),
+        "runcmd": commands,
+    }
 
 
 def jump_host_facts(user: str, wanted: Software = PLAIN) -> dict[str, Any]:
@@ -90,10 +107,13 @@ def _render(keys: HostKeys, facts: Mapping[str, Any]) -> str:
         "ed25519_public": keys.public,
         "ed25519_certificate": keys.certificate,
     }
-    return "#cloud-config\n" + yaml.safe_dump({**facts, "ssh_keys": identity}, sort_keys=True)
+    return "#cloud-config\n" + yaml.safe_dump(
+        {**facts, "ssh_keys": identity}, sort_keys=True
+    )
 
 
 def _write_files(texts: Mapping[str, str]) -> list[dict[str, str]]:
     return [
-        {"path": path, "content": text, "permissions": software.get_permissions(path)} for path, text in texts.items()
+        {"path": path, "content": text, "permissions": software.get_permissions(path)}
+        for path, text in texts.items()
     ]

@@ -12,8 +12,8 @@ _GENERATION = re.compile(rf"-[0-9a-f]{{{_DIGITS}}}$")
 def add_generation(name: str, facts: Mapping[str, object]) -> str:
     """Append the generation: a short hash of the facts that cannot change on a running host.
 
-    The facts must be plain values, since a preview has to know the names of a host's resources. Two generations of one
-    host collide with a chance of one in 16 million.
+    The facts must be plain values, since a preview has to know the names of a host's
+    resources. Two generations of one host collide with a chance of one in 16 million.
     """
     text = json.dumps(facts, sort_keys=True, separators=(",", ":"))
     return f"{name}-{hashlib.sha256(text.encode()).hexdigest()[:_DIGITS]}"
@@ -25,7 +25,9 @@ def strip_generation(host: str) -> str:
 
 
 def matches(hostname: str, host: str) -> bool:
-    """True if a Docker hostname belongs to a host. Either may lack the domain: `m2` matches `m2.example.org`.
+    """True if a Docker hostname belongs to a host.
+
+    Either may lack the domain: `m2` matches `m2.example.org`.
 
     Docker reports the machine's own hostname, which mostly has no domain.
     """

@@ -1,8 +1,9 @@
 """The Ignition config of container hosts on Flatcar, which has no cloud-init.
 
-It does what the cloud-init user-data does, in another form (https://coreos.github.io/ignition/configuration-v3_3/).
-Docker's engine is in the image, `/usr` is read-only, and there is neither Python nor apt. Ignition runs once, before
-the system starts; a machine does not boot if Ignition cannot apply the config.
+It does what the cloud-init user-data does, in another form
+(https://coreos.github.io/ignition/configuration-v3_3/). Docker's engine is in the
+image, `/usr` is read-only, and there is neither Python nor apt. Ignition runs once,
+before the system starts; a machine does not boot if Ignition cannot apply the config.
 """
 
 import json
@@ -14,7 +15,8 @@ from azure_swarm.boot.software import PLAIN, HostKeys, Software
 
 _VERSION = "3.3.0"
 _HOST_KEY = "/etc/ssh/ssh_host_ed25519_key"
-# Files whose path differs from other hosts. Flatcar needs no script to apply them, since it reads them as it boots.
+# Files whose path differs from other hosts. Flatcar needs no script to apply them,
+# since it reads them as it boots.
 _OTHER_PATHS = {
     "/etc/ssh/sshd_config.d/50-azure-swarm.conf": "/etc/ssh/sshd_config",
     "/usr/local/lib/azure-swarm/sysctl-kernel.conf": "/etc/sysctl.d/61-azure-swarm-kernel.conf",
@@ -62,7 +64,10 @@ MemoryMax=32M
 
 def list_files(wanted: Software) -> dict[str, str]:
     """Return the files of a container host by path, without its units and what answers the load balancer."""
-    files = {_OTHER_PATHS.get(path, path): text for path, text in wanted.make_host_files().items()}
+    files = {
+        _OTHER_PATHS.get(path, path): text
+        for path, text in wanted.make_host_files().items()
+    }
     files["/etc/ssh/sshd_config"] = _SSHD_BASE + files["/etc/ssh/sshd_config"]
     return {path: text for path, text in files.items() if path not in _OMITTED}
 
@@ -84,19 +89,31 @@ def container_host_facts(user: str, wanted: Software = PLAIN) -> dict[str, Any]:
         "passwd": {"users": [{"name": user, "groups": ["docker", "sudo"]}]},
         "storage": {
             "files": [
-                *(_make_file(path, text, software.get_permissions(path)) for path, text in list_files(wanted).items()),
-                _make_file(f"/etc/sudoers.d/{user}", f"{user} ALL=(ALL) NOPASSWD: ALL\n", "0440"),
+                *(
+                    _make_file(path, text, software.get_permissions(path))
+                    for path, text in list_files(wanted).items()
+                ),
+                _make_file(
+                    f"/etc/sudoers.d/{user}",
+                    f"{user} ALL=(ALL) NOPASSWD: ALL\n",
+                    "0440",
+                ),
                 _make_file(READINESS, software.read_file("readiness.sh"), "0755"),
                 *(_make_file(path, text) for path, text in software.MODULES.items()),
             ]
         },
         "systemd": {
             "units": [
-                # Otherwise Docker starts only when a client connects, and tasks would stay down after a restart.
+                # Otherwise Docker starts only when a client connects, and tasks would
+                # stay down after a restart.
                 {"name": "docker.service", "enabled": True},
                 *(_make_unit(name, text) for name, text in list_units(wanted).items()),
-                # An upgrade takes effect at the next restart. Flatcar must not restart by itself, without a drain.
-                {"name": "update-engine.service", "mask": not wanted.unattended_upgrades},
+                # An upgrade takes effect at the next restart. Flatcar must not restart
+                # by itself, without a drain.
+                {
+                    "name": "update-engine.service",
+                    "mask": not wanted.unattended_upgrades,
+                },
                 {"name": "locksmithd.service", "mask": True},
             ]
         },
@@ -119,10 +136,19 @@ def make_container_host(keys: HostKeys, user: str, wanted: Software = PLAIN) -> 
 
 def _make_unit(name: str, text: str) -> dict[str, Any]:
     # The socket starts the template.
-    return {"name": name, "contents": text, **({} if "@" in name else {"enabled": True})}
+    return {
+        "name": name,
+        "contents": text,
+        **({} if "@" in name else {"enabled": True}),
+    }
 
 
 def _make_file(path: str, content: str, permissions: str = "0644") -> dict[str, Any]:
     # Without `overwrite`, a file that is already in the image would stop the boot.
     source = f"data:,{urllib.parse.quote(content)}"
-    return {"path": path, "mode": int(permissions, 8), "overwrite": True, "contents": {"source": source}}
+    return {
+        "path": path,
+        "mode": int(permissions, 8),
+        "overwrite": True,
+        "contents": {"source": source},
+    }

@@ -1,11 +1,12 @@
 """The SSH identity, the software and the hardening of hosts, for cloud-init and for Ignition. Pure.
 
-The engine comes from the distribution, or in a pinned version from Docker's own repository. Unattended upgrades come
-from the distribution's security archive. They leave out the engine, whose upgrade restarts every container, and
-restarts of the machine, which `make reboot` takes one at a time (docs/adr/0014).
+The engine comes from the distribution, or in a pinned version from Docker's own
+repository. Unattended upgrades come from the distribution's security archive. They
+leave out the engine, whose upgrade restarts every container, and restarts of the
+machine, which `make reboot` takes one at a time (docs/adr/0014).
 
-Each hardening rule has its number in the CIS Docker Benchmark 1.6, if there is one. docs/hardening.md has the table,
-and `make audit` checks a running stack. Left out:
+Each hardening rule has its number in the CIS Docker Benchmark 1.6, if there is one.
+docs/hardening.md has the table, and `make audit` checks a running stack. Left out:
 
 - live-restore (2.15): the engine refuses it in a swarm.
 - userns-remap (2.9): it breaks services with volumes of the host and `--network host`.
@@ -17,29 +18,38 @@ import importlib.resources
 import json
 
 BOOT_REASONS: tuple[str, ...] = ()
-"""Why a host of an older release must be replaced. Files change in place (`upkeep.py`), so add a reason, such as
-"another user", only for what a running host cannot get. A preview names it, and replaces the hosts that lack it."""
+"""Why a host of an older release must be replaced.
+
+Files change in place (`upkeep.py`), so add a reason, such as "another user", only for
+what a running host cannot get. A preview names it, and replaces the hosts that lack it.
+"""
 READINESS_PORT = 9180
-# Swarm balances with IPVS. The engine loads the module after it has created the ingress network's namespace, too late
-# for its settings in that namespace: connections to tasks that have ended would hang.
+# Swarm balances with IPVS. The engine loads the module after it has created the ingress
+# network's namespace, too late for its settings in that namespace: connections to tasks
+# that have ended would hang.
 MODULES = {"/etc/modules-load.d/azure-swarm.conf": "ip_vs\n"}
 _FOLDER = "/usr/local/lib/azure-swarm"
-_INSTALL_DOCKER, _INSTALL_PINNED = f"{_FOLDER}/install-docker.sh", f"{_FOLDER}/install-pinned-docker.sh"
+_INSTALL_DOCKER = f"{_FOLDER}/install-docker.sh"
+_INSTALL_PINNED = f"{_FOLDER}/install-pinned-docker.sh"
 _HARDEN = f"{_FOLDER}/harden.sh"
-FIREWALL, METRICS = "container-firewall.service", "swarm-metrics.service"
+FIREWALL = "container-firewall.service"
+METRICS = "swarm-metrics.service"
 # Not in `_FOLDER`, which is read-only on Flatcar.
-_FIREWALL_SCRIPT, _METRICS_SCRIPT = "/etc/azure-swarm/container-firewall.sh", "/etc/azure-swarm/metrics.sh"
+_FIREWALL_SCRIPT = "/etc/azure-swarm/container-firewall.sh"
+_METRICS_SCRIPT = "/etc/azure-swarm/metrics.sh"
 # For the engine's AppArmor profile (5.2), the audit rules, and Azure's clock.
 _HOST_PACKAGES = ("apparmor", "auditd", "chrony")
 _JUMP_PACKAGES = ("chrony",)
 _DAEMON = {
-    # 2.2: containers on the default bridge do not reach each other; networks of your own are not affected.
+    # 2.2: containers on the default bridge do not reach each other; networks of your
+    # own are not affected.
     "icc": False,
     # 2.3
     "log-level": "info",
     # 2.8, 5.19
     "default-ulimits": {"nofile": {"Name": "nofile", "Soft": 16_384, "Hard": 16_384}},
-    # 2.13: `docker service logs` reads these, and they are rotated. An application may send its logs elsewhere.
+    # 2.13: `docker service logs` reads these, and they are rotated. An application may
+    # send its logs elsewhere.
     "log-driver": "json-file",
     "log-opts": {"max-size": "10m", "max-file": "5"},
     # 2.14, 5.26
@@ -70,7 +80,8 @@ WantedBy=multi-user.target
 class HostKeys:
     """A host's name and SSH identity, and the public key of the operator, who may log in.
 
-    The identity is an ed25519 key pair in OpenSSH form and the certificate of the cluster's authority.
+    The identity is an ed25519 key pair in OpenSSH form and the certificate of the
+    cluster's authority.
     """
 
     name: str
@@ -95,9 +106,12 @@ class Software:
         return {
             **_make_common_files("sshd-host.conf"),
             "/etc/docker/daemon.json": json.dumps(daemon, indent=2) + "\n",
-            "/etc/audit/rules.d/50-azure-swarm.rules": read_file("hardening/audit.rules"),
+            "/etc/audit/rules.d/50-azure-swarm.rules": read_file(
+                "hardening/audit.rules"
+            ),
             _FIREWALL_SCRIPT: read_file("hardening/container-firewall.sh"),
-            # On all hosts, since the exporter may start before this host knows that there is monitoring.
+            # On all hosts, since the exporter may start before this host knows that
+            # there is monitoring.
             f"{_METRICS_FOLDER}/azure-swarm.prom": "",
             **({_METRICS_SCRIPT: read_file("metrics.sh")} if self.monitoring else {}),
         }
@@ -128,22 +142,35 @@ WantedBy=docker.service
 
     def make_jump_files(self) -> dict[str, str]:
         """Return the files of a jump host by path."""
-        upgrades = {path: text + read_file("upgrades-jump.conf") for path, text in self.make_upgrade_files().items()}
+        upgrades = {
+            path: text + read_file("upgrades-jump.conf")
+            for path, text in self.make_upgrade_files().items()
+        }
         return {**_make_common_files("sshd-jump.conf"), **upgrades}
 
     def make_upgrade_files(self) -> dict[str, str]:
         """Return the files that turn on unattended upgrades, by path."""
-        return {"/etc/apt/apt.conf.d/52-azure-swarm": read_file("upgrades.conf")} if self.unattended_upgrades else {}
+        return (
+            {"/etc/apt/apt.conf.d/52-azure-swarm": read_file("upgrades.conf")}
+            if self.unattended_upgrades
+            else {}
+        )
 
     def make_engine_files(self) -> dict[str, str]:
         """Return the files that install the engine, by path."""
-        pinned = {_INSTALL_PINNED: read_file("install-pinned-docker.sh")} if self.docker_version else {}
+        pinned = (
+            {_INSTALL_PINNED: read_file("install-pinned-docker.sh")}
+            if self.docker_version
+            else {}
+        )
         return {_INSTALL_DOCKER: read_file("install-docker.sh"), **pinned}
 
     def list_host_commands(self, user: str) -> list[list[str]]:
         """List the commands that install the engine, let the user use it, and harden a container host."""
         pinned = [[_INSTALL_PINNED, self.docker_version]] if self.docker_version else []
-        metrics = [["systemctl", "enable", "--now", unit] for unit in self.make_metrics_units()]
+        metrics = [
+            ["systemctl", "enable", "--now", unit] for unit in self.make_metrics_units()
+        ]
         return [*pinned, [_INSTALL_DOCKER, user], self.make_harden_command(), *metrics]
 
     def make_harden_command(self) -> list[str]:
@@ -165,7 +192,11 @@ ONLY_AT_BOOT = (_INSTALL_DOCKER, _INSTALL_PINNED, f"{_METRICS_FOLDER}/azure-swar
 
 def read_file(name: str) -> str:
     """Return the text of a file that hosts get."""
-    return importlib.resources.files("azure_swarm.boot").joinpath("files", name).read_text(encoding="utf-8")
+    return (
+        importlib.resources.files("azure_swarm.boot")
+        .joinpath("files", name)
+        .read_text(encoding="utf-8")
+    )
 
 
 def get_permissions(path: str) -> str:
@@ -179,7 +210,11 @@ def _make_common_files(forwarding: str) -> dict[str, str]:
         + read_file(f"hardening/{forwarding}"),
         "/etc/sysctl.d/60-azure-swarm.conf": read_file("hardening/sysctl-network.conf"),
         # Not in sysctl.d: a container must not set them, since it shares its machine's kernel.
-        "/usr/local/lib/azure-swarm/sysctl-kernel.conf": read_file("hardening/sysctl-kernel.conf"),
-        "/etc/systemd/journald.conf.d/50-azure-swarm.conf": read_file("hardening/journald.conf"),
+        "/usr/local/lib/azure-swarm/sysctl-kernel.conf": read_file(
+            "hardening/sysctl-kernel.conf"
+        ),
+        "/etc/systemd/journald.conf.d/50-azure-swarm.conf": read_file(
+            "hardening/journald.conf"
+        ),
         _HARDEN: read_file("hardening/harden.sh"),
     }

@@ -1,4 +1,6 @@
-"""A script that brings the files of a running host up to date, for root. No task restarts, and no host.
+"""A script that brings the files of a running host up to date, for root.
+
+No task restarts, and no host.
 
 Hosts boot with the same files, so a new one has nothing to change.
 """
@@ -23,7 +25,8 @@ put() {
     changed="$changed $1"
 }
 """
-# What reads the files whose path contains a word. The engine reads its own settings when it starts again.
+# What reads the files whose path contains a word. The engine reads its own settings
+# when it starts again.
 _READERS = {
     "container-firewall": "systemctl restart container-firewall.service",
     # systemd refuses to restart the socket of a running service.
@@ -43,16 +46,24 @@ def make_script(wanted: Software, *, flatcar: bool = False) -> str:
         for path, text in files.items()
         if path not in software.ONLY_AT_BOOT
     ]
-    return "\n".join([_START, *lines, *_list_commands(wanted, flatcar), "echo $changed"]) + "\n"
+    return (
+        "\n".join([_START, *lines, *_list_commands(wanted, flatcar), "echo $changed"])
+        + "\n"
+    )
 
 
 def hash_script(wanted: Software, *, flatcar: bool = False) -> str:
     """Return a short hash of the script, which tells whether a host needs it."""
-    return hashlib.sha256(make_script(wanted, flatcar=flatcar).encode()).hexdigest()[:12]
+    return hashlib.sha256(make_script(wanted, flatcar=flatcar).encode()).hexdigest()[
+        :12
+    ]
 
 
 def _list_flatcar_files(wanted: Software) -> dict[str, str]:
-    units = {f"/etc/systemd/system/{name}": text for name, text in ignition.list_units(wanted).items()}
+    units = {
+        f"/etc/systemd/system/{name}": text
+        for name, text in ignition.list_units(wanted).items()
+    }
     return {
         **ignition.list_files(wanted),
         ignition.READINESS: software.read_file("readiness.sh"),

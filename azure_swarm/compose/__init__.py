@@ -1,4 +1,7 @@
-"""Turns compose files into the Engine API specs that `docker stack deploy` makes. Needs neither Docker nor Pulumi."""
+"""Turns compose files into the Engine API specs that `docker stack deploy` makes.
+
+Needs neither Docker nor Pulumi.
+"""
 
 from azure_swarm.compose.conversion import Build, PublishedPort, StackSpec, convert
 from azure_swarm.compose.errors import ComposeError, FileError, KeyRefused, StrictError

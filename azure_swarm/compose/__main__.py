@@ -12,7 +12,14 @@ import sys
 from collections.abc import Callable, Mapping, Sequence
 from typing import Any
 
-from azure_swarm.compose import conversion, env_files, errors, loader, local_files, model
+from azure_swarm.compose import (
+    conversion,
+    env_files,
+    errors,
+    loader,
+    local_files,
+    model,
+)
 
 _REFUSED = 1
 _DIFFERENT = 1
@@ -24,9 +31,14 @@ def main(arguments: Sequence[str]) -> int:
     """Run one command and return its exit status."""
     parser = _make_parser()
     options = parser.parse_args(arguments)
-    for option, values in (("--env-file", options.env_file), ("--profile", options.profile)):
+    for option, values in (
+        ("--env-file", options.env_file),
+        ("--profile", options.profile),
+    ):
         if options.as_deployed and values:
-            parser.error(f"argument --as-deployed: conflicts with {option}, which the program does not have.")
+            parser.error(
+                f"argument --as-deployed: conflicts with {option}, which the program does not have."
+            )
     run: Callable[[argparse.Namespace], int] = options.run
     # The process ends after one command, so collecting garbage would only take time.
     gc.disable()
@@ -42,35 +54,75 @@ def _make_parser() -> argparse.ArgumentParser:
     commands = parser.add_subparsers(required=True, metavar="COMMAND", prog=parser.prog)
     text = "print the Engine API specs as JSON; status 1 on a refusal"
     convert = _add_command(commands, "convert", _convert, text)
-    convert.add_argument("--stack", required=True, type=_read_stack, help="name of the stack")
+    convert.add_argument(
+        "--stack", required=True, type=_read_stack, help="name of the stack"
+    )
     text = "print refusals, or else warnings about keys without effect; status 1 on a refusal"
     check = _add_command(commands, "check", _check, text)
-    text = "print the differences in meaning between two files; status 1 if there are any, 2 on a refusal"
+    text = (
+        "print the differences in meaning between two files; "
+        "status 1 if there are any, 2 on a refusal"
+    )
     diff = _add_command(commands, "diff", _diff, text)
     diff.add_argument("old", type=pathlib.Path, metavar="A")
     diff.add_argument("new", type=pathlib.Path, metavar="B")
     for command in (convert, check):
         text = "later files override earlier ones"
-        command.add_argument("files", nargs="+", type=pathlib.Path, metavar="FILE", help=text)
+        command.add_argument(
+            "files", nargs="+", type=pathlib.Path, metavar="FILE", help=text
+        )
     for command in (check, diff):
-        command.add_argument("--stack", default="stack", type=_read_stack, help="name of the stack")
+        command.add_argument(
+            "--stack", default="stack", type=_read_stack, help="name of the stack"
+        )
         command.add_argument("--json", action="store_true", help="print JSON")
     return parser
 
 
-def _add_command(commands: Any, name: str, run: Callable[[argparse.Namespace], int], text: str) -> Any:
-    command = commands.add_parser(name, help=text, description=f"{text[0].upper()}{text[1:]}.")
+def _add_command(
+    commands: Any, name: str, run: Callable[[argparse.Namespace], int], text: str
+) -> Any:
+    command = commands.add_parser(
+        name, help=text, description=f"{text[0].upper()}{text[1:]}."
+    )
     command.set_defaults(run=run)
     dialects = [dialect.value for dialect in model.Dialect]
-    command.add_argument("--dialect", choices=dialects, help="how to read the files; by default what they need")
-    command.add_argument("--env-file", action="append", default=[], type=pathlib.Path, help="more variables")
-    command.add_argument("--profile", action="append", default=[], help="a profile to activate")
+    command.add_argument(
+        "--dialect",
+        choices=dialects,
+        help="how to read the files; by default what they need",
+    )
+    command.add_argument(
+        "--env-file",
+        action="append",
+        default=[],
+        type=pathlib.Path,
+        help="more variables",
+    )
+    command.add_argument(
+        "--profile", action="append", default=[], help="a profile to activate"
+    )
     text = "take no variables from the shell, like the program"
     command.add_argument("--as-deployed", action="store_true", help=text)
-    text = "the hosts' Docker Engine, such as 28.5.1 (dockerVersion); by default 26.1, which Debian 13 has"
-    command.add_argument("--engine", type=_read_engine, default=_DEFAULT_ENGINE, metavar="VERSION", help=text)
-    command.add_argument("--strict", action="store_true", help="refuse keys without effect")
-    command.add_argument("--allow-outside", action="store_true", help="let paths leave the project's directory")
+    text = (
+        "the hosts' Docker Engine, such as 28.5.1 (dockerVersion); by default 26.1, "
+        "which Debian 13 has"
+    )
+    command.add_argument(
+        "--engine",
+        type=_read_engine,
+        default=_DEFAULT_ENGINE,
+        metavar="VERSION",
+        help=text,
+    )
+    command.add_argument(
+        "--strict", action="store_true", help="refuse keys without effect"
+    )
+    command.add_argument(
+        "--allow-outside",
+        action="store_true",
+        help="let paths leave the project's directory",
+    )
     return command
 
 
@@ -84,22 +136,35 @@ def _read_stack(text: str) -> str:
 def _read_engine(text: str) -> int:
     major = text.split(".")[0]
     if not (major.isascii() and major.isdigit()):
-        raise argparse.ArgumentTypeError(f"must be a version of Docker Engine such as 28.5.1; got {text!r}.")
+        raise argparse.ArgumentTypeError(
+            f"must be a version of Docker Engine such as 28.5.1; got {text!r}."
+        )
     return int(major)
 
 
-def _load(options: argparse.Namespace, paths: list[pathlib.Path]) -> conversion.StackSpec:
-    files, dialect = loader.read_files(paths), _get_dialect(options)
+def _load(
+    options: argparse.Namespace, paths: list[pathlib.Path]
+) -> conversion.StackSpec:
+    files = loader.read_files(paths)
+    dialect = _get_dialect(options)
     if dialect is None:
         dialect, reading = loader.choose_dialect(files)
         if options.run is not _diff:
             print(reading, file=sys.stderr)
-    project = loader.load_documents(files, options.stack, _make_options(options), dialect)
+    project = loader.load_documents(
+        files, options.stack, _make_options(options), dialect
+    )
     profiles = sorted(project.profiles)
     for profile in options.profile:
         if profile not in (*profiles, "*"):
-            expected = f"be one of {', '.join(profiles)}, *" if profiles else "not be set, since no service has one"
-            raise errors.FileError(paths[0], f"--profile must {expected}; got {profile!r}.")
+            expected = (
+                f"be one of {', '.join(profiles)}, *"
+                if profiles
+                else "not be set, since no service has one"
+            )
+            raise errors.FileError(
+                paths[0], f"--profile must {expected}; got {profile!r}."
+            )
     local_files.attach(project)
     return conversion.convert(project)
 
@@ -109,7 +174,12 @@ def _make_options(options: argparse.Namespace) -> model.Options:
     variables: dict[str, str] = {}
     for file in options.env_file:
         env_files.read_dotenv(file, variables, shell)
-    return model.Options({**variables, **shell}, options.strict, options.allow_outside, frozenset(options.profile))
+    return model.Options(
+        {**variables, **shell},
+        options.strict,
+        options.allow_outside,
+        frozenset(options.profile),
+    )
 
 
 def _get_dialect(options: argparse.Namespace) -> model.Dialect | None:
@@ -123,7 +193,9 @@ def _find_refusals(
     # Imported here because `convert` does not need it, and spends most of its time on imports.
     from azure_swarm.compose import refusals
 
-    listed = refusals.find_refusals(paths, options.stack, _make_options(options), _get_dialect(options))
+    listed = refusals.find_refusals(
+        paths, options.stack, _make_options(options), _get_dialect(options)
+    )
     return sorted(listed, key=lambda refusal: str(refusal) != str(error)) or [error]
 
 
@@ -148,7 +220,10 @@ def _convert(options: argparse.Namespace) -> int:
     # One object per line is ten times as fast as indented JSON, and still easy to read and compare.
     printed = []
     for section, entries in sections.items():
-        lines = ",\n".join(f"  {json.dumps(name)}: {json.dumps(entry)}" for name, entry in entries.items())
+        lines = ",\n".join(
+            f"  {json.dumps(name)}: {json.dumps(entry)}"
+            for name, entry in entries.items()
+        )
         printed.append(f'"{section}": ' + (f"{{\n{lines}\n}}" if lines else "{}"))
     print("{\n" + ",\n".join(printed) + "\n}")
     return 0
@@ -189,7 +264,12 @@ def _diff(options: argparse.Namespace) -> int:
         return _DIFF_REFUSED
     changes = differences.compare(*specs)
     if options.json:
-        print(json.dumps([dataclasses.asdict(difference.masked()) for difference in changes], indent=2))
+        print(
+            json.dumps(
+                [dataclasses.asdict(difference.masked()) for difference in changes],
+                indent=2,
+            )
+        )
     else:
         for difference in changes:
             print(difference)
@@ -197,12 +277,22 @@ def _diff(options: argparse.Namespace) -> int:
 
 
 def _print_json(lists: Mapping[str, Sequence[Any]]) -> None:
-    print(json.dumps({key: [_describe(item) for item in items] for key, items in lists.items()}, indent=2))
+    print(
+        json.dumps(
+            {key: [_describe(item) for item in items] for key, items in lists.items()},
+            indent=2,
+        )
+    )
 
 
 def _describe(item: model.Notice | errors.ComposeError) -> dict[str, Any]:
     if isinstance(item, errors.ComposeError):
-        return {"file": item.file, "line": item.line or None, "key": item.key or None, "reason": item.text}
+        return {
+            "file": item.file,
+            "line": item.line or None,
+            "key": item.key or None,
+            "reason": item.text,
+        }
     return dataclasses.asdict(item)
 
 

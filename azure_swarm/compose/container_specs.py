@@ -40,7 +40,10 @@ def make_container(project: model.Project, name: str) -> dict[str, Any]:
         "Args": service.get("command"),
         "Hostname": service.get("hostname"),
         "Hosts": [f"{address} {host}" for host, colon, address in hosts if colon],
-        "Env": sorted(variable if value is None else f"{variable}={value}" for variable, value in variables),
+        "Env": sorted(
+            variable if value is None else f"{variable}={value}"
+            for variable, value in variables
+        ),
         "Dir": service.get("working_dir"),
         "User": service.get("user"),
         "Groups": service.get("group_add"),
@@ -58,7 +61,11 @@ def make_container(project: model.Project, name: str) -> dict[str, Any]:
         "Ulimits": _make_ulimits(project, name),
         "OomScoreAdj": service.get("oom_score_adj"),
     }
-    dns = {"Nameservers": service.get("dns"), "Search": service.get("dns_search"), "Options": service.get("dns_opt")}
+    dns = {
+        "Nameservers": service.get("dns"),
+        "Search": service.get("dns_search"),
+        "Options": service.get("dns_opt"),
+    }
     with_meaning = {
         "StopGracePeriod": service.get("stop_grace_period"),
         "Init": service.get("init"),
@@ -66,7 +73,9 @@ def make_container(project: model.Project, name: str) -> dict[str, Any]:
         "Healthcheck": _make_healthcheck(service.get("healthcheck")),
     }
     return {
-        "Image": short_syntax.shorten_image(service["image"]) if service.get("image") else "",
+        "Image": short_syntax.shorten_image(service["image"])
+        if service.get("image")
+        else "",
         "Labels": project.make_labels(service.get("labels")),
         "Privileges": _make_privileges(project, name),
         **filled(optional),
@@ -79,7 +88,9 @@ def _normalize_capabilities(names: list[str]) -> set[str]:
     upper = {name.strip().upper() for name in names}
     if "ALL" in upper:
         return {"ALL"}
-    return {name if name.startswith("CAP_") else f"CAP_{name}" for name in upper - {"RESET"}}
+    return {
+        name if name.startswith("CAP_") else f"CAP_{name}" for name in upper - {"RESET"}
+    }
 
 
 def _make_ulimits(project: model.Project, name: str) -> list[dict[str, Any]]:
@@ -87,7 +98,10 @@ def _make_ulimits(project: model.Project, name: str) -> list[dict[str, Any]]:
     for key, limits in sorted(project.services[name].get("ulimits", {}).items()):
         if len(limits) < 2:
             missing = "hard" if "soft" in limits else "soft"
-            raise project.refuse(("services", name, "ulimits", key), f"must have the key {missing}, which is missing.")
+            raise project.refuse(
+                ("services", name, "ulimits", key),
+                f"must have the key {missing}, which is missing.",
+            )
         ulimits.append({"Name": key, "Soft": limits["soft"], "Hard": limits["hard"]})
     return ulimits
 
@@ -111,7 +125,13 @@ def _make_healthcheck(check: dict[str, Any] | None) -> dict[str, Any] | None:
 
 def _make_privileges(project: model.Project, name: str) -> dict[str, Any]:
     spec = project.services[name].get("credential_spec", {})
-    source = filled({"Config": spec.get("config"), "File": spec.get("file"), "Registry": spec.get("registry")})
+    source = filled(
+        {
+            "Config": spec.get("config"),
+            "File": spec.get("file"),
+            "Registry": spec.get("registry"),
+        }
+    )
     if len(source) > 1:
         text = f"must have one of config, file and registry; got {len(source)} of them."
         raise project.refuse(("services", name, "credential_spec"), text)
@@ -120,7 +140,9 @@ def _make_privileges(project: model.Project, name: str) -> dict[str, Any]:
     return {"CredentialSpec": source} if source else {}
 
 
-def _make_references(project: model.Project, name: str, section: str, kind: str) -> list[dict[str, Any]]:
+def _make_references(
+    project: model.Project, name: str, section: str, kind: str
+) -> list[dict[str, Any]]:
     """Return the references to secrets or configs, sorted by the objects' names as Docker sorts them."""
     references: list[dict[str, Any]] = []
     targets = set()
@@ -133,22 +155,40 @@ def _make_references(project: model.Project, name: str, section: str, kind: str)
             "GID": reference.get("gid") or "0",
             "Mode": reference.get("mode", _READABLE_BY_ALL),
         }
-        references.append({"File": file, **_make_reference(project, path, section, kind, source)})
+        references.append(
+            {"File": file, **_make_reference(project, path, section, kind, source)}
+        )
         if file["Name"] in targets:
-            text = f"must have a target of its own; another entry has {errors.show(file['Name'])} too."
+            text = (
+                "must have a target of its own; another entry has "
+                f"{errors.show(file['Name'])} too."
+            )
             raise project.refuse(path, text)
         targets.add(file["Name"])
     credentials = project.services[name].get("credential_spec", {}).get("config")
     if kind == "Config" and credentials:
         # The container's runtime reads this config; it is not mounted.
         path_of_spec = ("services", name, "credential_spec", "config")
-        references.append({"Runtime": {}, **_make_reference(project, path_of_spec, section, kind, credentials)})
-    return sorted(references, key=lambda item: (item[f"{kind}Name"], item.get("File", {}).get("Name", "")))
+        references.append(
+            {
+                "Runtime": {},
+                **_make_reference(project, path_of_spec, section, kind, credentials),
+            }
+        )
+    return sorted(
+        references,
+        key=lambda item: (item[f"{kind}Name"], item.get("File", {}).get("Name", "")),
+    )
 
 
-def _make_reference(project: model.Project, path: errors.Path, section: str, kind: str, key: str) -> dict[str, Any]:
+def _make_reference(
+    project: model.Project, path: errors.Path, section: str, kind: str, key: str
+) -> dict[str, Any]:
     if key not in getattr(project, section):
-        raise project.refuse(path, f"must be declared under the top-level {section}; {errors.show(key)} is not.")
+        raise project.refuse(
+            path,
+            f"must be declared under the top-level {section}; {errors.show(key)} is not.",
+        )
     name = project.object_name(section, key)
     return {f"{kind}ID": f"{kind.lower()}:{name}", f"{kind}Name": name}
 
@@ -160,26 +200,38 @@ def _make_mounts(project: model.Project, name: str) -> list[dict[str, Any]]:
         try:
             mounts.append(_make_mount(project, volume))
         except errors.Refusal as refusal:
-            raise project.refuse(("services", name, "volumes", index, *refusal.path), refusal.text) from refusal
+            raise project.refuse(
+                ("services", name, "volumes", index, *refusal.path), refusal.text
+            ) from refusal
     return mounts
 
 
 def _make_mount(project: model.Project, volume: dict[str, Any]) -> dict[str, Any]:
-    kind, source = volume.get("type") or "volume", volume.get("source")
+    kind = volume.get("type") or "volume"
+    source = volume.get("source")
     if kind not in _MOUNT_OPTIONS:
-        raise errors.expected(f"a volume of one of the types {', '.join(sorted(_MOUNT_OPTIONS))}", kind)
+        raise errors.expected(
+            f"a volume of one of the types {', '.join(sorted(_MOUNT_OPTIONS))}", kind
+        )
     for key in ("bind", "volume", "tmpfs", "image"):
         if volume.get(key) and key != _MOUNT_OPTIONS[kind]:
-            raise errors.Refusal(f"must not be set for a volume of type {kind}.", (key,))
+            raise errors.Refusal(
+                f"must not be set for a volume of type {kind}.", (key,)
+            )
     if kind == "tmpfs" and source:
         raise errors.Refusal("must not be set for a volume of type tmpfs.", ("source",))
     if kind not in ("tmpfs", "volume") and not source:
         raise errors.Refusal(f"must have a source, since its type is {kind}.")
     declaration: dict[str, Any] = {}
-    if source and (kind == "volume" or (kind == "cluster" and not source.startswith("group:"))):
+    if source and (
+        kind == "volume" or (kind == "cluster" and not source.startswith("group:"))
+    ):
         if source not in project.volumes:
-            raise errors.Refusal(f"must be declared under the top-level volumes; {errors.show(source)} is not.")
-        declaration, source = project.volumes[source], project.object_name("volumes", source)
+            raise errors.Refusal(
+                f"must be declared under the top-level volumes; {errors.show(source)} is not."
+            )
+        declaration = project.volumes[source]
+        source = project.object_name("volumes", source)
     mount = {
         "Type": kind,
         "Source": source,
@@ -191,25 +243,44 @@ def _make_mount(project: model.Project, volume: dict[str, Any]) -> dict[str, Any
 
 
 def _make_mount_options(
-    project: model.Project, kind: str, volume: dict[str, Any], declaration: dict[str, Any]
+    project: model.Project,
+    kind: str,
+    volume: dict[str, Any],
+    declaration: dict[str, Any],
 ) -> dict[str, Any]:
-    """Return the options of a mount. `declaration` is that of a volume, empty for one without a name."""
+    """Return the options of a mount.
+
+    `declaration` is that of a volume, empty for one without a name.
+    """
     options = volume.get(_MOUNT_OPTIONS[kind], {})
     if kind in ("bind", "npipe"):
-        return {"BindOptions": filled({"Propagation": options.get("propagation")})} if "bind" in volume else {}
+        return (
+            {"BindOptions": filled({"Propagation": options.get("propagation")})}
+            if "bind" in volume
+            else {}
+        )
     if kind == "tmpfs":
         fields = {"SizeBytes": options.get("size"), "Mode": options.get("mode")}
         return {"TmpfsOptions": filled(fields)} if "tmpfs" in volume else {}
     if kind == "image":
-        return {"ImageOptions": {"Subpath": options["subpath"]}} if options.get("subpath") else {}
+        return (
+            {"ImageOptions": {"Subpath": options["subpath"]}}
+            if options.get("subpath")
+            else {}
+        )
     if kind == "cluster":
         return {"ClusterOptions": {}}
     if not volume.get("source"):
         return {}
-    fields = filled({"NoCopy": options.get("nocopy"), "Subpath": options.get("subpath")})
+    fields = filled(
+        {"NoCopy": options.get("nocopy"), "Subpath": options.get("subpath")}
+    )
     if not declaration.get("external"):
         fields["Labels"] = project.make_labels(declaration.get("labels"))
-        driver = {"Name": declaration.get("driver"), "Options": declaration.get("driver_opts")}
+        driver = {
+            "Name": declaration.get("driver"),
+            "Options": declaration.get("driver_opts"),
+        }
         if driver["Name"] or driver["Options"] is not None:
             fields["DriverConfig"] = filled(driver)
     return {"VolumeOptions": fields}

@@ -6,7 +6,14 @@ import pathlib
 from typing import Any
 
 from azure_swarm import user_files
-from azure_swarm.compose import engine_rules, errors, model, service_specs, short_syntax, versions
+from azure_swarm.compose import (
+    engine_rules,
+    errors,
+    model,
+    service_specs,
+    short_syntax,
+    versions,
+)
 from azure_swarm.compose.container_specs import filled
 from azure_swarm.engine_api import names
 
@@ -25,7 +32,10 @@ class Build:
     dockerfile_inline: str = ""
     """The text of the Dockerfile, if it is not in a file."""
     options: dict[str, Any] = dataclasses.field(default_factory=dict)
-    """What else the builder gets, in the words of pulumi-docker. `additional_contexts` has each place by name."""
+    """What else the builder gets, in the words of pulumi-docker.
+
+    `additional_contexts` has each place by name.
+    """
 
 
 @dataclasses.dataclass(frozen=True)
@@ -43,8 +53,9 @@ class PublishedPort:
 class StackSpec:
     """The Engine API specs of a stack's objects, keyed as in the file.
 
-    Services refer to networks, configs and secrets by their names on the swarm: `net:x`, `config:x`, `secret:x`. A
-    service that is built and has no `image` has an empty `Image` and no image label.
+    Services refer to networks, configs and secrets by their names on the swarm:
+    `net:x`, `config:x`, `secret:x`. A service that is built and has no `image` has an
+    empty `Image` and no image label.
     """
 
     services: dict[str, dict[str, Any]]
@@ -113,10 +124,18 @@ def convert(project: model.Project) -> StackSpec:
 
 def _find_builders(services: model.Section, built: set[str]) -> dict[str, str]:
     """Find the services that only name an image which another one builds, as with Docker Compose."""
-    named = {name: service["image"] for name, service in services.items() if service.get("image")}
+    named = {
+        name: service["image"]
+        for name, service in services.items()
+        if service.get("image")
+    }
     images = {name: short_syntax.shorten_image(image) for name, image in named.items()}
     builders = {image: name for name, image in images.items() if name in built}
-    return {name: builders[image] for name, image in images.items() if name not in built and image in builders}
+    return {
+        name: builders[image]
+        for name, image in images.items()
+        if name not in built and image in builders
+    }
 
 
 def _check_image(project: model.Project, name: str) -> None:
@@ -127,26 +146,44 @@ def _check_image(project: model.Project, name: str) -> None:
 
 
 def list_invalid_names(project: model.Project) -> list[errors.KeyRefused]:
-    """List the refusals of names that no swarm accepts. The managers would too, but without file and key."""
+    """List the refusals of names that no swarm accepts.
+
+    The managers would too, but without file and key.
+    """
     objects: list[tuple[errors.Path, str, str]] = [
-        (("services", name), "service", f"{project.stack}_{name}") for name in sorted(project.services)
+        (("services", name), "service", f"{project.stack}_{name}")
+        for name in sorted(project.services)
     ]
-    declared = {"networks": project.list_used_networks(), "configs": project.configs, "secrets": project.secrets}
+    declared = {
+        "networks": project.list_used_networks(),
+        "configs": project.configs,
+        "secrets": project.secrets,
+    }
     for section, keys in declared.items():
         for key in keys:
             declaration = getattr(project, section).get(key, {})
             if not declaration.get("external"):
-                path: errors.Path = (section, key, "name") if "name" in declaration else (section, key)
-                objects.append((path, section.removesuffix("s"), project.object_name(section, key)))
+                path: errors.Path = (
+                    (section, key, "name") if "name" in declaration else (section, key)
+                )
+                objects.append(
+                    (path, section.removesuffix("s"), project.object_name(section, key))
+                )
     refusals = []
     for path, kind, name in objects:
         if rule := names.find_broken_rule(kind, name):
-            refusals.append(project.refuse(path, f"must have a name on the swarm of {rule}; got {errors.show(name)}."))
+            refusals.append(
+                project.refuse(
+                    path,
+                    f"must have a name on the swarm of {rule}; got {errors.show(name)}.",
+                )
+            )
     return refusals
 
 
 def _make_build(project: model.Project, name: str) -> Build:
-    build, environment = project.services[name]["build"], project.options.environment
+    build = project.services[name]["build"]
+    environment = project.options.environment
     args = build.get("args", {}).items()
     platforms = build.get("platforms", [])
     if len(platforms) > 1:
@@ -154,10 +191,18 @@ def _make_build(project: model.Project, name: str) -> Build:
         raise project.refuse(("services", name, "build", "platforms"), text)
     for key, place in build.get("additional_contexts", {}).items():
         if place.startswith("service:"):
-            text = f"must be a folder or an address, since images are built apart from each other; got {place}."
-            raise project.refuse(("services", name, "build", "additional_contexts", key), text)
+            text = (
+                "must be a folder or an address, since images are built apart from "
+                f"each other; got {place}."
+            )
+            raise project.refuse(
+                ("services", name, "build", "additional_contexts", key), text
+            )
     if build.get("dockerfile") and build.get("dockerfile_inline"):
-        raise project.refuse(("services", name, "build", "dockerfile_inline"), "conflicts with dockerfile.")
+        raise project.refuse(
+            ("services", name, "build", "dockerfile_inline"),
+            "conflicts with dockerfile.",
+        )
     options = {
         "additional_contexts": build.get("additional_contexts"),
         "cache_froms": build.get("cache_from"),
@@ -172,7 +217,10 @@ def _make_build(project: model.Project, name: str) -> Build:
         "sbom": build.get("sbom"),
         "secrets": _make_build_secrets(project, name),
         "shm_size": build.get("shm_size"),
-        "ulimits": [{"name": key, **limits} for key, limits in sorted(build.get("ulimits", {}).items())],
+        "ulimits": [
+            {"name": key, **limits}
+            for key, limits in sorted(build.get("ulimits", {}).items())
+        ],
     }
     return Build(
         context=pathlib.Path(build["context"]),
@@ -194,9 +242,17 @@ def _make_build_secrets(project: model.Project, name: str) -> list[dict[str, str
         path: errors.Path = ("services", name, "build", "secrets", index)
         source = secret.get("source", "")
         if source not in project.secrets:
-            raise project.refuse(path, f"must be declared under the top-level secrets; {errors.show(source)} is not.")
+            raise project.refuse(
+                path,
+                f"must be declared under the top-level secrets; {errors.show(source)} is not.",
+            )
         if "file" in project.secrets[source]:
-            secrets.append({"id": secret.get("target") or source, "src": project.secrets[source]["file"]})
+            secrets.append(
+                {
+                    "id": secret.get("target") or source,
+                    "src": project.secrets[source]["file"],
+                }
+            )
         else:
             project.ignore(path, "the builder reads secrets from files alone")
     return secrets
@@ -216,13 +272,22 @@ def _make_networks(project: model.Project) -> model.Section:
             "gateway": "Gateway",
             "aux_addresses": "AuxiliaryAddresses",
         }
-        pools = [{pool_fields[name]: value for name, value in pool.items() if value} for pool in ipam.get("config", [])]
+        pools = [
+            {pool_fields[name]: value for name, value in pool.items() if value}
+            for pool in ipam.get("config", [])
+        ]
         optional = {
             "Options": declaration.get("driver_opts"),
             "Internal": declaration.get("internal"),
             "Attachable": declaration.get("attachable"),
             "EnableIPv6": declaration.get("enable_ipv6"),
-            "IPAM": filled({"Driver": ipam.get("driver"), "Config": pools, "Options": ipam.get("options")}),
+            "IPAM": filled(
+                {
+                    "Driver": ipam.get("driver"),
+                    "Config": pools,
+                    "Options": ipam.get("options"),
+                }
+            ),
         }
         networks[key] = {
             "Name": project.object_name("networks", key),
@@ -234,7 +299,10 @@ def _make_networks(project: model.Project) -> model.Section:
 
 
 def _make_volumes(project: model.Project) -> model.Section:
-    """Return what the files declare about volumes. The engine creates a volume when a task needs it."""
+    """Return what the files declare about volumes.
+
+    The engine creates a volume when a task needs it.
+    """
     volumes: model.Section = {}
     for key, declaration in sorted(project.volumes.items()):
         name = project.object_name("volumes", key)
@@ -246,7 +314,11 @@ def _make_volumes(project: model.Project) -> model.Section:
         if declaration.get("external"):
             volumes[key] = {"Name": name, "External": True}
         else:
-            volumes[key] = {"Name": name, "Labels": project.make_labels(declaration.get("labels")), **filled(optional)}
+            volumes[key] = {
+                "Name": name,
+                "Labels": project.make_labels(declaration.get("labels")),
+                **filled(optional),
+            }
     return volumes
 
 
@@ -256,20 +328,32 @@ def _make_files(project: model.Project, section: str) -> model.Section:
     for key, declaration in sorted(getattr(project, section).items()):
         if declaration.get("external"):
             continue
-        driver = {"Name": declaration.get("driver"), "Options": declaration.get("driver_opts")}
+        driver = {
+            "Name": declaration.get("driver"),
+            "Options": declaration.get("driver_opts"),
+        }
         template = {"Name": declaration.get("template_driver")}
         files[key] = {
             "Name": project.object_name(section, key),
             "Labels": project.make_labels(declaration.get("labels")),
-            "Data": "" if driver["Name"] else base64.b64encode(_read_data(project, section, key)).decode(),
-            **filled({"Driver": filled(driver) if driver["Name"] else None, "Templating": filled(template)}),
+            "Data": ""
+            if driver["Name"]
+            else base64.b64encode(_read_data(project, section, key)).decode(),
+            **filled(
+                {
+                    "Driver": filled(driver) if driver["Name"] else None,
+                    "Templating": filled(template),
+                }
+            ),
         }
     return files
 
 
 def _read_data(project: model.Project, section: str, key: str) -> bytes:
     declaration = getattr(project, section)[key]
-    sources = [source for source in ("file", "content", "environment") if source in declaration]
+    sources = [
+        source for source in ("file", "content", "environment") if source in declaration
+    ]
     if len(sources) != 1:
         got = " and ".join(sources) or "none"
         text = f"must have one of file, content and environment, or be external; got {got}."
@@ -290,7 +374,10 @@ def _read_data(project: model.Project, section: str, key: str) -> bytes:
             text = f"must be a readable file; got {declaration['file']}: {reason}."
             raise project.refuse((section, key, "file"), text) from error
     if not 1 <= len(data) <= MAXIMUM_DATA[section]:
-        raise project.refuse((section, key), f"must hold 1 to {MAXIMUM_DATA[section]} bytes; got {len(data)}.")
+        raise project.refuse(
+            (section, key),
+            f"must hold 1 to {MAXIMUM_DATA[section]} bytes; got {len(data)}.",
+        )
     return data
 
 
@@ -302,24 +389,50 @@ def _list_warnings(project: model.Project) -> list[model.Notice]:
         for port in service.get("ports", []):
             if port.get("host_ip"):
                 number = port.get("published") or port.get("target", 0)
-                reason = f"a swarm publishes port {number} on every address, not only on {port['host_ip']}"
+                reason = (
+                    f"a swarm publishes port {number} on every address, "
+                    f"not only on {port['host_ip']}"
+                )
                 project.ignore(("services", name, "ports"), reason)
         if service.get("restart") and "restart_policy" in service.get("deploy", {}):
-            project.ignore(("services", name, "restart"), "deploy.restart_policy takes precedence")
+            project.ignore(
+                ("services", name, "restart"), "deploy.restart_policy takes precedence"
+            )
         for index, volume in enumerate(service.get("volumes", [])):
             for option in volume.get("ignored", []):
-                project.ignore(("services", name, "volumes", index), f"Docker does not know the option {option}")
+                project.ignore(
+                    ("services", name, "volumes", index),
+                    f"Docker does not know the option {option}",
+                )
         for entry in service.get("extra_hosts", []):
             if ":" not in entry:
-                project.ignore(("services", name, "extra_hosts"), f"{errors.show(entry)} has no address")
+                project.ignore(
+                    ("services", name, "extra_hosts"),
+                    f"{errors.show(entry)} has no address",
+                )
     for key in project.list_used_networks():
         declaration = project.networks.get(key, {})
-        families = [":" in pool.get("subnet", "") for pool in declaration.get("ipam", {}).get("config", [])]
-        if (declaration.get("enable_ipv6") or True in families) and (families[:1] != [False] or True not in families):
-            reason = "may keep tasks from starting: IPv6 needs an IPv4 subnet and then an IPv6 one under ipam.config"
+        families = [
+            ":" in pool.get("subnet", "")
+            for pool in declaration.get("ipam", {}).get("config", [])
+        ]
+        if (declaration.get("enable_ipv6") or True in families) and (
+            families[:1] != [False] or True not in families
+        ):
+            reason = (
+                "may keep tasks from starting: IPv6 needs an IPv4 subnet and then an "
+                "IPv6 one under ipam.config"
+            )
             project.warn(("networks", key), reason)
-    mounted = {volume.get("source") for service in project.services.values() for volume in service.get("volumes", [])}
-    used: dict[str, Any] = {"networks": project.list_used_networks(), "volumes": mounted}
+    mounted = {
+        volume.get("source")
+        for service in project.services.values()
+        for volume in service.get("volumes", [])
+    }
+    used: dict[str, Any] = {
+        "networks": project.list_used_networks(),
+        "volumes": mounted,
+    }
     for section, verb in (("networks", "joins"), ("volumes", "mounts")):
         for key in getattr(project, section):
             if key not in used[section]:

@@ -2,8 +2,9 @@
 
 A value with the tag `!reset` is left out. Like `!override`, it also removes what it is merged over.
 
-PyYAML's C parser delivers events, and `_Builder` builds the values without recursion. PyYAML's own composer recurses
-in C and crashes on a deeply nested file, so it runs only after the depth was checked, when a message needs a line.
+PyYAML's C parser delivers events, and `_Builder` builds the values without recursion.
+PyYAML's own composer recurses in C and crashes on a deeply nested file, so it runs only
+after the depth was checked, when a message needs a line.
 """
 
 import base64
@@ -25,9 +26,16 @@ _MISSING = object()
 _TAG = "tag:yaml.org,2002:"
 _RESET = object()
 _TAGS = ("!reset", "!override")
-_KINDS = {type(None): "null", bool: "bool", int: "int", float: "float", scalars.Timestamp: "timestamp"}
+_KINDS = {
+    type(None): "null",
+    bool: "bool",
+    int: "int",
+    float: "float",
+    scalars.Timestamp: "timestamp",
+}
 _MAXIMUM_DEPTH = 100
-# How much aliases may add to a document: a fixed allowance, and a few times the size of what is written out.
+# How much aliases may add to a document: a fixed allowance, and a few times the size of
+# what is written out.
 _ALIAS_ALLOWANCE = 50_000
 _ALIAS_FACTOR = 3
 # A long text weighs as much as many values, since replacing its variables copies it.
@@ -63,7 +71,8 @@ class Document:
 
     def line_of(self, path: errors.Path) -> int:
         """Return the line of the key at `path`, or of its nearest parent in the file, counted from 1."""
-        node, line = self._root, 1
+        node = self._root
+        line = 1
         for key in path:
             entry = self._find_entry(node, key)
             if entry is None:
@@ -78,7 +87,10 @@ class Document:
         return list(_find_replaced(self._root, ())) if has_tags else []
 
     def _find_entry(self, node: Any, key: str | int) -> tuple[int, Any] | None:
-        """Return an entry's line and value node. A mapping's own entries come before those merged into it."""
+        """Return an entry's line and value node.
+
+        A mapping's own entries come before those merged into it.
+        """
         if isinstance(node, yaml.SequenceNode):
             if isinstance(key, int) and key < len(node.value):
                 return node.value[key].start_mark.line + 1, node.value[key]
@@ -86,7 +98,10 @@ class Document:
         # Visit each mapping once: aliases may share a merged one a million times.
         for mapping in _find_merged(node, set()):
             if id(mapping) not in self._entries:
-                entries = {name.value: (name.start_mark.line + 1, value) for name, value in mapping.value}
+                entries = {
+                    name.value: (name.start_mark.line + 1, value)
+                    for name, value in mapping.value
+                }
                 self._entries[id(mapping)] = entries
             if key in self._entries[id(mapping)]:
                 return self._entries[id(mapping)][key]
@@ -99,34 +114,59 @@ class Document:
 
     @functools.cached_property
     def _root(self) -> Any:
-        return next(itertools.islice(yaml.compose_all(self.text, yaml.CSafeLoader), self.index, None), None)
+        return next(
+            itertools.islice(
+                yaml.compose_all(self.text, yaml.CSafeLoader), self.index, None
+            ),
+            None,
+        )
 
 
 def read_file(file: pathlib.Path) -> list[Document]:
-    """Read the documents of a file. Raise a `FileError` if the top level of one is not a mapping."""
+    """Read the documents of a file.
+
+    Raise a `FileError` if the top level of one is not a mapping.
+    """
     try:
         data = user_files.read(file)
     except OSError as error:
-        raise errors.FileError(file, f"the file cannot be read: {error.strerror}.") from error
+        raise errors.FileError(
+            file, f"the file cannot be read: {error.strerror}."
+        ) from error
     read = []
     for index, value in enumerate(read_values(data, file) or [None]):
         if not isinstance(value, dict) and (value is not None or index == 0):
-            raise errors.FileError(file, f"the top level must be a mapping; got {errors.show(value)}.", 1)
-        read += [Document(file, data.decode("utf-8-sig"), value, index)] if value is not None else []
+            raise errors.FileError(
+                file, f"the top level must be a mapping; got {errors.show(value)}.", 1
+            )
+        read += (
+            [Document(file, data.decode("utf-8-sig"), value, index)]
+            if value is not None
+            else []
+        )
     return read
 
 
-def read_values(data: bytes, file: pathlib.Path, resolve: Callable[[str], Any] = scalars.resolve) -> list[Any]:
-    """Return the value of each YAML document. `resolve` returns that of an unquoted scalar. Raise a `FileError`."""
+def read_values(
+    data: bytes, file: pathlib.Path, resolve: Callable[[str], Any] = scalars.resolve
+) -> list[Any]:
+    """Return the value of each YAML document.
+
+    `resolve` returns that of an unquoted scalar. Raise a `FileError`.
+    """
     try:
         return _Builder(file, resolve).build(data.decode("utf-8-sig"))
     except UnicodeDecodeError as error:
         raise errors.FileError(file, "the file must be UTF-8 text.", 1) from error
     except yaml.MarkedYAMLError as error:
         mark = error.problem_mark or error.context_mark
-        raise errors.FileError(file, f"not YAML: {error.problem}.", mark.line + 1 if mark else 0) from error
+        raise errors.FileError(
+            file, f"not YAML: {error.problem}.", mark.line + 1 if mark else 0
+        ) from error
     except yaml.YAMLError as error:
-        raise errors.FileError(file, f"not YAML: {' '.join(str(error).split())}.") from error
+        raise errors.FileError(
+            file, f"not YAML: {' '.join(str(error).split())}."
+        ) from error
 
 
 def _find_merged(node: Any, visited: set[int]) -> Iterator[Any]:
@@ -137,7 +177,9 @@ def _find_merged(node: Any, visited: set[int]) -> Iterator[Any]:
     yield node
     for name, value in node.value:
         if name.value == _MERGE:
-            for merged in value.value if isinstance(value, yaml.SequenceNode) else [value]:
+            for merged in (
+                value.value if isinstance(value, yaml.SequenceNode) else [value]
+            ):
                 yield from _find_merged(merged, visited)
 
 
@@ -181,7 +223,8 @@ class _Builder:
         self._result: Any = None
         self._stack: list[_Container] = []
         self._anchors: dict[str, tuple[Any, int]] = {}
-        # The weight of all values so far with aliases written out, and the part of it that aliases added.
+        # The weight of all values so far with aliases written out, and the part of it
+        # that aliases added.
         self._weight = 0
         self._added = 0
 
@@ -235,7 +278,9 @@ class _Builder:
         if tag == "float" and type(value) is int:
             return float(value)
         if _KINDS.get(type(value)) != tag:
-            raise self._refuse(event, f"!!{tag} does not fit {errors.show(event.value)}.")
+            raise self._refuse(
+                event, f"!!{tag} does not fit {errors.show(event.value)}."
+            )
         return value
 
     def _add_alias(self, event: Any) -> None:
@@ -246,20 +291,33 @@ class _Builder:
         value, weight = self._anchors[event.anchor]
         self._weight += weight
         self._added += weight - 1
-        if self._added > _ALIAS_ALLOWANCE + _ALIAS_FACTOR * (self._weight - self._added):
-            raise self._refuse(event, "the file is too large once its aliases are written out.")
+        if self._added > _ALIAS_ALLOWANCE + _ALIAS_FACTOR * (
+            self._weight - self._added
+        ):
+            raise self._refuse(
+                event, "the file is too large once its aliases are written out."
+            )
         self._add(value, event)
 
     def _open(self, event: Any) -> None:
         if len(self._stack) >= _MAXIMUM_DEPTH:
-            raise self._refuse(event, f"values may be nested at most {_MAXIMUM_DEPTH} deep; this one is nested deeper.")
+            raise self._refuse(
+                event,
+                f"values may be nested at most {_MAXIMUM_DEPTH} deep; this one is nested deeper.",
+            )
         self._stack.append(_Container(event, self._weight))
         self._weight += 1
 
     def _close(self, event: Any) -> None:
         container = self._stack.pop()
         for merged in container.merged or ():
-            container.value.update({key: value for key, value in merged.items() if key not in container.value})
+            container.value.update(
+                {
+                    key: value
+                    for key, value in merged.items()
+                    if key not in container.value
+                }
+            )
         value = _RESET if container.is_reset else container.value
         if container.anchor:
             self._anchors[container.anchor] = (value, self._weight - container.start)
@@ -274,7 +332,8 @@ class _Builder:
         if type(container.value) is list:
             container.value += [] if value is _RESET else [value]
             return
-        key, container.key = container.key, None
+        key = container.key
+        container.key = None
         if key is None:
             container.key = self._read_key(container, value, event)
         elif value is _RESET:
@@ -290,7 +349,9 @@ class _Builder:
         if not isinstance(key, str):
             raise self._refuse(event, f"keys must be strings; got {errors.show(key)}.")
         is_merge = (
-            key == _MERGE and type(event) is yaml.ScalarEvent and (event.implicit[0] or event.tag == f"{_TAG}merge")
+            key == _MERGE
+            and type(event) is yaml.ScalarEvent
+            and (event.implicit[0] or event.tag == f"{_TAG}merge")
         )
         if container.merged is not None if is_merge else key in container.value:
             raise self._refuse(event, f"the key {key!r} appears twice in one mapping.")

@@ -1,12 +1,15 @@
-"""The package's errors. Each message is one sentence: file and line, key, what was expected, what was found.
+"""The package's errors.
+
+Each message is one sentence: file and line, key, what was expected, what was found.
 
 ComposeError
 ├── FileError    a file cannot be read or is not YAML
 ├── KeyRefused   the dialect does not accept a key or its value
 └── StrictError  a key has no effect, and `strict` is set
 
-Readers do not know which file a value comes from. They raise a `Refusal`, the levels above add their keys to its path,
-and the loader turns it into a `KeyRefused` with file and line.
+Readers do not know which file a value comes from. They raise a `Refusal`, the levels
+above add their keys to its path, and the loader turns it into a `KeyRefused` with file
+and line.
 """
 
 import contextlib
@@ -20,13 +23,22 @@ Path = tuple[str | int, ...]
 class ComposeError(Exception):
     """Base of the errors that loading and converting raise.
 
-    `text` is what is wrong with the key at `path`, or a whole sentence if there is none. `key` is the path with dots.
+    `text` is what is wrong with the key at `path`, or a whole sentence if there is
+    none. `key` is the path with dots.
     """
 
-    def __init__(self, file: pathlib.Path | str, text: str, line: int = 0, path: Path = ()) -> None:
-        self.file, self.text, self.line, self.path, self.key = str(file), text, line, path, dotted(path)
+    def __init__(
+        self, file: pathlib.Path | str, text: str, line: int = 0, path: Path = ()
+    ) -> None:
+        self.file = str(file)
+        self.text = text
+        self.line = line
+        self.path = path
+        self.key = dotted(path)
         place = f"{file}:{line}" if line else self.file
-        super().__init__(": ".join(part for part in (place, f"{self.key} {text}".strip()) if part))
+        super().__init__(
+            ": ".join(part for part in (place, f"{self.key} {text}".strip()) if part)
+        )
 
 
 class FileError(ComposeError):
@@ -85,4 +97,6 @@ def show(value: object) -> str:
 
 def dotted(path: Path) -> str:
     """Return a path in the form `services.web.ports[0]`."""
-    return "".join(f"[{key}]" if isinstance(key, int) else f".{key}" for key in path).removeprefix(".")
+    return "".join(
+        f"[{key}]" if isinstance(key, int) else f".{key}" for key in path
+    ).removeprefix(".")

@@ -1,9 +1,11 @@
 """Replaces variables in the values of a file: `$V ${V} ${V-default} ${V:-default} ${V?error} ${V+text} $$`.
 
-With a colon, an empty variable counts as one that is not set. A dollar sign that starts no variable stays as it is.
+With a colon, an empty variable counts as one that is not set. A dollar sign that starts
+no variable stays as it is.
 
-The Compose Specification replaces variables in defaults too. `docker stack deploy` takes a default literally, up to the
-first brace, and `$V-x` without braces has a default as well.
+The Compose Specification replaces variables in defaults too. `docker stack deploy`
+takes a default literally, up to the first brace, and `$V-x` without braces has a
+default as well.
 """
 
 import re
@@ -14,11 +16,16 @@ from azure_swarm.compose import errors
 
 _NAME = "[_a-zA-Z][_a-zA-Z0-9]*"
 _START = re.compile(rf"\$(?:(?P<escaped>\$)|(?P<name>{_NAME})|(?P<brace>\{{))")
-_LITERAL = re.compile(rf"\$(?:(?P<escaped>\$)|(?P<name>{_NAME}(?::?[-?][^}}]*)?)|(?P<brace>\{{))")
+_LITERAL = re.compile(
+    rf"\$(?:(?P<escaped>\$)|(?P<name>{_NAME}(?::?[-?][^}}]*)?)|(?P<brace>\{{))"
+)
 _VARIABLE = re.compile(rf"({_NAME})(?:(:?[-?+])(.*))?", re.DOTALL)
-# `docker stack deploy` looks for them in this order: `A-b:-c` is the variable `A-b` with the default `c`.
+# `docker stack deploy` looks for them in this order: `A-b:-c` is the variable `A-b`
+# with the default `c`.
 _LITERAL_OPERATORS = (":-", "-", ":?", "?", ":+", "+")
-_WITHOUT_DEFAULT = re.compile(rf"\$(?:\$|(?P<named>{_NAME})(?!:?[-?])|\{{(?P<braced>{_NAME})\}})")
+_WITHOUT_DEFAULT = re.compile(
+    rf"\$(?:\$|(?P<named>{_NAME})(?!:?[-?])|\{{(?P<braced>{_NAME})\}})"
+)
 _MAXIMUM_DEPTH = 20
 
 Notify = Callable[[str], None]
@@ -26,20 +33,32 @@ Notify = Callable[[str], None]
 
 
 def explain_unset(text: str, raw: Any, environment: Mapping[str, str]) -> str:
-    """Add to the text of a refusal which variables in the refused value are not set. `raw` is the value in the file."""
+    """Add to the text of a refusal which variables in the refused value are not set.
+
+    `raw` is the value in the file.
+    """
     matches = _WITHOUT_DEFAULT.finditer(raw) if isinstance(raw, str) else ()
     names = {match["named"] or match["braced"] for match in matches} - {None}
     unset = sorted(name for name in names if name not in environment)
     if not unset:
         return text
-    subject = f"the variable {unset[0]} is" if len(unset) == 1 else f"the variables {', '.join(unset)} are"
+    subject = (
+        f"the variable {unset[0]} is"
+        if len(unset) == 1
+        else f"the variables {', '.join(unset)} are"
+    )
     return f"{text.removesuffix('.')}, since {subject} not set."
 
 
-def interpolate(value: Any, replace: Callable[[errors.Path, str], str], path: errors.Path = ()) -> Any:
-    """Return a mapping or list in which `replace` got each text with a dollar sign. Keys stay as they are.
+def interpolate(
+    value: Any, replace: Callable[[errors.Path, str], str], path: errors.Path = ()
+) -> Any:
+    """Return a mapping or list in which `replace` got each text with a dollar sign.
 
-    What has no such text is shared with `value`, since copying a large file takes longer than reading its variables.
+    Keys stay as they are.
+
+    What has no such text is shared with `value`, since copying a large file takes
+    longer than reading its variables.
     """
     changed: dict[str | int, Any] = {}
     for key, item in value.items() if isinstance(value, dict) else enumerate(value):
@@ -52,7 +71,11 @@ def interpolate(value: Any, replace: Callable[[errors.Path, str], str], path: er
                 changed[key] = inner
     if not changed:
         return value
-    return value | changed if isinstance(value, dict) else [changed.get(key, item) for key, item in enumerate(value)]
+    return (
+        value | changed
+        if isinstance(value, dict)
+        else [changed.get(key, item) for key, item in enumerate(value)]
+    )
 
 
 def replace_variables(
@@ -65,32 +88,49 @@ def replace_variables(
     """Replace the variables of one string. With `literal`, defaults are taken literally."""
     if depth > _MAXIMUM_DEPTH:
         raise errors.Refusal(f"has variables nested more than {_MAXIMUM_DEPTH} deep.")
-    parts, position = [], 0
+    parts = []
+    position = 0
     while match := (_LITERAL if literal else _START).search(text, position):
         parts.append(text[position : match.start()])
-        position, inner = match.end(), match["name"]
+        position = match.end()
+        inner = match["name"]
         if match["brace"]:
-            end = text.find("}", position) if literal else _find_closing_brace(text, position)
-            inner, position = text[position:end], end + 1
+            end = (
+                text.find("}", position)
+                if literal
+                else _find_closing_brace(text, position)
+            )
+            inner = text[position:end]
+            position = end + 1
         if match["escaped"]:
             parts.append("$")
             continue
         variable = _VARIABLE.fullmatch(inner)
         if variable is None or not position:
             hint = "write $$ for a dollar sign"
-            raise errors.Refusal(f"has a ${{ that starts no variable in {errors.show(text)}; {hint}.")
+            raise errors.Refusal(
+                f"has a ${{ that starts no variable in {errors.show(text)}; {hint}."
+            )
         name, operator, argument = variable.groups()
         if literal and operator:
             operator = next(known for known in _LITERAL_OPERATORS if known in inner)
             name, _, argument = inner.partition(operator)
         value, uses_argument = _choose(name, operator, argument, environment, on_unset)
         nested = uses_argument and not literal
-        parts.append(replace_variables(value, environment, on_unset, depth=depth + 1) if nested else value)
+        parts.append(
+            replace_variables(value, environment, on_unset, depth=depth + 1)
+            if nested
+            else value
+        )
     return "".join([*parts, text[position:]])
 
 
 def _choose(
-    name: str, operator: str | None, argument: str, environment: Mapping[str, str], on_unset: Notify
+    name: str,
+    operator: str | None,
+    argument: str,
+    environment: Mapping[str, str],
+    on_unset: Notify,
 ) -> tuple[str, bool]:
     """Return what a variable stands for, and whether that is the operator's argument."""
     value = environment.get(name)
@@ -104,7 +144,9 @@ def _choose(
     if is_set:
         return str(value), False
     if operator.endswith("?"):
-        raise errors.Refusal(f"needs the variable {name}, which is not set{': ' + argument if argument else ''}.")
+        raise errors.Refusal(
+            f"needs the variable {name}, which is not set{': ' + argument if argument else ''}."
+        )
     return argument, True
 
 

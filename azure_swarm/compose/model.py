@@ -32,7 +32,10 @@ class Dialect(enum.Enum):
 
 @dataclasses.dataclass(frozen=True, order=True)
 class Notice:
-    """A key that does not do what it seems to do. `reason` is the predicate of a sentence about the key."""
+    """A key that does not do what it seems to do.
+
+    `reason` is the predicate of a sentence about the key.
+    """
 
     file: str
     line: int
@@ -41,22 +44,37 @@ class Notice:
     reason: str
 
     @classmethod
-    def at(cls, file: str, line: int, path: errors.Path, reason: str, **fields: Any) -> Self:
+    def at(
+        cls, file: str, line: int, path: errors.Path, reason: str, **fields: Any
+    ) -> Self:
         """Return the notice about the key at `path`."""
         split = 2 if path[0] == "services" and len(path) > 1 else 0
-        return cls(file, line, str(path[1]) if split else "", errors.dotted(path[split:]), reason, **fields)
+        return cls(
+            file,
+            line,
+            str(path[1]) if split else "",
+            errors.dotted(path[split:]),
+            reason,
+            **fields,
+        )
 
     @property
     def full_key(self) -> str:
         """The key, with the service it belongs to."""
-        return ".".join(part for part in ("services" if self.service else "", self.service, self.key) if part)
+        return ".".join(
+            part
+            for part in ("services" if self.service else "", self.service, self.key)
+            if part
+        )
 
     def __str__(self) -> str:
         return str(self.make_error())
 
     def make_error(self) -> errors.StrictError:
         """Return the error that the notice is if `strict` is set."""
-        return errors.StrictError(self.file, f"{self.reason}.", self.line, (self.full_key,))
+        return errors.StrictError(
+            self.file, f"{self.reason}.", self.line, (self.full_key,)
+        )
 
 
 @dataclasses.dataclass(frozen=True)
@@ -71,7 +89,10 @@ class Options:
 
 @dataclasses.dataclass
 class Project:
-    """The loaded files of one stack. Paths are absolute, durations are in nanoseconds, sizes in bytes."""
+    """The loaded files of one stack.
+
+    Paths are absolute, durations are in nanoseconds, sizes in bytes.
+    """
 
     stack: str
     dialect: Dialect
@@ -88,7 +109,9 @@ class Project:
     """The profiles that services have, active or not."""
     reading: str = dataclasses.field(default="", init=False)
     """A sentence that says in which dialect the files are read and why; empty if the caller chose it."""
-    dependencies: dict[str, dict[str, str]] = dataclasses.field(default_factory=dict, init=False)
+    dependencies: dict[str, dict[str, str]] = dataclasses.field(
+        default_factory=dict, init=False
+    )
     """For each service, the services that it waits for, with the condition."""
 
     def object_name(self, section: str, key: str) -> str:
@@ -101,8 +124,14 @@ class Project:
         return {**(labels or {}), names.STACK_LABEL: self.stack}
 
     def list_used_networks(self) -> list[str]:
-        """List the keys of the networks that services join. A service without networks joins `default`."""
-        networks = [service.get("networks") or [DEFAULT_NETWORK] for service in self.services.values()]
+        """List the keys of the networks that services join.
+
+        A service without networks joins `default`.
+        """
+        networks = [
+            service.get("networks") or [DEFAULT_NETWORK]
+            for service in self.services.values()
+        ]
         return sorted({key for keys in networks for key in keys})
 
     def locate(self, path: errors.Path) -> tuple[str, int]:
@@ -116,7 +145,14 @@ class Project:
     def refuse(self, path: errors.Path, text: str) -> errors.KeyRefused:
         """Return the error that refuses a key of the merged files."""
         file, line = self.locate(path)
-        raw = next((document.get(path) for document in reversed(self.files) if document.holds(path)), None)
+        raw = next(
+            (
+                document.get(path)
+                for document in reversed(self.files)
+                if document.holds(path)
+            ),
+            None,
+        )
         explained = interpolation.explain_unset(text, raw, self.options.environment)
         return errors.KeyRefused(file, explained, line, path)
 

@@ -1,7 +1,8 @@
 """Readers: each takes a raw value, refuses what has no meaning, and returns the value's long form.
 
-Variables and `docker compose config` make strings of everything. So a reader of numbers, booleans or sizes accepts a
-string too, and a reader of lists drops repeated entries.
+Variables and `docker compose config` make strings of everything. So a reader of
+numbers, booleans or sizes accepts a string too, and a reader of lists drops repeated
+entries.
 """
 
 import dataclasses
@@ -71,7 +72,9 @@ class Table:
     def __call__(self, value: Any) -> Any:
         if not isinstance(value, dict):
             if self.short is None or value is None or isinstance(value, list):
-                raise errors.expected(f"{self.form} or a mapping" if self.short else "a mapping", value)
+                raise errors.expected(
+                    f"{self.form} or a mapping" if self.short else "a mapping", value
+                )
             return self.short(value)
         for name in self.required:
             if name not in value:
@@ -81,7 +84,9 @@ class Table:
             key = self.keys.get(name)
             if key is None:
                 if not name.startswith("x-"):
-                    raise errors.Refusal(f"is not a key of {self.what}{self._suggest(name)}", (name,))
+                    raise errors.Refusal(
+                        f"is not a key of {self.what}{self._suggest(name)}", (name,)
+                    )
             elif key.refused:
                 raise errors.Refusal(f"is refused: {key.refused}.", (name,))
             elif not key.ignored and (item is not None or key.read is command):
@@ -102,7 +107,9 @@ class Table:
         }
         for paths in (dict(zip(self.keys, self.keys, strict=True)), nested):
             likely = [path for path in paths if path[:1] == name[:1]]
-            for match in difflib.get_close_matches(name[:_LONGEST_GUESS], likely, 1, _SIMILARITY):
+            for match in difflib.get_close_matches(
+                name[:_LONGEST_GUESS], likely, 1, _SIMILARITY
+            ):
                 return f"; did you mean {paths[match]}?"
         return self.advice
 
@@ -121,7 +128,9 @@ class Listed:
         if self.single and isinstance(value, str):
             value = [value]
         if not isinstance(value, list):
-            raise errors.expected("a string or a list" if self.single else "a list", value)
+            raise errors.expected(
+                "a string or a list" if self.single else "a list", value
+            )
         items = []
         for index, entry in enumerate(value):
             item = read_at(self.read, index, entry)
@@ -142,22 +151,32 @@ class Named:
         if self.listed and isinstance(value, list):
             return dict.fromkeys(texts(value))
         if not isinstance(value, dict):
-            raise errors.expected("a list or a mapping" if self.listed else "a mapping", value)
-        return {key: None if item is None else read_at(self.read, key, item) for key, item in value.items()}
+            raise errors.expected(
+                "a list or a mapping" if self.listed else "a mapping", value
+            )
+        return {
+            key: None if item is None else read_at(self.read, key, item)
+            for key, item in value.items()
+        }
 
 
 @functools.cache
 def _leads_to(read: Reader, wanted: Callable[[Key], bool]) -> bool:
     """True if `find_keys` may find something in what a reader accepts."""
     if isinstance(read, Table):
-        return any(wanted(key) or _leads_to(key.read, wanted) for key in read.keys.values())
+        return any(
+            wanted(key) or _leads_to(key.read, wanted) for key in read.keys.values()
+        )
     return isinstance(read, Named | Listed) and _leads_to(read.read, wanted)
 
 
 def find_keys(
     read: Reader, value: Any, wanted: Callable[[Key], bool], path: errors.Path = ()
 ) -> Iterator[tuple[errors.Path, Key, Any]]:
-    """Find the wanted keys in a value, at any depth, each with its own value. Below an ignored key, there are none."""
+    """Find the wanted keys in a value, at any depth, each with its own value.
+
+    Below an ignored key, there are none.
+    """
     if isinstance(read, Table):
         for name, item in value.items() if isinstance(value, dict) else ():
             key = read.keys.get(name)
@@ -168,7 +187,13 @@ def find_keys(
             if not key.ignored and _leads_to(key.read, wanted):
                 yield from find_keys(key.read, item, wanted, (*path, name))
     elif isinstance(read, Named | Listed):
-        entries: Any = value.items() if isinstance(value, dict) else enumerate(value) if isinstance(value, list) else ()
+        entries: Any = (
+            value.items()
+            if isinstance(value, dict)
+            else enumerate(value)
+            if isinstance(value, list)
+            else ()
+        )
         for name, entry in entries:
             if isinstance(entry, dict):
                 yield from find_keys(read.read, entry, wanted, (*path, name))
@@ -227,7 +252,11 @@ def natural(value: Any) -> int:
 
 def truncated(value: Any) -> int:
     """Accept a number that is not negative, and drop its fraction, as the decoder of `docker stack deploy` does."""
-    return natural(math.trunc(value) if isinstance(value, float) and math.isfinite(value) and value > 0 else value)
+    return natural(
+        math.trunc(value)
+        if isinstance(value, float) and math.isfinite(value) and value > 0
+        else value
+    )
 
 
 def number(value: Any) -> int | float:
@@ -250,7 +279,9 @@ def boolean(value: Any) -> bool:
 
 def scalar(value: Any) -> str:
     """Accept a string, a boolean or a finite number, and return it as Go prints it."""
-    if isinstance(value, str | int) or (isinstance(value, float) and math.isfinite(value)):
+    if isinstance(value, str | int) or (
+        isinstance(value, float) and math.isfinite(value)
+    ):
         return scalars.format_scalar(value)
     raise errors.expected("a string or a number", value)
 
@@ -275,7 +306,9 @@ def cpus(value: Any) -> int:
 def mode(value: Any) -> int:
     """Accept the mode of a file, as a number or as octal digits in a string."""
     return (
-        int(value.lower().replace("o", ""), 8) if isinstance(value, str) and _OCTAL.match(value) else truncated(value)
+        int(value.lower().replace("o", ""), 8)
+        if isinstance(value, str) and _OCTAL.match(value)
+        else truncated(value)
     )
 
 
@@ -302,7 +335,10 @@ def variables(value: Any) -> dict[str, str | None]:
         raise errors.expected("a mapping, or a list of key=value", value)
     if "" in value:
         raise errors.Refusal("must not have an empty key.")
-    return {key: None if item is None else read_at(scalar, key, item) for key, item in value.items()}
+    return {
+        key: None if item is None else read_at(scalar, key, item)
+        for key, item in value.items()
+    }
 
 
 def labels(value: Any) -> dict[str, str]:
@@ -311,16 +347,31 @@ def labels(value: Any) -> dict[str, str]:
 
 
 def hosts(value: Any) -> list[str]:
-    """Accept a mapping of names to one or several addresses, or a list. Return `name:address` without brackets."""
+    """Accept a mapping of names to one or several addresses, or a list.
+
+    Return `name:address` without brackets.
+    """
     if isinstance(value, dict):
-        lists = {name: read_at(text_or_texts, name, item) for name, item in value.items() if item is not None}
-        entries = sorted(f"{name}:{address}" for name, addresses in lists.items() for address in addresses)
+        lists = {
+            name: read_at(text_or_texts, name, item)
+            for name, item in value.items()
+            if item is not None
+        }
+        entries = sorted(
+            f"{name}:{address}"
+            for name, addresses in lists.items()
+            for address in addresses
+        )
     elif isinstance(value, list):
         entries = [entry.replace("=", ":", 1) for entry in texts(value)]
     else:
         raise errors.expected("a mapping, or a list of name:address", value)
     split = [entry.partition(":") for entry in entries]
-    return [name + colon + _BRACKETS.sub(r"\1", one) for name, colon, several in split for one in several.split(",")]
+    return [
+        name + colon + _BRACKETS.sub(r"\1", one)
+        for name, colon, several in split
+        for one in several.split(",")
+    ]
 
 
 def published(value: Any) -> str:
@@ -333,7 +384,10 @@ def publish(port: dict[str, Any]) -> dict[str, Any] | list[dict[str, Any]]:
     if "published" not in port:
         return port
     with errors.under("published"):
-        return [port | {"published": number} for number in short_syntax.read_range(port["published"] or "0")]
+        return [
+            port | {"published": number}
+            for number in short_syntax.read_range(port["published"] or "0")
+        ]
 
 
 def tmpfs(value: Any) -> dict[str, Any]:
@@ -343,7 +397,9 @@ def tmpfs(value: Any) -> dict[str, Any]:
     for option in options.split(",") if options else []:
         name, _, argument = option.partition("=")
         if name in ("size", "mode"):
-            volume.setdefault("tmpfs", {})[name] = size(argument) if name == "size" else mode(argument)
+            volume.setdefault("tmpfs", {})[name] = (
+                size(argument) if name == "size" else mode(argument)
+            )
         else:
             volume.setdefault("ignored", []).append(option)
     return volume
@@ -351,7 +407,11 @@ def tmpfs(value: Any) -> dict[str, Any]:
 
 def external(value: Any) -> bool | str:
     """Accept true or false, or the old form `{name: x}`, and return its name."""
-    return text(value.get("name", "")) or True if isinstance(value, dict) else boolean(value)
+    return (
+        text(value.get("name", "")) or True
+        if isinstance(value, dict)
+        else boolean(value)
+    )
 
 
 def one_of(*words: str) -> Reader:

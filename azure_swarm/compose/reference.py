@@ -1,7 +1,7 @@
 """Lists every key of compose files and what becomes of it, for docs/compose.md.
 
-`python -m azure_swarm.compose.reference` prints the table as Markdown. With the name of a file, it replaces everything
-from the table's heading to the end of the file.
+`python -m azure_swarm.compose.reference` prints the table as Markdown. With the name of
+a file, it replaces everything from the table's heading to the end of the file.
 """
 
 import argparse
@@ -41,14 +41,19 @@ def make_markdown() -> str:
             "",
             "| key | what becomes of it | engine from | why |",
             "| --- | --- | --- | --- |",
-            *(f"| `{key.path}` | {key.treatment} | {key.engine} | {key.reason} |" for key in list_keys()),
+            *(
+                f"| `{key.path}` | {key.treatment} | {key.engine} | {key.reason} |"
+                for key in list_keys()
+            ),
         ]
     )
 
 
 def _make_entry(path: str, key: readers.Key) -> Entry:
     if key.ignored or key.refused:
-        return Entry(path, "ignored" if key.ignored else "refused", key.ignored or key.refused)
+        return Entry(
+            path, "ignored" if key.ignored else "refused", key.ignored or key.refused
+        )
     treatment = "honoured in `spec`" if key.new or key.stack else "honoured"
     engine = key.engine or ""
     if isinstance(engine, dict):
@@ -70,16 +75,28 @@ def _walk(read: readers.Reader, prefix: str) -> Iterator[tuple[str, readers.Key]
 def main(arguments: Sequence[str]) -> None:
     """Print the table, or write it into a file."""
     parser = argparse.ArgumentParser(
-        prog="python -m azure_swarm.compose.reference", description="Print a table of every key."
+        prog="python -m azure_swarm.compose.reference",
+        description="Print a table of every key.",
     )
-    parser.add_argument("file", nargs="?", type=pathlib.Path, metavar="FILE", help="write into it: docs/compose.md")
+    parser.add_argument(
+        "file",
+        nargs="?",
+        type=pathlib.Path,
+        metavar="FILE",
+        help="write into it: docs/compose.md",
+    )
     file = parser.parse_args(arguments).file
     if file is None:
         print(make_markdown())
         return
     if not file.is_file() or HEADING not in file.read_text(encoding="utf-8"):
         parser.error(f"FILE must be a file with the heading '{HEADING}'; got '{file}'.")
-    user_files.edit(file, lambda text: text.partition(HEADING.encode())[0] + f"{make_markdown()}\n".encode())
+    user_files.edit(
+        file,
+        lambda text: (
+            text.partition(HEADING.encode())[0] + f"{make_markdown()}\n".encode()
+        ),
+    )
 
 
 if __name__ == "__main__":

@@ -1,7 +1,7 @@
 """Finds everything that is refused in files, not only the first refusal.
 
-Each refused key is removed and the rest is loaded again, until nothing is refused. Refusals that are only consequences
-of a removal are left out.
+Each refused key is removed and the rest is loaded again, until nothing is refused.
+Refusals that are only consequences of a removal are left out.
 """
 
 import dataclasses
@@ -9,7 +9,14 @@ import pathlib
 from collections.abc import Sequence
 from typing import Any
 
-from azure_swarm.compose import conversion, documents, errors, loader, local_files, model
+from azure_swarm.compose import (
+    conversion,
+    documents,
+    errors,
+    loader,
+    local_files,
+    model,
+)
 
 _MAXIMUM_REFUSALS = 100
 
@@ -25,12 +32,16 @@ _IMAGE_KEYS = ("image", "build", "extends")
 
 
 def find_refusals(
-    paths: Sequence[pathlib.Path], stack: str, options: model.Options, dialect: model.Dialect | None
+    paths: Sequence[pathlib.Path],
+    stack: str,
+    options: model.Options,
+    dialect: model.Dialect | None,
 ) -> list[errors.ComposeError]:
     """List what is refused, in the order in which loading and conversion find it.
 
-    A file that is not YAML or cannot be read hides the refusals in the others, and one refusal hides another at the
-    same place. If nothing else is refused, `strict` refuses every key without effect.
+    A file that is not YAML or cannot be read hides the refusals in the others, and one
+    refusal hides another at the same place. If nothing else is refused, `strict`
+    refuses every key without effect.
     """
     files: list[documents.Document] = []
     unreadable: list[errors.ComposeError] = []
@@ -53,7 +64,11 @@ class _Search:
     """Loads files again and again, each time without what was refused."""
 
     def __init__(
-        self, files: list[documents.Document], stack: str, options: model.Options, dialect: model.Dialect
+        self,
+        files: list[documents.Document],
+        stack: str,
+        options: model.Options,
+        dialect: model.Dialect,
     ) -> None:
         self.warnings: list[model.Notice] = []
         self._files = [_PrunedFile(document) for document in files]
@@ -61,7 +76,9 @@ class _Search:
         self._options = options
         self._dialect = dialect
         # In a list that is merged from several files, an entry's index is not the one in its file.
-        self._merges = len(files) > 1 or any(word in files[0].text for word in ("extends", "include"))
+        self._merges = len(files) > 1 or any(
+            word in files[0].text for word in ("extends", "include")
+        )
 
     def run(self) -> list[errors.ComposeError]:
         # A dict keeps the order and drops duplicates.
@@ -69,12 +86,21 @@ class _Search:
         for _ in range(_MAXIMUM_REFUSALS):
             try:
                 files = [file.document for file in self._files]
-                project = loader.load_documents(files, self._stack, self._options, self._dialect)
+                project = loader.load_documents(
+                    files, self._stack, self._options, self._dialect
+                )
                 local_files.attach(project)
                 self.warnings = conversion.convert(project).warnings
                 break
             except errors.ComposeError as error:
-                file = next((file for file in self._files if str(file.document.file) == error.file), None)
+                file = next(
+                    (
+                        file
+                        for file in self._files
+                        if str(file.document.file) == error.file
+                    ),
+                    None,
+                )
                 if file is None or not isinstance(error, errors.KeyRefused):
                     refusals[str(error)] = error
                     break
@@ -87,7 +113,9 @@ class _Search:
 
     def _remove(self, file: "_PrunedFile", path: errors.Path) -> bool:
         """Remove what was refused; return whether there was anything to remove."""
-        indexes = [position for position, key in enumerate(path) if isinstance(key, int)]
+        indexes = [
+            position for position, key in enumerate(path) if isinstance(key, int)
+        ]
         in_merged_list = self._merges and bool(indexes)
         removed = path[: indexes[0]] if in_merged_list else path
         # The files share a version and merged lists, so these are removed from all of them.
@@ -110,7 +138,9 @@ class _PrunedFile:
     def describe(self, error: errors.KeyRefused) -> errors.KeyRefused:
         """Return a refusal with the key's path and line in the whole file."""
         path = self._find_original(error.path)
-        return errors.KeyRefused(self.document.file, error.text, self.document.line_of(path), path)
+        return errors.KeyRefused(
+            self.document.file, error.text, self.document.line_of(path), path
+        )
 
     def is_consequence(self, path: errors.Path) -> bool:
         """True if something was removed at a path or below it: a refusal there may result from that."""
@@ -130,7 +160,9 @@ class _PrunedFile:
         removed_before = original in self._removed
         self._removed |= {self._find_original(path), original}
         if isinstance(container, list):
-            self._indexes.setdefault(original[:-1], list(range(len(container)))).pop(int(last))
+            self._indexes.setdefault(original[:-1], list(range(len(container)))).pop(
+                int(last)
+            )
         del container[last]
         if len(nearest) == 2 and parents[0] in _SUBSTITUTES and not removed_before:
             container[last] = dict(_SUBSTITUTES[str(parents[0])])
@@ -143,7 +175,10 @@ class _PrunedFile:
         original: errors.Path = ()
         for key in path:
             indexes = self._indexes.get(original, [])
-            original = (*original, indexes[key] if isinstance(key, int) and key < len(indexes) else key)
+            original = (
+                *original,
+                indexes[key] if isinstance(key, int) and key < len(indexes) else key,
+            )
         return original
 
 

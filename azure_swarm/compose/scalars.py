@@ -1,7 +1,7 @@
 """Scalars, durations, sizes and processor shares, as Go and Docker parse them and as Go prints them.
 
-`environment: {A: 1e3, B: 0777, C: yes}` means A=1000, B=511 and C=yes. Files written for `docker stack deploy` rely on
-that.
+`environment: {A: 1e3, B: 0777, C: yes}` means A=1000, B=511 and C=yes. Files written
+for `docker stack deploy` rely on that.
 """
 
 import contextlib
@@ -19,10 +19,16 @@ _NULLS = frozenset(("", "~", "null", "Null", "NULL"))
 _WORDS: dict[str, bool | float] = {
     **dict.fromkeys(("true", "True", "TRUE"), True),
     **dict.fromkeys(("false", "False", "FALSE"), False),
-    **{sign + word: float(f"{sign}inf") for sign in ("", "+", "-") for word in (".inf", ".Inf", ".INF")},
+    **{
+        sign + word: float(f"{sign}inf")
+        for sign in ("", "+", "-")
+        for word in (".inf", ".Inf", ".INF")
+    },
     **dict.fromkeys((".nan", ".NaN", ".NAN"), math.nan),
 }
-_INTEGER = re.compile(r"([-+]?)(?:0[xX]([0-9a-fA-F]+)|0[bB]([01]+)|0[oO]?([0-7]+)|([1-9][0-9]*|0))$")
+_INTEGER = re.compile(
+    r"([-+]?)(?:0[xX]([0-9a-fA-F]+)|0[bB]([01]+)|0[oO]?([0-7]+)|([1-9][0-9]*|0))$"
+)
 _FLOAT = re.compile(r"[-+]?(\.[0-9]+|[0-9]+(\.[0-9]*)?)([eE][-+]?[0-9]+)?$")
 _TIMESTAMP = re.compile(
     r"(\d{4})-(\d{1,2})-(\d{1,2})"
@@ -35,11 +41,20 @@ _LONGEST_INTEGER = 100
 
 _SECOND = 10**9
 _UNITS = {"ns": 1, "us": 10**3, "µs": 10**3, "μs": 10**3, "ms": 10**6, "s": _SECOND}
-_UNITS |= {"m": 60 * _SECOND, "h": 3600 * _SECOND, "d": 24 * 3600 * _SECOND, "w": 7 * 24 * 3600 * _SECOND}
-_DURATION_PART = re.compile(r"([0-9]{0,19})(?:\.([0-9]{0,300}))?(ns|us|µs|μs|ms|s|m|h|d|w)(?![a-zµμ])")
+_UNITS |= {
+    "m": 60 * _SECOND,
+    "h": 3600 * _SECOND,
+    "d": 24 * 3600 * _SECOND,
+    "w": 7 * 24 * 3600 * _SECOND,
+}
+_DURATION_PART = re.compile(
+    r"([0-9]{0,19})(?:\.([0-9]{0,300}))?(ns|us|µs|μs|ms|s|m|h|d|w)(?![a-zµμ])"
+)
 _SIZE = re.compile(r"(.*?[0-9.]) ?([a-zA-Z]*)$")
 _SIZE_UNITS = {"": 1, "b": 1} | {
-    letter + ending: 1024 << (10 * power) for power, letter in enumerate("kmgtp") for ending in ("", "b", "ib")
+    letter + ending: 1024 << (10 * power)
+    for power, letter in enumerate("kmgtp")
+    for ending in ("", "b", "ib")
 }
 _LONGEST_SIZE = 100
 # The exponent has three digits at most: Fraction writes 1e999999999 out digit by digit.
@@ -76,7 +91,11 @@ def _resolve_integer(text: str) -> int | None:
     if match is None:
         return None
     sign, *digits = match.groups()
-    number = next(int(group, base) for group, base in zip(digits, (16, 2, 8, 10), strict=True) if group is not None)
+    number = next(
+        int(group, base)
+        for group, base in zip(digits, (16, 2, 8, 10), strict=True)
+        if group is not None
+    )
     if sign == "-":
         return -number if number <= _MAXIMUM_UNSIGNED // 2 else None
     return number if number < _MAXIMUM_UNSIGNED else None
@@ -87,7 +106,8 @@ def _resolve_timestamp(text: str) -> Timestamp | None:
     if match is None:
         return None
     *numbers, fraction, zone = match.groups()
-    # Go's layouts have a zone after a time that follows a T, and none after one that follows a blank.
+    # Go's layouts have a zone after a time that follows a T, and none after one that
+    # follows a blank.
     if numbers[3] is not None and (" " in text) == (zone is not None):
         return None
     try:
@@ -97,7 +117,9 @@ def _resolve_timestamp(text: str) -> Timestamp | None:
     decimals = (fraction or "").rstrip("0")
     offset = "+0000" if zone in (None, "Z", "-00:00") else zone.replace(":", "")
     name = "UTC" if offset == "+0000" else offset
-    return Timestamp(f"{moment.isoformat(' ')}{'.' if decimals else ''}{decimals} {offset} {name}")
+    return Timestamp(
+        f"{moment.isoformat(' ')}{'.' if decimals else ''}{decimals} {offset} {name}"
+    )
 
 
 def format_scalar(value: Any) -> str:
@@ -132,14 +154,18 @@ def read_duration(text: str) -> int:
 
 
 def _sum_units(text: str) -> int | None:
-    total, position = 0, 0
+    total = 0
+    position = 0
     while position < len(text):
         match = _DURATION_PART.match(text, position)
         if match is None or not (match[1] or match[2]):
             return None
-        unit, decimals = _UNITS[match[3]], match[2] or "0"
+        unit = _UNITS[match[3]]
+        decimals = match[2] or "0"
         # Go truncates the decimals in floating point, and so must this.
-        total += int(match[1] or 0) * unit + int(int(decimals) * (unit / 10 ** len(decimals)))
+        total += int(match[1] or 0) * unit + int(
+            int(decimals) * (unit / 10 ** len(decimals))
+        )
         position = match.end()
     return total if text else None
 
@@ -147,7 +173,8 @@ def _sum_units(text: str) -> int | None:
 def read_size(text: str) -> int:
     """Return the bytes of `50M`, `1.5g`, `20 mb` or `4096`; a kilobyte has 1024."""
     match = _SIZE.match(text) if len(text) <= _LONGEST_SIZE else None
-    number, factor = -1.0, None
+    number = -1.0
+    factor = None
     # Go's ParseFloat refuses blanks and underscores; float() accepts them.
     if match is not None and match[1] == match[1].strip() and "_" not in match[1]:
         factor = _SIZE_UNITS.get(match[2].lower())

@@ -1,6 +1,7 @@
 """The keys of compose files: the reader of each, and what becomes of it.
 
-`docker stack deploy` knows some of them, and the Compose Specification all. `reference` prints them as a table.
+`docker stack deploy` knows some of them, and the Compose Specification all. `reference`
+prints them as a table.
 """
 
 from typing import Any
@@ -24,8 +25,14 @@ from azure_swarm.compose.readers import (
 )
 
 _NO_SETTING = "a swarm service has no such setting"
-_HOST_NETWORK = "a service joins the networks that it lists; for host, list an external network called host"
-_JOB = "a swarm has no such jobs; use a service with deploy.mode replicated-job, on which others depend"
+_HOST_NETWORK = (
+    "a service joins the networks that it lists; for host, "
+    "list an external network called host"
+)
+_JOB = (
+    "a swarm has no such jobs; use a service with deploy.mode replicated-job, "
+    "on which others depend"
+)
 
 
 def _keys(read: Reader, names: str, **fields: Any) -> dict[str, Key]:
@@ -116,7 +123,9 @@ _MOUNT = Table(
         **_keys(boolean, "read_only"),
         **_keys(Table("bind", _BIND), "bind"),
         **_keys(Table("volume", _VOLUME_OPTIONS), "volume"),
-        **_keys(Table("tmpfs", _keys(size, "size") | _keys(readers.mode, "mode")), "tmpfs"),
+        **_keys(
+            Table("tmpfs", _keys(size, "size") | _keys(readers.mode, "mode")), "tmpfs"
+        ),
         **_keys(Table("image", _keys(text, "subpath")), "image", engine=28),
     },
     short=lambda value: short_syntax.read_volume(text(value)),
@@ -164,7 +173,11 @@ _UPDATE = Table(
 )
 _RESTART = Table(
     "a restart policy",
-    {**_keys(text, "condition"), **_keys(duration, "delay window"), **_keys(natural, "max_attempts")},
+    {
+        **_keys(text, "condition"),
+        **_keys(duration, "delay window"),
+        **_keys(natural, "max_attempts"),
+    },
 )
 
 _DEVICE = Table(
@@ -178,14 +191,19 @@ _DEVICE = Table(
     short=lambda value: {"count": text(value)},
     form="a mapping with a count",
 )
-_DISCRETE = Table("a discrete resource", _keys(text, "kind") | _keys(readers.number, "value"))
+_DISCRETE = Table(
+    "a discrete resource", _keys(text, "kind") | _keys(readers.number, "value")
+)
 _GENERIC = Table("a generic resource", _keys(_DISCRETE, "discrete_resource_spec"))
 _AMOUNTS = _keys(readers.cpus, "cpus") | _keys(size, "memory")
 _RESOURCES = {
     **_keys(Table("limits", _AMOUNTS | _keys(integer, "pids")), "limits"),
     **_keys(
         Table(
-            "reservations", _AMOUNTS | _keys(Listed(_GENERIC), "generic_resources") | _new(Listed(_DEVICE), "devices")
+            "reservations",
+            _AMOUNTS
+            | _keys(Listed(_GENERIC), "generic_resources")
+            | _new(Listed(_DEVICE), "devices"),
         ),
         "reservations",
     ),
@@ -193,7 +211,9 @@ _RESOURCES = {
 
 _PLACEMENT = {
     **_keys(readers.texts, "constraints"),
-    **_keys(Listed(Table("a placement preference", _keys(text, "spread"))), "preferences"),
+    **_keys(
+        Listed(Table("a placement preference", _keys(text, "spread"))), "preferences"
+    ),
     **_keys(natural, "max_replicas_per_node"),
 }
 
@@ -212,14 +232,20 @@ _DEPLOY = Table(
 
 _ENV_FILE = Table(
     "an environment file",
-    _new(text, "path") | _new(boolean, "required") | _new(readers.one_of("raw"), "format"),
+    _new(text, "path")
+    | _new(boolean, "required")
+    | _new(readers.one_of("raw"), "format"),
     short=lambda value: {"path": text(value)},
     form="a path",
     required=("path",),
 )
 
-_CONDITIONS = readers.one_of("service_started", "service_healthy", "service_completed_successfully")
-_DEPENDENCY = Table("a dependency", _new(_CONDITIONS, "condition") | _new(boolean, "required restart"))
+_CONDITIONS = readers.one_of(
+    "service_started", "service_healthy", "service_completed_successfully"
+)
+_DEPENDENCY = Table(
+    "a dependency", _new(_CONDITIONS, "condition") | _new(boolean, "required restart")
+)
 
 _EXTENDS = Table(
     "extends",
@@ -254,16 +280,31 @@ SERVICE = Table(
         **_keys(Listed(_MOUNT), "volumes"),
         # The stack dialect ignores these.
         **_keys(_BUILD, "build", stack="docker stack deploy does not build images"),
-        **_keys(integer, "oom_score_adj", stack="docker stack deploy checks it and then drops it", engine=27),
-        **_keys(Listed(readers.tmpfs, single=True, unique=True), "tmpfs", stack="use a volume of type tmpfs"),
+        **_keys(
+            integer,
+            "oom_score_adj",
+            stack="docker stack deploy checks it and then drops it",
+            engine=27,
+        ),
+        **_keys(
+            Listed(readers.tmpfs, single=True, unique=True),
+            "tmpfs",
+            stack="use a volume of type tmpfs",
+        ),
         **_ignored("the swarm names the containers of a service", "container_name"),
         **_ignored("services on one network reach each other on every port", "expose"),
         **_ignored("services on one network reach each other by name", "links"),
         **_ignored(f"{_NO_SETTING}; add what it needs with cap_add", "privileged"),
-        **_ignored(f"{_NO_SETTING}; for GPUs, use deploy.resources.reservations.devices", "devices"),
+        **_ignored(
+            f"{_NO_SETTING}; for GPUs, use deploy.resources.reservations.devices",
+            "devices",
+        ),
         **_ignored(_HOST_NETWORK, "network_mode"),
         **_ignored("use a tmpfs volume at /dev/shm with a size", "shm_size"),
-        **_ignored(_NO_SETTING, "cgroup_parent cgroupns_mode domainname external_links ipc mac_address pid"),
+        **_ignored(
+            _NO_SETTING,
+            "cgroup_parent cgroupns_mode domainname external_links ipc mac_address pid",
+        ),
         **_ignored(_NO_SETTING, "security_opt userns_mode"),
         **_new(readers.cpus, "cpus"),
         **_new(text_or_texts, "dns_opt"),
@@ -279,24 +320,57 @@ SERVICE = Table(
         **_ignored("use deploy.resources.limits.cpus", "cpu_quota", new=True),
         **_ignored("it is meant for a developer's machine", "develop", new=True),
         **_ignored("write labels in the compose file", "label_file", new=True),
-        **_ignored("a swarm uses the default runtime of each node", "runtime", new=True),
-        **_ignored(_NO_SETTING, "annotations blkio_config cgroup cpu_count cpu_percent cpu_period", new=True),
-        **_ignored(_NO_SETTING, "cpu_rt_period cpu_rt_runtime cpu_shares cpuset device_cgroup_rules", new=True),
-        **_ignored(_NO_SETTING, "mem_swappiness memswap_limit models oom_kill_disable post_start pre_stop", new=True),
-        **_ignored(_NO_SETTING, "pull_refresh_after storage_opt umask use_api_socket uts", new=True),
+        **_ignored(
+            "a swarm uses the default runtime of each node", "runtime", new=True
+        ),
+        **_ignored(
+            _NO_SETTING,
+            "annotations blkio_config cgroup cpu_count cpu_percent cpu_period",
+            new=True,
+        ),
+        **_ignored(
+            _NO_SETTING,
+            "cpu_rt_period cpu_rt_runtime cpu_shares cpuset device_cgroup_rules",
+            new=True,
+        ),
+        **_ignored(
+            _NO_SETTING,
+            "mem_swappiness memswap_limit models oom_kill_disable post_start pre_stop",
+            new=True,
+        ),
+        **_ignored(
+            _NO_SETTING,
+            "pull_refresh_after storage_opt umask use_api_socket uts",
+            new=True,
+        ),
         "pre_start": Key(refused=_JOB, new=True),
         "provider": Key(
-            refused="a swarm cannot run what another program provides; give the service an image", new=True
+            refused="a swarm cannot run what another program provides; give the service an image",
+            new=True,
         ),
-        "volume_driver": Key(refused="set the driver where the volume is declared", new=True),
-        "volumes_from": Key(refused="declare a shared volume at the top level", new=True),
+        "volume_driver": Key(
+            refused="set the driver where the volume is declared", new=True
+        ),
+        "volumes_from": Key(
+            refused="declare a shared volume at the top level", new=True
+        ),
     },
 )
 
-_OBJECT = _keys(text, "name") | _keys(readers.external, "external") | _keys(labels, "labels")
+_OBJECT = (
+    _keys(text, "name") | _keys(readers.external, "external") | _keys(labels, "labels")
+)
 _DRIVER = _keys(text, "driver") | _keys(labels, "driver_opts")
-_POOL = Table("an address pool", _keys(text, "subnet") | _new(text, "ip_range gateway") | _new(labels, "aux_addresses"))
-_IPAM = Table("ipam", _keys(text, "driver") | _keys(Listed(_POOL), "config") | _new(labels, "options"))
+_POOL = Table(
+    "an address pool",
+    _keys(text, "subnet")
+    | _new(text, "ip_range gateway")
+    | _new(labels, "aux_addresses"),
+)
+_IPAM = Table(
+    "ipam",
+    _keys(text, "driver") | _keys(Listed(_POOL), "config") | _new(labels, "options"),
+)
 
 _NETWORK = {
     **_OBJECT,
@@ -307,7 +381,11 @@ _NETWORK = {
     **_ignored("an overlay network always has IPv4", "enable_ipv4", new=True),
 }
 _VOLUME = {**_OBJECT, **_DRIVER, **_keys(Named(readers.anything), "x-cluster-spec")}
-_CONFIG = {**_OBJECT, **_keys(text, "file template_driver"), **_new(text, "content environment")}
+_CONFIG = {
+    **_OBJECT,
+    **_keys(text, "file template_driver"),
+    **_new(text, "content environment"),
+}
 
 _INCLUDE = Table(
     "an inclusion",
@@ -321,7 +399,8 @@ INCLUDES = Listed(_INCLUDE)
 FILE = Table(
     "a compose file",
     {
-        # Docker refuses a file with a name. Even so, a name alone does not change how a file is read.
+        # Docker refuses a file with a name. Even so, a name alone does not change how a
+        # file is read.
         **_keys(text, "name"),
         **_keys(readers.scalar, "version"),
         **_keys(Named(SERVICE), "services"),
@@ -330,7 +409,9 @@ FILE = Table(
         **_keys(Named(Table("a secret", _CONFIG | _DRIVER)), "secrets"),
         **_keys(Named(Table("a config", _CONFIG)), "configs"),
         **_new(INCLUDES, "include"),
-        **_ignored("a swarm does not run models; run one as a service", "models", new=True),
+        **_ignored(
+            "a swarm does not run models; run one as a service", "models", new=True
+        ),
         **_ignored(_JOB, "jobs", new=True),
     },
     advice="; services belong under services.",

@@ -47,14 +47,19 @@ _ESCAPE = re.compile(r"\\(.)", re.DOTALL)
 def read_ports(text: str) -> list[dict[str, Any]]:
     """Return the ports that one entry publishes, sorted by target as Docker sorts them.
 
-    A port with a host address has it as `host_ip`. A swarm publishes on every address, so that deserves a warning.
+    A port with a host address has it as `host_ip`. A swarm publishes on every address,
+    so that deserves a warning.
     """
-    *address, published, target = text.rsplit(":", 2) if text.count(":") > 1 else ["", *text.split(":")][-2:]
+    *address, published, target = (
+        text.rsplit(":", 2) if text.count(":") > 1 else ["", *text.split(":")][-2:]
+    )
     host_ip = _read_address(":".join(address), text)
     target, _, protocol = target.partition("/")
     protocol = protocol.split("/")[0].lower() or "tcp"
     if protocol not in _PROTOCOLS:
-        raise errors.expected(f"a port with one of the protocols {', '.join(_PROTOCOLS)}", text)
+        raise errors.expected(
+            f"a port with one of the protocols {', '.join(_PROTOCOLS)}", text
+        )
     targets = read_range(target, text)
     # A port that is not published on a number of its own gets one from the swarm.
     host_ports = list(read_range(published, text)) if published else [0] * len(targets)
@@ -62,7 +67,11 @@ def read_ports(text: str) -> list[dict[str, Any]]:
         raise errors.expected("a port whose ranges have the same length", text)
     ports = []
     for index, host_port in enumerate(host_ports):
-        port: dict[str, Any] = {"mode": "ingress", "target": targets[index % len(targets)], "protocol": protocol}
+        port: dict[str, Any] = {
+            "mode": "ingress",
+            "target": targets[index % len(targets)],
+            "protocol": protocol,
+        }
         port |= {"published": host_port} if host_port else {}
         ports.append(port | ({"host_ip": host_ip} if host_ip else {}))
     return sorted(ports, key=lambda port: f"{port['target']}/{port['protocol']}")
@@ -70,7 +79,9 @@ def read_ports(text: str) -> list[dict[str, Any]]:
 
 def _read_address(address: str, text: str) -> str:
     """Return a host address without its brackets, or nothing if it stands for every address."""
-    bare = address[1:-1] if address.startswith("[") and address.endswith("]") else address
+    bare = (
+        address[1:-1] if address.startswith("[") and address.endswith("]") else address
+    )
     if not bare:
         return ""
     if ":" in bare and bare == address:
@@ -93,26 +104,42 @@ def read_range(numbers: str, text: str = "") -> range:
 
 
 def _read_number(number: str, text: str) -> int:
-    if not (number.isascii() and number.isdigit() and len(number) <= _LONGEST_NUMBER and int(number) < 2**16):
+    if not (
+        number.isascii()
+        and number.isdigit()
+        and len(number) <= _LONGEST_NUMBER
+        and int(number) < 2**16
+    ):
         raise errors.expected(_PORT_EXAMPLE, text)
     return int(number)
 
 
 def check_port_count(services: Any) -> None:
-    """Refuse services that publish more ports than a host has. A few short ranges could fill the memory."""
+    """Refuse services that publish more ports than a host has.
+
+    A few short ranges could fill the memory.
+    """
     count = 0
     for name, service in services.items() if isinstance(services, dict) else ():
         entries = service.get("ports") if isinstance(service, dict) else None
         for entry in entries if isinstance(entries, list) else ():
             ranges = _RANGE.findall(entry) if isinstance(entry, str) else ()
-            count += max((int(last) - int(first) + 1 for first, last in ranges), default=1)
+            count += max(
+                (int(last) - int(first) + 1 for first, last in ranges), default=1
+            )
         if count > _MAXIMUM_PORTS:
-            text = f"must not bring the file's ports to more than {_MAXIMUM_PORTS}, counting each port of a range."
+            text = (
+                f"must not bring the file's ports to more than {_MAXIMUM_PORTS}, "
+                "counting each port of a range."
+            )
             raise errors.Refusal(text, ("services", name, "ports"))
 
 
 def read_volume(text: str) -> dict[str, Any]:
-    """Return the long form of `source:target:options`. Options that Docker ignores are listed under `ignored`."""
+    """Return the long form of `source:target:options`.
+
+    Options that Docker ignores are listed under `ignored`.
+    """
     if not text:
         raise errors.expected("a volume such as data:/data", text)
     if len(text.encode()) <= 2:
@@ -133,7 +160,9 @@ def read_volume(text: str) -> dict[str, Any]:
     source, target, options = [*parts, ""][:3]
     drive = source[1:2] == ":" and source[0].isalpha()
     kind = "bind" if drive or source.startswith((".", "/", "~", "\\\\")) else "volume"
-    return {"type": kind, "source": source, "target": target} | _read_volume_options(options)
+    return {"type": kind, "source": source, "target": target} | _read_volume_options(
+        options
+    )
 
 
 def _read_volume_options(options: str) -> dict[str, Any]:
@@ -156,9 +185,13 @@ def shorten_image(image: str) -> str:
     Refuse what is not a reference.
     """
     if _IMAGE_ID.match(image):
-        raise errors.expected("the name of an image, since nodes pull it from a registry", image)
+        raise errors.expected(
+            "the name of an image, since nodes pull it from a registry", image
+        )
     if len(image) > _LONGEST_IMAGE:
-        raise errors.expected(f"an image reference of at most {_LONGEST_IMAGE} characters", image)
+        raise errors.expected(
+            f"an image reference of at most {_LONGEST_IMAGE} characters", image
+        )
     match = _IMAGE.match(_add_domain(image))
     if match is None or len(match[2]) > _LONGEST_IMAGE_NAME or not _is_digest(match[4]):
         raise errors.expected("an image reference such as nginx:1.27", image)
@@ -178,7 +211,9 @@ def _add_domain(image: str) -> str:
         return f"{_HUB}/{_OFFICIAL}{image}"
     if first in (_HUB, f"index.{_HUB}"):
         return f"{_HUB}/{name}" if "/" in name else f"{_HUB}/{_OFFICIAL}{name}"
-    is_domain = first == "localhost" or re.search("[.:]", first) or first != first.lower()
+    is_domain = (
+        first == "localhost" or re.search("[.:]", first) or first != first.lower()
+    )
     return image if is_domain else f"{_HUB}/{image}"
 
 
@@ -192,8 +227,9 @@ def _is_digest(digest: str | None) -> bool:
 def split_command(text: str, comments: bool) -> list[str]:
     """Return the words of a command line, as Docker splits it.
 
-    Unlike in a shell, a backslash in double quotes always vanishes, and nothing is expanded. With `comments`, `#` at
-    the start of a word drops the rest of the line, as with `docker stack deploy`.
+    Unlike in a shell, a backslash in double quotes always vanishes, and nothing is
+    expanded. With `comments`, `#` at the start of a word drops the rest of the line, as
+    with `docker stack deploy`.
     """
     words: list[str] = []
     word: str | None = None
@@ -209,7 +245,9 @@ def split_command(text: str, comments: bool) -> list[str]:
         position = match.end()
         if match["blank"] is None:
             part = match[str(match.lastgroup)]
-            word = (word or "") + (_ESCAPE.sub(r"\1", part) if match["double"] else part)
+            word = (word or "") + (
+                _ESCAPE.sub(r"\1", part) if match["double"] else part
+            )
         elif word is not None:
             words.append(word)
             word = None

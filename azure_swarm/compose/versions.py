@@ -1,7 +1,7 @@
 """Which Docker Engine a file needs.
 
-An engine that is too old drops a field silently, or refuses the service. Docker's client checks the engine's API
-version, but a file does not say where it runs.
+An engine that is too old drops a field silently, or refuses the service. Docker's
+client checks the engine's API version, but a file does not say where it runs.
 """
 
 import dataclasses
@@ -24,9 +24,13 @@ def list_engine_needs(project: model.Project) -> list[Need]:
     """List the keys that need a newer engine than the oldest, without keys that have no effect anyway."""
     without_effect = {(notice.service, notice.key) for notice in project.notices}
     needs = []
-    for path, key, value in readers.find_keys(schema.FILE, {"services": project.services}, _has_engine):
+    for path, key, value in readers.find_keys(
+        schema.FILE, {"services": project.services}, _has_engine
+    ):
         engine = key.engine.get(value) if isinstance(key.engine, dict) else key.engine
         if engine:
             reason = f"needs Docker Engine {engine} or newer; Debian 13 has 26.1"
             needs.append(Need.at(*project.locate(path), path, reason, engine=engine))
-    return sorted(need for need in needs if (need.service, need.key) not in without_effect)
+    return sorted(
+        need for need in needs if (need.service, need.key) not in without_effect
+    )

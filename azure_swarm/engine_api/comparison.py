@@ -24,20 +24,32 @@ DEFAULTS: Mapping[str, Mapping[str, Any]] = {
     "Ports": {"Protocol": "tcp", "PublishMode": "ingress"},
     "Replicated": {"Replicas": 1},
     "TaskTemplate": {"Runtime": "container"},
-    "RestartPolicy": {"Condition": "any", "Delay": 5 * _SECOND, "MaxAttempts": 0, "Window": 0},
+    "RestartPolicy": {
+        "Condition": "any",
+        "Delay": 5 * _SECOND,
+        "MaxAttempts": 0,
+        "Window": 0,
+    },
     "ContainerSpec": {"Isolation": "default", "StopGracePeriod": 10 * _SECOND},
 }
 """The engine's defaults, by the field that holds them."""
 
-# Objects that the engine adds even where the spec has none, by the field that holds them; "" is the spec itself.
-_ADDED = {"TaskTemplate": ("RestartPolicy",), "": ("UpdateConfig", "RollbackConfig", "EndpointSpec")}
+# Objects that the engine adds even where the spec has none, by the field that holds
+# them; "" is the spec itself.
+_ADDED = {
+    "TaskTemplate": ("RestartPolicy",),
+    "": ("UpdateConfig", "RollbackConfig", "EndpointSpec"),
+}
 # The defaults that are not merely empty, by the key alone. Those of a job depend on each other.
 _FILLED: dict[str, tuple[Any, ...]] = {"MaxConcurrent": (1,), "TotalCompletions": (1,)}
 for _defaults in DEFAULTS.values():
-    _FILLED |= {key: (*_FILLED.get(key, ()), value) for key, value in _defaults.items() if value}
+    _FILLED |= {
+        key: (*_FILLED.get(key, ()), value) for key, value in _defaults.items() if value
+    }
 # If the spec has the object around them, the absence of these does not mean the default.
 _AMBIGUOUS = ("Delay", "Order", "FailureAction", "Monitor", "Parallelism")
-# `docker service update --force` raises ForceUpdate to get new tasks; the engine adds Platforms by itself.
+# `docker service update --force` raises ForceUpdate to get new tasks; the engine adds
+# Platforms by itself.
 _IGNORED = ("ForceUpdate", "Platforms")
 # Maps whose keys people choose: an entry with an empty value is not the same as none.
 _FREE_KEYS = ("Labels", "Options", "Sysctls")
@@ -83,21 +95,37 @@ def compare(old: Any, new: Any, path: str, key: str = "") -> dict[str, values.Ch
     if isinstance(old, Mapping) and isinstance(new, Mapping):
         changes: dict[str, values.Change] = {}
         for name in sorted(old.keys() | new.keys()):
-            if key in _FREE_KEYS or not _only_states_default(name, old.get(name), new.get(name)):
-                changes |= compare(old.get(name), new.get(name), values.join_path(path, name), name)
+            if key in _FREE_KEYS or not _only_states_default(
+                name, old.get(name), new.get(name)
+            ):
+                changes |= compare(
+                    old.get(name), new.get(name), values.join_path(path, name), name
+                )
         return changes
-    if isinstance(old, list) and isinstance(new, list) and key in KEYED and not values.contains_unknown(new):
+    if (
+        isinstance(old, list)
+        and isinstance(new, list)
+        and key in KEYED
+        and not values.contains_unknown(new)
+    ):
         return _compare_keyed(old, new, path, KEYED[key])
     if is_empty(old) and is_empty(new):
         return {}
-    return values.changed_paths(None if is_empty(old) else old, None if is_empty(new) else new, path)
+    return values.changed_paths(
+        None if is_empty(old) else old, None if is_empty(new) else new, path
+    )
 
 
 def _only_states_default(key: str, old: Any, new: Any) -> bool:
     """True if one side is absent and the other states the engine's default."""
     stated = new if old is None else old
     absent = old is None or new is None
-    return absent and stated is not None and key not in _AMBIGUOUS and stated in _FILLED.get(key, ())
+    return (
+        absent
+        and stated is not None
+        and key not in _AMBIGUOUS
+        and stated in _FILLED.get(key, ())
+    )
 
 
 def _compare_keyed(
@@ -111,12 +139,18 @@ def _compare_keyed(
     after = {identify(item) for item in new}
     changes: dict[str, values.Change] = {}
     for index, item in enumerate(new):
-        changes |= compare(before.get(identify(item)), item, values.join_path(path, index))
+        changes |= compare(
+            before.get(identify(item)), item, values.join_path(path, index)
+        )
     for index, item in enumerate(old):
         if identify(item) not in after:
             place = values.join_path(path, index)
             # Where an item was added at the same index, it replaces the removed one.
-            changes[place] = values.Change(values.ChangeKind.UPDATE if place in changes else values.ChangeKind.DELETE)
+            changes[place] = values.Change(
+                values.ChangeKind.UPDATE
+                if place in changes
+                else values.ChangeKind.DELETE
+            )
     return changes
 
 
@@ -126,7 +160,10 @@ def is_empty(value: Any) -> bool:
 
 
 def flatten(value: Any, path: str = "", key: str = "") -> Iterator[tuple[str, Any]]:
-    """Yield the leaves of a spec by path. In unordered lists, the path has an item's identity in place of its index."""
+    """Yield the leaves of a spec by path.
+
+    In unordered lists, the path has an item's identity in place of its index.
+    """
     if isinstance(value, Mapping) and value:
         for name, item in value.items():
             yield from flatten(item, f"{path}.{name}" if path else name, name)
@@ -150,8 +187,15 @@ def fill_defaults(value: Any, key: str = "") -> Any:
         return [fill_defaults(item, key) for item in value]
     if not isinstance(value, Mapping):
         return value
-    added: dict[str, Any] = {name: {} for name in _ADDED.get(key, ()) if name not in value}
-    return {**DEFAULTS.get(key, {}), **{name: fill_defaults(item, name) for name, item in {**added, **value}.items()}}
+    added: dict[str, Any] = {
+        name: {} for name in _ADDED.get(key, ()) if name not in value
+    }
+    return {
+        **DEFAULTS.get(key, {}),
+        **{
+            name: fill_defaults(item, name) for name, item in {**added, **value}.items()
+        },
+    }
 
 
 def find_drift(wanted: Any, live: Any, base: str) -> dict[str, values.Change]:
@@ -159,14 +203,20 @@ def find_drift(wanted: Any, live: Any, base: str) -> dict[str, values.Change]:
     return compare(normalize(wanted, live), wanted, base)
 
 
-def merge_template(wanted: Mapping[str, Any], live: Mapping[str, Any]) -> dict[str, Any]:
+def merge_template(
+    wanted: Mapping[str, Any], live: Mapping[str, Any]
+) -> dict[str, Any]:
     """Return the TaskTemplate to write over a live one, so that tasks restart only if the meaning changes.
 
-    Swarm compares templates literally: a different order of configs would restart every task. So this returns the live
-    template if the meaning is the same, and an image without a digest keeps the digest of the live one.
+    Swarm compares templates literally: a different order of configs would restart every
+    task. So this returns the live template if the meaning is the same, and an image
+    without a digest keeps the digest of the live one.
     """
     forced = live.get("ForceUpdate", 0)
-    if not find_drift(defer_keepalive(wanted, live), live, "") and wanted.get("ForceUpdate", forced) == forced:
+    if (
+        not find_drift(defer_keepalive(wanted, live), live, "")
+        and wanted.get("ForceUpdate", forced) == forced
+    ):
         return copy.deepcopy(dict(live))
     merged = copy.deepcopy(dict(wanted))
     image = (live.get("ContainerSpec") or {}).get("Image")
@@ -184,17 +234,28 @@ def defer_keepalive(wanted: Any, live: Any) -> Any:
     if not isinstance(wanted, Mapping) or not isinstance(live, Mapping):
         return wanted
     inner = {
-        key: defer_keepalive(wanted[key], live.get(key)) for key in ("TaskTemplate", "ContainerSpec") if key in wanted
+        key: defer_keepalive(wanted[key], live.get(key))
+        for key in ("TaskTemplate", "ContainerSpec")
+        if key in wanted
     }
     present = live.get("Sysctls") or {}
     if wanted.get("Sysctls") and not KEEPALIVE.keys() & present.keys():
-        inner["Sysctls"] = {key: value for key, value in wanted["Sysctls"].items() if KEEPALIVE.get(key) != value}
+        inner["Sysctls"] = {
+            key: value
+            for key, value in wanted["Sysctls"].items()
+            if KEEPALIVE.get(key) != value
+        }
     return {**wanted, **inner}
 
 
 def is_pinned(wanted: Any, live: Any) -> bool:
     """True if the live image is the wanted one with the digest that `docker stack deploy` adds."""
-    return isinstance(wanted, str) and isinstance(live, str) and "@" not in wanted and live.startswith(f"{wanted}@")
+    return (
+        isinstance(wanted, str)
+        and isinstance(live, str)
+        and "@" not in wanted
+        and live.startswith(f"{wanted}@")
+    )
 
 
 def normalize(wanted: Any, live: Any, key: str = "") -> Any:
@@ -206,29 +267,46 @@ def normalize(wanted: Any, live: Any, key: str = "") -> Any:
     if isinstance(live, list) and isinstance(wanted, list) and key in KEYED:
         identify = KEYED[key]
         items = {identify(item): item for item in live}
-        common = [normalize(item, items.pop(identify(item))) for item in wanted if identify(item) in items]
+        common = [
+            normalize(item, items.pop(identify(item)))
+            for item in wanted
+            if identify(item) in items
+        ]
         return [*common, *items.values()]
     if isinstance(live, list) and isinstance(wanted, list) and len(live) == len(wanted):
         return [normalize(*pair) for pair in zip(wanted, live, strict=True)]
-    if _is_blank(live) and _is_blank(wanted) and (wanted is not None or _is_filled(key, live)):
+    if (
+        _is_blank(live)
+        and _is_blank(wanted)
+        and (wanted is not None or _is_filled(key, live))
+    ):
         return wanted
     return wanted if key == "Image" and is_pinned(wanted, live) else live
 
 
-def _normalize_map(wanted: Mapping[str, Any] | None, live: Mapping[str, Any]) -> dict[str, Any] | None:
+def _normalize_map(
+    wanted: Mapping[str, Any] | None, live: Mapping[str, Any]
+) -> dict[str, Any] | None:
     normalized: dict[str, Any] = {}
     known = wanted or {}
     for key in [*known, *(key for key in live if key not in known)]:
         if key not in known and key not in _IGNORED and _is_filled(key, live.get(key)):
             continue
-        value = known.get(key) if key in _IGNORED else normalize(known.get(key), live.get(key), key)
+        value = (
+            known.get(key)
+            if key in _IGNORED
+            else normalize(known.get(key), live.get(key), key)
+        )
         if value is not None:
             normalized[key] = value
     return None if wanted is None and not normalized else normalized
 
 
 def _is_filled(key: str, value: Any) -> bool:
-    """True if the engine adds the value by itself. It does not add 0 where the default is another number."""
+    """True if the engine adds the value by itself.
+
+    It does not add 0 where the default is another number.
+    """
     defaults = _FILLED.get(key, ())
     numeric = any(isinstance(default, int) for default in defaults)
     return value in defaults or (_is_blank(value) and not (value == 0 and numeric))

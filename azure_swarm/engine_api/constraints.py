@@ -10,13 +10,19 @@ import re
 from collections.abc import Mapping, Sequence
 from typing import Any
 
-_CONSTRAINT = re.compile(r"\s*([A-Za-z_][\w.\-]+)\s*(==|!=)\s*([\w:\-\s.*()?+\[\]\\^$|/]+?)\s*", re.ASCII)
+_CONSTRAINT = re.compile(
+    r"\s*([A-Za-z_][\w.\-]+)\s*(==|!=)\s*([\w:\-\s.*()?+\[\]\\^$|/]+?)\s*", re.ASCII
+)
 # The prefixes of keys that end with the name of a label.
-_NODE_LABEL, _ENGINE_LABEL = "node.labels.", "engine.labels."
+_NODE_LABEL = "node.labels."
+_ENGINE_LABEL = "engine.labels."
 EXCLUSION = "node.id!="
 """The constraint that keeps a service off one node, before the id of the node."""
 _HOLD = "NODE.ID=="
-"""The constraint that holds a service on one node. Swarm ignores the case of `node.id`, and people write it small."""
+"""The constraint that holds a service on one node.
+
+Swarm ignores the case of `node.id`, and people write it small.
+"""
 _NOUNS = {
     "node.id": "id",
     "node.hostname": "host name",
@@ -26,15 +32,42 @@ _NOUNS = {
     "node.platform.arch": "architecture",
 }
 
-# Every host has these of its own: what lies there belongs to the host, or is gone after a restart anyway.
+# Every host has these of its own: what lies there belongs to the host, or is gone after
+# a restart anyway.
 _SYSTEM = (
-    *("/bin", "/boot", "/dev", "/lib", "/lib64", "/proc", "/run", "/sbin", "/sys", "/tmp", "/var/run"),
+    *(
+        "/bin",
+        "/boot",
+        "/dev",
+        "/lib",
+        "/lib64",
+        "/proc",
+        "/run",
+        "/sbin",
+        "/sys",
+        "/tmp",
+        "/var/run",
+    ),
     *("/usr/bin", "/usr/lib", "/usr/sbin", "/usr/share", "/usr/src"),
-    *("/etc/group", "/etc/hostname", "/etc/hosts", "/etc/localtime", "/etc/machine-id", "/etc/os-release"),
+    *(
+        "/etc/group",
+        "/etc/hostname",
+        "/etc/hosts",
+        "/etc/localtime",
+        "/etc/machine-id",
+        "/etc/os-release",
+    ),
     *("/etc/passwd", "/etc/resolv.conf", "/etc/ssl/certs", "/etc/timezone"),
 )
 # The same, but a folder inside may belong to a service.
-_SHARED = ("/", "/etc", "/var/lib/docker", "/var/lib/docker/containers", "/var/lib/docker/volumes", "/var/log")
+_SHARED = (
+    "/",
+    "/etc",
+    "/var/lib/docker",
+    "/var/lib/docker/containers",
+    "/var/lib/docker/volumes",
+    "/var/log",
+)
 _IN_MEMORY = ("tmpfs", "ramfs")
 
 
@@ -55,7 +88,11 @@ class Constraint:
                 noun = f"{label} {self.key.removeprefix(prefix)}"
         if not noun:
             return f"swarm knows no {self.key}"
-        return f"{noun} is not '{self.value}'" if self.equal else f"{noun} is '{self.value}'"
+        return (
+            f"{noun} is not '{self.value}'"
+            if self.equal
+            else f"{noun} is '{self.value}'"
+        )
 
 
 def parse(text: str) -> Constraint | None:
@@ -65,7 +102,14 @@ def parse(text: str) -> Constraint | None:
         return None
     key, operator, value = match.groups()
     # Swarm accepts `Node.Role` too, but the names of labels are case-sensitive.
-    prefix = next((prefix for prefix in (_NODE_LABEL, _ENGINE_LABEL) if key.lower().startswith(prefix)), "")
+    prefix = next(
+        (
+            prefix
+            for prefix in (_NODE_LABEL, _ENGINE_LABEL)
+            if key.lower().startswith(prefix)
+        ),
+        "",
+    )
     key = prefix + key[len(prefix) :] if prefix else key.lower()
     return Constraint(key, operator == "==", value)
 
@@ -118,7 +162,8 @@ def _find_data(mount: Mapping[str, Any]) -> str:
     driver = (mount.get("VolumeOptions") or {}).get("DriverConfig") or {}
     if mount.get("Type") != "volume" or driver.get("Name", "local") != "local":
         return ""
-    # With options, the local driver mounts a folder of the host, a disk, memory, or something remote, such as NFS.
+    # With options, the local driver mounts a folder of the host, a disk, memory, or
+    # something remote, such as NFS.
     options = driver.get("Options") or {}
     device = str(options.get("device", ""))
     if not {"bind", "rbind"}.isdisjoint(str(options.get("o", "")).split(",")):
@@ -130,7 +175,9 @@ def _find_data(mount: Mapping[str, Any]) -> str:
 def _is_written(mount: Mapping[str, Any], folder: str) -> bool:
     """True if a service may keep data of its own in a folder of the host."""
     path = posixpath.normpath(folder)
-    is_system = path in _SHARED or any(path == system or path.startswith(f"{system}/") for system in _SYSTEM)
+    is_system = path in _SHARED or any(
+        path == system or path.startswith(f"{system}/") for system in _SYSTEM
+    )
     return path.startswith("/") and not is_system and not mount.get("ReadOnly")
 
 
@@ -158,7 +205,9 @@ def list_constraints(spec: Mapping[str, Any]) -> list[str]:
     return (spec["TaskTemplate"].get("Placement") or {}).get("Constraints") or []
 
 
-def replace_constraints(spec: dict[str, Any], removed: Sequence[str], added: Sequence[str]) -> None:
+def replace_constraints(
+    spec: dict[str, Any], removed: Sequence[str], added: Sequence[str]
+) -> None:
     """Remove some constraints of a ServiceSpec, and add others at the end."""
     placement = spec["TaskTemplate"].get("Placement") or {}
     others = [text for text in list_constraints(spec) if text not in removed]
@@ -172,13 +221,19 @@ def is_held(spec: Mapping[str, Any], node_id: str) -> bool:
 
 def list_excluded_nodes(spec: Mapping[str, Any]) -> list[str]:
     """List the ids of the nodes that a ServiceSpec excludes one by one."""
-    return [text.removeprefix(EXCLUSION) for text in list_constraints(spec) if text.startswith(EXCLUSION)]
+    return [
+        text.removeprefix(EXCLUSION)
+        for text in list_constraints(spec)
+        if text.startswith(EXCLUSION)
+    ]
 
 
 def _find_fact(node: Mapping[str, Any], key: str) -> str | None:
     description = node.get("Description") or {}
     if key.startswith(_NODE_LABEL):
-        return str((node["Spec"].get("Labels") or {}).get(key.removeprefix(_NODE_LABEL), ""))
+        return str(
+            (node["Spec"].get("Labels") or {}).get(key.removeprefix(_NODE_LABEL), "")
+        )
     if key.startswith(_ENGINE_LABEL):
         labels = (description.get("Engine") or {}).get("Labels") or {}
         return str(labels.get(key.removeprefix(_ENGINE_LABEL), ""))

@@ -1,4 +1,7 @@
-"""The disk that outlives its host: which services can keep their volumes there, and how their specs say so. Pure."""
+"""The disk that outlives its host: which services can keep their volumes there, and how their specs say so.
+
+Pure.
+"""
 
 import re
 from collections.abc import Mapping, Sequence
@@ -28,13 +31,25 @@ def collect_volumes(services: Mapping[str, Sequence[str]]) -> set[str]:
 
 
 def _is_plain(mount: Mapping[str, Any]) -> bool:
-    name, driver = str(mount.get("Source") or ""), (mount.get("VolumeOptions") or {}).get("DriverConfig") or {}
-    is_local = driver.get("Name", "local") == "local" and driver.get("Options") in (None, {}, _make_options(name))
-    return mount.get("Type") == "volume" and is_local and _PLAIN_NAME.fullmatch(name) is not None
+    name = str(mount.get("Source") or "")
+    driver = (mount.get("VolumeOptions") or {}).get("DriverConfig") or {}
+    is_local = driver.get("Name", "local") == "local" and driver.get("Options") in (
+        None,
+        {},
+        _make_options(name),
+    )
+    return (
+        mount.get("Type") == "volume"
+        and is_local
+        and _PLAIN_NAME.fullmatch(name) is not None
+    )
 
 
 def _make_options(volume: str) -> dict[str, str]:
-    """Return the options by which the local driver takes a folder of the disk. Without the disk, no task starts."""
+    """Return the options by which the local driver takes a folder of the disk.
+
+    Without the disk, no task starts.
+    """
     return {"type": "none", "o": "bind", "device": f"{FOLDER}/{volume}"}
 
 
@@ -49,7 +64,10 @@ def find_obstacle(spec: Mapping[str, Any]) -> str:
     replicas = (mode.get("Replicated") or {}).get("Replicas", 1)
     if replicas > 1:
         return f"it has {replicas} tasks"
-    if any((spec.get(config) or {}).get("Order") == "start-first" for config in ("UpdateConfig", "RollbackConfig")):
+    if any(
+        (spec.get(config) or {}).get("Order") == "start-first"
+        for config in ("UpdateConfig", "RollbackConfig")
+    ):
         return "its updates start a second task before the first one ends"
     if (spec["TaskTemplate"].get("RestartPolicy") or {}).get("Condition") == "none":
         return "nothing starts it again when its disk has moved"
@@ -58,7 +76,10 @@ def find_obstacle(spec: Mapping[str, Any]) -> str:
 
 def explain_absence(spec: Mapping[str, Any]) -> str:
     """Return why a service with volumes does not follow the disk."""
-    return find_obstacle(spec) or "it, or a service with the same volume, cannot run or does not fit where the disk is"
+    return (
+        find_obstacle(spec)
+        or "it, or a service with the same volume, cannot run or does not fit where the disk is"
+    )
 
 
 def follow(spec: dict[str, Any]) -> None:
@@ -66,14 +87,18 @@ def follow(spec: dict[str, Any]) -> None:
     for mount in spec["TaskTemplate"]["ContainerSpec"]["Mounts"]:
         if _is_plain(mount):
             driver = {"Name": "local", "Options": _make_options(mount["Source"])}
-            mount["VolumeOptions"] = {**(mount.get("VolumeOptions") or {}), "DriverConfig": driver}
+            mount["VolumeOptions"] = {
+                **(mount.get("VolumeOptions") or {}),
+                "DriverConfig": driver,
+            }
     constraints.replace_constraints(spec, (_CONSTRAINT, _PAUSE), [_CONSTRAINT])
 
 
 def pause(spec: dict[str, Any]) -> None:
     """Put the volumes of a service on the disk, but let no node run it.
 
-    One that is new to the disk gets one task that stops first: swarm would keep others running until a new one does.
+    One that is new to the disk gets one task that stops first: swarm would keep others
+    running until a new one does.
     """
     follow(spec)
     constraints.replace_constraints(spec, (), [_PAUSE])
@@ -100,7 +125,9 @@ def is_on(node: Mapping[str, Any]) -> bool:
 
 def set_label(spec: dict[str, Any], *, wanted: bool) -> None:
     """Say in a NodeSpec whether the node has the disk."""
-    spec["Labels"] = drop_label(spec.get("Labels")) | ({LABEL: "true"} if wanted else {})
+    spec["Labels"] = drop_label(spec.get("Labels")) | (
+        {LABEL: "true"} if wanted else {}
+    )
 
 
 def drop_label(labels: Mapping[str, str] | None) -> dict[str, str]:
@@ -108,6 +135,11 @@ def drop_label(labels: Mapping[str, str] | None) -> dict[str, str]:
     return {key: value for key, value in (labels or {}).items() if key != LABEL}
 
 
-def keep_label(present: Mapping[str, str] | None, wanted: Mapping[str, str]) -> dict[str, str]:
+def keep_label(
+    present: Mapping[str, str] | None, wanted: Mapping[str, str]
+) -> dict[str, str]:
     """Return the labels that a node is to have, with the disk's own as it is."""
-    return {**wanted, **{key: value for key, value in (present or {}).items() if key == LABEL}}
+    return {
+        **wanted,
+        **{key: value for key, value in (present or {}).items() if key == LABEL},
+    }

@@ -1,6 +1,7 @@
 """Names on a swarm: which ones it accepts, which stack an object belongs to, and how specs refer to objects.
 
-A spec refers to an object by id, or by name as `net:x`, `config:x` or `secret:x` until the id is known.
+A spec refers to an object by id, or by name as `net:x`, `config:x` or `secret:x` until
+the id is known.
 """
 
 import copy
@@ -46,9 +47,15 @@ def get_stack(labels: Mapping[str, str] | None) -> str | None:
 def find_broken_rule(kind: str, name: str) -> str:
     """Return what a swarm expects of the name of an object, or nothing if it accepts the name."""
     has_content = kind in ("config", "secret")
-    if len(name) <= LONGEST[kind] and (_NAME_OF_CONTENT if has_content else _NAME).fullmatch(name):
+    if len(name) <= LONGEST[kind] and (
+        _NAME_OF_CONTENT if has_content else _NAME
+    ).fullmatch(name):
         return ""
-    characters = "letters, digits, '-', '_' and '.'" if has_content else "letters, digits, '-' and '_'"
+    characters = (
+        "letters, digits, '-', '_' and '.'"
+        if has_content
+        else "letters, digits, '-' and '_'"
+    )
     return f"at most {LONGEST[kind]} characters ({characters}, a letter or digit first and last)"
 
 
@@ -61,7 +68,11 @@ def add_hash(name: str, content: Any) -> str:
 def get_registry(image: str) -> str:
     """Return the server of the registry that an image comes from."""
     first, slash, _ = image.partition("/")
-    return first if slash and ("." in first or ":" in first or first == "localhost") else DOCKER_HUB
+    return (
+        first
+        if slash and ("." in first or ":" in first or first == "localhost")
+        else DOCKER_HUB
+    )
 
 
 def split_reference(image: str) -> tuple[str, str, str]:
@@ -77,8 +88,14 @@ def split_reference(image: str) -> tuple[str, str, str]:
 
 def list_references(spec: Any) -> list[str]:
     """List the references by name in a ServiceSpec, sorted and without duplicates."""
-    values = {holder[key] for holder, key in _list_places(spec) if isinstance(holder[key], str)}
-    return sorted(value for value in values if value.partition(":")[0] in KINDS and ":" in value)
+    values = {
+        holder[key]
+        for holder, key in _list_places(spec)
+        if isinstance(holder[key], str)
+    }
+    return sorted(
+        value for value in values if value.partition(":")[0] in KINDS and ":" in value
+    )
 
 
 def describe_reference(reference: str) -> str:
@@ -87,10 +104,13 @@ def describe_reference(reference: str) -> str:
     return f"{KINDS[prefix]} '{name}'"
 
 
-def replace_references(spec: Any, ids: Mapping[str, Any], object_names: Mapping[str, Any] | None = None) -> Any:
+def replace_references(
+    spec: Any, ids: Mapping[str, Any], object_names: Mapping[str, Any] | None = None
+) -> Any:
     """Return a copy of a ServiceSpec with its references replaced by `ids`; a reference without an id stays.
 
-    `object_names` holds, by reference, the new names of configs and secrets, which specs have beside the ids.
+    `object_names` holds, by reference, the new names of configs and secrets, which
+    specs have beside the ids.
     """
     replaced = copy.deepcopy(spec)
     for holder, key in _list_places(replaced):
@@ -103,15 +123,26 @@ def replace_references(spec: Any, ids: Mapping[str, Any], object_names: Mapping[
 
 
 def _list_places(spec: Any) -> list[tuple[dict[str, Any], str]]:
-    """List the fields that refer to objects, as holder and key. An unknown part of a spec has none."""
+    """List the fields that refer to objects, as holder and key.
+
+    An unknown part of a spec has none.
+    """
     template = _get_map(spec, "TaskTemplate")
     container = _get_map(template, "ContainerSpec")
-    lists = [(template, "Networks", "Target"), (container, "Configs", "ConfigID"), (container, "Secrets", "SecretID")]
+    lists = [
+        (template, "Networks", "Target"),
+        (container, "Configs", "ConfigID"),
+        (container, "Secrets", "SecretID"),
+    ]
     places = []
     for holder, key, field in lists:
         items = holder.get(key)
         if isinstance(items, list):
-            places += [(item, field) for item in items if isinstance(item, dict) and field in item]
+            places += [
+                (item, field)
+                for item in items
+                if isinstance(item, dict) and field in item
+            ]
     credential = _get_map(_get_map(container, "Privileges"), "CredentialSpec")
     return [*places, (credential, "Config")] if "Config" in credential else places
 

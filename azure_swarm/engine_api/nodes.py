@@ -50,7 +50,8 @@ class Node:
 class EngineInfo:
     """An engine's own membership: only managers know the cluster's id, every member knows managers' addresses.
 
-    An engine whose certificate has `expired` while it was stopped is in error, and cannot return by itself.
+    An engine whose certificate has `expired` while it was stopped is in error, and
+    cannot return by itself.
     """
 
     state: LocalState
@@ -72,7 +73,9 @@ def read_hostname(node: Mapping[str, Any]) -> str:
 
 def read_node(node: Mapping[str, Any]) -> Node:
     """Read a Node of the Engine API."""
-    spec, manager, status = node["Spec"], node.get("ManagerStatus") or {}, node.get("Status") or {}
+    spec = node["Spec"]
+    manager = node.get("ManagerStatus") or {}
+    status = node.get("Status") or {}
     hostname = read_hostname(node)
     return Node(
         node_id=node["ID"],
@@ -93,7 +96,9 @@ def read_node(node: Mapping[str, Any]) -> Node:
 def has_expired(info: Mapping[str, Any]) -> bool:
     """True if an engine cannot return to its swarm, since its certificate expired while it was stopped."""
     # swarmkit, ca/certificates.go
-    return info.get("LocalNodeState") == "error" and "not valid after" in info.get("Error", "")
+    return info.get("LocalNodeState") == "error" and "not valid after" in info.get(
+        "Error", ""
+    )
 
 
 def read_info(info: Mapping[str, Any]) -> EngineInfo:
@@ -102,6 +107,8 @@ def read_info(info: Mapping[str, Any]) -> EngineInfo:
         state=LocalState(info["LocalNodeState"] or "inactive"),
         node_id=info["NodeID"],
         cluster_id=(info.get("Cluster") or {}).get("ID", ""),
-        remote_managers=tuple(remote["Addr"] for remote in info.get("RemoteManagers") or ()),
+        remote_managers=tuple(
+            remote["Addr"] for remote in info.get("RemoteManagers") or ()
+        ),
         expired=has_expired(info),
     )

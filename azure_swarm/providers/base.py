@@ -1,8 +1,9 @@
 """What the classes of an SDK have in common. The SDK is the side of a provider that programs use.
 
-Property names are snake_case there and camelCase on the wire. The keys of nested values (`spec`, `labels`) belong to
-the engine or to the user and stay as they are. Options that name properties (`ignore_changes`, `replace_on_changes`)
-take wire names: `registryAuth`, `spec.Mode`.
+Property names are snake_case there and camelCase on the wire. The keys of nested values
+(`spec`, `labels`) belong to the engine or to the user and stay as they are. Options
+that name properties (`ignore_changes`, `replace_on_changes`) take wire names:
+`registryAuth`, `spec.Mode`.
 """
 
 from collections.abc import Mapping, Sequence
@@ -35,15 +36,26 @@ class Resource(pulumi.CustomResource):
     secret_inputs: ClassVar[Sequence[str]] = ()
     secret_outputs: ClassVar[Sequence[str]] = ()
 
-    def __init__(self, name: str, args: Mapping[str, Any], opts: pulumi.ResourceOptions | None) -> None:
+    def __init__(
+        self, name: str, args: Mapping[str, Any], opts: pulumi.ResourceOptions | None
+    ) -> None:
         plugins.provide()
-        outputs = {output: make_wire_name(output) for output in type(self).__annotations__}
-        secrets = pulumi.ResourceOptions(additional_secret_outputs=[outputs[output] for output in self.secret_outputs])
+        outputs = {
+            output: make_wire_name(output) for output in type(self).__annotations__
+        }
+        secrets = pulumi.ResourceOptions(
+            additional_secret_outputs=[
+                outputs[output] for output in self.secret_outputs
+            ]
+        )
         super().__init__(
             self.token,
             name,
             # Pulumi resolves only the outputs that are declared among the inputs.
-            {**make_inputs(args, self.secret_inputs), **dict.fromkeys(outputs.values())},
+            {
+                **make_inputs(args, self.secret_inputs),
+                **dict.fromkeys(outputs.values()),
+            },
             pulumi.ResourceOptions.merge(opts, secrets),
         )
         for output, wire_name in outputs.items():
@@ -62,6 +74,8 @@ class Provider(pulumi.ProviderResource):
     token: ClassVar[str]
     secret_inputs: ClassVar[Sequence[str]] = ()
 
-    def __init__(self, name: str, args: Mapping[str, Any], opts: pulumi.ResourceOptions | None) -> None:
+    def __init__(
+        self, name: str, args: Mapping[str, Any], opts: pulumi.ResourceOptions | None
+    ) -> None:
         plugins.provide()
         super().__init__(self.token, name, make_inputs(args, self.secret_inputs), opts)

@@ -34,29 +34,45 @@ class ArmTemplateArgs(TypedDict):
 class ArmTemplate(pulumi.ComponentResource):
     """A deployment stack in a resource group of its own.
 
-    The deployment stack deletes what a newer template no longer contains. When it is destroyed, azure-native cannot
-    tell Azure to delete the resources (`unmanageAction` is a query parameter of the request), so they go with the
-    group. Resources that the template creates outside of the group stay.
+    The deployment stack deletes what a newer template no longer contains. When it is
+    destroyed, azure-native cannot tell Azure to delete the resources (`unmanageAction`
+    is a query parameter of the request), so they go with the group. Resources that the
+    template creates outside of the group stay.
     """
 
     outputs: pulumi.Output[dict[str, Any]]
     """The template's outputs, by name."""
 
-    def __init__(self, name: str, args: ArmTemplateArgs, opts: pulumi.ResourceOptions | None = None) -> None:
+    def __init__(
+        self,
+        name: str,
+        args: ArmTemplateArgs,
+        opts: pulumi.ResourceOptions | None = None,
+    ) -> None:
         with inputs.Checks(f"ArmTemplate '{name}'") as checks:
             checks.check(ArmTemplateArgs, args)
             checks.require("name", name, validators.host_name()(name))
-            template, parameters = read_template(args["file"]), args.get("parameters", {})
-            checks.require("file", args["file"], None if template else "the path of an ARM template in JSON")
+            template = read_template(args["file"])
+            parameters = args.get("parameters", {})
+            checks.require(
+                "file",
+                args["file"],
+                None if template else "the path of an ARM template in JSON",
+            )
             checks.refuse(list_conflicts(template, parameters))
-        super().__init__("azure-swarm:components:ArmTemplate", name, {"file": args["file"]}, opts)
-        protect, given_name = args.get("protect", False), args.get("group_name")
+        super().__init__(
+            "azure-swarm:components:ArmTemplate", name, {"file": args["file"]}, opts
+        )
+        protect = args.get("protect", False)
+        given_name = args.get("group_name")
         group = azure_resources.ResourceGroup(
             f"{name}-group",
             resource_group_name=given_name or names.make_group_name(name),
             location=args["network"].place.location,
             opts=resources.make_options(
-                self, protect=protect, ignore_changes=() if given_name else ["resourceGroupName"]
+                self,
+                protect=protect,
+                ignore_changes=() if given_name else ["resourceGroupName"],
             ),
         )
         deployment = azure_resources.DeploymentStackAtResourceGroup(
@@ -65,7 +81,11 @@ class ArmTemplate(pulumi.ComponentResource):
             deployment_stack_name=name,
             template=template,
             parameters={key: {"value": value} for key, value in parameters.items()},
-            action_on_unmanage={"resources": "delete", "resource_groups": "detach", "management_groups": "detach"},
+            action_on_unmanage={
+                "resources": "delete",
+                "resource_groups": "detach",
+                "management_groups": "detach",
+            },
             # Denials would apply to Pulumi, too, which deletes the group.
             deny_settings={"mode": "none"},
             opts=resources.make_options(self, group, protect=protect),
@@ -80,15 +100,21 @@ def read_template(file: str) -> dict[str, Any]:
         template = json.loads(user_files.read(pathlib.Path(file), _LARGEST_TEMPLATE))
     except (OSError, ValueError):
         return {}
-    valid = isinstance(template, dict) and "deploymentTemplate.json" in str(template.get("$schema"))
+    valid = isinstance(template, dict) and "deploymentTemplate.json" in str(
+        template.get("$schema")
+    )
     return template if valid else {}
 
 
-def list_conflicts(template: Mapping[str, Any], parameters: Mapping[str, Any]) -> Iterator[inputs.Conflict]:
+def list_conflicts(
+    template: Mapping[str, Any], parameters: Mapping[str, Any]
+) -> Iterator[inputs.Conflict]:
     """List unknown parameters, and missing ones that have no default."""
     declared: Mapping[str, Mapping[str, Any]] = template.get("parameters") or {}
     for key in sorted(set(parameters) - set(declared)):
-        yield inputs.Conflict("every parameter", f"one of {', '.join(sorted(declared)) or 'none'}", key)
+        yield inputs.Conflict(
+            "every parameter", f"one of {', '.join(sorted(declared)) or 'none'}", key
+        )
     for key in sorted(set(declared) - set(parameters)):
         if "defaultValue" not in declared[key]:
             yield inputs.Conflict(f"parameter {key}", "given", None)

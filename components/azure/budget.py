@@ -11,8 +11,10 @@ import pulumi_azure_native.consumption as consumption
 from azure_swarm.components import inputs, validators
 from azure_swarm.components.azure import resources
 
-# Azure writes when the actual or the forecast costs of the month exceed these percentages of the amount.
-_SPENT_PERCENT, _FORECAST_PERCENT = 80, 100
+# Azure writes when the actual or the forecast costs of the month exceed these
+# percentages of the amount.
+_SPENT_PERCENT = 80
+_FORECAST_PERCENT = 100
 _LARGEST_AMOUNT = 10_000_000
 _MOST_CONTACTS = 50
 
@@ -34,7 +36,9 @@ class BudgetOptions(inputs.Options):
         """List a budget without e-mail addresses, which Azure refuses."""
         if self.monthly_budget and not self.budget_contacts:
             expected = "at least one e-mail address if monthlyBudget is not 0"
-            yield inputs.Conflict("budget_contacts", expected, list(self.budget_contacts))
+            yield inputs.Conflict(
+                "budget_contacts", expected, list(self.budget_contacts)
+            )
 
 
 def _first_day(date: datetime.date) -> str | None:
@@ -55,10 +59,18 @@ class BudgetArgs(TypedDict):
 class Budget(pulumi.ComponentResource):
     """The budget, with one notification when 80% is spent and one when the forecast exceeds it."""
 
-    def __init__(self, name: str, args: BudgetArgs, opts: pulumi.ResourceOptions | None = None) -> None:
+    def __init__(
+        self, name: str, args: BudgetArgs, opts: pulumi.ResourceOptions | None = None
+    ) -> None:
         inputs.check(f"Budget '{name}'", BudgetArgs, args)
-        budget, group = args["budget_options"], args["network"].place.group
-        super().__init__("azure-swarm:components:Budget", name, {"monthlyAmount": budget.monthly_budget}, opts)
+        budget = args["budget_options"]
+        group = args["network"].place.group
+        super().__init__(
+            "azure-swarm:components:Budget",
+            name,
+            {"monthlyAmount": budget.monthly_budget},
+            opts,
+        )
         contacts = list(budget.budget_contacts)
         consumption.Budget(
             name,
@@ -70,11 +82,16 @@ class Budget(pulumi.ComponentResource):
             time_period={"start_date": f"{args['start'].isoformat()}T00:00:00Z"},
             notifications={
                 "spent": _make_notification("Actual", _SPENT_PERCENT, contacts),
-                "forecast": _make_notification("Forecasted", _FORECAST_PERCENT, contacts),
+                "forecast": _make_notification(
+                    "Forecasted", _FORECAST_PERCENT, contacts
+                ),
             },
             # Azure cannot change the start date, and the program computes a new one each month.
             opts=pulumi.ResourceOptions.merge(
-                resources.make_options(self), pulumi.ResourceOptions(depends_on=[group], ignore_changes=["timePeriod"])
+                resources.make_options(self),
+                pulumi.ResourceOptions(
+                    depends_on=[group], ignore_changes=["timePeriod"]
+                ),
             ),
         )
         self.register_outputs({})

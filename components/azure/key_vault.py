@@ -23,8 +23,11 @@ class VaultOptions(inputs.Options):
     secret_expiry: Annotated[str, validators.day] = ""
     """The day by which the secrets are to be renewed, such as 2027-11-30; there is no vault if empty."""
     key_vault_name: Annotated[str, validators.vault_name] = ""
-    """The name, unique in all of Azure. If empty, it is derived from the subscription, the stack and its SSH authority
-    when the vault is created, and an existing vault keeps its name."""
+    """The name, unique in all of Azure.
+
+    If empty, it is derived from the subscription, the stack and its SSH authority when
+    the vault is created, and an existing vault keeps its name.
+    """
 
 
 @dataclasses.dataclass(frozen=True, kw_only=True)
@@ -40,7 +43,10 @@ class VaultSecret(inputs.Options):
 def list_conflicts(operator_networks: Sequence[str]) -> Iterator[inputs.Conflict]:
     """List a conflict if nobody could read a key vault."""
     if not validators.list_public_networks(operator_networks):
-        expected = "a list with a public network, since the key vault's firewall accepts no private ones"
+        expected = (
+            "a list with a public network, since the key vault's firewall accepts no "
+            "private ones"
+        )
         yield inputs.Conflict("operator_networks", expected, list(operator_networks))
 
 
@@ -52,7 +58,10 @@ class KeyVaultArgs(TypedDict):
     vault_options: VaultOptions
     """Name and expiry; the expiry is required."""
     operator_networks: Sequence[Annotated[str, validators.operator_network]]
-    """The networks that may read secrets. At least one must be public: the vault's firewall accepts no private ones."""
+    """The networks that may read secrets.
+
+    At least one must be public: the vault's firewall accepts no private ones.
+    """
     secrets: Mapping[str, VaultSecret]
     """The secrets by name."""
     protect: NotRequired[bool]
@@ -60,27 +69,37 @@ class KeyVaultArgs(TypedDict):
 
 
 class KeyVault(pulumi.ComponentResource):
-    """A vault with role-based access that only the operators' networks reach. Deleted secrets cannot be purged."""
+    """A vault with role-based access that only the operators' networks reach.
+
+    Deleted secrets cannot be purged.
+    """
 
     resource_id: pulumi.Output[str]
     """The vault's id on Azure."""
 
-    def __init__(self, name: str, args: KeyVaultArgs, opts: pulumi.ResourceOptions | None = None) -> None:
+    def __init__(
+        self, name: str, args: KeyVaultArgs, opts: pulumi.ResourceOptions | None = None
+    ) -> None:
         with inputs.Checks(f"KeyVault '{name}'") as checks:
             checks.check(KeyVaultArgs, args)
             expiry = args["vault_options"].secret_expiry
-            checks.require("secret_expiry", "", None if expiry else "a day such as '2027-11-30'")
+            checks.require(
+                "secret_expiry", "", None if expiry else "a day such as '2027-11-30'"
+            )
             for key in args["secrets"]:
                 checks.require("secrets", key, validators.secret_name(key))
             checks.refuse(list_conflicts(args["operator_networks"]))
         if expiry <= datetime.datetime.now(datetime.UTC).date().isoformat():
             # No error, or nothing could be deployed from that day on.
-            pulumi.warn(f"KeyVault '{name}': the secrets expired on {expiry}. Renew them, then set a later day.")
+            pulumi.warn(
+                f"KeyVault '{name}': the secrets expired on {expiry}. Renew them, "
+                "then set a later day."
+            )
         super().__init__("azure-swarm:components:KeyVault", name, {}, opts)
         vault = self._create_vault(name, args)
         self.resource_id = vault.id
-        # A secret goes with its vault: Azure's resource manager creates it, but only a client with rights in the vault,
-        # and inside its firewall, could delete it.
+        # A secret goes with its vault: Azure's resource manager creates it, but only a
+        # client with rights in the vault, and inside its firewall, could delete it.
         opts = resources.make_options(self)
         opts.retain_on_delete = True
         expiry_time = datetime.datetime.fromisoformat(f"{expiry}T00:00:00+00:00")
@@ -93,22 +112,31 @@ class KeyVault(pulumi.ComponentResource):
                 properties={
                     "value": pulumi.Output.secret(secret.value),
                     "content_type": secret.content_type,
-                    "attributes": {"enabled": True, "expires": int(expiry_time.timestamp())},
+                    "attributes": {
+                        "enabled": True,
+                        "expires": int(expiry_time.timestamp()),
+                    },
                 },
                 opts=opts,
             )
         self.register_outputs({"vaultName": vault.name})
 
     def _create_vault(self, name: str, args: KeyVaultArgs) -> "keyvault.Vault":
-        place, given_name = args["network"].place, args["vault_options"].key_vault_name
-        client = authorization.get_client_config_output(opts=pulumi.InvokeOutputOptions(parent=self))
+        place = args["network"].place
+        given_name = args["vault_options"].key_vault_name
+        client = authorization.get_client_config_output(
+            opts=pulumi.InvokeOutputOptions(parent=self)
+        )
         fresh_name = names.make_fresh_name(name, place.authority.ca_public_key)
         public_networks = validators.list_public_networks(args["operator_networks"])
         return keyvault.Vault(
             name,
             resource_group_name=place.group_name,
             location=place.location,
-            vault_name=given_name or names.make_global_name("kv", fresh_name, place.group, names.VAULT_READABLE),
+            vault_name=given_name
+            or names.make_global_name(
+                "kv", fresh_name, place.group, names.VAULT_READABLE
+            ),
             properties={
                 "sku": {"family": "A", "name": "standard"},
                 "tenant_id": client.tenant_id,

@@ -59,15 +59,24 @@ class Logs(pulumi.ComponentResource):
     settings: list["monitor.DiagnosticSetting"]
     """Azure cannot delete these while their source is locked: pass them to `lock.create_lock`."""
 
-    def __init__(self, name: str, args: LogsArgs, opts: pulumi.ResourceOptions | None = None) -> None:
+    def __init__(
+        self, name: str, args: LogsArgs, opts: pulumi.ResourceOptions | None = None
+    ) -> None:
         inputs.check(f"Logs '{name}'", LogsArgs, args)
-        super().__init__("azure-swarm:components:Logs", name, {"retentionDays": args["retention_days"]}, opts)
+        super().__init__(
+            "azure-swarm:components:Logs",
+            name,
+            {"retentionDays": args["retention_days"]},
+            opts,
+        )
         place = args["network"].place
         workspace = operationalinsights.Workspace(
             f"{name}-workspace",
             resource_group_name=place.group_name,
             location=place.location,
-            workspace_name=names.make_fresh_name(f"{name}-workspace", place.authority.ca_public_key),
+            workspace_name=names.make_fresh_name(
+                f"{name}-workspace", place.authority.ca_public_key
+            ),
             sku={"name": "PerGB2018"},
             retention_in_days=args["retention_days"],
             workspace_capping={"daily_quota_gb": args.get("daily_gb", 1)},
@@ -75,7 +84,10 @@ class Logs(pulumi.ComponentResource):
             features={"disable_local_auth": True},
             opts=resources.make_options(self, ignore_changes=["workspaceName"]),
         )
-        self.settings = [self._create_setting(key, source, workspace) for key, source in args["sources"].items()]
+        self.settings = [
+            self._create_setting(key, source, workspace)
+            for key, source in args["sources"].items()
+        ]
         self.register_outputs({})
 
     def _create_setting(
@@ -86,8 +98,13 @@ class Logs(pulumi.ComponentResource):
             name=f"{key}-diagnostics",
             resource_uri=source.resource_id,
             workspace_id=workspace.id,
-            logs=[{"category_group": "allLogs", "enabled": True}] if source.logs else None,
-            metrics=[{"category": "AllMetrics", "enabled": True}] if source.metrics else None,
-            # Never `deleted_with`: Azure keeps the setting of a deleted resource for the next one of that name.
+            logs=[{"category_group": "allLogs", "enabled": True}]
+            if source.logs
+            else None,
+            metrics=[{"category": "AllMetrics", "enabled": True}]
+            if source.metrics
+            else None,
+            # Never `deleted_with`: Azure keeps the setting of a deleted resource for
+            # the next one of that name.
             opts=resources.make_options(self),
         )

@@ -1,7 +1,7 @@
 """What components share that declare Azure resources.
 
-azure-native loads a module when it is first used. Optional components quote its types in annotations, so that an
-environment without them starts sooner.
+azure-native loads a module when it is first used. Optional components quote its types
+in annotations, so that an environment without them starts sooner.
 """
 
 import dataclasses
@@ -64,13 +64,15 @@ def make_options(
 ) -> pulumi.ResourceOptions:
     """Return the options of an Azure resource.
 
-    `deleted_with` is for what cannot be deleted by itself: Pulumi forgets it even if Azure then refuses to delete the
-    other resource. It does not apply to a protected resource, whose protection it would bypass.
+    `deleted_with` is for what cannot be deleted by itself: Pulumi forgets it even if
+    Azure then refuses to delete the other resource. It does not apply to a protected
+    resource, whose protection it would bypass.
 
     Without `protect`, a resource is protected if its parent is, as everywhere in Pulumi.
 
-    A replacement is created before the old resource is deleted. By default azure-native deletes first if the program
-    chose the name, and a registry with a new name would lose all images.
+    A replacement is created before the old resource is deleted. By default azure-native
+    deletes first if the program chose the name, and a registry with a new name would
+    lose all images.
     """
     protected = bool(protect or parent._protect)
     return pulumi.ResourceOptions(
@@ -87,7 +89,8 @@ def create_public_address(
 ) -> azure_network.PublicIPAddress:
     """Create a Standard address, the only kind that load balancers, NAT gateways and Bastion accept.
 
-    Later changes of its zones are ignored: Azure refuses them, and clients would not know a new address.
+    Later changes of its zones are ignored: Azure refuses them, and clients would not
+    know a new address.
     """
     return azure_network.PublicIPAddress(
         name,
@@ -97,5 +100,7 @@ def create_public_address(
         sku={"name": "Standard"},
         public_ip_allocation_method="Static",
         zones=list(zones) or None,
-        opts=pulumi.ResourceOptions.merge(opts, pulumi.ResourceOptions(ignore_changes=["zones"])),
+        opts=pulumi.ResourceOptions.merge(
+            opts, pulumi.ResourceOptions(ignore_changes=["zones"])
+        ),
     )

@@ -13,20 +13,32 @@ from azure_swarm.boot import host_names
 from azure_swarm.components.azure import resources
 
 
-def warn_of_refusals(place: resources.Place, declared: Sequence[pulumi.Resource]) -> None:
+def warn_of_refusals(
+    place: resources.Place, declared: Sequence[pulumi.Resource]
+) -> None:
     """Print why Azure will refuse to create some of the declared machines, as far as its CLI knows.
 
     The answer arrives while Pulumi previews the resources. If no machine is new, nobody is asked.
     """
     # The CLI knows no other place.
     if pulumi.runtime.is_dry_run() and resources.runs_on_azure():
-        machines = [resource for resource in declared if isinstance(resource, compute.VirtualMachine)]
+        machines = [
+            resource
+            for resource in declared
+            if isinstance(resource, compute.VirtualMachine)
+        ]
         # Pulumi waits for every output.
-        _: pulumi.Output[None] = pulumi.Output.from_input(_warn_of_refusals(place, machines))
+        _: pulumi.Output[None] = pulumi.Output.from_input(
+            _warn_of_refusals(place, machines)
+        )
 
 
-async def _warn_of_refusals(place: resources.Place, machines: Sequence[compute.VirtualMachine]) -> None:
-    subscription = azure_native.config.subscription_id or os.environ.get("ARM_SUBSCRIPTION_ID", "")
+async def _warn_of_refusals(
+    place: resources.Place, machines: Sequence[compute.VirtualMachine]
+) -> None:
+    subscription = azure_native.config.subscription_id or os.environ.get(
+        "ARM_SUBSCRIPTION_ID", ""
+    )
     answer: asyncio.Task[offers.Offers | None] | None = None
     # If the group is new, all machines are, and Pulumi previews it first.
     for resource in (place.group, *machines):
@@ -38,7 +50,10 @@ async def _warn_of_refusals(place: resources.Place, machines: Sequence[compute.V
     new = []
     for machine in machines:
         # A preview does not know the size either if the provider of the machine is new.
-        if not await machine.id.is_known() and await machine.hardware_profile.is_known():
+        if (
+            not await machine.id.is_known()
+            and await machine.hardware_profile.is_known()
+        ):
             new.append(await _describe(machine))
     for problem in found.list_problems(new):
         pulumi.warn(problem)

@@ -18,7 +18,8 @@ from azure_swarm.providers.swarm import sdk
 # Not every region has three.
 _FAULT_DOMAINS = 2
 _UPDATE_DOMAINS = 5
-# The sandbox sets it: whatever their sizes say, its hosts have the processor of the machine that it is on.
+# The sandbox sets it: whatever their sizes say, its hosts have the processor of the
+# machine that it is on.
 _PLATFORM = "AZURE_SWARM_PLATFORM"
 
 
@@ -28,7 +29,10 @@ class AvailabilitySetArgs(TypedDict):
     network: resources.Network
     """The network of its hosts."""
     fault_domains: NotRequired[Annotated[int, validators.between(1, 3)]]
-    """The number of racks, from 1 to 3; default 2, since some regions have no more. A change replaces set and hosts."""
+    """The number of racks, from 1 to 3; default 2, since some regions have no more.
+
+    A change replaces set and hosts.
+    """
 
 
 class AvailabilitySet(pulumi.ComponentResource):
@@ -39,12 +43,22 @@ class AvailabilitySet(pulumi.ComponentResource):
     id: pulumi.Output[str]
     """The set's id on Azure."""
 
-    def __init__(self, name: str, args: AvailabilitySetArgs, opts: pulumi.ResourceOptions | None = None) -> None:
+    def __init__(
+        self,
+        name: str,
+        args: AvailabilitySetArgs,
+        opts: pulumi.ResourceOptions | None = None,
+    ) -> None:
         with inputs.Checks(f"AvailabilitySet '{name}'") as checks:
             checks.check(AvailabilitySetArgs, args)
             checks.require("name", name, validators.host_name()(name))
         fault_domains = args.get("fault_domains", _FAULT_DOMAINS)
-        super().__init__("azure-swarm:components:AvailabilitySet", name, {"faultDomains": fault_domains}, opts)
+        super().__init__(
+            "azure-swarm:components:AvailabilitySet",
+            name,
+            {"faultDomains": fault_domains},
+            opts,
+        )
         place = args["network"].place
         # Azure cannot change the number while the set has members, so it is part of the name.
         self.set_name = f"{name}-{fault_domains}"
@@ -85,12 +99,18 @@ class ContainerHostArgs(TypedDict):
     zone: NotRequired[Annotated[str, validators.zone]]
     """The availability zone; default none."""
     availability_set: NotRequired[AvailabilitySet]
-    """The set that keeps it apart from other hosts; default none. Azure accepts a zone or a set, not both."""
+    """The set that keeps it apart from other hosts; default none.
+
+    Azure accepts a zone or a set, not both.
+    """
     ingress: NotRequired[LoadBalancer]
     """The ingress that sends it connections; default none."""
     standby: NotRequired[bool]
-    """Whether the ingress sends it no connections; default no. A host that has received some before goes on until it is
-    replaced, because the hosts that take over may still have to boot."""
+    """Whether the ingress sends it no connections; default no.
+
+    A host that has received some before goes on until it is replaced, because the hosts
+    that take over may still have to boot.
+    """
     protect: NotRequired[bool]
     """Whether the machine, and with it the volumes on its disk, is protected from deletion; default no."""
 
@@ -117,8 +137,14 @@ class ContainerHost(pulumi.ComponentResource):
     resource_id: pulumi.Output[str]
     """The machine's id on Azure."""
 
-    def __init__(self, name: str, args: ContainerHostArgs, opts: pulumi.ResourceOptions | None = None) -> None:
-        size, host_options = args.get("size", plans.SIZE), args.get("host_options", options.HostOptions())
+    def __init__(
+        self,
+        name: str,
+        args: ContainerHostArgs,
+        opts: pulumi.ResourceOptions | None = None,
+    ) -> None:
+        size = args.get("size", plans.SIZE)
+        host_options = args.get("host_options", options.HostOptions())
         _check(name, args, size, host_options)
         image = images.get_image(host_options.host_image)
         software = boot.Software(
@@ -138,7 +164,9 @@ class ContainerHost(pulumi.ComponentResource):
             image=image,
             disk_gib=host_options.host_disk_gib,
             host_options=host_options,
-            user_data=boot.container_host_facts(ssh.ADMIN_USER, software, image.user_data),
+            user_data=boot.container_host_facts(
+                ssh.ADMIN_USER, software, image.user_data
+            ),
             zone=args.get("zone", ""),
             availability_set=availability_set.set_name if availability_set else "",
         )
@@ -146,7 +174,9 @@ class ContainerHost(pulumi.ComponentResource):
             self,
             place,
             spec,
-            lambda keys: boot.make_container_host(keys, ssh.ADMIN_USER, software, image.user_data),
+            lambda keys: boot.make_container_host(
+                keys, ssh.ADMIN_USER, software, image.user_data
+            ),
             backend_pool_ids=None if pool_ids and args.get("standby") else pool_ids,
             availability_set_id=availability_set.id if availability_set else None,
             identity_id=args.get("identity_id"),
@@ -156,8 +186,11 @@ class ContainerHost(pulumi.ComponentResource):
         # Set after super().__init__(), which sets an attribute for each fact, and so for the zone.
         self.zone = spec.zone
         self.docker_version = host_options.docker_version
-        self.platform = os.environ.get(_PLATFORM) or images.find_platform(size, host_options.host_image)
-        self._software, self._is_flatcar = software, image.is_flatcar
+        self.platform = os.environ.get(_PLATFORM) or images.find_platform(
+            size, host_options.host_image
+        )
+        self._software = software
+        self._is_flatcar = image.is_flatcar
         self.private_ip = interface.ip_configurations.apply(
             lambda configurations: str(configurations[0].private_ip_address)
         )
@@ -165,10 +198,15 @@ class ContainerHost(pulumi.ComponentResource):
         self.machine = [virtual_machine]
         self.resource_id = virtual_machine.id
         self.deleted_with = place.group
-        self.register_outputs({"hostName": self.host_name, "privateIp": self.private_ip})
+        self.register_outputs(
+            {"hostName": self.host_name, "privateIp": self.private_ip}
+        )
 
     def maintain(self, opts: pulumi.ResourceOptions) -> sdk.HostSoftware:
-        """Bring the host's files up to date whenever they change. The options have the provider that reaches it."""
+        """Bring the host's files up to date whenever they change.
+
+        The options have the provider that reaches it.
+        """
         args: sdk.HostSoftwareArgs = {
             "host": self.host_name,
             "version": upkeep.hash_script(self._software, flatcar=self._is_flatcar),
@@ -179,14 +217,22 @@ class ContainerHost(pulumi.ComponentResource):
             "metadata_for_containers": self._software.metadata_for_containers,
         }
         # An older release, which does not know the type, forgets it without a request.
-        opts = pulumi.ResourceOptions.merge(opts, pulumi.ResourceOptions(retain_on_delete=True))
+        opts = pulumi.ResourceOptions.merge(
+            opts, pulumi.ResourceOptions(retain_on_delete=True)
+        )
         return sdk.HostSoftware(f"{self.host_name}-software", args, opts)
 
 
-def _check(name: str, args: ContainerHostArgs, size: str, host_options: options.HostOptions) -> None:
+def _check(
+    name: str, args: ContainerHostArgs, size: str, host_options: options.HostOptions
+) -> None:
     with inputs.Checks(f"ContainerHost '{name}'") as checks:
         checks.check(ContainerHostArgs, args)
         checks.require("name", name, validators.host_name()(name))
         checks.require("size", size, host_options.check_size(size))
         if "availability_set" in args and args.get("zone"):
-            checks.require("availability_set", args["availability_set"], "absent if there is a zone")
+            checks.require(
+                "availability_set",
+                args["availability_set"],
+                "absent if there is a zone",
+            )

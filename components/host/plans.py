@@ -1,4 +1,7 @@
-"""The plan of a cluster's hosts, before any of them exists. A setting, a file or an autoscaler can make one."""
+"""The plan of a cluster's hosts, before any of them exists.
+
+A setting, a file or an autoscaler can make one.
+"""
 
 import dataclasses
 from collections.abc import Mapping, Sequence
@@ -27,11 +30,18 @@ class HostPlan(inputs.Options):
     """True if it runs no tasks."""
 
 
-def make_plan(managers: int = 1, workers: int = 0, *, size: str = SIZE, zones: Sequence[str] = ()) -> list[HostPlan]:
+def make_plan(
+    managers: int = 1, workers: int = 0, *, size: str = SIZE, zones: Sequence[str] = ()
+) -> list[HostPlan]:
     """Return hosts named manager-0, worker-0 and so on, managers first, spread over the zones."""
     return [
         # The zone depends only on the index, so that a new host does not move the others.
-        HostPlan(f"{role}-{index}", role, size, zone=zones[index % len(zones)] if zones else "")
+        HostPlan(
+            f"{role}-{index}",
+            role,
+            size,
+            zone=zones[index % len(zones)] if zones else "",
+        )
         for role, count in zip(ROLES, (managers, workers), strict=True)
         for index in range(count)
     ]
@@ -46,4 +56,6 @@ def list_idle_entries(hosts: Sequence[HostPlan]) -> list[str]:
     """List the hosts that receive connections if all of them are drained: then nobody answers."""
     role = find_balanced_role(hosts)
     entries = [host for host in hosts if host.role == role]
-    return [host.name for host in entries] if all(host.drained for host in entries) else []
+    return (
+        [host.name for host in entries] if all(host.drained for host in entries) else []
+    )

@@ -1,4 +1,6 @@
-"""The hosts that the stack has. A host keeps its name, and so its machine, while that is as planned.
+"""The hosts that the stack has.
+
+A host keeps its name, and so its machine, while that is as planned.
 
 What a host boots with differs between releases. Running hosts get it in place (`HostSoftware`).
 """
@@ -15,7 +17,9 @@ from azure_swarm.boot import host_names
 _RESOURCES = "_present"
 """The attribute that the program's stack has with the resources of the last update."""
 _DISK = "azure-native:compute:Disk"
-_MACHINE, _READY, _SOFTWARE = "azure-native:compute:VirtualMachine", "swarm:index:HostReady", "swarm:index:HostSoftware"
+_MACHINE = "azure-native:compute:VirtualMachine"
+_READY = "swarm:index:HostReady"
+_SOFTWARE = "swarm:index:HostSoftware"
 
 
 @dataclasses.dataclass(frozen=True)
@@ -36,18 +40,27 @@ def list_hosts(name: str) -> Iterator[Host]:
     """List the hosts with a logical name: more than one if a replacement was interrupted."""
     resources = _read_resources()
     ready, software = (
-        {state["host"]: state for kind, state in resources if kind == wanted} for wanted in (_READY, _SOFTWARE)
+        {state["host"]: state for kind, state in resources if kind == wanted}
+        for wanted in (_READY, _SOFTWARE)
     )
     for kind, machine in resources:
         host = machine.get("name", "")
-        if kind == _MACHINE and host in ready and host_names.strip_generation(host) == name:
+        if (
+            kind == _MACHINE
+            and host in ready
+            and host_names.strip_generation(host) == name
+        ):
             version = int(software.get(host, {}).get("bootVersion", 0))
             yield Host(host, machine, ready[host].get("dockerVersion", ""), version)
 
 
 def find_disk_gib(name: str) -> int:
     """Return the size of a managed disk; 0 if there is none."""
-    sizes = [disk["diskSizeGB"] for kind, disk in _read_resources() if kind == _DISK and disk.get("name") == name]
+    sizes = [
+        disk["diskSizeGB"]
+        for kind, disk in _read_resources()
+        if kind == _DISK and disk.get("name") == name
+    ]
     return int(max(sizes, default=0))
 
 
@@ -57,8 +70,14 @@ def _read_resources() -> list[tuple[str, Mapping[str, Any]]]:
     if root is None or not plugins.is_run_by_pulumi():
         return []
     if _RESOURCES not in vars(root):
-        stack = f"{pulumi.get_organization()}/{pulumi.get_project()}/{pulumi.get_stack()}"
-        answer = pulumi.runtime.invoke("pulumi:pulumi:readStackResourceOutputs", {"stackName": stack}).value
-        vars(root)[_RESOURCES] = [(state["type"], state["outputs"]) for state in answer["outputs"].values()]
+        stack = (
+            f"{pulumi.get_organization()}/{pulumi.get_project()}/{pulumi.get_stack()}"
+        )
+        answer = pulumi.runtime.invoke(
+            "pulumi:pulumi:readStackResourceOutputs", {"stackName": stack}
+        ).value
+        vars(root)[_RESOURCES] = [
+            (state["type"], state["outputs"]) for state in answer["outputs"].values()
+        ]
     resources: list[tuple[str, Mapping[str, Any]]] = vars(root)[_RESOURCES]
     return resources

@@ -12,7 +12,8 @@ from azure_swarm.components.network import security_rules
 
 # Azure knows Bastion's subnet by this name.
 _SUBNET = "AzureBastionSubnet"
-# In a checkout any Python 3 can run it, in the project's folder; otherwise that of the virtual environment.
+# In a checkout any Python 3 can run it, in the project's folder; otherwise that of the
+# virtual environment.
 _PROXY = "python3 -m azure_swarm.components.network.bastion_proxy"
 
 
@@ -39,7 +40,9 @@ class Bastion(pulumi.ComponentResource):
     resource_id: pulumi.Output[str]
     """The Bastion's id on Azure."""
 
-    def __init__(self, name: str, args: BastionArgs, opts: pulumi.ResourceOptions | None = None) -> None:
+    def __init__(
+        self, name: str, args: BastionArgs, opts: pulumi.ResourceOptions | None = None
+    ) -> None:
         inputs.check(f"Bastion '{name}'", BastionArgs, args)
         super().__init__("azure-swarm:components:Bastion", name, {}, opts)
         place = args["place"]
@@ -55,13 +58,21 @@ class Bastion(pulumi.ComponentResource):
             sku={"name": "Standard"},
             enable_tunneling=True,
             ip_configurations=[
-                {"name": "bastion", "subnet": {"id": subnet.id}, "public_ip_address": {"id": address.id}}
+                {
+                    "name": "bastion",
+                    "subnet": {"id": subnet.id},
+                    "public_ip_address": {"id": address.id},
+                }
             ],
             opts=self._options,
         )
         self.resource_id = bastion.id
-        group_id = bastion.id.apply(lambda resource_id: str(resource_id).partition("/providers/")[0])
-        self.proxy_command = pulumi.Output.concat(_PROXY, " ", name, " ", group_id, " %h %p")
+        group_id = bastion.id.apply(
+            lambda resource_id: str(resource_id).partition("/providers/")[0]
+        )
+        self.proxy_command = pulumi.Output.concat(
+            _PROXY, " ", name, " ", group_id, " %h %p"
+        )
         self.register_outputs({})
 
     def _create_subnet(self, name: str, args: BastionArgs) -> azure_network.Subnet:
@@ -82,5 +93,7 @@ class Bastion(pulumi.ComponentResource):
             address_prefix=validators.find_bastion_subnet(args["address_space"]),
             network_security_group={"id": security_group.id},
             default_outbound_access=False,
-            opts=pulumi.ResourceOptions.merge(self._options, pulumi.ResourceOptions(depends_on=[args["host_subnet"]])),
+            opts=pulumi.ResourceOptions.merge(
+                self._options, pulumi.ResourceOptions(depends_on=[args["host_subnet"]])
+            ),
         )

@@ -2,9 +2,10 @@
 
 python3 -m azure_swarm.components.network.bastion_proxy BASTION GROUP-ID HOST PORT
 
-This is a ProxyCommand for ssh: it forwards stdin and stdout. It needs Azure's CLI, logged in and with the extension
-`bastion`. The CLI opens a tunnel on a local port until this process ends. Other users of this machine can connect to
-that port, but the host's SSH server still requires the operator's key.
+This is a ProxyCommand for ssh: it forwards stdin and stdout. It needs Azure's CLI,
+logged in and with the extension `bastion`. The CLI opens a tunnel on a local port until
+this process ends. Other users of this machine can connect to that port, but the host's
+SSH server still requires the operator's key.
 """
 
 import contextlib
@@ -22,7 +23,10 @@ _CHUNK = 65_536
 
 
 def main(arguments: list[str]) -> int:
-    """Forward data until the host closes the connection. Return 1 if no tunnel opens, and 2 for wrong arguments."""
+    """Forward data until the host closes the connection.
+
+    Return 1 if no tunnel opens, and 2 for wrong arguments.
+    """
     if arguments in (["--help"], ["-h"]):
         print(__doc__.rstrip())
         return 0
@@ -33,12 +37,16 @@ def main(arguments: list[str]) -> int:
     local_port = _find_free_port()
     command = _make_command(bastion, group_id, host, port, local_port)
     # In its own process group, since az is a script that starts Python, and both must end.
-    tunnel = subprocess.Popen(command, stdin=subprocess.DEVNULL, stdout=2, start_new_session=True)
+    tunnel = subprocess.Popen(
+        command, stdin=subprocess.DEVNULL, stdout=2, start_new_session=True
+    )
     try:
         connection = _connect(tunnel, local_port)
         if connection is None:
             print(
-                f"Azure Bastion '{bastion}' opened no tunnel to '{host}': see the output of az above.", file=sys.stderr
+                f"Azure Bastion '{bastion}' opened no tunnel to '{host}': "
+                "see the output of az above.",
+                file=sys.stderr,
             )
             return 1
         _forward(connection)
@@ -47,12 +55,30 @@ def main(arguments: list[str]) -> int:
         _end(tunnel)
 
 
-def _make_command(bastion: str, group_id: str, host: str, port: str, local_port: int) -> list[str]:
+def _make_command(
+    bastion: str, group_id: str, host: str, port: str, local_port: int
+) -> list[str]:
     _, _, subscription, _, group = group_id.split("/")
     target = f"{group_id}/providers/Microsoft.Compute/virtualMachines/{host}"
-    place = ["--name", bastion, "--resource-group", group, "--subscription", subscription]
+    place = [
+        "--name",
+        bastion,
+        "--resource-group",
+        group,
+        "--subscription",
+        subscription,
+    ]
     ports = ["--resource-port", port, "--port", str(local_port)]
-    return ["az", "network", "bastion", "tunnel", *place, "--target-resource-id", target, *ports]
+    return [
+        "az",
+        "network",
+        "bastion",
+        "tunnel",
+        *place,
+        "--target-resource-id",
+        target,
+        *ports,
+    ]
 
 
 def _find_free_port() -> int:

@@ -26,12 +26,18 @@ class IngressArgs(TypedDict):
     """Arguments of an `Ingress`."""
 
     network: network.ClusterNetwork
-    """The network of its hosts. Its `open_ports`, or for a private address its `inside_ports`, must have the ports."""
+    """The network of its hosts.
+
+    Its `open_ports`, or for a private address its `inside_ports`, must have the ports.
+    """
     ports: Annotated[Sequence[int], validators.not_empty]
     """The published TCP ports. Each is forwarded to the same port of the hosts."""
     ready_paths: NotRequired[Mapping[int, Annotated[str, validators.probe_path]]]
-    """By port, the path that a service must answer with 2xx to get connections. By default an open port is enough. A
-    service that answers with 503 some time before it stops loses no connection."""
+    """By port, the path that a service must answer with 2xx to get connections.
+
+    By default an open port is enough. A service that answers with 503 some time before
+    it stops loses no connection.
+    """
     zones: NotRequired[Sequence[Annotated[str, validators.one_of("1", "2", "3")]]]
     """The zones of the public address, fixed when it is created; default none."""
     private_address: NotRequired[str]
@@ -43,7 +49,8 @@ class IngressArgs(TypedDict):
 class Ingress(pulumi.ComponentResource):
     """An address and a Standard load balancer with HTTP probes of `/ready/<port>` on every host.
 
-    It is created before the hosts: membership in its pool is a property of a host's network interface.
+    It is created before the hosts: membership in its pool is a property of a host's
+    network interface.
     """
 
     address: pulumi.Output[str]
@@ -59,16 +66,22 @@ class Ingress(pulumi.ComponentResource):
     ready_seconds: int
     """How long a host must be ready until it gets connections."""
 
-    def __init__(self, name: str, args: IngressArgs, opts: pulumi.ResourceOptions | None = None) -> None:
+    def __init__(
+        self, name: str, args: IngressArgs, opts: pulumi.ResourceOptions | None = None
+    ) -> None:
         _check(name, args)
-        ports, ready_paths = sorted(set(args["ports"])), args.get("ready_paths", {})
+        ports = sorted(set(args["ports"]))
+        ready_paths = args.get("ready_paths", {})
         super().__init__("azure-swarm:components:Ingress", name, {"ports": ports}, opts)
         place = args["network"].place
         child = resources.make_options(self)
-        private, public = args.get("private_address"), None
+        private = args.get("private_address")
+        public = None
         if private is None:
             kept = resources.make_options(self, protect=args.get("protect", False))
-            public = resources.create_public_address(f"{name}-ip", place, kept, args.get("zones", ()))
+            public = resources.create_public_address(
+                f"{name}-ip", place, kept, args.get("zones", ())
+            )
         balancer = azure_network.LoadBalancer(
             f"{name}-lb",
             resource_group_name=place.group_name,
@@ -78,14 +91,19 @@ class Ingress(pulumi.ComponentResource):
             frontend_ip_configurations=[_make_frontend(place, public, private)],
             backend_address_pools=[{"name": "hosts"}],
             probes=[_make_probe(port, ready_paths.get(port, "")) for port in ports],
-            load_balancing_rules=[_make_rule(port, "private" if private else "public") for port in ports],
+            load_balancing_rules=[
+                _make_rule(port, "private" if private else "public") for port in ports
+            ],
             opts=child,
         )
         self.drain_seconds = NOTICE_SECONDS
         self.ready_seconds = NOTICE_SECONDS
         address = private if public is None else public.ip_address
-        self.address = pulumi.Output.all(address, balancer.id).apply(lambda values: str(values[0]))
-        self.balancer_id, self.address_id = balancer.id, None if public is None else public.id
+        self.address = pulumi.Output.all(address, balancer.id).apply(
+            lambda values: str(values[0])
+        )
+        self.balancer_id = balancer.id
+        self.address_id = None if public is None else public.id
         self.pool_id = pulumi.Output.concat(balancer.id, "/backendAddressPools/hosts")
         self.register_outputs({"address": self.address})
 
@@ -114,7 +132,9 @@ def _make_probe(port: int, path: str) -> dict[str, Any]:
 
 
 def _make_frontend(
-    place: resources.Place, public: azure_network.PublicIPAddress | None, private: str | None
+    place: resources.Place,
+    public: azure_network.PublicIPAddress | None,
+    private: str | None,
 ) -> dict[str, Any]:
     if public is not None:
         return {"name": "public", "public_ip_address": {"id": public.id}}
@@ -128,10 +148,13 @@ def _make_rule(port: int, frontend: str) -> dict[str, Any]:
         "protocol": "Tcp",
         "frontend_port": port,
         "backend_port": port,
-        "frontend_ip_configuration": {"id": f"$self/frontendIPConfigurations/{frontend}"},
+        "frontend_ip_configuration": {
+            "id": f"$self/frontendIPConfigurations/{frontend}"
+        },
         "backend_address_pool": {"id": "$self/backendAddressPools/hosts"},
         "probe": {"id": f"$self/probes/ready-{port}"},
-        # Hosts reach the internet through the NAT gateway. Idle connections end with a reset, which clients notice.
+        # Hosts reach the internet through the NAT gateway. Idle connections end with a
+        # reset, which clients notice.
         "disable_outbound_snat": True,
         "enable_tcp_reset": True,
         "idle_timeout_in_minutes": 4,

@@ -1,4 +1,7 @@
-"""The only machine with a public address. It accepts SSH from the operators' networks, and nothing else."""
+"""The only machine with a public address.
+
+It accepts SSH from the operators' networks, and nothing else.
+"""
 
 from typing import Annotated, NotRequired, TypedDict
 
@@ -21,7 +24,10 @@ class JumpHostArgs(TypedDict):
     size: Annotated[str, validators.size]
     """The VM size."""
     host_options: NotRequired[options.HostOptions]
-    """The hosts' options; their type of disk, encryption and upgrades apply here, too. The image is always Debian."""
+    """The hosts' options; their type of disk, encryption and upgrades apply here, too.
+
+    The image is always Debian.
+    """
 
 
 class JumpHost(pulumi.ComponentResource):
@@ -32,14 +38,26 @@ class JumpHost(pulumi.ComponentResource):
     address: pulumi.Output[str]
     """The public address."""
 
-    def __init__(self, name: str, args: JumpHostArgs, opts: pulumi.ResourceOptions | None = None) -> None:
+    def __init__(
+        self, name: str, args: JumpHostArgs, opts: pulumi.ResourceOptions | None = None
+    ) -> None:
         host_options = args.get("host_options", options.HostOptions())
         with inputs.Checks(f"JumpHost '{name}'") as checks:
             checks.check(JumpHostArgs, args)
             checks.require("name", name, validators.host_name()(name))
-            checks.require("size", args["size"], host_options.check_size(args["size"], options.JUMP_IMAGE))
-        image, place = images.get_image(options.JUMP_IMAGE), args["place"]
-        super().__init__("azure-swarm:components:JumpHost", name, {"size": args["size"], "image": image.text}, opts)
+            checks.require(
+                "size",
+                args["size"],
+                host_options.check_size(args["size"], options.JUMP_IMAGE),
+            )
+        image = images.get_image(options.JUMP_IMAGE)
+        place = args["place"]
+        super().__init__(
+            "azure-swarm:components:JumpHost",
+            name,
+            {"size": args["size"], "image": image.text},
+            opts,
+        )
         software = boot.Software(unattended_upgrades=host_options.unattended_upgrades)
         spec = machine.Machine(
             name=name,
@@ -50,8 +68,11 @@ class JumpHost(pulumi.ComponentResource):
             user_data=boot.jump_host_facts(ssh.ADMIN_USER, software),
         )
         self.host_name = spec.make_host_name(place)
-        # The address has a generation too: while a host is replaced, the old and the new machine cannot share one.
-        address = resources.create_public_address(f"{self.host_name}-ip", place, resources.make_options(self))
+        # The address has a generation too: while a host is replaced, the old and the
+        # new machine cannot share one.
+        address = resources.create_public_address(
+            f"{self.host_name}-ip", place, resources.make_options(self)
+        )
         _, virtual_machine = machine.create_machine(
             self,
             place,
@@ -60,5 +81,7 @@ class JumpHost(pulumi.ComponentResource):
             public_address_id=address.id,
         )
         # Nobody can use the address before the machine exists.
-        self.address = pulumi.Output.all(address.ip_address, virtual_machine.id).apply(lambda values: str(values[0]))
+        self.address = pulumi.Output.all(address.ip_address, virtual_machine.id).apply(
+            lambda values: str(values[0])
+        )
         self.register_outputs({"hostName": self.host_name, "address": self.address})

@@ -31,7 +31,10 @@ class ClusterNetworkArgs(TypedDict):
     inside_ports: NotRequired[Sequence[Annotated[int, validators.published_port]]]
     """TCP ports that hosts may reach on each other, beside those of the swarm; default none."""
     refusal: NotRequired[inputs.InputError]
-    """Why a new environment is refused. One that runs already keeps what is wrong, with a warning; default nothing."""
+    """Why a new environment is refused.
+
+    One that runs already keeps what is wrong, with a warning; default nothing.
+    """
     protect: NotRequired[bool]
     """Whether the resource group, and with it everything, is protected from `destroy`; default no."""
 
@@ -52,30 +55,52 @@ class ClusterNetwork(pulumi.ComponentResource):
     bastion_id: pulumi.Output[str] | None
     """The id of Azure Bastion; None without it."""
 
-    def __init__(self, name: str, args: ClusterNetworkArgs, opts: pulumi.ResourceOptions | None = None) -> None:
-        network, access = args.get("network_options", options.NetworkOptions()), args["access_options"]
+    def __init__(
+        self,
+        name: str,
+        args: ClusterNetworkArgs,
+        opts: pulumi.ResourceOptions | None = None,
+    ) -> None:
+        network = args.get("network_options", options.NetworkOptions())
+        access = args["access_options"]
         _check(name, args, network, access)
         self.open_ports = sorted(set(args.get("open_ports", ())))
         self.inside_ports = sorted(set(args.get("inside_ports", ())))
         self._fixed = _list_fixed(network)
         refusal = args.get("refusal")
-        wrong = [] if refusal is None else [conflict.field for conflict in refusal.conflicts]
+        wrong = (
+            []
+            if refusal is None
+            else [conflict.field for conflict in refusal.conflicts]
+        )
         if refusal is not None:
             pulumi.warn(str(refusal))
         facts = {**self._fixed, "openPorts": self.open_ports, "wrong": wrong}
-        super().__init__("azure-swarm:components:ClusterNetwork", name, facts, _add_refusals(name, refusal, opts))
-        self._name, self._network = name, network
+        super().__init__(
+            "azure-swarm:components:ClusterNetwork",
+            name,
+            facts,
+            _add_refusals(name, refusal, opts),
+        )
+        self._name = name
+        self._network = network
         self._group = azure_resources.ResourceGroup(
             f"{name}-group",
             resource_group_name=names.make_group_name(name),
             location=network.location,
-            opts=resources.make_options(self, protect=args.get("protect", False), ignore_changes=["resourceGroupName"]),
+            opts=resources.make_options(
+                self,
+                protect=args.get("protect", False),
+                ignore_changes=["resourceGroupName"],
+            ),
         )
         self._options = resources.make_options(self)
         self.security_group_id = self._create_security_group(access).id
         comment = f"{pulumi.get_project()}-{pulumi.get_stack()}"
         authority = sdk.SshAuthority(
-            f"{name}-authority", {"comment": comment}, pulumi.ResourceOptions(parent=self, ignore_changes=["comment"])
+            f"{name}-authority",
+            {"comment": comment},
+            pulumi.ResourceOptions(parent=self, ignore_changes=["comment"]),
         )
         self.place = self._create_place(authority)
         self.access = ssh.SshAccess(
@@ -87,15 +112,24 @@ class ClusterNetwork(pulumi.ComponentResource):
         self.bastion_id = None
         self._open_access(access, args.get("host_options", options.HostOptions()))
         jump_host = self.access.jump_host or ""
-        known = {"resourceGroupName": self._group.name, "jumpHost": jump_host, "wrong": wrong}
+        known = {
+            "resourceGroupName": self._group.name,
+            "jumpHost": jump_host,
+            "wrong": wrong,
+        }
         self.register_outputs({**known, **self._fixed})
 
-    def _create_security_group(self, access: options.AccessOptions) -> azure_network.NetworkSecurityGroup:
+    def _create_security_group(
+        self, access: options.AccessOptions
+    ) -> azure_network.NetworkSecurityGroup:
         network = self._network
         ssh_subnets = [network.host_subnet]
-        if not network.subnet_id and validators.room_for_bastion(network.address_space) is None:
-            # Without Azure Bastion, too: all kinds of access have the same rules, so a move from one to another closes
-            # no way before the next one works.
+        if (
+            not network.subnet_id
+            and validators.room_for_bastion(network.address_space) is None
+        ):
+            # Without Azure Bastion, too: all kinds of access have the same rules, so a
+            # move from one to another closes no way before the next one works.
             ssh_subnets.append(validators.find_bastion_subnet(network.address_space))
         return azure_network.NetworkSecurityGroup(
             f"{self._name}-nsg",
@@ -115,7 +149,8 @@ class ClusterNetwork(pulumi.ComponentResource):
 
     def _create_place(self, authority: sdk.SshAuthority) -> resources.Place:
         """Create the hosts' subnet, unless the settings name an existing one."""
-        network, vnet_name = self._network, f"{self._name}-vnet"
+        network = self._network
+        vnet_name = f"{self._name}-vnet"
         place = resources.Place(
             group=self._group,
             group_name=self._group.name,
@@ -123,7 +158,8 @@ class ClusterNetwork(pulumi.ComponentResource):
             authority=authority,
             subnet=self._fixed["subnetId"] or f"{vnet_name}/{network.host_subnet}",
             subnet_id=pulumi.Output.from_input(network.subnet_id),
-            # An existing subnet may have a security group of its owner's, or none, so ours is on the interfaces.
+            # An existing subnet may have a security group of its owner's, or none, so
+            # ours is on the interfaces.
             interface_group_id=self.security_group_id,
         )
         if network.subnet_id:
@@ -138,7 +174,9 @@ class ClusterNetwork(pulumi.ComponentResource):
             opts=self._options,
         )
         self._vnet_name = vnet.name
-        way_out = resources.create_public_address(f"{self._name}-nat-ip", place, self._options)
+        way_out = resources.create_public_address(
+            f"{self._name}-nat-ip", place, self._options
+        )
         self._subnet = azure_network.Subnet(
             f"{self._name}-hosts",
             resource_group_name=place.group_name,
@@ -152,7 +190,10 @@ class ClusterNetwork(pulumi.ComponentResource):
             opts=self._options,
         )
         return dataclasses.replace(
-            place, subnet_id=self._subnet.id, interface_group_id=None, way_out=way_out.ip_address.apply(str)
+            place,
+            subnet_id=self._subnet.id,
+            interface_group_id=None,
+            way_out=way_out.ip_address.apply(str),
         )
 
     def _create_nat_gateway(
@@ -169,7 +210,9 @@ class ClusterNetwork(pulumi.ComponentResource):
             opts=self._options,
         )
 
-    def _open_access(self, access: options.AccessOptions, host_options: options.HostOptions) -> None:
+    def _open_access(
+        self, access: options.AccessOptions, host_options: options.HostOptions
+    ) -> None:
         """Create the jump host or Azure Bastion, and add it to the connection settings."""
         child = pulumi.ResourceOptions(parent=self)
         if access.kind is options.AccessKind.JUMP:
@@ -179,7 +222,9 @@ class ClusterNetwork(pulumi.ComponentResource):
                 "host_options": host_options,
             }
             jump = jump_host.JumpHost(f"{self._name}-jump", jump_args, child)
-            self.access = dataclasses.replace(self.access, jump_host=jump.address, jump_name=jump.host_name)
+            self.access = dataclasses.replace(
+                self.access, jump_host=jump.address, jump_name=jump.host_name
+            )
         elif access.kind is options.AccessKind.BASTION:
             bastion_args: bastion.BastionArgs = {
                 "place": self.place,
@@ -190,12 +235,21 @@ class ClusterNetwork(pulumi.ComponentResource):
             }
             host = bastion.Bastion(f"{self._name}-bastion", bastion_args, child)
             self.bastion_id = host.resource_id
-            self.access = dataclasses.replace(self.access, proxy_command=host.proxy_command)
+            self.access = dataclasses.replace(
+                self.access, proxy_command=host.proxy_command
+            )
         elif access.proxy_command:
-            self.access = dataclasses.replace(self.access, proxy_command=access.proxy_command)
+            self.access = dataclasses.replace(
+                self.access, proxy_command=access.proxy_command
+            )
 
 
-def _check(name: str, args: ClusterNetworkArgs, network: options.NetworkOptions, access: options.AccessOptions) -> None:
+def _check(
+    name: str,
+    args: ClusterNetworkArgs,
+    network: options.NetworkOptions,
+    access: options.AccessOptions,
+) -> None:
     with inputs.Checks(f"ClusterNetwork '{name}'") as checks:
         checks.check(ClusterNetworkArgs, args)
         checks.require("name", name, validators.host_name(_LONGEST_NAME)(name))
@@ -208,13 +262,16 @@ def _list_fixed(network: options.NetworkOptions) -> dict[str, str]:
         # Azure ignores the case of ids: another spelling is the same subnet.
         "subnetId": network.subnet_id.lower(),
         "location": network.location,
-        # The swarm keeps these. But the security group, which opens the port, would change before the swarm refuses.
+        # The swarm keeps these. But the security group, which opens the port, would
+        # change before the swarm refuses.
         "dataPathPort": str(network.data_path_port),
         "swarmAddressPool": network.swarm_address_pool,
         "swarmSubnetSize": str(network.swarm_subnet_size),
     }
     # A network of somebody else's may have any range.
-    return fixed if network.subnet_id else {**fixed, "addressSpace": network.address_space}
+    return (
+        fixed if network.subnet_id else {**fixed, "addressSpace": network.address_space}
+    )
 
 
 def _add_refusals(
@@ -222,25 +279,32 @@ def _add_refusals(
 ) -> pulumi.ResourceOptions:
     """Add to the caller's options the hook that refuses changes of what is fixed, and what is wrong from the start.
 
-    All other resources wait for the network, so nothing has changed yet, with and without a preview.
+    All other resources wait for the network, so nothing has changed yet, with and
+    without a preview.
     """
 
     def refuse(args: pulumi.ResourceHookArgs) -> None:
         _refuse_move(args)
         _refuse_new(refusal, args)
 
-    hook = pulumi.ResourceHook(f"{name}-refusals", refuse, pulumi.ResourceHookOptions(on_dry_run=True))
+    hook = pulumi.ResourceHook(
+        f"{name}-refusals", refuse, pulumi.ResourceHookOptions(on_dry_run=True)
+    )
     binding = pulumi.ResourceHookBinding(before_create=[hook], before_update=[hook])
     return pulumi.ResourceOptions.merge(opts, pulumi.ResourceOptions(hooks=binding))
 
 
-def _refuse_new(refusal: inputs.InputError | None, args: pulumi.ResourceHookArgs) -> None:
+def _refuse_new(
+    refusal: inputs.InputError | None, args: pulumi.ResourceHookArgs
+) -> None:
     """Refuse what is wrong, unless the environment runs with it already."""
     if refusal is None:
         return
     kept = [] if args.old_inputs is None else (args.old_outputs or {}).get("wrong")
     # Without this output, the state is that of an older program, which refused nothing.
-    if kept is not None and any(conflict.field not in kept for conflict in refusal.conflicts):
+    if kept is not None and any(
+        conflict.field not in kept for conflict in refusal.conflicts
+    ):
         raise refusal
 
 
@@ -254,7 +318,11 @@ def _refuse_move(args: pulumi.ResourceHookArgs) -> None:
         ("swarmAddressPool", "swarm_address_pool", "address pool"),
         ("swarmSubnetSize", "swarm_subnet_size", "subnet size"),
     ):
-        current, wanted = (args.old_outputs or {}).get(key), (args.new_inputs or {}).get(key)
+        current = (args.old_outputs or {}).get(key)
+        wanted = (args.new_inputs or {}).get(key)
         if None not in (current, wanted) and current != wanted:
             expected = f"{current!r}, where this stack is (another {what} needs a stack of its own)"
-            raise inputs.InputError(f"ClusterNetwork '{args.name}'", [inputs.Conflict(field, expected, wanted)])
+            raise inputs.InputError(
+                f"ClusterNetwork '{args.name}'",
+                [inputs.Conflict(field, expected, wanted)],
+            )

@@ -1,11 +1,16 @@
-"""The rules of security groups, in order of priority. The last inbound rule closes what no other opens."""
+"""The rules of security groups, in order of priority.
+
+The last inbound rule closes what no other opens.
+"""
 
 from collections.abc import Sequence
 from typing import Any
 
 from azure_swarm import boot
 
-_FIRST_PRIORITY, _PRIORITY_STEP, _LAST_PRIORITY = 100, 10, 4000
+_FIRST_PRIORITY = 100
+_PRIORITY_STEP = 10
+_LAST_PRIORITY = 4000
 
 
 def make_host_rules(
@@ -18,20 +23,41 @@ def make_host_rules(
 ) -> list[dict[str, Any]]:
     """Return the rules of hosts.
 
-    Swarm's own ports (https://docs.docker.com/engine/swarm/swarm-tutorial/#open-protocols-and-ports-between-the-hosts)
-    and ESP, for encrypted overlays, are open inside the subnet. The last rule closes what Azure leaves open by default,
-    the load balancer's probes included, so these have a rule of their own.
+    Swarm's own ports
+    (https://docs.docker.com/engine/swarm/swarm-tutorial/#open-protocols-and-ports-between-the-hosts)
+    and ESP, for encrypted overlays, are open inside the subnet. The last rule closes
+    what Azure leaves open by default, the load balancer's probes included, so these
+    have a rule of their own.
     """
-    published = [_make_rule("published", "Tcp", ["Internet"], [str(port) for port in open_ports])] if open_ports else []
-    inside = [_make_rule("inside", "Tcp", [subnet], [str(port) for port in inside_ports])] if inside_ports else []
+    published = (
+        [
+            _make_rule(
+                "published", "Tcp", ["Internet"], [str(port) for port in open_ports]
+            )
+        ]
+        if open_ports
+        else []
+    )
+    inside = (
+        [_make_rule("inside", "Tcp", [subnet], [str(port) for port in inside_ports])]
+        if inside_ports
+        else []
+    )
     return _close(
         [
             _make_rule("operator-ssh", "Tcp", operator_networks, ["22"]),
             _make_rule("inside-ssh", "Tcp", ssh_subnets, ["22"]),
             _make_rule("swarm-management", "Tcp", [subnet], ["2377", "7946"]),
-            _make_rule("swarm-gossip-and-overlay", "Udp", [subnet], ["7946", str(data_path_port)]),
+            _make_rule(
+                "swarm-gossip-and-overlay",
+                "Udp",
+                [subnet],
+                ["7946", str(data_path_port)],
+            ),
             _make_rule("swarm-encrypted-overlay", "Esp", [subnet], ["*"]),
-            _make_rule("probe", "Tcp", ["AzureLoadBalancer"], [str(boot.READINESS_PORT)]),
+            _make_rule(
+                "probe", "Tcp", ["AzureLoadBalancer"], [str(boot.READINESS_PORT)]
+            ),
             *published,
             *inside,
         ]
@@ -56,20 +82,33 @@ def make_bastion_rules(operator_networks: Sequence[str]) -> list[dict[str, Any]]
         _make_rule("between-bastions-out", "*", [network], ["8080", "5701"], network),
         _make_rule("certificates", "*", ["*"], ["80"], "Internet"),
     ]
-    return [*_close(inbound), *({**rule, "direction": "Outbound"} for rule in _number(outbound))]
+    return [
+        *_close(inbound),
+        *({**rule, "direction": "Outbound"} for rule in _number(outbound)),
+    ]
 
 
 def _number(rules: Sequence[dict[str, Any]]) -> list[dict[str, Any]]:
-    return [{**rule, "priority": _FIRST_PRIORITY + _PRIORITY_STEP * index} for index, rule in enumerate(rules)]
+    return [
+        {**rule, "priority": _FIRST_PRIORITY + _PRIORITY_STEP * index}
+        for index, rule in enumerate(rules)
+    ]
 
 
 def _close(rules: Sequence[dict[str, Any]]) -> list[dict[str, Any]]:
-    closed = _make_rule("closed", "*", ["*"], ["*"]) | {"access": "Deny", "priority": _LAST_PRIORITY}
+    closed = _make_rule("closed", "*", ["*"], ["*"]) | {
+        "access": "Deny",
+        "priority": _LAST_PRIORITY,
+    }
     return [*_number(rules), closed]
 
 
 def _make_rule(
-    name: str, protocol: str, sources: Sequence[str], ports: Sequence[str], destination: str = "*"
+    name: str,
+    protocol: str,
+    sources: Sequence[str],
+    ports: Sequence[str],
+    destination: str = "*",
 ) -> dict[str, Any]:
     return {
         "name": name,

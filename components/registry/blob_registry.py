@@ -1,7 +1,10 @@
-"""A private registry on a host of its own. Its images are blobs, so the host can be replaced at any time.
+"""A private registry on a host of its own.
 
-Hosts pull by a private address, which a load balancer holds, from a registry that is read-only. Images are pushed to a
-second one, which only the host itself can reach: the connection goes through SSH (docs/adr/0028).
+Its images are blobs, so the host can be replaced at any time.
+
+Hosts pull by a private address, which a load balancer holds, from a registry that is
+read-only. Images are pushed to a second one, which only the host itself can reach: the
+connection goes through SSH (docs/adr/0028).
 """
 
 import hashlib
@@ -15,10 +18,15 @@ import pulumi_docker as docker
 from azure_swarm.components import inputs, options, validators
 from azure_swarm.components.host import container_host
 from azure_swarm.components.network import ingress, network
-from azure_swarm.components.registry import container_image, image_store, private_registry
+from azure_swarm.components.registry import (
+    container_image,
+    image_store,
+    private_registry,
+)
 from azure_swarm.providers.swarm import sdk
 
-PULL_PORT, _PUSH_PORT = 443, 5000
+PULL_PORT = 443
+_PUSH_PORT = 5000
 # The official image, with the same program for every architecture.
 _IMAGE = "registry:3.1.2@sha256:852b3e4d378c426dda6b318fe9d9bfe8e92a0eccb9926671ec3d3ea17a196696"
 _FOLDER = "/etc/distribution"
@@ -26,9 +34,11 @@ _FOLDER = "/etc/distribution"
 _AUTHORITIES = ("/etc/ssl/certs", "/usr/share/ca-certificates")
 # On the host. The registry reads the files of accounts again whenever they change.
 _ACCOUNTS = "/var/lib/azure-swarm/registry"
-# On Sundays, this refuses pushes for half an hour and deletes what no image uses any more. The time is fixed, not how
-# long it takes: while a host is being replaced, the other one's registry must not accept pushes either. A deletion that
-# meets a push could take its layers. The arguments are the configurations for pushes and for that half hour.
+# On Sundays, this refuses pushes for half an hour and deletes what no image uses any
+# more. The time is fixed, not how long it takes: while a host is being replaced, the
+# other one's registry must not accept pushes either. A deletion that meets a push could
+# take its layers. The arguments are the configurations for pushes and for that half
+# hour.
 SERVE = """\
 mode= server= week=
 trap 'kill $server; wait $server || true; exit' TERM
@@ -63,7 +73,8 @@ printf '%s\\n' "$CERTIFICATE" >CERTIFICATE
 printf '%s\\n' "$KEY" >KEY
 """
 # Local ports of the operator's machine that no program gets by chance.
-_FIRST_PORT, _PORTS = 20_000, 10_000
+_FIRST_PORT = 20_000
+_PORTS = 10_000
 
 
 class BlobRegistryArgs(TypedDict):
@@ -103,15 +114,28 @@ class BlobRegistry(pulumi.ComponentResource):
     addresses: Mapping[str, pulumi.Output[str]]
     """The private address of that host, by its name."""
 
-    def __init__(self, name: str, args: BlobRegistryArgs, opts: pulumi.ResourceOptions | None = None) -> None:
+    def __init__(
+        self,
+        name: str,
+        args: BlobRegistryArgs,
+        opts: pulumi.ResourceOptions | None = None,
+    ) -> None:
         with inputs.Checks(f"BlobRegistry '{name}'") as checks:
             checks.check(BlobRegistryArgs, args)
             checks.require("name", name, validators.host_name()(name))
-        address, access = args["address"], args["network"].access
-        super().__init__("azure-swarm:components:BlobRegistry", name, {"server": address}, opts)
-        self._name, self._child = name, pulumi.ResourceOptions(parent=self)
-        self._local_address = pulumi.Output.concat(name, access.ca_public_key).apply(_choose_local_address)
-        certificate = sdk.ServerCertificate(f"{name}-certificate", {"address": address}, self._child)
+        address = args["address"]
+        access = args["network"].access
+        super().__init__(
+            "azure-swarm:components:BlobRegistry", name, {"server": address}, opts
+        )
+        self._name = name
+        self._child = pulumi.ResourceOptions(parent=self)
+        self._local_address = pulumi.Output.concat(name, access.ca_public_key).apply(
+            _choose_local_address
+        )
+        certificate = sdk.ServerCertificate(
+            f"{name}-certificate", {"address": address}, self._child
+        )
         self.server = pulumi.Output.from_input(address)
         self.authorities = {address: certificate.authority}
         self._store = image_store.create_store(
@@ -122,11 +146,17 @@ class BlobRegistry(pulumi.ComponentResource):
             protect=args.get("protect", False),
         )
         self.resource_id = self._store.account_id
-        registry_options = args.get("registry_options", private_registry.RegistryOptions())
+        registry_options = args.get(
+            "registry_options", private_registry.RegistryOptions()
+        )
         self._rotation = registry_options.registry_rotation
         self._balancer = ingress.Ingress(
             f"{name}-edge",
-            {"network": args["network"], "ports": [PULL_PORT], "private_address": address},
+            {
+                "network": args["network"],
+                "ports": [PULL_PORT],
+                "private_address": address,
+            },
             self._child,
         )
         self._host = self._create_host(args, registry_options.registry_size)
@@ -139,11 +169,18 @@ class BlobRegistry(pulumi.ComponentResource):
         tls = {"CERTIFICATE": certificate.certificate, "KEY": certificate.private_key}
         servers = [self._run("pull", reader, tls), self._run("push", writer, {})]
         # Docker's engine uses no TLS on this machine either.
-        login = {**self.push_login, "serveraddress": pulumi.Output.concat("http://", self._local_address)}
-        self.docker = container_image.create_provider(f"{name}-docker", login, self, [reader, writer, *servers])
+        login = {
+            **self.push_login,
+            "serveraddress": pulumi.Output.concat("http://", self._local_address),
+        }
+        self.docker = container_image.create_provider(
+            f"{name}-docker", login, self, [reader, writer, *servers]
+        )
         self.register_outputs({"server": self.server})
 
-    def _create_host(self, args: BlobRegistryArgs, size: str) -> container_host.ContainerHost:
+    def _create_host(
+        self, args: BlobRegistryArgs, size: str
+    ) -> container_host.ContainerHost:
         host_args: container_host.ContainerHostArgs = {
             "network": args["network"],
             "size": size,
@@ -174,11 +211,17 @@ class BlobRegistry(pulumi.ComponentResource):
                 "drain_seconds": self._balancer.drain_seconds,
             },
             pulumi.ResourceOptions(
-                parent=self, provider=connection, depends_on=list(host.machine), deleted_with=host.deleted_with
+                parent=self,
+                provider=connection,
+                depends_on=list(host.machine),
+                deleted_with=host.deleted_with,
             ),
         )
         on_host = pulumi.ResourceOptions(
-            parent=self, provider=connection, depends_on=[ready], deleted_with=host.machine[0]
+            parent=self,
+            provider=connection,
+            depends_on=[ready],
+            deleted_with=host.machine[0],
         )
         host.maintain(on_host)
         return on_host
@@ -194,42 +237,80 @@ class BlobRegistry(pulumi.ComponentResource):
         name = f"{account}-{digest[:6]}" if self._rotation else account
         token = sdk.RandomToken(f"{self._name}-{name}", {"length": 32}, self._child)
         text = pulumi.Output.concat(name, ":", token.hash, "\n")
-        args: sdk.HostTextArgs = {"host": self._host.host_name, "path": f"{_ACCOUNTS}/{account}", "text": text}
-        line = sdk.HostText(f"{self._host.host_name}-{account}-account", args, self._on_host)
-        return {"username": name, "password": token.value, "serveraddress": server}, line
+        args: sdk.HostTextArgs = {
+            "host": self._host.host_name,
+            "path": f"{_ACCOUNTS}/{account}",
+            "text": text,
+        }
+        line = sdk.HostText(
+            f"{self._host.host_name}-{account}-account", args, self._on_host
+        )
+        return {
+            "username": name,
+            "password": token.value,
+            "serveraddress": server,
+        }, line
 
-    def _run(self, account: str, line: sdk.HostText, tls: Mapping[str, pulumi.Output[str]]) -> sdk.Container:
-        """Run the registry for an account. The one with a certificate is for hosts, and read-only."""
+    def _run(
+        self, account: str, line: sdk.HostText, tls: Mapping[str, pulumi.Output[str]]
+    ) -> sdk.Container:
+        """Run the registry for an account.
+
+        The one with a certificate is for hosts, and read-only.
+        """
         for_hosts = bool(tls)
 
         def configure(*, read_only: bool) -> pulumi.Output[str]:
             return self._store.make_driver_config().apply(
-                lambda driver: json.dumps(_make_config(driver, account, for_hosts=for_hosts, read_only=read_only))
+                lambda driver: json.dumps(
+                    _make_config(
+                        driver, account, for_hosts=for_hosts, read_only=read_only
+                    )
+                )
             )
 
         files: dict[str, pulumi.Input[str]] = {"CERTIFICATE": "", "KEY": "", **tls}
-        files |= {"CONFIG": configure(read_only=for_hosts), "CLEANING": configure(read_only=True)}
+        files |= {
+            "CONFIG": configure(read_only=for_hosts),
+            "CLEANING": configure(read_only=True),
+        }
         spec = {
             "Image": _IMAGE,
-            "Entrypoint": ["sh", "-euc", _WRITE + (_SERVE_HOSTS if for_hosts else SERVE), "sh", "CONFIG", "CLEANING"],
+            "Entrypoint": [
+                "sh",
+                "-euc",
+                _WRITE + (_SERVE_HOSTS if for_hosts else SERVE),
+                "sh",
+                "CONFIG",
+                "CLEANING",
+            ],
             "Env": [
                 pulumi.Output.concat("AZURE_CLIENT_ID=", self._store.client_id),
                 "OTEL_TRACES_EXPORTER=none",
                 *(pulumi.Output.concat(key, "=", text) for key, text in files.items()),
             ],
             "HostConfig": {
-                "Binds": [f"{folder}:{folder}:ro" for folder in (*_AUTHORITIES, _ACCOUNTS)],
-                # Containers with a network of their own cannot reach the service that gives tokens for the identity.
+                "Binds": [
+                    f"{folder}:{folder}:ro" for folder in (*_AUTHORITIES, _ACCOUNTS)
+                ],
+                # Containers with a network of their own cannot reach the service that
+                # gives tokens for the identity.
                 "NetworkMode": "host",
                 "RestartPolicy": {"Name": "always"},
             },
         }
-        args: sdk.ContainerArgs = {"host": self._host.host_name, "name": f"registry-{account}", "spec": spec}
+        args: sdk.ContainerArgs = {
+            "host": self._host.host_name,
+            "name": f"registry-{account}",
+            "spec": spec,
+        }
         if for_hosts:
             # Services start as soon as their images are pushed, and the old host leaves.
             args["ready_seconds"] = self._balancer.ready_seconds
         # Without accounts, the registry would create one.
-        opts = pulumi.ResourceOptions.merge(self._on_host, pulumi.ResourceOptions(depends_on=[line]))
+        opts = pulumi.ResourceOptions.merge(
+            self._on_host, pulumi.ResourceOptions(depends_on=[line])
+        )
         return sdk.Container(f"{self._host.host_name}-{account}", args, opts)
 
 
@@ -238,12 +319,17 @@ def _choose_local_address(environment: str) -> str:
     return f"127.0.0.1:{_FIRST_PORT + int(hashlib.sha256(environment.encode()).hexdigest(), 16) % _PORTS}"
 
 
-def _make_config(driver: Mapping[str, Any], account: str, *, for_hosts: bool, read_only: bool) -> dict[str, Any]:
+def _make_config(
+    driver: Mapping[str, Any], account: str, *, for_hosts: bool, read_only: bool
+) -> dict[str, Any]:
     """Return a registry's configuration (https://distribution.github.io/distribution/about/configuration)."""
     # Uploads that are running have some time to end.
     http: dict[str, Any] = {"addr": f"127.0.0.1:{_PUSH_PORT}", "draintimeout": "60s"}
     if for_hosts:
-        http = {"addr": f":{PULL_PORT}", "tls": {"certificate": f"{_FOLDER}/CERTIFICATE", "key": f"{_FOLDER}/KEY"}}
+        http = {
+            "addr": f":{PULL_PORT}",
+            "tls": {"certificate": f"{_FOLDER}/CERTIFICATE", "key": f"{_FOLDER}/KEY"},
+        }
     return {
         "version": "0.1",
         "log": {"level": "warn", "accesslog": {"disabled": True}},

@@ -22,23 +22,48 @@ _TOKEN = re.compile(r"\*\*/?|\[[^]]*\]|\\?.")
 
 
 class Ignored:
-    """The paths that a .dockerignore file excludes. The last pattern that fits a path or a folder above it decides."""
+    """The paths that a .dockerignore file excludes.
+
+    The last pattern that fits a path or a folder above it decides.
+    """
 
     def __init__(self, file: pathlib.Path) -> None:
-        lines = file.read_text(encoding="utf-8-sig").splitlines() if file.is_file() else []
-        texts = [line.strip() for line in lines if line.strip() and not line.startswith("#")]
-        self._patterns = [(_compile(file, text.removeprefix("!")), not text.startswith("!")) for text in texts]
-        exceptions = [_normalize(text.removeprefix("!")) for text in texts if text.startswith("!")]
+        lines = (
+            file.read_text(encoding="utf-8-sig").splitlines() if file.is_file() else []
+        )
+        texts = [
+            line.strip() for line in lines if line.strip() and not line.startswith("#")
+        ]
+        self._patterns = [
+            (_compile(file, text.removeprefix("!")), not text.startswith("!"))
+            for text in texts
+        ]
+        exceptions = [
+            _normalize(text.removeprefix("!")) for text in texts if text.startswith("!")
+        ]
         # Up to the first wildcard.
         self._exceptions = [re.split(r"[*?[\\]", f"{text}/")[0] for text in exceptions]
 
     def __contains__(self, path: str) -> bool:
-        return next((ignores for pattern, ignores in reversed(self._patterns) if pattern.fullmatch(path)), False)
+        return next(
+            (
+                ignores
+                for pattern, ignores in reversed(self._patterns)
+                if pattern.fullmatch(path)
+            ),
+            False,
+        )
 
     def may_keep_some_of(self, folder: str) -> bool:
-        """True if an exception may be for something below an excluded folder. Like Docker, do not read any other."""
+        """True if an exception may be for something below an excluded folder.
+
+        Like Docker, do not read any other.
+        """
         start = f"{folder}/"
-        return any(start.startswith(text) or text.startswith(start) for text in self._exceptions)
+        return any(
+            start.startswith(text) or text.startswith(start)
+            for text in self._exceptions
+        )
 
 
 def _normalize(text: str) -> str:
@@ -53,7 +78,9 @@ def _compile(file: pathlib.Path, text: str) -> re.Pattern[str]:
     try:
         return re.compile("".join(parts) + end + "(/.*)?", re.DOTALL)
     except re.error as error:
-        sentence = f"{file}: every line must be a pattern such as '**/*.log'; got {text!r}."
+        sentence = (
+            f"{file}: every line must be a pattern such as '**/*.log'; got {text!r}."
+        )
         raise inputs.ComponentError(sentence) from error
 
 
@@ -63,10 +90,15 @@ def _translate(token: str) -> str:
     return re.escape(token[-1])
 
 
-def hash_context(context: pathlib.Path, extra: Sequence[str] = (), dockerfile: pathlib.Path | None = None) -> str:
+def hash_context(
+    context: pathlib.Path,
+    extra: Sequence[str] = (),
+    dockerfile: pathlib.Path | None = None,
+) -> str:
     """Return a hash of a build context (names, contents, executable bits) and of the other inputs in `extra`.
 
-    As in BuildKit, a .dockerignore file of the Dockerfile's own takes the place of the one in the context.
+    As in BuildKit, a .dockerignore file of the Dockerfile's own takes the place of the
+    one in the context.
     """
     own = dockerfile and dockerfile.with_name(f"{dockerfile.name}.dockerignore")
     ignored = Ignored(own if own and own.is_file() else context / ".dockerignore")
@@ -76,12 +108,17 @@ def hash_context(context: pathlib.Path, extra: Sequence[str] = (), dockerfile: p
             digest.update(f"\0{name}\0".encode())
             _add_content(digest, entry)
     except OSError as error:
-        sentence = f"{error.filename} must be readable, or excluded by .dockerignore; got '{error.strerror}'."
+        sentence = (
+            f"{error.filename} must be readable, or excluded by .dockerignore; "
+            f"got '{error.strerror}'."
+        )
         raise inputs.ComponentError(sentence) from error
     return digest.hexdigest()[:_HASH_DIGITS]
 
 
-def _list_entries(folder: str | pathlib.Path, ignored: Ignored, prefix: str = "") -> Iterator[tuple[str, Entry]]:
+def _list_entries(
+    folder: str | pathlib.Path, ignored: Ignored, prefix: str = ""
+) -> Iterator[tuple[str, Entry]]:
     """List what is in a folder, without the files that Python compiles and that the program writes."""
     for entry in sorted(os.scandir(folder), key=lambda entry: entry.name):
         name = f"{prefix}{entry.name}"

@@ -36,12 +36,16 @@ class Registry(Protocol):
     def push_login(self) -> Mapping[str, pulumi.Input[str]]:
         """The account that pushes images, in the format of the Engine API: username, password and serveraddress.
 
-        The address may differ from `server`, if images are pushed by another way than hosts pull them.
+        The address may differ from `server`, if images are pushed by another way than
+        hosts pull them.
         """
 
     @property
     def pull_login(self) -> Mapping[str, pulumi.Input[str]]:
-        """The account that nodes pull images with, in the same format. It need not be able to push."""
+        """The account that nodes pull images with, in the same format.
+
+        It need not be able to push.
+        """
 
     @property
     def authorities(self) -> Mapping[str, pulumi.Input[str]]:
@@ -76,14 +80,18 @@ class ContainerImageArgs(TypedDict):
     options: NotRequired[Mapping[str, Any]]
     """Other arguments of pulumi-docker's build, and the places of `additional_contexts` by name; default none."""
     platform: NotRequired[str]
-    """What it is built for, such as linux/amd64, unless `options` say so; default the processor of the machine that
-    builds it."""
+    """What it is built for, such as linux/amd64, unless `options` say so; default the
+    processor of the machine that builds it.
+    """
     after: NotRequired["ContainerImage"]
     """An image that is pushed first, so that common layers are sent once; default none."""
 
 
 class ContainerImage(pulumi.ComponentResource):
-    """`reference` is server/repository@digest. The tag is a hash of the context, so old versions stay for rollbacks."""
+    """`reference` is server/repository@digest.
+
+    The tag is a hash of the context, so old versions stay for rollbacks.
+    """
 
     reference: pulumi.Output[str]
     """The image with its digest: server/repository@digest."""
@@ -92,25 +100,40 @@ class ContainerImage(pulumi.ComponentResource):
     pushed: docker.RegistryImage
     """The image in the registry."""
 
-    def __init__(self, name: str, args: ContainerImageArgs, opts: pulumi.ResourceOptions | None = None) -> None:
+    def __init__(
+        self,
+        name: str,
+        args: ContainerImageArgs,
+        opts: pulumi.ResourceOptions | None = None,
+    ) -> None:
         with inputs.Checks(f"ContainerImage '{name}'") as checks:
             checks.check(ContainerImageArgs, args)
-            context, name_of_file = pathlib.Path(args["context"]), args.get("dockerfile", "Dockerfile")
+            context = pathlib.Path(args["context"])
+            name_of_file = args.get("dockerfile", "Dockerfile")
             text = args.get("dockerfile_inline")
             dockerfile = _write_dockerfile(text) if text else context / name_of_file
             exists = context.is_dir() and dockerfile.is_file()
-            checks.require("context", args["context"], None if exists else f"a folder with a {name_of_file}")
+            checks.require(
+                "context",
+                args["context"],
+                None if exists else f"a folder with a {name_of_file}",
+            )
         options = _make_options(args.get("options", {}))
         content = _hash_content(args, dockerfile, options)
-        super().__init__("azure-swarm:components:ContainerImage", name, {"content": content}, opts)
+        super().__init__(
+            "azure-swarm:components:ContainerImage", name, {"content": content}, opts
+        )
         log = _create_log(name)
-        pushed_to = pulumi.Output.concat(args["registry"].push_login["serveraddress"], "/", args["repository"])
+        pushed_to = pulumi.Output.concat(
+            args["registry"].push_login["serveraddress"], "/", args["repository"]
+        )
         child = pulumi.ResourceOptions(parent=self, provider=args["registry"].docker)
         built = docker.RemoteImage(
             f"{name}-build",
             name=pulumi.Output.concat(pushed_to, ":", content),
             build={
-                # Relative to the project, where the plugin runs: two checkouts of one commit build one image.
+                # Relative to the project, where the plugin runs: two checkouts of one
+                # commit build one image.
                 "context": os.path.relpath(context),
                 "dockerfile": os.path.relpath(dockerfile, context),
                 "build_args": dict(args.get("build_args", {})),
@@ -120,7 +143,9 @@ class ContainerImage(pulumi.ComponentResource):
                 **options,
             },
             triggers={"content": content},
-            opts=pulumi.ResourceOptions.merge(child, _make_build_options(name, log, args.get("platform"))),
+            opts=pulumi.ResourceOptions.merge(
+                child, _make_build_options(name, log, args.get("platform"))
+            ),
         )
         earlier = [args["after"].pushed] if "after" in args else []
         self.pushed = docker.RegistryImage(
@@ -129,22 +154,33 @@ class ContainerImage(pulumi.ComponentResource):
             # Old digests must stay pullable for a rollback.
             keep_remotely=True,
             triggers={"content": content, "image": built.image_id},
-            opts=pulumi.ResourceOptions.merge(child, pulumi.ResourceOptions(depends_on=earlier)),
+            opts=pulumi.ResourceOptions.merge(
+                child, pulumi.ResourceOptions(depends_on=earlier)
+            ),
         )
         self.digest = self.pushed.sha256_digest
-        self.reference = pulumi.Output.concat(args["registry"].server, "/", args["repository"], "@", self.digest)
+        self.reference = pulumi.Output.concat(
+            args["registry"].server, "/", args["repository"], "@", self.digest
+        )
         self.register_outputs({"reference": self.reference})
 
 
-def _hash_content(args: ContainerImageArgs, dockerfile: pathlib.Path, options: Mapping[str, Any]) -> str:
-    """Return a hash of all that an image is built from. A default platform is not in it, as it was not always set."""
+def _hash_content(
+    args: ContainerImageArgs, dockerfile: pathlib.Path, options: Mapping[str, Any]
+) -> str:
+    """Return a hash of all that an image is built from.
+
+    A default platform is not in it, as it was not always set.
+    """
     extra = [
         dockerfile.read_text(encoding="utf-8", errors="backslashreplace"),
         args.get("target", ""),
         repr(sorted(args.get("build_args", {}).items())),
     ]
     extra += [repr(sorted(options.items()))] if options else []
-    places = map(pathlib.Path, args.get("options", {}).get("additional_contexts", {}).values())
+    places = map(
+        pathlib.Path, args.get("options", {}).get("additional_contexts", {}).values()
+    )
     extra += [build_context.hash_context(place) for place in places if place.is_dir()]
     return build_context.hash_context(pathlib.Path(args["context"]), extra, dockerfile)
 
@@ -166,10 +202,16 @@ def create_provider(
     depends_on: Sequence[pulumi.Resource] = (),
 ) -> docker.Provider:
     """Create a Docker provider that is logged in with an account."""
-    password = pulumi.Output.from_input(login["password"]).apply(_fill_in, run_with_unknowns=True)
-    account = {"address": login["serveraddress"], "username": login["username"], "password": password}
-    # Without it, the SDK would put this machine's DOCKER_HOST into the state, which others share. The plugin reads the
-    # variable itself.
+    password = pulumi.Output.from_input(login["password"]).apply(
+        _fill_in, run_with_unknowns=True
+    )
+    account = {
+        "address": login["serveraddress"],
+        "username": login["username"],
+        "password": password,
+    }
+    # Without it, the SDK would put this machine's DOCKER_HOST into the state, which
+    # others share. The plugin reads the variable itself.
     host: Any = pulumi.Output.from_input(None)
     opts = pulumi.ResourceOptions(parent=parent, depends_on=list(depends_on))
     return docker.Provider(name, registry_auth=[account], host=host, opts=opts)
@@ -181,7 +223,10 @@ def _fill_in(password: str) -> str:
 
 
 def _write_dockerfile(text: str) -> pathlib.Path:
-    """Write an inline Dockerfile, and return the file. Its name depends on the text, since programs may run at once."""
+    """Write an inline Dockerfile, and return the file.
+
+    Its name depends on the text, since programs may run at once.
+    """
     file = _FILES / hashlib.sha256(text.encode()).hexdigest()[:_TAG_DIGITS]
     _FILES.mkdir(exist_ok=True)
     file.write_text(text, encoding="utf-8")
@@ -196,13 +241,20 @@ def _create_log(name: str) -> pathlib.Path:
     return log
 
 
-def _make_build_options(name: str, log: pathlib.Path, platform: str | None) -> pulumi.ResourceOptions:
-    """Return the options of a build. Another platform builds the image anew, but not one that had none in the state.
+def _make_build_options(
+    name: str, log: pathlib.Path, platform: str | None
+) -> pulumi.ResourceOptions:
+    """Return the options of a build.
 
-    That image was built for the right one, or its hosts could not run it. Its next build names the platform.
+    Another platform builds the image anew, but not one that had none in the state.
+
+    That image was built for the right one, or its hosts could not run it. Its next
+    build names the platform.
     """
     return pulumi.ResourceOptions(
-        hooks=_show_log_of_failure(name, log), ignore_changes=["build.platform"], replacement_trigger=platform
+        hooks=_show_log_of_failure(name, log),
+        ignore_changes=["build.platform"],
+        replacement_trigger=platform,
     )
 
 
@@ -211,8 +263,14 @@ def _show_log_of_failure(name: str, log: pathlib.Path) -> pulumi.ResourceHookBin
 
     def show(_failure: pulumi.ErrorHookArgs) -> bool:
         if log.is_file():
-            lines = log.read_text(encoding="utf-8", errors="replace").splitlines()[-_LAST_LINES:]
-            pulumi.error("\n".join([f"The build of '{name}' failed. The end of its log:", *lines]))
+            lines = log.read_text(encoding="utf-8", errors="replace").splitlines()[
+                -_LAST_LINES:
+            ]
+            pulumi.error(
+                "\n".join(
+                    [f"The build of '{name}' failed. The end of its log:", *lines]
+                )
+            )
         return False
 
     return pulumi.ResourceHookBinding(on_error=[pulumi.ErrorHook(f"{name}-log", show)])
@@ -222,8 +280,13 @@ def _make_options(options: Mapping[str, Any]) -> dict[str, Any]:
     """Return options with paths relative to the project, as that of the context is."""
     contexts = options.get("additional_contexts", {}).items()
     made = {
-        "additional_contexts": [f"{name}={_make_relative(place)}" for name, place in contexts],
-        "secrets": [{**secret, "src": _make_relative(secret["src"])} for secret in options.get("secrets", [])],
+        "additional_contexts": [
+            f"{name}={_make_relative(place)}" for name, place in contexts
+        ],
+        "secrets": [
+            {**secret, "src": _make_relative(secret["src"])}
+            for secret in options.get("secrets", [])
+        ],
     }
     return {**options, **{key: value for key, value in made.items() if value}}
 

@@ -40,22 +40,38 @@ class CopiedImageArgs(TypedDict):
 
 
 class CopiedImage(pulumi.ComponentResource):
-    """It has the name of a service such as `shop_web`. Images that were copied before stay for rollbacks."""
+    """It has the name of a service such as `shop_web`.
+
+    Images that were copied before stay for rollbacks.
+    """
 
     reference: pulumi.Output[str]
     """The image with its digest: server/repository@digest."""
     digest: pulumi.Output[str]
     """The digest."""
 
-    def __init__(self, name: str, args: CopiedImageArgs, opts: pulumi.ResourceOptions | None = None) -> None:
+    def __init__(
+        self,
+        name: str,
+        args: CopiedImageArgs,
+        opts: pulumi.ResourceOptions | None = None,
+    ) -> None:
         with inputs.Checks(f"CopiedImage '{name}'") as checks:
             checks.check(CopiedImageArgs, args)
             given = "source" in args or "digest" in args
-            checks.require("digest", None, None if given else "given, since there is no other cluster")
+            checks.require(
+                "digest",
+                None,
+                None if given else "given, since there is no other cluster",
+            )
         super().__init__("azure-swarm:components:CopiedImage", name, None, opts)
-        registry, repository, digest = args["registry"], args["repository"], args.get("digest", "")
+        registry = args["registry"]
+        repository = args["repository"]
+        digest = args.get("digest", "")
         source = args.get("source", ImageSource("", {}, {}))
-        present = pulumi.Output.concat(registry.push_login["serveraddress"], "/", repository, "@", digest)
+        present = pulumi.Output.concat(
+            registry.push_login["serveraddress"], "/", repository, "@", digest
+        )
         copy = sdk.ImageCopy(
             f"{name}-copy",
             {
@@ -68,19 +84,30 @@ class CopiedImage(pulumi.ComponentResource):
                 "authorities": [*registry.authorities.values()],
             },
             # Once it can be reached.
-            pulumi.ResourceOptions(parent=self, depends_on=[registry.docker], provider=source.connection),
+            pulumi.ResourceOptions(
+                parent=self, depends_on=[registry.docker], provider=source.connection
+            ),
         )
         self.digest = copy.digest
-        self.reference = pulumi.Output.concat(registry.server, "/", repository, "@", copy.digest)
+        self.reference = pulumi.Output.concat(
+            registry.server, "/", repository, "@", copy.digest
+        )
         self.register_outputs({"reference": self.reference})
 
 
-def _choose(service: str, source: str, digest: str, images: Mapping[str, str], present: str) -> str:
-    """Return the image to copy. One that the other cluster does not run must be in the registry already."""
+def _choose(
+    service: str, source: str, digest: str, images: Mapping[str, str], present: str
+) -> str:
+    """Return the image to copy.
+
+    One that the other cluster does not run must be in the registry already.
+    """
     image = images.get(service, "")
     if digest and not image.endswith(f"@{digest}"):
         return present
     if not image:
         known = ", ".join(sorted(images)) or "none"
-        failures.explain(f"There must be an image of {service} that {source} runs; it has {known}.")
+        failures.explain(
+            f"There must be an image of {service} that {source} runs; it has {known}."
+        )
     return image

@@ -35,11 +35,26 @@ class ExistingRegistry(pulumi.ComponentResource):
     docker: docker.Provider
     """A Docker provider that is logged in."""
 
-    def __init__(self, name: str, args: ExistingRegistryArgs, opts: pulumi.ResourceOptions | None = None) -> None:
+    def __init__(
+        self,
+        name: str,
+        args: ExistingRegistryArgs,
+        opts: pulumi.ResourceOptions | None = None,
+    ) -> None:
         inputs.check(f"ExistingRegistry '{name}'", ExistingRegistryArgs, args)
-        super().__init__("azure-swarm:components:ExistingRegistry", name, {"server": args["server"]}, opts)
+        super().__init__(
+            "azure-swarm:components:ExistingRegistry",
+            name,
+            {"server": args["server"]},
+            opts,
+        )
         self.server = pulumi.Output.from_input(args["server"])
-        self.push_login = self.pull_login = container_image.make_login(args["server"], args["account"])
-        self.authorities, self.resource_id = {}, None
-        self.docker = container_image.create_provider(f"{name}-docker", self.push_login, self)
+        self.push_login = self.pull_login = container_image.make_login(
+            args["server"], args["account"]
+        )
+        self.authorities = {}
+        self.resource_id = None
+        self.docker = container_image.create_provider(
+            f"{name}-docker", self.push_login, self
+        )
         self.register_outputs({"server": self.server})

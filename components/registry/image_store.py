@@ -1,4 +1,7 @@
-"""The blob container that holds a registry's images, and the identity that may change it. There is no key."""
+"""The blob container that holds a registry's images, and the identity that may change it.
+
+There is no key.
+"""
 
 import dataclasses
 import uuid
@@ -11,7 +14,8 @@ import pulumi_azure_native.storage as storage
 
 from azure_swarm.components.azure import names, resources
 
-# Storage Blob Data Contributor (https://learn.microsoft.com/azure/role-based-access-control/built-in-roles/storage).
+# Storage Blob Data Contributor
+# (https://learn.microsoft.com/azure/role-based-access-control/built-in-roles/storage).
 _ROLE = "ba92f5b4-2d11-453d-a403-e96b0029c9fe"
 _CONTAINER = "images"
 # An account's name has at most 24 characters, with its prefix and the hash.
@@ -24,7 +28,10 @@ class ImageStore:
 
     account_name: pulumi.Output[str]
     account_id: pulumi.Output[str]
-    """The account's id on Azure. With it, a lock depends on all parts, and goes first: Azure deletes none under it."""
+    """The account's id on Azure.
+
+    With it, a lock depends on all parts, and goes first: Azure deletes none under it.
+    """
     endpoint: pulumi.Output[str]
     """The URL of the account's blobs."""
     identity_id: pulumi.Output[str]
@@ -40,18 +47,26 @@ class ImageStore:
                 "container": _CONTAINER,
                 "serviceurl": known[1].rstrip("/"),
                 "credentials": {"type": "default_credentials"},
-                # Azure copies each pushed layer to its place. By default, the driver gives up after a second.
+                # Azure copies each pushed layer to its place. By default, the driver
+                # gives up after a second.
                 "max_retries": 50,
             }
         )
 
 
 def create_store(
-    parent: pulumi.Resource, name: str, place: resources.Place, *, redundant: bool, protect: bool
+    parent: pulumi.Resource,
+    name: str,
+    place: resources.Place,
+    *,
+    redundant: bool,
+    protect: bool,
 ) -> ImageStore:
     """Create account, container and identity."""
     # Azure refuses another redundancy, and another account would be empty.
-    fixed = resources.make_options(parent, protect=protect, ignore_changes=["accountName", "sku"])
+    fixed = resources.make_options(
+        parent, protect=protect, ignore_changes=["accountName", "sku"]
+    )
     account = storage.StorageAccount(
         f"{name}-store",
         resource_group_name=place.group_name,
@@ -77,15 +92,22 @@ def create_store(
     identity, role = _create_identity(parent, name, place, container)
     return ImageStore(
         account_name=account.name,
-        account_id=pulumi.Output.all(account.id, container.id, role.id).apply(lambda known: str(known[0])),
+        account_id=pulumi.Output.all(account.id, container.id, role.id).apply(
+            lambda known: str(known[0])
+        ),
         endpoint=account.primary_endpoints.apply(lambda endpoints: str(endpoints.blob)),
-        identity_id=pulumi.Output.all(identity.id, role.id).apply(lambda known: str(known[0])),
+        identity_id=pulumi.Output.all(identity.id, role.id).apply(
+            lambda known: str(known[0])
+        ),
         client_id=identity.client_id,
     )
 
 
 def _create_identity(
-    parent: pulumi.Resource, name: str, place: resources.Place, container: storage.BlobContainer
+    parent: pulumi.Resource,
+    name: str,
+    place: resources.Place,
+    container: storage.BlobContainer,
 ) -> tuple[managedidentity.UserAssignedIdentity, authorization.RoleAssignment]:
     """Create an identity that may read, write and delete the blobs of a container."""
     identity = managedidentity.UserAssignedIdentity(
@@ -98,9 +120,9 @@ def _create_identity(
     role = authorization.RoleAssignment(
         f"{name}-role",
         # Azure wants a UUID. This one is the same in every run.
-        role_assignment_name=pulumi.Output.all(container.id, identity.principal_id).apply(
-            lambda known: str(uuid.uuid5(uuid.NAMESPACE_URL, "/".join(known)))
-        ),
+        role_assignment_name=pulumi.Output.all(
+            container.id, identity.principal_id
+        ).apply(lambda known: str(uuid.uuid5(uuid.NAMESPACE_URL, "/".join(known)))),
         scope=container.id,
         principal_id=identity.principal_id,
         principal_type="ServicePrincipal",

@@ -1,8 +1,10 @@
-"""Checks whether tasks, services and nodes fit the subnets of their networks, before anything is created. Pure.
+"""Checks whether tasks, services and nodes fit the subnets of their networks, before anything is created.
 
-On each network, swarm gives an address to every task, to every service in vip mode, and to every node that runs such a
-task; on the network `ingress`, to every node. Tasks that get no address wait for one without an error (swarmkit,
-manager/allocator/network.go).
+Pure.
+
+On each network, swarm gives an address to every task, to every service in vip mode, and
+to every node that runs such a task; on the network `ingress`, to every node. Tasks that
+get no address wait for one without an error (swarmkit, manager/allocator/network.go).
 """
 
 import dataclasses
@@ -42,15 +44,19 @@ class _Network:
 
 
 def refuse_full_networks(
-    models: Mapping[str, compose.StackSpec], hosts: Sequence[plans.HostPlan], subnet_size: int
+    models: Mapping[str, compose.StackSpec],
+    hosts: Sequence[plans.HostPlan],
+    subnet_size: int,
 ) -> None:
     """Raise a `ComponentError` that lists every network whose subnet is too small.
 
     `subnet_size` is the prefix length where the files give no subnet.
     """
     refusals = [
-        f"Network '{network.name}' must have {network.needed} addresses ({network.tasks} for tasks, "
-        f"{network.services} for services, {network.nodes} for nodes); its subnet, a /{network.prefix}, has "
+        f"Network '{network.name}' must have {network.needed} addresses "
+        f"({network.tasks} for tasks, "
+        f"{network.services} for services, {network.nodes} for nodes); its subnet, "
+        f"a /{network.prefix}, has "
         f"{network.available}."
         for network in _list_networks(models, hosts, subnet_size)
         if network.needed > network.available
@@ -60,28 +66,40 @@ def refuse_full_networks(
 
 
 def list_warnings(
-    models: Mapping[str, compose.StackSpec], hosts: Sequence[plans.HostPlan], subnet_size: int
+    models: Mapping[str, compose.StackSpec],
+    hosts: Sequence[plans.HostPlan],
+    subnet_size: int,
 ) -> list[str]:
     """List the networks without room for new tasks and nodes beside the old ones."""
     return [
-        f"Network '{network.name}' has {network.available} addresses, but needs {network.needed + network.successors} "
-        "while new tasks and hosts start beside the old ones; give it a larger subnet, or updates may hang."
+        f"Network '{network.name}' has {network.available} addresses, "
+        f"but needs {network.needed + network.successors} "
+        "while new tasks and hosts start beside the old ones; "
+        "give it a larger subnet, or updates may hang."
         for network in _list_networks(models, hosts, subnet_size)
         if network.needed + network.successors > network.available
     ]
 
 
 def _list_networks(
-    models: Mapping[str, compose.StackSpec], hosts: Sequence[plans.HostPlan], subnet_size: int
+    models: Mapping[str, compose.StackSpec],
+    hosts: Sequence[plans.HostPlan],
+    subnet_size: int,
 ) -> Iterator[_Network]:
     """List the networks that services join. The subnet of one that no file declares is unknown."""
     prefixes = {_INGRESS: subnet_size}
     for model in models.values():
-        overlays = [spec for spec in model.networks.values() if spec["Driver"] == "overlay"]
-        prefixes |= {f"net:{spec['Name']}": _read_prefix(spec, subnet_size) for spec in overlays}
+        overlays = [
+            spec for spec in model.networks.values() if spec["Driver"] == "overlay"
+        ]
+        prefixes |= {
+            f"net:{spec['Name']}": _read_prefix(spec, subnet_size) for spec in overlays
+        }
     planned = placement.plan_tasks(models, hosts)
     for reference, prefix in prefixes.items():
-        members = [tasks for tasks in planned if reference in _list_references(tasks.spec)]
+        members = [
+            tasks for tasks in planned if reference in _list_references(tasks.spec)
+        ]
         if members:
             yield _count_addresses(reference, prefix, members, hosts)
 
@@ -101,22 +119,34 @@ def _count_addresses(
         name=reference.partition(":")[2],
         prefix=prefix,
         tasks=tasks,
-        services=sum((member.spec.get("EndpointSpec") or {}).get("Mode") != "dnsrr" for member in members),
+        services=sum(
+            (member.spec.get("EndpointSpec") or {}).get("Mode") != "dnsrr"
+            for member in members
+        ),
         nodes=nodes,
-        successors=nodes + on_new_hosts + max(_count_started_first(member) for member in members),
+        successors=nodes
+        + on_new_hosts
+        + max(_count_started_first(member) for member in members),
     )
 
 
 def _read_prefix(spec: Mapping[str, Any], subnet_size: int) -> int:
     pools = (spec.get("IPAM") or {}).get("Config") or []
     ranges = [pool.get("IPRange") or pool.get("Subnet", "") for pool in pools]
-    return next((int(text.partition("/")[2]) for text in ranges if "." in text), subnet_size)
+    return next(
+        (int(text.partition("/")[2]) for text in ranges if "." in text), subnet_size
+    )
 
 
 def _list_references(spec: Mapping[str, Any]) -> list[str]:
     ports = (spec.get("EndpointSpec") or {}).get("Ports") or []
-    ingress = [_INGRESS] if any(port.get("PublishMode") != "host" for port in ports) else []
-    return [*ingress, *(network["Target"] for network in spec["TaskTemplate"].get("Networks") or [])]
+    ingress = (
+        [_INGRESS] if any(port.get("PublishMode") != "host" for port in ports) else []
+    )
+    return [
+        *ingress,
+        *(network["Target"] for network in spec["TaskTemplate"].get("Networks") or []),
+    ]
 
 
 def _count_started_first(tasks: placement.PlannedTasks) -> int:

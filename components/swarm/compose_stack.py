@@ -19,7 +19,8 @@ from azure_swarm.engine_api import comparison, disk
 from azure_swarm.engine_api import names as engine_names
 from azure_swarm.providers.swarm import sdk
 
-# A service with this variable gets the digest of its image as the value: Docker has no template for it.
+# A service with this variable gets the digest of its image as the value: Docker has no
+# template for it.
 _PINNED_DIGEST = "IMAGE_DIGEST=pinned"
 
 _Image = container_image.ContainerImage | copied_image.CopiedImage
@@ -43,8 +44,13 @@ class ComposeStackArgs(TypedDict):
     model: compose.StackSpec
     """The model that `read_compose_files` returns."""
     registry: NotRequired[container_image.Registry]
-    """The registry for images that are built here; required if there are any. Nodes may pull others from it too."""
-    registry_accounts: NotRequired[Mapping[Annotated[str, validators.registry], pulumi.Input[str]]]
+    """The registry for images that are built here; required if there are any.
+
+    Nodes may pull others from it too.
+    """
+    registry_accounts: NotRequired[
+        Mapping[Annotated[str, validators.registry], pulumi.Input[str]]
+    ]
     """The accounts that nodes pull with from other registries, as user:password by server; default none."""
     mirrored_images: NotRequired[Sequence[Annotated[str, validators.image_pattern]]]
     """Which images of other registries nodes pull from copies in `registry`, such as docker.io/*; default none."""
@@ -68,16 +74,22 @@ def read_compose_files(
     allow_outside: bool = False,
     engine: int | None = None,
 ) -> ComposeFiles:
-    """Read compose files, merged as `docker stack deploy -c` merges them. The first one's folder is the base.
+    """Read compose files, merged as `docker stack deploy -c` merges them.
 
-    `${NAME}` stands for the value in `environment`, by default nothing: a preview must not depend on who runs it. Paths
-    stay in the folder of the first file unless `allow_outside`. With the major version of the hosts' engine, there are
-    warnings for keys that it would ignore. Raise a `ComponentError` that names file and key.
+    The first one's folder is the base.
+
+    `${NAME}` stands for the value in `environment`, by default nothing: a preview must
+    not depend on who runs it. Paths stay in the folder of the first file unless
+    `allow_outside`. With the major version of the hosts' engine, there are warnings for
+    keys that it would ignore. Raise a `ComponentError` that names file and key.
     """
     owner = f"ComposeStack '{name}'"
     try:
         project = compose.load(
-            [pathlib.Path(file) for file in files], name, environment=environment or {}, allow_outside=allow_outside
+            [pathlib.Path(file) for file in files],
+            name,
+            environment=environment or {},
+            allow_outside=allow_outside,
         )
         compose.attach_local_files(project)
         model = compose.convert(project)
@@ -85,44 +97,70 @@ def read_compose_files(
         raise inputs.ComponentError(f"{owner}: {error}") from error
     with inputs.Checks(owner) as checks:
         for port in model.published:
-            checks.require(f"services.{port.service}.ports", port.published, validators.published_port(port.published))
+            checks.require(
+                f"services.{port.service}.ports",
+                port.published,
+                validators.published_port(port.published),
+            )
     order_services(name, model)
     if engine is not None:
         model.warnings.extend(model.list_too_new(engine))
-    examples = {key for key, secret in project.secrets.items() if str(secret.get("file", "")).endswith(".example")}
+    examples = {
+        key
+        for key, secret in project.secrets.items()
+        if str(secret.get("file", "")).endswith(".example")
+    }
     return ComposeFiles(model, frozenset(examples & model.secrets.keys()))
 
 
 def list_ports(model: compose.StackSpec) -> list[tuple[str, int]]:
     """List the published TCP ports, each with the name of its service on the swarm."""
     published = [port for port in model.published if port.protocol == "tcp"]
-    return [(model.services[port.service]["Name"], port.published) for port in published]
+    return [
+        (model.services[port.service]["Name"], port.published) for port in published
+    ]
 
 
 def list_dependencies(model: compose.StackSpec) -> dict[str, list[str]]:
     """Return, for each service, the services that it waits for.
 
-    A global service that publishes ports is updated after all others. Swarm replaces its outdated tasks whenever
-    something changes on their nodes, such as the networks, whatever the update's parallelism (swarmkit,
-    orchestrator/global). An update at the same time as others could so stop all entries of an application at once.
+    A global service that publishes ports is updated after all others. Swarm replaces
+    its outdated tasks whenever something changes on their nodes, such as the networks,
+    whatever the update's parallelism (swarmkit, orchestrator/global). An update at the
+    same time as others could so stop all entries of an application at once.
     """
     known = {
-        service: sorted(set(model.depends_on.get(service, {})) & set(model.services)) for service in model.services
+        service: sorted(set(model.depends_on.get(service, {})) & set(model.services))
+        for service in model.services
     }
-    needed = {dependency for dependencies in known.values() for dependency in dependencies}
+    needed = {
+        dependency for dependencies in known.values() for dependency in dependencies
+    }
     published = {port.service for port in model.published} - needed
-    entries = {service for service in published if "Global" in model.services[service].get("Mode", {})}
+    entries = {
+        service
+        for service in published
+        if "Global" in model.services[service].get("Mode", {})
+    }
     return known | {entry: sorted(set(known) - entries) for entry in entries}
 
 
 def order_services(name: str, model: compose.StackSpec) -> dict[str, list[str]]:
-    """Return the services in order, each with those that it waits for. Raise a `ComponentError` if there is a cycle."""
+    """Return the services in order, each with those that it waits for.
+
+    Raise a `ComponentError` if there is a cycle.
+    """
     dependencies = list_dependencies(model)
     try:
-        return {service: dependencies[service] for service in graphlib.TopologicalSorter(dependencies).static_order()}
+        return {
+            service: dependencies[service]
+            for service in graphlib.TopologicalSorter(dependencies).static_order()
+        }
     except graphlib.CycleError as error:
         cycle = " -> ".join(reversed(error.args[1]))
-        raise inputs.ComponentError(f"ComposeStack '{name}': depends_on must not form a cycle; got {cycle}.") from error
+        raise inputs.ComponentError(
+            f"ComposeStack '{name}': depends_on must not form a cycle; got {cycle}."
+        ) from error
 
 
 def order_stacks(models: Mapping[str, compose.StackSpec]) -> dict[str, list[str]]:
@@ -133,11 +171,19 @@ def order_stacks(models: Mapping[str, compose.StackSpec]) -> dict[str, list[str]
     declared = {name: _list_declared(model) for name, model in models.items()}
     uses = {}
     for name, model in models.items():
-        references = {reference for spec in model.services.values() for reference in engine_names.list_references(spec)}
+        references = {
+            reference
+            for spec in model.services.values()
+            for reference in engine_names.list_references(spec)
+        }
         external = references - declared[name]
-        uses[name] = [other for other in models if other != name and declared[other] & external]
+        uses[name] = [
+            other for other in models if other != name and declared[other] & external
+        ]
     try:
-        return {name: uses[name] for name in graphlib.TopologicalSorter(uses).static_order()}
+        return {
+            name: uses[name] for name in graphlib.TopologicalSorter(uses).static_order()
+        }
     except graphlib.CycleError as error:
         cycle = " -> ".join(reversed(error.args[1]))
         expected = "Applications must not use each other's networks, configs and secrets in a cycle"
@@ -146,7 +192,11 @@ def order_stacks(models: Mapping[str, compose.StackSpec]) -> dict[str, list[str]
 
 def _list_declared(model: compose.StackSpec) -> set[str]:
     sections = {"net": model.networks, "config": model.configs, "secret": model.secrets}
-    return {f"{kind}:{spec['Name']}" for kind, section in sections.items() for spec in section.values()}
+    return {
+        f"{kind}:{spec['Name']}"
+        for kind, section in sections.items()
+        for spec in section.values()
+    }
 
 
 class ComposeStack(pulumi.ComponentResource):
@@ -165,40 +215,84 @@ class ComposeStack(pulumi.ComponentResource):
     object_names: dict[str, pulumi.Output[str]]
     """The names on the swarm of these configs and secrets."""
 
-    def __init__(self, name: str, args: ComposeStackArgs, opts: pulumi.ResourceOptions | None = None) -> None:
+    def __init__(
+        self,
+        name: str,
+        args: ComposeStackArgs,
+        opts: pulumi.ResourceOptions | None = None,
+    ) -> None:
         _check(f"ComposeStack '{name}'", args)
         model = args["model"]
-        super().__init__("azure-swarm:components:ComposeStack", name, {"serviceNames": sorted(model.services)}, opts)
+        super().__init__(
+            "azure-swarm:components:ComposeStack",
+            name,
+            {"serviceNames": sorted(model.services)},
+            opts,
+        )
         if model.reading:
             pulumi.info(model.reading, self)
         for notice in model.warnings:
             pulumi.warn(str(notice), self)
-        self._name, self._args, self._cluster = name, args, args["cluster"]
+        self._name = name
+        self._args = args
+        self._cluster = args["cluster"]
         images = self._create_images()
-        self.built_images = {self._make_name(service): image.reference for service, image in images.items()}
-        networks = {f"net:{spec['Name']}": self._create_network(key, spec) for key, spec in model.networks.items()}
-        configs = {f"config:{spec['Name']}": self._create_config(key, spec) for key, spec in model.configs.items()}
-        secrets = {f"secret:{spec['Name']}": self._create_secret(key, spec) for key, spec in model.secrets.items()}
-        self.ids, self.object_names = {}, {}
+        self.built_images = {
+            self._make_name(service): image.reference
+            for service, image in images.items()
+        }
+        networks = {
+            f"net:{spec['Name']}": self._create_network(key, spec)
+            for key, spec in model.networks.items()
+        }
+        configs = {
+            f"config:{spec['Name']}": self._create_config(key, spec)
+            for key, spec in model.configs.items()
+        }
+        secrets = {
+            f"secret:{spec['Name']}": self._create_secret(key, spec)
+            for key, spec in model.secrets.items()
+        }
+        self.ids = {}
+        self.object_names = {}
         for stack in args.get("external_from", ()):
             self.ids |= stack.ids
             self.object_names |= stack.object_names
-        self.ids |= {reference: network.network_id for reference, network in networks.items()}
-        self.ids |= {reference: config.config_id for reference, config in configs.items()}
-        self.ids |= {reference: secret.secret_id for reference, secret in secrets.items()}
-        self.object_names |= {reference: content.object_name for reference, content in (configs | secrets).items()}
-        self.services, self.images = {}, {}
+        self.ids |= {
+            reference: network.network_id for reference, network in networks.items()
+        }
+        self.ids |= {
+            reference: config.config_id for reference, config in configs.items()
+        }
+        self.ids |= {
+            reference: secret.secret_id for reference, secret in secrets.items()
+        }
+        self.object_names |= {
+            reference: content.object_name
+            for reference, content in (configs | secrets).items()
+        }
+        self.services = {}
+        self.images = {}
         for service, dependencies in order_services(name, model).items():
             earlier = [self.services[key] for key in dependencies]
-            spec = engine_names.replace_references(model.services[service], self.ids, self.object_names)
-            image = images.get(model.built_by.get(service, service)) or self._mirror_image(service, _get_image(spec))
-            self.images[service] = image.reference if image else pulumi.Output.from_input(_get_image(spec))
+            spec = engine_names.replace_references(
+                model.services[service], self.ids, self.object_names
+            )
+            image = images.get(
+                model.built_by.get(service, service)
+            ) or self._mirror_image(service, _get_image(spec))
+            self.images[service] = (
+                image.reference if image else pulumi.Output.from_input(_get_image(spec))
+            )
             self.services[service] = self._create_service(service, spec, image, earlier)
         self.ports = list_ports(model)
         self.register_outputs({"services": sorted(self.services)})
 
     def _make_name(self, key: str) -> str:
-        """Return a name like those on the swarm. The name of an application has no "_", so no other one gets it."""
+        """Return a name like those on the swarm.
+
+        The name of an application has no "_", so no other one gets it.
+        """
         return f"{self._name}_{key}"
 
     def _make_options(self, depends_on: Any) -> pulumi.ResourceOptions:
@@ -211,11 +305,21 @@ class ComposeStack(pulumi.ComponentResource):
 
     def _create_images(self) -> dict[str, _Image]:
         """Build the images, or copy those that another cluster has built."""
-        builds, digests = self._args["model"].builds, self._args.get("image_digests", {})
+        builds = self._args["model"].builds
+        digests = self._args.get("image_digests", {})
         if "images_from" in self._args:
             return {service: self._copy_image(service) for service in builds}
-        copied = {service: self._copy_image(service) for service in builds if self._make_name(service) in digests}
-        return {**copied, **self._build_images({key: build for key, build in builds.items() if key not in copied})}
+        copied = {
+            service: self._copy_image(service)
+            for service in builds
+            if self._make_name(service) in digests
+        }
+        return {
+            **copied,
+            **self._build_images(
+                {key: build for key, build in builds.items() if key not in copied}
+            ),
+        }
 
     def _copy_image(self, service: str) -> copied_image.CopiedImage:
         name = self._make_name(service)
@@ -229,10 +333,13 @@ class ComposeStack(pulumi.ComponentResource):
             args["source"] = self._args["images_from"]
         return copied_image.CopiedImage(name, args, pulumi.ResourceOptions(parent=self))
 
-    def _mirror_image(self, service: str, image: str) -> copied_image.CopiedImage | None:
+    def _mirror_image(
+        self, service: str, image: str
+    ) -> copied_image.CopiedImage | None:
         """Copy an image of another registry, or return None if nodes pull it from there."""
         server, repository, _ = engine_names.split_reference(image)
-        full_name, patterns = f"{server}/{repository}", self._args.get("mirrored_images", ())
+        full_name = f"{server}/{repository}"
+        patterns = self._args.get("mirrored_images", ())
         if not any(fnmatch.fnmatchcase(full_name, pattern) for pattern in patterns):
             return None
         name = self._make_name(service)
@@ -240,11 +347,15 @@ class ComposeStack(pulumi.ComponentResource):
             "registry": self._args["registry"],
             # A port is no part of a repository's name.
             "repository": f"mirror/{full_name.replace(':', '-')}",
-            "source": copied_image.ImageSource(server, {name: image}, self._find_login(image) or {}),
+            "source": copied_image.ImageSource(
+                server, {name: image}, self._find_login(image) or {}
+            ),
         }
         return copied_image.CopiedImage(name, args, pulumi.ResourceOptions(parent=self))
 
-    def _build_images(self, builds: Mapping[str, compose.Build]) -> dict[str, container_image.ContainerImage]:
+    def _build_images(
+        self, builds: Mapping[str, compose.Build]
+    ) -> dict[str, container_image.ContainerImage]:
         images: dict[str, container_image.ContainerImage] = {}
         for service, build in builds.items():
             args: container_image.ContainerImageArgs = {
@@ -260,31 +371,48 @@ class ComposeStack(pulumi.ComponentResource):
             if self._cluster.platform:
                 args["platform"] = self._cluster.platform
             if images:
-                # The images of an application usually share a base, which only the first push has to send.
+                # The images of an application usually share a base, which only the
+                # first push has to send.
                 args["after"] = next(iter(images.values()))
             child = pulumi.ResourceOptions(parent=self)
-            images[service] = container_image.ContainerImage(self._make_name(service), args, child)
+            images[service] = container_image.ContainerImage(
+                self._make_name(service), args, child
+            )
         return images
 
     def _create_network(self, key: str, spec: Mapping[str, Any]) -> sdk.Network:
         args: sdk.NetworkArgs = {"name": spec["Name"], "spec": _without_name(spec)}
-        return sdk.Network(self._make_name(key), args, self._make_options(self._cluster.managers))
+        return sdk.Network(
+            self._make_name(key), args, self._make_options(self._cluster.managers)
+        )
 
     def _create_config(self, key: str, spec: Mapping[str, Any]) -> sdk.Config:
-        args: sdk.ConfigArgs = {"name": spec["Name"], "data": spec["Data"], "labels": dict(spec["Labels"])}
+        args: sdk.ConfigArgs = {
+            "name": spec["Name"],
+            "data": spec["Data"],
+            "labels": dict(spec["Labels"]),
+        }
         if "Templating" in spec:
             args["templating"] = spec["Templating"]
-        return sdk.Config(self._make_name(key), args, self._make_options(self._cluster.managers))
+        return sdk.Config(
+            self._make_name(key), args, self._make_options(self._cluster.managers)
+        )
 
     def _create_secret(self, key: str, spec: Mapping[str, Any]) -> sdk.Secret:
         value = self._args.get("secrets", {}).get(key)
         data = spec["Data"] if value is None else _encode(value)
-        args: sdk.SecretArgs = {"name": spec["Name"], "data": data, "labels": dict(spec["Labels"])}
+        args: sdk.SecretArgs = {
+            "name": spec["Name"],
+            "data": data,
+            "labels": dict(spec["Labels"]),
+        }
         if "Templating" in spec:
             args["templating"] = spec["Templating"]
         if "Driver" in spec:
             args["driver"] = spec["Driver"]
-        return sdk.Secret(self._make_name(key), args, self._make_options(self._cluster.managers))
+        return sdk.Secret(
+            self._make_name(key), args, self._make_options(self._cluster.managers)
+        )
 
     def _create_service(
         self,
@@ -293,19 +421,27 @@ class ComposeStack(pulumi.ComponentResource):
         image: _Image | None,
         earlier: Sequence[sdk.Service],
     ) -> sdk.Service:
-        program = {engine_names.PROGRAM_LABEL: f"{pulumi.get_project()}/{pulumi.get_stack()}"}
+        program = {
+            engine_names.PROGRAM_LABEL: f"{pulumi.get_project()}/{pulumi.get_stack()}"
+        }
         if spec.get("EndpointSpec", {}).get("Ports"):
             # A service takes a port only from services of its own program.
             spec["Labels"] = {**spec["Labels"], **program}
         args: sdk.ServiceArgs = {"name": spec["Name"], "spec": _without_name(spec)}
         container = spec["TaskTemplate"]["ContainerSpec"]
         if self._args.get("tcp_keepalive", True) and _has_virtual_address(spec):
-            container["Sysctls"] = {**comparison.KEEPALIVE, **container.get("Sysctls", {})}
+            container["Sysctls"] = {
+                **comparison.KEEPALIVE,
+                **container.get("Sysctls", {}),
+            }
         if image is not None:
             container["Image"] = image.reference
             digest = pulumi.Output.concat("IMAGE_DIGEST=", image.digest)
             if "Env" in container:
-                container["Env"] = [digest if entry == _PINNED_DIGEST else entry for entry in container["Env"]]
+                container["Env"] = [
+                    digest if entry == _PINNED_DIGEST else entry
+                    for entry in container["Env"]
+                ]
             args["registry_auth"] = self._args["registry"].pull_login
         elif (login := self._find_login(container["Image"])) is not None:
             args["registry_auth"] = login
@@ -316,7 +452,8 @@ class ComposeStack(pulumi.ComponentResource):
 
     def _find_login(self, image: str) -> pulumi.Input[Any] | None:
         """Return the account for the registry that an image comes from, or None if no account is known."""
-        server, accounts = engine_names.get_registry(image), self._args.get("registry_accounts", {})
+        server = engine_names.get_registry(image)
+        accounts = self._args.get("registry_accounts", {})
         if server in accounts:
             return container_image.make_login(server, accounts[server])
         registry = self._args.get("registry")
@@ -324,7 +461,9 @@ class ComposeStack(pulumi.ComponentResource):
             return None
         # A preview may know the server and not the password, which other images do not need.
         return pulumi.Output.from_input(registry.pull_login["serveraddress"]).apply(
-            lambda known: pulumi.Output.all(**registry.pull_login) if server == known else None
+            lambda known: (
+                pulumi.Output.all(**registry.pull_login) if server == known else None
+            )
         )
 
 
@@ -335,7 +474,11 @@ def refuse_tags(models: Mapping[str, compose.StackSpec]) -> None:
             for service, spec in model.services.items():
                 if model.built_by.get(service, service) not in model.builds:
                     image = _get_image(spec)
-                    checks.require(f"the image of service '{service}'", image, validators.image_with_digest(image))
+                    checks.require(
+                        f"the image of service '{service}'",
+                        image,
+                        validators.image_with_digest(image),
+                    )
 
 
 def _check(owner: str, args: ComposeStackArgs) -> None:
@@ -343,7 +486,11 @@ def _check(owner: str, args: ComposeStackArgs) -> None:
         checks.check(ComposeStackArgs, args)
         model = args["model"]
         if model.builds and "registry" not in args:
-            checks.require("registry", None, f"given, since the program builds the images of {sorted(model.builds)}")
+            checks.require(
+                "registry",
+                None,
+                f"given, since the program builds the images of {sorted(model.builds)}",
+            )
         if args.get("mirrored_images") and "registry" not in args:
             checks.require("registry", None, "given, since it gets copies of images")
         unknown = sorted(set(args.get("secrets", {})) - set(model.secrets))
@@ -356,13 +503,20 @@ def _without_name(spec: Mapping[str, Any]) -> dict[str, Any]:
 
 
 def _encode(value: pulumi.Input[str]) -> pulumi.Output[str]:
-    return pulumi.Output.from_input(value).apply(lambda text: base64.b64encode(text.encode()).decode())
+    return pulumi.Output.from_input(value).apply(
+        lambda text: base64.b64encode(text.encode()).decode()
+    )
 
 
 def _has_virtual_address(spec: Mapping[str, Any]) -> bool:
     """True unless the service has the mode `dnsrr`, or the network of its host, where Docker refuses such sysctls."""
-    networks = [network["Target"] for network in spec["TaskTemplate"].get("Networks", ())]
-    return spec.get("EndpointSpec", {}).get("Mode", "vip") == "vip" and "net:host" not in networks
+    networks = [
+        network["Target"] for network in spec["TaskTemplate"].get("Networks", ())
+    ]
+    return (
+        spec.get("EndpointSpec", {}).get("Mode", "vip") == "vip"
+        and "net:host" not in networks
+    )
 
 
 def _get_image(spec: Mapping[str, Any]) -> str:

@@ -1,7 +1,9 @@
-"""Checks whether planned hosts can run the services of compose files, before anything is created. Pure.
+"""Checks whether planned hosts can run the services of compose files, before anything is created.
 
-Services that can never run are refused, and risks are warnings. Facts that are unknown before the deployment (ids and
-addresses of nodes, unlisted VM sizes) are not checked.
+Pure.
+
+Services that can never run are refused, and risks are warnings. Facts that are unknown
+before the deployment (ids and addresses of nodes, unlisted VM sizes) are not checked.
 """
 
 import collections
@@ -19,7 +21,8 @@ from azure_swarm.engine_api import constraints, disk
 
 _UNKNOWN = ("node.id", "node.ip", "node.platform.arch")
 _NANO = 1e9
-_MIB, _GIB = 2**20, 2**30
+_MIB = 2**20
+_GIB = 2**30
 _MOST_NAMES = 8
 
 
@@ -46,7 +49,9 @@ class _Service:
 
     @property
     def reservations(self) -> Mapping[str, Any]:
-        return (self.spec["TaskTemplate"].get("Resources") or {}).get("Reservations") or {}
+        return (self.spec["TaskTemplate"].get("Resources") or {}).get(
+            "Reservations"
+        ) or {}
 
     @property
     def is_global(self) -> bool:
@@ -61,7 +66,9 @@ class _Service:
         mode = self.spec.get("Mode") or {}
         replicas = (mode.get("Replicated") or {}).get("Replicas")
         concurrent = (mode.get("ReplicatedJob") or {}).get("MaxConcurrent")
-        return next((int(count) for count in (replicas, concurrent) if count is not None), 1)
+        return next(
+            (int(count) for count in (replicas, concurrent) if count is not None), 1
+        )
 
     def count_tasks(self, hosts: int) -> int:
         """Return the number of tasks if this many hosts can run them."""
@@ -78,34 +85,51 @@ class PlannedTasks:
     is_global: bool
 
 
-def plan_tasks(models: Mapping[str, compose.StackSpec], hosts: Sequence[plans.HostPlan]) -> list[PlannedTasks]:
+def plan_tasks(
+    models: Mapping[str, compose.StackSpec], hosts: Sequence[plans.HostPlan]
+) -> list[PlannedTasks]:
     """Return the tasks of every service."""
     planned = []
     for service in _list_services(models):
         suitable = [host for host in hosts if not _find_obstacle(service, host)]
         number = service.count_tasks(len(suitable))
-        planned.append(PlannedTasks(service.spec, number, suitable, is_global=service.is_global))
+        planned.append(
+            PlannedTasks(service.spec, number, suitable, is_global=service.is_global)
+        )
     return planned
 
 
-def refuse_unplaceable(models: Mapping[str, compose.StackSpec], hosts: Sequence[plans.HostPlan]) -> None:
+def refuse_unplaceable(
+    models: Mapping[str, compose.StackSpec], hosts: Sequence[plans.HostPlan]
+) -> None:
     """Raise a `ComponentError` that lists every service that these hosts can never run."""
     services = _list_services(models)
-    refusals = [sentence for service in services for sentence in _check_service(service, services, hosts)]
+    refusals = [
+        sentence
+        for service in services
+        for sentence in _check_service(service, services, hosts)
+    ]
     refusals += _check_total(services, hosts) if not refusals else []
     refusals += _check_ports(services, hosts)
     if refusals:
         raise inputs.ComponentError("\n".join(refusals))
 
 
-def list_warnings(models: Mapping[str, compose.StackSpec], hosts: Sequence[plans.HostPlan]) -> list[str]:
+def list_warnings(
+    models: Mapping[str, compose.StackSpec], hosts: Sequence[plans.HostPlan]
+) -> list[str]:
     """List what may go wrong with the services on these hosts."""
     warnings: list[str] = []
     for service in _list_services(models):
         suitable = [host for host in hosts if not _find_obstacle(service, host)]
         if service.is_global and not suitable:
-            warnings.append(f"{service.title} runs nowhere: no node satisfies its placement constraints.")
-        warnings += [*_warn_of_volumes(service, suitable), *_warn_of_order(service, suitable)]
+            warnings.append(
+                f"{service.title} runs nowhere: no node satisfies its placement constraints."
+            )
+        warnings += [
+            *_warn_of_volumes(service, suitable),
+            *_warn_of_order(service, suitable),
+        ]
     return warnings
 
 
@@ -121,29 +145,49 @@ def get_reserved(spec: Mapping[str, Any], key: str) -> int:
 
 def _list_services(models: Mapping[str, compose.StackSpec]) -> list[_Service]:
     return [
-        _Service(stack, key, spec, [port for port in model.published if port.service == key])
+        _Service(
+            stack, key, spec, [port for port in model.published if port.service == key]
+        )
         for stack, model in models.items()
         for key, spec in model.services.items()
     ]
 
 
-def _check_service(service: _Service, services: Sequence[_Service], hosts: Sequence[plans.HostPlan]) -> list[str]:
+def _check_service(
+    service: _Service, services: Sequence[_Service], hosts: Sequence[plans.HostPlan]
+) -> list[str]:
     """List why a service cannot run: no host is suitable, or there is no room for all of its tasks."""
     obstacles = {host: _find_obstacle(service, host) for host in hosts}
     if all(obstacles.values()):
-        nowhere = f"{service.title} fits on none of {_count(len(hosts), 'node')}: {_group(obstacles)}."
+        nowhere = (
+            f"{service.title} fits on none of {_count(len(hosts), 'node')}: "
+            f"{_group(obstacles)}."
+        )
         return [] if service.is_global or service.replicas == 0 else [nowhere]
     others = [other for other in services if other.is_global and other is not service]
-    rooms = {host: _find_room(service, others, host) for host, obstacle in obstacles.items() if not obstacle}
-    room = sum(min(count, 1) if service.is_global else count for count, _ in rooms.values())
+    rooms = {
+        host: _find_room(service, others, host)
+        for host, obstacle in obstacles.items()
+        if not obstacle
+    }
+    room = sum(
+        min(count, 1) if service.is_global else count for count, _ in rooms.values()
+    )
     tasks = service.count_tasks(len(rooms))
     if room >= tasks:
         return []
-    reasons = {host: obstacle or "takes {:g} ({})".format(*rooms[host]) for host, obstacle in obstacles.items()}
-    return [f"{service.title} has room for {room:g} of {_count(tasks, 'task')}: {_group(reasons)}."]
+    reasons = {
+        host: obstacle or "takes {:g} ({})".format(*rooms[host])
+        for host, obstacle in obstacles.items()
+    }
+    return [
+        f"{service.title} has room for {room:g} of {_count(tasks, 'task')}: {_group(reasons)}."
+    ]
 
 
-def _find_room(service: _Service, global_services: Sequence[_Service], host: plans.HostPlan) -> tuple[float, str]:
+def _find_room(
+    service: _Service, global_services: Sequence[_Service], host: plans.HostPlan
+) -> tuple[float, str]:
     """Return how many tasks a host can run beside the global services, and what limits the number."""
     limits: list[tuple[float, str]] = [(math.inf, "")]
     if service.placement.get("MaxReplicas"):
@@ -157,20 +201,30 @@ def _find_room(service: _Service, global_services: Sequence[_Service], host: pla
             (capacity.cpus * _NANO, "NanoCPUs", "processors"),
             (capacity.memory, "MemoryBytes", "memory"),
         ):
-            free = max(total - sum(other.reservations.get(key) or 0 for other in others), 0)
+            free = max(
+                total - sum(other.reservations.get(key) or 0 for other in others), 0
+            )
             reserved = service.reservations.get(key) or 0
             limits.append((free // reserved if reserved else math.inf, word))
     return min(limits)
 
 
-def _check_total(services: Sequence[_Service], hosts: Sequence[plans.HostPlan]) -> list[str]:
+def _check_total(
+    services: Sequence[_Service], hosts: Sequence[plans.HostPlan]
+) -> list[str]:
     """Refuse reservations that exceed what all hosts have together."""
     hosts = [host for host in hosts if not host.drained]
-    capacities = [capacity for host in hosts if (capacity := sizes.find_capacity(host.size)) is not None]
+    capacities = [
+        capacity
+        for host in hosts
+        if (capacity := sizes.find_capacity(host.size)) is not None
+    ]
     if len(capacities) < len(hosts):
         return []
     tasks = {
-        index: service.count_tasks(sum(not _find_obstacle(service, host) for host in hosts))
+        index: service.count_tasks(
+            sum(not _find_obstacle(service, host) for host in hosts)
+        )
         for index, service in enumerate(services)
     }
     sentences = []
@@ -178,21 +232,29 @@ def _check_total(services: Sequence[_Service], hosts: Sequence[plans.HostPlan]) 
         ("NanoCPUs", sum(capacity.cpus for capacity in capacities) * _NANO, _show_cpus),
         ("MemoryBytes", sum(capacity.memory for capacity in capacities), _show_memory),
     ):
-        reserved = sum((service.reservations.get(key) or 0) * tasks[index] for index, service in enumerate(services))
+        reserved = sum(
+            (service.reservations.get(key) or 0) * tasks[index]
+            for index, service in enumerate(services)
+        )
         if reserved > total:
             sentences.append(
-                f"The services reserve {show(reserved)}, but {_count(len(hosts), 'node')} can offer only {show(total)}."
+                f"The services reserve {show(reserved)}, "
+                f"but {_count(len(hosts), 'node')} can offer only {show(total)}."
             )
     return sentences
 
 
-def _check_ports(services: Sequence[_Service], hosts: Sequence[plans.HostPlan]) -> list[str]:
+def _check_ports(
+    services: Sequence[_Service], hosts: Sequence[plans.HostPlan]
+) -> list[str]:
     """Refuse a port that two services publish, unless both publish it on hosts and there are enough of these.
 
-    Only UDP ports can get here: the program has already refused a TCP port with two services, because of the load
-    balancer.
+    Only UDP ports can get here: the program has already refused a TCP port with two
+    services, because of the load balancer.
     """
-    users: dict[tuple[int, str], list[tuple[_Service, str]]] = collections.defaultdict(list)
+    users: dict[tuple[int, str], list[tuple[_Service, str]]] = collections.defaultdict(
+        list
+    )
     for service in services:
         for port in service.ports:
             users[port.published, port.protocol].append((service, port.mode))
@@ -200,19 +262,30 @@ def _check_ports(services: Sequence[_Service], hosts: Sequence[plans.HostPlan]) 
         f"Port {port}/{protocol} must be published by one service; "
         f"got {' and '.join(repr(f'{service.stack}_{service.key}') for service, _ in sharing)}."
         for (port, protocol), sharing in sorted(users.items(), key=lambda item: item[0])
-        if len({(service.stack, service.key) for service, _ in sharing}) > 1 and not _can_share(sharing, hosts)
+        if len({(service.stack, service.key) for service, _ in sharing}) > 1
+        and not _can_share(sharing, hosts)
     ]
 
 
-def _can_share(sharing: Sequence[tuple[_Service, str]], hosts: Sequence[plans.HostPlan]) -> bool:
+def _can_share(
+    sharing: Sequence[tuple[_Service, str]], hosts: Sequence[plans.HostPlan]
+) -> bool:
     if any(mode != "host" for _, mode in sharing):
         return False
-    suitable = [{host.name for host in hosts if not _find_obstacle(service, host)} for service, _ in sharing]
-    tasks = sum(service.count_tasks(len(names)) for (service, _), names in zip(sharing, suitable, strict=True))
+    suitable = [
+        {host.name for host in hosts if not _find_obstacle(service, host)}
+        for service, _ in sharing
+    ]
+    tasks = sum(
+        service.count_tasks(len(names))
+        for (service, _), names in zip(sharing, suitable, strict=True)
+    )
     return tasks <= len(set().union(*suitable))
 
 
-def _warn_of_volumes(service: _Service, suitable: Sequence[plans.HostPlan]) -> list[str]:
+def _warn_of_volumes(
+    service: _Service, suitable: Sequence[plans.HostPlan]
+) -> list[str]:
     """Warn of a volume that is not on the disk for volumes, if the service can run on several nodes."""
     # Only the owner knows on which nodes a folder is.
     names = disk.list_volumes(service.spec)
@@ -220,7 +293,8 @@ def _warn_of_volumes(service: _Service, suitable: Sequence[plans.HostPlan]) -> l
         return []
     reason = disk.explain_absence(service.spec)
     return [
-        f"{service.title} keeps volume '{names[0]}' on the disk of each host that runs it, since {reason}. The data "
+        f"{service.title} keeps volume '{names[0]}' on the disk of each host that "
+        f"runs it, since {reason}. The data "
         "goes with its host."
     ]
 
@@ -232,7 +306,8 @@ def _warn_of_order(service: _Service, suitable: Sequence[plans.HostPlan]) -> lis
     if order != "start-first" or not service.host_ports or not suitable or not full:
         return []
     return [
-        f"{service.title} publishes port {service.host_ports[0].published} on every node, so a start-first update "
+        f"{service.title} publishes port {service.host_ports[0].published} on every "
+        "node, so a start-first update "
         "would wait forever for a free one; use 'order: stop-first'."
     ]
 
@@ -241,23 +316,33 @@ def _find_obstacle(service: _Service, host: plans.HostPlan) -> str:
     """Return why an otherwise empty host does not run a task of the service, or an empty string."""
     if host.drained:
         return "is drained"
-    systems = [platform.get("OS") for platform in service.placement.get("Platforms") or []]
-    if systems and "linux" not in [str(system or "linux").lower() for system in systems]:
+    systems = [
+        platform.get("OS") for platform in service.placement.get("Platforms") or []
+    ]
+    if systems and "linux" not in [
+        str(system or "linux").lower() for system in systems
+    ]:
         return f"operating system is not '{systems[0]}'"
     for text in service.constraints:
         constraint = constraints.parse(text)
         if constraint is not None and not _satisfies(host, constraint):
             return constraint.lack
     for generic in service.reservations.get("GenericResources") or []:
-        return f"offers no '{' '.join(spec.get('Kind', '') for spec in generic.values())}'"
+        return (
+            f"offers no '{' '.join(spec.get('Kind', '') for spec in generic.values())}'"
+        )
     capacity = sizes.find_capacity(host.size)
     if capacity is None:
         return ""
-    cpus, memory = service.reservations.get("NanoCPUs") or 0, service.reservations.get("MemoryBytes") or 0
+    cpus = service.reservations.get("NanoCPUs") or 0
+    memory = service.reservations.get("MemoryBytes") or 0
     if cpus > capacity.cpus * _NANO:
         return f"{host.size} has {_show_cpus(capacity.cpus * _NANO)}, {cpus / _NANO:g} reserved"
     if memory > capacity.memory:
-        return f"{host.size} has {_show_memory(capacity.memory)}, {_show_memory(memory, '')} reserved"
+        return (
+            f"{host.size} has {_show_memory(capacity.memory)}, "
+            f"{_show_memory(memory, '')} reserved"
+        )
     return ""
 
 
@@ -267,12 +352,19 @@ def _satisfies(host: plans.HostPlan, constraint: constraints.Constraint) -> bool
         return True
     if key == "node.hostname":
         # The file may name the generation, which the plan's name lacks.
-        return not constraint.equal or host_names.strip_generation(constraint.value.lower()) == host.name
+        return (
+            not constraint.equal
+            or host_names.strip_generation(constraint.value.lower()) == host.name
+        )
     if key.startswith("node.labels."):
-        return constraints.holds(constraint, host.labels.get(key.removeprefix("node.labels."), ""))
+        return constraints.holds(
+            constraint, host.labels.get(key.removeprefix("node.labels."), "")
+        )
     # The hosts' engines have no labels.
     facts = {"node.role": host.role, "node.platform.os": "linux"}
-    return constraints.holds(constraint, "" if key.startswith("engine.labels.") else facts.get(key))
+    return constraints.holds(
+        constraint, "" if key.startswith("engine.labels.") else facts.get(key)
+    )
 
 
 def _group(reasons: Mapping[plans.HostPlan, str]) -> str:

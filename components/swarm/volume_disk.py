@@ -31,10 +31,15 @@ def label_host(hosts: Sequence[plans.HostPlan]) -> list[plans.HostPlan]:
     """Return the plan with the label that the disk gives to its host, for checks of placement."""
     found = find_host(hosts)
     labels = {**found.labels, disk.LABEL: "true"} if found else {}
-    return [dataclasses.replace(host, labels=labels) if host is found else host for host in hosts]
+    return [
+        dataclasses.replace(host, labels=labels) if host is found else host
+        for host in hosts
+    ]
 
 
-def put_on_disk(models: Mapping[str, compose.StackSpec], hosts: Sequence[plans.HostPlan]) -> dict[str, list[str]]:
+def put_on_disk(
+    models: Mapping[str, compose.StackSpec], hosts: Sequence[plans.HostPlan]
+) -> dict[str, list[str]]:
     """Let services follow the disk with their volumes if they can, and return these volumes by service.
 
     The others keep their volumes on their hosts, and `placement` warns of them.
@@ -44,10 +49,26 @@ def put_on_disk(models: Mapping[str, compose.StackSpec], hosts: Sequence[plans.H
         return {}
     # A drained host keeps the disk, and its services wait.
     host = dataclasses.replace(found, drained=False)
-    specs = {spec["Name"]: spec for model in models.values() for spec in model.services.values()}
-    used = {name: volumes for name, spec in specs.items() if (volumes := disk.list_volumes(spec))}
-    able = [name for name in used if not disk.find_obstacle(specs[name]) and placement.can_run(specs[name], host)]
-    others = [spec for spec in specs.values() if "Global" in spec.get("Mode", {}) and placement.can_run(spec, host)]
+    specs = {
+        spec["Name"]: spec
+        for model in models.values()
+        for spec in model.services.values()
+    }
+    used = {
+        name: volumes
+        for name, spec in specs.items()
+        if (volumes := disk.list_volumes(spec))
+    }
+    able = [
+        name
+        for name in used
+        if not disk.find_obstacle(specs[name]) and placement.can_run(specs[name], host)
+    ]
+    others = [
+        spec
+        for spec in specs.values()
+        if "Global" in spec.get("Mode", {}) and placement.can_run(spec, host)
+    ]
     able = _fill(host, {name: specs[name] for name in able}, others)
     while shared := [name for name in able if _shares({*used[name]}, used, able)]:
         able = [name for name in able if name not in shared]
@@ -56,23 +77,40 @@ def put_on_disk(models: Mapping[str, compose.StackSpec], hosts: Sequence[plans.H
     return {name: used[name] for name in able}
 
 
-def _shares(volumes: set[str], used: Mapping[str, Sequence[str]], able: Sequence[str]) -> bool:
+def _shares(
+    volumes: set[str], used: Mapping[str, Sequence[str]], able: Sequence[str]
+) -> bool:
     """True if a service that does not follow the disk uses one of the volumes, too."""
-    return any(not volumes.isdisjoint(others) for name, others in used.items() if name not in able)
+    return any(
+        not volumes.isdisjoint(others)
+        for name, others in used.items()
+        if name not in able
+    )
 
 
 def _fill(
-    host: plans.HostPlan, specs: Mapping[str, Mapping[str, Any]], others: Sequence[Mapping[str, Any]]
+    host: plans.HostPlan,
+    specs: Mapping[str, Mapping[str, Any]],
+    others: Sequence[Mapping[str, Any]],
 ) -> list[str]:
     """Return the services whose reservations fit on a host together, beside the others there."""
-    capacity, able = sizes.find_capacity(host.size), list[str]()
+    capacity = sizes.find_capacity(host.size)
+    able = list[str]()
     if capacity is None:
         return [*specs]
     free = {"NanoCPUs": capacity.cpus * 10**9, "MemoryBytes": capacity.memory}
-    free = {key: amount - sum(placement.get_reserved(spec, key) for spec in others) for key, amount in free.items()}
+    free = {
+        key: amount - sum(placement.get_reserved(spec, key) for spec in others)
+        for key, amount in free.items()
+    }
     for name, spec in specs.items():
-        if all(placement.get_reserved(spec, key) <= amount for key, amount in free.items()):
-            free = {key: amount - placement.get_reserved(spec, key) for key, amount in free.items()}
+        if all(
+            placement.get_reserved(spec, key) <= amount for key, amount in free.items()
+        ):
+            free = {
+                key: amount - placement.get_reserved(spec, key)
+                for key, amount in free.items()
+            }
             able.append(name)
     return able
 
@@ -106,21 +144,38 @@ class VolumeDisk(pulumi.ComponentResource):
     place: sdk.AttachedDisk
     """The disk on its host. Services with volumes wait for it."""
 
-    def __init__(self, name: str, args: VolumeDiskArgs, opts: pulumi.ResourceOptions | None = None) -> None:
+    def __init__(
+        self,
+        name: str,
+        args: VolumeDiskArgs,
+        opts: pulumi.ResourceOptions | None = None,
+    ) -> None:
         with inputs.Checks(f"VolumeDisk '{name}'") as checks:
             checks.check(VolumeDiskArgs, args)
-        super().__init__("azure-swarm:components:VolumeDisk", name, {"sizeGib": args["size_gib"]}, opts)
+        super().__init__(
+            "azure-swarm:components:VolumeDisk",
+            name,
+            {"sizeGib": args["size_gib"]},
+            opts,
+        )
         # Azure does not shrink a disk.
         size_gib = max(args["size_gib"], present.find_disk_gib(name))
-        place, disk_type = args["network"].place, args.get("disk_type", "StandardSSD_LRS")
+        place = args["network"].place
+        disk_type = args.get("disk_type", "StandardSSD_LRS")
         kept = pulumi.ResourceOptions(retain_on_delete=True)
-        fixed = resources.make_options(self, ignore_changes=["sku", "zones", "creationData"])
+        fixed = resources.make_options(
+            self, ignore_changes=["sku", "zones", "creationData"]
+        )
         managed = compute.Disk(
             name,
             resource_group_name=place.group_name,
             location=place.location,
             disk_name=name,
-            sku={"name": _ZONE_REDUNDANT[disk_type] if args.get("zone_redundant") else disk_type},
+            sku={
+                "name": _ZONE_REDUNDANT[disk_type]
+                if args.get("zone_redundant")
+                else disk_type
+            },
             creation_data=(
                 {"create_option": "Copy", "source_resource_id": args["source"]}
                 if args.get("source")
@@ -133,19 +188,26 @@ class VolumeDisk(pulumi.ComponentResource):
             opts=pulumi.ResourceOptions.merge(fixed, kept),
         )
         self.resource_id = managed.id
-        host, cluster = args["host"], args["cluster"]
+        host = args["host"]
+        cluster = args["cluster"]
         place_args: sdk.AttachedDiskArgs = {
             "disk_id": managed.id,
             "host": host.host_name,
             "machine_id": host.resource_id,
             "zone": host.zone,
             "size_gib": size_gib,
-            "services": {service: list(volumes) for service, volumes in args["services"].items()},
+            "services": {
+                service: list(volumes) for service, volumes in args["services"].items()
+            },
         }
         on_swarm = pulumi.ResourceOptions(
-            parent=self, provider=cluster.provider, depends_on=[cluster.find_node(host.host_name), managed]
+            parent=self,
+            provider=cluster.provider,
+            depends_on=[cluster.find_node(host.host_name), managed],
         )
-        self.place = sdk.AttachedDisk(f"{name}-place", place_args, pulumi.ResourceOptions.merge(on_swarm, kept))
+        self.place = sdk.AttachedDisk(
+            f"{name}-place", place_args, pulumi.ResourceOptions.merge(on_swarm, kept)
+        )
         cluster.disk = self.place
         cluster.disk_id = managed.id
         self.register_outputs({"diskId": managed.id})

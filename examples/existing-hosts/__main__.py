@@ -16,10 +16,17 @@ access = ssh.SshAccess[pulumi.Input[str]](
 def read_hosts(key: str) -> list[swarm_cluster.ExistingHost]:
     """Return the machines in a setting."""
     addresses = config.require_object(key)
-    return [swarm_cluster.ExistingHost(host_name=name, private_ip=addresses[name], access=access) for name in addresses]
+    return [
+        swarm_cluster.ExistingHost(
+            host_name=name, private_ip=addresses[name], access=access
+        )
+        for name in addresses
+    ]
 
 
-swarm = swarm_cluster.SwarmCluster("swarm", {"managers": read_hosts("managers"), "workers": read_hosts("workers")})
+swarm = swarm_cluster.SwarmCluster(
+    "swarm", {"managers": read_hosts("managers"), "workers": read_hosts("workers")}
+)
 site = compose_stack.read_compose_files("site", ["compose.yaml"])
 compose_stack.ComposeStack("site", {"cluster": swarm, "model": site.model})
 

@@ -19,5 +19,8 @@ def test_each_application_has_its_url() -> None:
 def test_images_are_in_the_registry() -> None:
     deployed = testing.deploy(PROJECT)
 
-    pushed = [image.inputs["name"] for image in deployed.all("docker:index/registryImage:RegistryImage")]
+    pushed = [
+        image.inputs["name"]
+        for image in deployed.all("docker:index/registryImage:RegistryImage")
+    ]
     assert {name.partition("/")[0] for name in pushed} == {deployed.outputs["registry"]}

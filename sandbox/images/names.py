@@ -1,7 +1,10 @@
-"""The names of the sandbox's images. A tag ends with the hash of the files that the image is built from.
+"""The names of the sandbox's images.
 
-As a script it prints the names, one `key=name` per line; the argument is the hosts' Debian. It uses the standard
-library only, since the set-up runs it before there is a virtual environment.
+A tag ends with the hash of the files that the image is built from.
+
+As a script it prints the names, one `key=name` per line; the argument is the hosts'
+Debian. It uses the standard library only, since the set-up runs it before there is a
+virtual environment.
 """
 
 import hashlib
@@ -14,15 +17,19 @@ BUILD = _FOLDER / "build"
 _DEFAULT = "debian-13"
 # Azure's offers that a host can boot here, and the code names of their releases.
 HOSTS = {"debian-12": "bookworm", _DEFAULT: "trixie"}
-# What is pulled for each release: the index of all platforms, from docker-library/repo-info on GitHub.
+# What is pulled for each release: the index of all platforms, from
+# docker-library/repo-info on GitHub.
 _DIGESTS = {
     "bookworm": "sha256:abd67ffcfa541b485a3dff59865ab629aa048a6c613e639d36e7456b0b229241",
     "trixie": "sha256:3a39a0592364683e6bab97937b72cad5a8fa6dcbbee90edb3bb48c7f8e94f258",
 }
 
 
-# The program of a registry whose images are blobs: what hosts on Azure pull, which the sandbox builds itself.
-REGISTRY = "registry@sha256:852b3e4d378c426dda6b318fe9d9bfe8e92a0eccb9926671ec3d3ea17a196696"
+# The program of a registry whose images are blobs: what hosts on Azure pull, which the
+# sandbox builds itself.
+REGISTRY = (
+    "registry@sha256:852b3e4d378c426dda6b318fe9d9bfe8e92a0eccb9926671ec3d3ea17a196696"
+)
 
 
 def base_image(offer: str = _DEFAULT) -> str:
@@ -67,7 +74,9 @@ def _make_tag(name: str) -> str:
 if __name__ == "__main__":
     hosts = sys.argv[1] if len(sys.argv) > 1 else _DEFAULT
     if hosts not in HOSTS:
-        sys.exit(f"azure-swarm: the image of hosts is one of {', '.join(HOSTS)}; got '{hosts}'.")
+        sys.exit(
+            f"azure-swarm: the image of hosts is one of {', '.join(HOSTS)}; got '{hosts}'."
+        )
     print(f"release={HOSTS[hosts]}")
     print(f"base={base_image(hosts)}")
     print(f"pulled={pulled_image(hosts)}")

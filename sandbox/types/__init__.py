@@ -4,7 +4,15 @@ from sandbox.arm import ArmType
 from sandbox.driver import Driver
 from sandbox.home import Home
 from sandbox.store import Store
-from sandbox.types import blobs, compute, disks, interfaces, management, network, storage
+from sandbox.types import (
+    blobs,
+    compute,
+    disks,
+    interfaces,
+    management,
+    network,
+    storage,
+)
 
 _TYPES: tuple[type[ArmType], ...] = (
     management.ResourceGroup,

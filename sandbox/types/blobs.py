@@ -18,9 +18,13 @@ class StorageAccount(arm.ArmType):
     inputs = {
         **arm.tracked_resource("accountName"),
         "kind": arm.string("StorageV2.", required=True),
-        "sku": kit.Property("object", "Fixed at creation; without effect here.", required=True),
+        "sku": kit.Property(
+            "object", "Fixed at creation; without effect here.", required=True
+        ),
         "allowSharedKeyAccess": kit.Property("boolean", "Whether keys are accepted."),
-        "allowBlobPublicAccess": kit.Property("boolean", "Whether anonymous clients are."),
+        "allowBlobPublicAccess": kit.Property(
+            "boolean", "Whether anonymous clients are."
+        ),
         "allowCrossTenantReplication": kit.Property("boolean", "Without effect here."),
         "minimumTlsVersion": arm.string("Without effect here."),
         "enableHttpsTrafficOnly": kit.Property("boolean", "Whether TLS is required."),
@@ -31,28 +35,51 @@ class StorageAccount(arm.ArmType):
         "allowBlobPublicAccess": False,
         "enableHttpsTrafficOnly": True,
     }
-    taken = (409, "StorageAccountAlreadyTaken", "The storage account named {name} is already taken.")
-    outputs = {**arm.ArmType.outputs, "primaryEndpoints": kit.Property("object", "blob: the URL of its blobs.")}
+    taken = (
+        409,
+        "StorageAccountAlreadyTaken",
+        "The storage account named {name} is already taken.",
+    )
+    outputs = {
+        **arm.ArmType.outputs,
+        "primaryEndpoints": kit.Property("object", "blob: the URL of its blobs."),
+    }
 
     def validate(self, record: Record, inputs: kit.Plain, old: Record | None) -> None:
         if not _ACCOUNT_NAME.fullmatch(record.name):
             text = (
-                f"{record.name} is not a valid storage account name. Storage account name must be between 3 and 24 "
+                f"{record.name} is not a valid storage account name. "
+                "Storage account name must be between 3 and 24 "
                 "characters in length and use numbers and lower-case letters only."
             )
             raise arm.ArmError(400, "AccountNameInvalid", text)
         if old is not None and old.inputs["sku"] != inputs["sku"]:
-            # An update cannot change to Standard_ZRS or back. Azure's own words for this refusal are unknown.
-            raise arm.ArmError(409, "PropertyChangeNotAllowed", "Changing property 'sku' is not allowed.")
+            # An update cannot change to Standard_ZRS or back. Azure's own words for
+            # this refusal are unknown.
+            raise arm.ArmError(
+                409,
+                "PropertyChangeNotAllowed",
+                "Changing property 'sku' is not allowed.",
+            )
 
     def allocate(self, record: Record, inputs: kit.Plain) -> kit.Plain:
-        return {"address": addresses.take_public(self._store, self._home.address_block, record)}
+        return {
+            "address": addresses.take_public(
+                self._store, self._home.address_block, record
+            )
+        }
 
-    async def provision(self, record: Record, inputs: kit.Plain, old: Record | None) -> None:
+    async def provision(
+        self, record: Record, inputs: kit.Plain, old: Record | None
+    ) -> None:
         await self._driver.create_storage(record)
 
     def describe(self, record: Record) -> kit.Plain:
-        return {"primaryEndpoints": {"blob": f"https://{record.facts['address']}/{record.name}/"}}
+        return {
+            "primaryEndpoints": {
+                "blob": f"https://{record.facts['address']}/{record.name}/"
+            }
+        }
 
 
 class BlobContainer(arm.ArmType):
@@ -75,15 +102,25 @@ class BlobContainer(arm.ArmType):
     def _require_account(self, record: Record) -> Record:
         return self.require(record.id.partition("/blobServices/")[0])
 
-    async def provision(self, record: Record, inputs: kit.Plain, old: Record | None) -> None:
-        await self._driver.create_blob_container(self._require_account(record), record.name)
+    async def provision(
+        self, record: Record, inputs: kit.Plain, old: Record | None
+    ) -> None:
+        await self._driver.create_blob_container(
+            self._require_account(record), record.name
+        )
 
 
 class UserAssignedIdentity(arm.ArmType):
-    """An identity. Here every machine that has one gets tokens, which every storage account accepts."""
+    """An identity.
+
+    Here every machine that has one gets tokens, which every storage account accepts.
+    """
 
     token = "azure-native:managedidentity:UserAssignedIdentity"
-    path = arm.GROUP_PATH + "/providers/Microsoft.ManagedIdentity/userAssignedIdentities/{resourceName}"
+    path = (
+        arm.GROUP_PATH
+        + "/providers/Microsoft.ManagedIdentity/userAssignedIdentities/{resourceName}"
+    )
     inputs = arm.tracked_resource("resourceName")
     outputs = {
         **arm.ArmType.outputs,
@@ -92,16 +129,23 @@ class UserAssignedIdentity(arm.ArmType):
     }
 
     def describe(self, record: Record) -> kit.Plain:
-        return {"principalId": f"principal-{record.name}", "clientId": f"client-{record.name}"}
+        return {
+            "principalId": f"principal-{record.name}",
+            "clientId": f"client-{record.name}",
+        }
 
 
 class RoleAssignment(arm.ArmType):
     """The assignment of a role, without effect here."""
 
     token = "azure-native:authorization:RoleAssignment"
-    path = "{scope}/providers/Microsoft.Authorization/roleAssignments/{roleAssignmentName}"
+    path = (
+        "{scope}/providers/Microsoft.Authorization/roleAssignments/{roleAssignmentName}"
+    )
     inputs = {
-        "scope": arm.string("The id of the resource that the role is for.", required=True),
+        "scope": arm.string(
+            "The id of the resource that the role is for.", required=True
+        ),
         "roleAssignmentName": arm.string("A UUID.", required=True),
         "principalId": arm.string("Who gets the role.", required=True),
         "principalType": arm.string("ServicePrincipal."),

@@ -11,26 +11,37 @@ from sandbox.store import Record
 class _Copied(arm.ArmType):
     """A disk or a snapshot, which may be a copy of another one."""
 
-    outputs = {**arm.ArmType.outputs, "managedBy": arm.string("The machine that has it.")}
+    outputs = {
+        **arm.ArmType.outputs,
+        "managedBy": arm.string("The machine that has it."),
+    }
 
     def validate(self, record: Record, inputs: kit.Plain, old: Record | None) -> None:
         if old is None and inputs["creationData"]["createOption"] == "Copy":
             source = self.require(inputs["creationData"]["sourceResourceId"])
             if inputs.get("diskSizeGB", source.facts["gib"]) < source.facts["gib"]:
-                text = f"The size {inputs['diskSizeGB']} GB is less than that of the source, {source.facts['gib']} GB."
+                text = (
+                    f"The size {inputs['diskSizeGB']} GB is less than that of the "
+                    f"source, {source.facts['gib']} GB."
+                )
                 raise arm.ArmError(400, "BadRequest", text)
 
     def allocate(self, record: Record, inputs: kit.Plain) -> kit.Plain:
         """Return the name of the file, when it was created, and the size: without one, that of the source."""
-        now, source = datetime.datetime.now(datetime.UTC), inputs["creationData"].get("sourceResourceId")
+        now = datetime.datetime.now(datetime.UTC)
+        source = inputs["creationData"].get("sourceResourceId")
         file = f"{self._home.prefix}-{self._home.short_name(record.id)}"
-        size = inputs.get("diskSizeGB") or (self.require(source).facts["gib"] if source else 0)
+        size = inputs.get("diskSizeGB") or (
+            self.require(source).facts["gib"] if source else 0
+        )
         return {"file": file, "created": now.isoformat(), **record.facts, "gib": size}
 
     def describe(self, record: Record) -> kit.Plain:
         return {"timeCreated": record.facts["created"]}
 
-    async def provision(self, record: Record, inputs: kit.Plain, old: Record | None) -> None:
+    async def provision(
+        self, record: Record, inputs: kit.Plain, old: Record | None
+    ) -> None:
         """Copy the source, if there is one."""
         if old is None and inputs["creationData"]["createOption"] == "Copy":
             source = self.require(inputs["creationData"]["sourceResourceId"])
@@ -49,7 +60,9 @@ class Snapshot(_Copied):
     path = arm.GROUP_PATH + "/providers/Microsoft.Compute/snapshots/{snapshotName}"
     inputs = {
         **arm.tracked_resource("snapshotName"),
-        "creationData": kit.Property("object", "createOption and sourceResourceId.", required=True),
+        "creationData": kit.Property(
+            "object", "createOption and sourceResourceId.", required=True
+        ),
         "incremental": kit.Property("boolean", "Without effect here."),
         "networkAccessPolicy": arm.string("Without effect here."),
         "publicNetworkAccess": arm.string("Without effect here."),
@@ -57,15 +70,22 @@ class Snapshot(_Copied):
 
 
 class Disk(_Copied):
-    """A disk for data. Machines get it by requests of their own, which azure-native does not send."""
+    """A disk for data.
+
+    Machines get it by requests of their own, which azure-native does not send.
+    """
 
     token = topology.DISK
     path = arm.GROUP_PATH + "/providers/Microsoft.Compute/disks/{diskName}"
     inputs = {
         **arm.tracked_resource("diskName"),
         "sku": kit.Property("object", "name, such as StandardSSD_LRS."),
-        "zones": kit.Property("array", "The zone of its machines; none for a zone-redundant disk."),
-        "creationData": kit.Property("object", "createOption, and sourceResourceId of a copy.", required=True),
+        "zones": kit.Property(
+            "array", "The zone of its machines; none for a zone-redundant disk."
+        ),
+        "creationData": kit.Property(
+            "object", "createOption, and sourceResourceId of a copy.", required=True
+        ),
         "diskSizeGB": kit.Property("integer", "The size."),
         "networkAccessPolicy": arm.string("Without effect here."),
         "publicNetworkAccess": arm.string("Without effect here."),
@@ -80,7 +100,11 @@ class Disk(_Copied):
             raise arm.ArmError(400, "ResizeDiskError", text)
         path = arm.find_change(old.inputs, inputs, ("sku", "zones", "creationData"))
         if path is not None:
-            raise arm.ArmError(409, "PropertyChangeNotAllowed", f"Changing property '{path}' is not allowed.")
+            raise arm.ArmError(
+                409,
+                "PropertyChangeNotAllowed",
+                f"Changing property '{path}' is not allowed.",
+            )
 
     def find_machine(self, record: Record) -> str:
         """Return the id of the machine that has a disk; empty if that is gone, or none has it."""
@@ -90,7 +114,10 @@ class Disk(_Copied):
     def describe(self, record: Record) -> kit.Plain:
         """Return the machine that has the disk."""
         machine = self.find_machine(record)
-        return {**super().describe(record), **({"managedBy": machine} if machine else {})}
+        return {
+            **super().describe(record),
+            **({"managedBy": machine} if machine else {}),
+        }
 
     def refuse_delete(self, record: Record) -> None:
         """Raise an `ArmError` while a machine has the disk."""
@@ -100,23 +127,43 @@ class Disk(_Copied):
 
     async def change_machine(self, machine_id: str, wanted: list[kit.Plain]) -> None:
         """Give a machine these disks for data, and no others."""
-        lun_by_disk = {self.require(disk["managedDisk"]["id"]).id: disk["lun"] for disk in wanted}
+        lun_by_disk = {
+            self.require(disk["managedDisk"]["id"]).id: disk["lun"] for disk in wanted
+        }
         for disk in self._store.list_of(self.token):
-            owner, is_wanted = self.find_machine(disk), disk.id in lun_by_disk
-            if is_wanted and not (disk.inputs.get("sku") or {}).get("name", "").endswith("_ZRS"):
+            owner = self.find_machine(disk)
+            is_wanted = disk.id in lun_by_disk
+            if is_wanted and not (disk.inputs.get("sku") or {}).get(
+                "name", ""
+            ).endswith("_ZRS"):
                 self._refuse_other_zone(disk, machine_id)
             if is_wanted and owner.lower() not in ("", machine_id.lower()):
-                text = f"Disk '{disk.id}' cannot be attached as the disk is already owned by VM '{owner}'."
+                text = (
+                    f"Disk '{disk.id}' cannot be attached as the disk is already owned "
+                    f"by VM '{owner}'."
+                )
                 raise arm.ArmError(409, "ConflictingUserInput", text)
             if is_wanted or owner.lower() == machine_id.lower():
-                place = {"machine": machine_id, "lun": lun_by_disk[disk.id]} if is_wanted else {"machine": ""}
-                self._store.put(dataclasses.replace(disk, facts={**disk.facts, **place}))
+                place = (
+                    {"machine": machine_id, "lun": lun_by_disk[disk.id]}
+                    if is_wanted
+                    else {"machine": ""}
+                )
+                self._store.put(
+                    dataclasses.replace(disk, facts={**disk.facts, **place})
+                )
         await self._driver.reconcile()
 
     def _refuse_other_zone(self, disk: Record, machine_id: str) -> None:
-        zones = [record.inputs.get("zones") or [] for record in (disk, self.require(machine_id))]
+        zones = [
+            record.inputs.get("zones") or []
+            for record in (disk, self.require(machine_id))
+        ]
         if zones[0] != zones[1]:
-            text = f"Disk '{disk.name}' in zones {zones[0]} cannot be attached to a VM in zones {zones[1]}."
+            text = (
+                f"Disk '{disk.name}' in zones {zones[0]} cannot be attached to a VM in "
+                f"zones {zones[1]}."
+            )
             raise arm.ArmError(400, "BadRequest", text)
 
     async def stop_machine(self, machine_id: str) -> None:
@@ -126,7 +173,11 @@ class Disk(_Copied):
     def list_of_machine(self, machine_id: str) -> list[kit.Plain]:
         """List the disks for data that a machine has."""
         return [
-            {"lun": disk.facts["lun"], "createOption": "Attach", "managedDisk": {"id": disk.id}}
+            {
+                "lun": disk.facts["lun"],
+                "createOption": "Attach",
+                "managedDisk": {"id": disk.id},
+            }
             for disk in self._store.list_of(self.token)
             if self.find_machine(disk).lower() == machine_id.lower()
         ]

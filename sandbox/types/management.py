@@ -21,10 +21,18 @@ class ResourceGroup(arm.ArmType):
 
     async def deprovision(self, record: Record) -> None:
         """Remove everything in the group: subnets last, since machines are attached to them."""
-        members = [member for member in self._store.list_in(record.name) if member.token != self.token]
+        members = [
+            member
+            for member in self._store.list_in(record.name)
+            if member.token != self.token
+        ]
         for subnets in (False, True):
             await asyncio.gather(
-                *(self._remove(member) for member in members if (member.token == topology.SUBNET) is subnets)
+                *(
+                    self._remove(member)
+                    for member in members
+                    if (member.token == topology.SUBNET) is subnets
+                )
             )
 
     async def _remove(self, record: Record) -> None:
@@ -64,8 +72,12 @@ class Budget(ExtensionType):
         "amount": kit.Property("number", "The amount.", required=True),
         "category": arm.string("Cost.", required=True),
         "timeGrain": arm.string("Monthly.", required=True),
-        "timePeriod": kit.Property("object", "startDate, the first of a month.", required=True),
-        "notifications": kit.Property("object", "Whom Azure notifies at which threshold."),
+        "timePeriod": kit.Property(
+            "object", "startDate, the first of a month.", required=True
+        ),
+        "notifications": kit.Property(
+            "object", "Whom Azure notifies at which threshold."
+        ),
     }
     covered_values = {"category": "Cost", "timeGrain": "Monthly"}
 
@@ -73,7 +85,11 @@ class Budget(ExtensionType):
         """Check the start date: the first of this month for a new budget, unchanged for an existing one."""
         start = inputs["timePeriod"]["startDate"]
         month = datetime.datetime.now(datetime.UTC).strftime("%Y-%m-01")
-        valid = start[:10] == month if old is None else start == old.inputs["timePeriod"]["startDate"]
+        valid = (
+            start[:10] == month
+            if old is None
+            else start == old.inputs["timePeriod"]["startDate"]
+        )
         if not valid:
             text = f"Start date must be the first of this month, and does not change; got {start}."
             raise arm.ArmError(400, "400", text)
@@ -84,11 +100,16 @@ class Workspace(arm.ArmType):
     """A Log Analytics workspace, which receives nothing here."""
 
     token = "azure-native:operationalinsights:Workspace"
-    path = arm.GROUP_PATH + "/providers/Microsoft.OperationalInsights/workspaces/{workspaceName}"
+    path = (
+        arm.GROUP_PATH
+        + "/providers/Microsoft.OperationalInsights/workspaces/{workspaceName}"
+    )
     inputs = {
         **arm.tracked_resource("workspaceName"),
         "sku": arm.SKU,
-        "retentionInDays": kit.Property("integer", "How long the workspace keeps logs."),
+        "retentionInDays": kit.Property(
+            "integer", "How long the workspace keeps logs."
+        ),
         "workspaceCapping": kit.Property("object", "dailyQuotaGb."),
         "features": kit.Property("object", "disableLocalAuth."),
         "publicNetworkAccessForIngestion": arm.string("Without effect here."),
@@ -96,12 +117,17 @@ class Workspace(arm.ArmType):
     }
 
     def validate(self, record: Record, inputs: kit.Plain, old: Record | None) -> None:
-        """Refuse the name of a deleted workspace elsewhere. In the same group and region, Azure recovers that one."""
+        """Refuse the name of a deleted workspace elsewhere.
+
+        In the same group and region, Azure recovers that one.
+        """
         deleted = self.find_deleted(record) if old is None else None
         if deleted is None or deleted.group.lower() != record.group.lower():
             return
         if deleted.inputs["location"] != inputs["location"]:
-            raise arm.ArmError(409, "Conflict", f"The workspace name '{record.name}' is not unique")
+            raise arm.ArmError(
+                409, "Conflict", f"The workspace name '{record.name}' is not unique"
+            )
 
 
 class DiagnosticSetting(ExtensionType):
@@ -110,7 +136,9 @@ class DiagnosticSetting(ExtensionType):
     token = "azure-native:monitor:DiagnosticSetting"
     path = "{resourceUri}/providers/Microsoft.Insights/diagnosticSettings/{name}"
     inputs = {
-        "resourceUri": arm.string("The id of the resource that reports.", required=True),
+        "resourceUri": arm.string(
+            "The id of the resource that reports.", required=True
+        ),
         "name": arm.string("The name.", required=True),
         "workspaceId": arm.string("The id of a workspace.", required=True),
         "logs": kit.Property("array", "Categories of logs."),
@@ -121,7 +149,10 @@ class DiagnosticSetting(ExtensionType):
         super().validate(record, inputs, old)
         self.require(inputs["workspaceId"])
         scope = self.require(inputs["resourceUri"])
-        for key, unsupported in (("metrics", _WITHOUT_METRICS), ("logs", _WITHOUT_LOGS)):
+        for key, unsupported in (
+            ("metrics", _WITHOUT_METRICS),
+            ("logs", _WITHOUT_LOGS),
+        ):
             if inputs.get(key) and scope.token in unsupported:
                 text = f"{key.capitalize()} are not supported for resource {scope.id}."
                 raise arm.ArmError(400, "BadRequest", text)

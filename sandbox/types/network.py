@@ -12,11 +12,18 @@ class VirtualNetwork(arm.ArmType):
     """An address space; its subnets are separate resources."""
 
     token = "azure-native:network:VirtualNetwork"
-    path = arm.GROUP_PATH + "/providers/Microsoft.Network/virtualNetworks/{virtualNetworkName}"
+    path = (
+        arm.GROUP_PATH
+        + "/providers/Microsoft.Network/virtualNetworks/{virtualNetworkName}"
+    )
     inputs = {
         **arm.tracked_resource("virtualNetworkName"),
-        "addressSpace": kit.Property("object", "addressPrefixes in CIDR form.", required=True),
-        "enableDdosProtection": kit.Property("boolean", "Whether Azure absorbs floods."),
+        "addressSpace": kit.Property(
+            "object", "addressPrefixes in CIDR form.", required=True
+        ),
+        "enableDdosProtection": kit.Property(
+            "boolean", "Whether Azure absorbs floods."
+        ),
         "enableVmProtection": kit.Property("boolean", "Without effect, on Azure too."),
         "privateEndpointVNetPolicies": arm.string("Without effect here."),
     }
@@ -27,7 +34,10 @@ class VirtualNetwork(arm.ArmType):
             try:
                 ipaddress.IPv4Network(prefix)
             except ValueError as error:
-                text = f"The address prefix {prefix} in resource {record.id} is not formatted correctly: {error}."
+                text = (
+                    f"The address prefix {prefix} in resource {record.id} is not "
+                    f"formatted correctly: {error}."
+                )
                 raise arm.ArmError(400, "InvalidAddressPrefixFormat", text) from error
 
     def refuse_delete(self, record: Record) -> None:
@@ -41,7 +51,10 @@ class Subnet(arm.ArmType):
     """A bridge network of Docker, with the subnet's own address range if that is free on this machine."""
 
     token = topology.SUBNET
-    path = arm.GROUP_PATH + "/providers/Microsoft.Network/virtualNetworks/{virtualNetworkName}/subnets/{subnetName}"
+    path = (
+        arm.GROUP_PATH
+        + "/providers/Microsoft.Network/virtualNetworks/{virtualNetworkName}/subnets/{subnetName}"
+    )
     in_docker = True
     inputs = {
         "resourceGroupName": arm.GROUP,
@@ -51,27 +64,39 @@ class Subnet(arm.ArmType):
         "networkSecurityGroup": kit.Property("object", "The id of a security group."),
         "natGateway": kit.Property("object", "The id of a NAT gateway."),
         "defaultOutboundAccess": kit.Property(
-            "boolean", "Whether hosts reach the internet without a NAT gateway.", required=True
+            "boolean",
+            "Whether hosts reach the internet without a NAT gateway.",
+            required=True,
         ),
         "privateEndpointNetworkPolicies": arm.string("Without effect here."),
         "privateLinkServiceNetworkPolicies": arm.string("Without effect here."),
     }
     covered_values = {"defaultOutboundAccess": False}
-    in_use = (400, "InUseSubnetCannotBeDeleted", "Subnet {name} is in use by {user} and cannot be deleted.")
+    in_use = (
+        400,
+        "InUseSubnetCannotBeDeleted",
+        "Subnet {name} is in use by {user} and cannot be deleted.",
+    )
 
     def validate(self, record: Record, inputs: kit.Plain, old: Record | None) -> None:
         network = self._store.find(record.id.partition("/subnets/")[0])
         if network is None:
-            text = f"The Resource 'Microsoft.Network/virtualNetworks/{inputs['virtualNetworkName']}' was not found."
+            text = (
+                "The Resource "
+                f"'Microsoft.Network/virtualNetworks/{inputs['virtualNetworkName']}' "
+                "was not found."
+            )
             raise arm.ArmError(404, "ResourceNotFound", text)
         if not _contains(network, inputs["addressPrefix"]):
             text = f"Subnet '{record.name}' is not valid in virtual network '{network.name}'."
             raise arm.ArmError(400, "NetcfgInvalidSubnet", text)
         for sibling in self._store.list_of(self.token):
-            # Docker does not route between bridges, so hosts on two subnets could not connect as they do on Azure.
+            # Docker does not route between bridges, so hosts on two subnets could not
+            # connect as they do on Azure.
             if arm.refers(sibling.id, network.id) and sibling.name != record.name:
                 raise kit.ResourceError(
-                    f"The sandbox covers one subnet per virtual network; '{network.name}' has '{sibling.name}' already."
+                    "The sandbox covers one subnet per virtual network; "
+                    f"'{network.name}' has '{sibling.name}' already."
                 )
         for key in ("networkSecurityGroup", "natGateway"):
             if key in inputs:
@@ -80,7 +105,9 @@ class Subnet(arm.ArmType):
             text = f"IP prefix of subnet {record.name} is in use and cannot be changed."
             raise arm.ArmError(400, "InUsePrefixCannotBeDeleted", text)
 
-    async def provision(self, record: Record, inputs: kit.Plain, old: Record | None) -> None:
+    async def provision(
+        self, record: Record, inputs: kit.Plain, old: Record | None
+    ) -> None:
         """Create the network in the first free range, or replace it if its range changed."""
         if old is not None and _is_moved(old, inputs):
             await self._driver.remove(record)
@@ -95,16 +122,20 @@ class Subnet(arm.ArmType):
             if await self._driver.create_subnet(placed):
                 return
         raise kit.ResourceError(
-            f"Subnet '{record.name}' finds no free range on this machine in place of {inputs['addressPrefix']}: remove "
+            f"Subnet '{record.name}' finds no free range on this machine in place of "
+            f"{inputs['addressPrefix']}: remove "
             "networks that you do not need ('docker network ls'), or choose another addressSpace."
         )
 
     async def create(self, context: kit.Context, inputs: kit.Plain) -> kit.CreateResult:
         """Create the subnet, and tell the user if its range differs from the requested one."""
         created = await super().create(context, inputs)
-        requested, actual = inputs["addressPrefix"], str(addresses.range_of(self.require(created.id)))
+        requested = inputs["addressPrefix"]
+        actual = str(addresses.range_of(self.require(created.id)))
         if actual != requested:
-            context.info(f"This machine uses {requested} already, so the subnet has {actual} here.")
+            context.info(
+                f"This machine uses {requested} already, so the subnet has {actual} here."
+            )
         return created
 
 
@@ -113,7 +144,10 @@ def _is_moved(old: Record, inputs: kit.Plain) -> bool:
 
 
 def _contains(network: Record, prefix: str) -> bool:
-    spaces = [ipaddress.IPv4Network(space) for space in network.inputs["addressSpace"]["addressPrefixes"]]
+    spaces = [
+        ipaddress.IPv4Network(space)
+        for space in network.inputs["addressSpace"]["addressPrefixes"]
+    ]
     try:
         return any(ipaddress.IPv4Network(prefix).subnet_of(space) for space in spaces)
     except ValueError:
@@ -124,7 +158,10 @@ class NetworkSecurityGroup(arm.ArmType):
     """Inline rules, which `sandbox/packet_filter.py` turns into the packet filter of each machine."""
 
     token = "azure-native:network:NetworkSecurityGroup"
-    path = arm.GROUP_PATH + "/providers/Microsoft.Network/networkSecurityGroups/{networkSecurityGroupName}"
+    path = (
+        arm.GROUP_PATH
+        + "/providers/Microsoft.Network/networkSecurityGroups/{networkSecurityGroupName}"
+    )
     inputs = {
         **arm.tracked_resource("networkSecurityGroupName"),
         "securityRules": kit.Property("array", "The rules."),
@@ -139,25 +176,43 @@ class NetworkSecurityGroup(arm.ArmType):
     def validate(self, record: Record, inputs: kit.Plain, old: Record | None) -> None:
         for rule in inputs["securityRules"]:
             _validate_rule(record, rule)
-        ranks = [(rule["direction"], rule["priority"]) for rule in inputs["securityRules"]]
-        conflicts = sorted({priority for direction, priority in ranks if ranks.count((direction, priority)) > 1})
+        ranks = [
+            (rule["direction"], rule["priority"]) for rule in inputs["securityRules"]
+        ]
+        conflicts = sorted(
+            {
+                priority
+                for direction, priority in ranks
+                if ranks.count((direction, priority)) > 1
+            }
+        )
         if conflicts:
-            text = f"Security rules of {record.name} have the same Priority {conflicts[0]} and Direction."
+            text = (
+                f"Security rules of {record.name} have the same Priority "
+                f"{conflicts[0]} and Direction."
+            )
             raise arm.ArmError(400, "SecurityRuleConflict", text)
 
 
 def _validate_rule(group: Record, rule: packet_filter.Rule) -> None:
     missing = [key for key in packet_filter.REQUIRED if rule.get(key) is None]
     if missing:
-        text = f"Required security rule parameters are missing for security rule {rule.get('name')}: {missing}."
+        text = (
+            "Required security rule parameters are missing for security rule "
+            f"{rule.get('name')}: {missing}."
+        )
         raise arm.ArmError(400, "SecurityRuleParameterMissing", text)
     if not 100 <= rule["priority"] <= 4096:
-        text = f"Security rule has invalid Priority. Value provided: {rule['priority']} Allowed range 100-4096."
+        text = (
+            "Security rule has invalid Priority. Value provided: "
+            f"{rule['priority']} Allowed range 100-4096."
+        )
         raise arm.ArmError(400, "SecurityRuleInvalidPriority", text)
     unknown = sorted(set(rule) - packet_filter.COVERED)
     if unknown:
         raise kit.ResourceError(
-            f"Security rule '{rule['name']}' of '{group.name}' has properties that the sandbox does not cover: "
+            f"Security rule '{rule['name']}' of '{group.name}' has properties that "
+            "the sandbox does not cover: "
             f"{', '.join(unknown)}; covered are {', '.join(sorted(packet_filter.COVERED))}."
         )
     packet_filter.refuse_uncovered(rule)
@@ -186,7 +241,10 @@ class NatGateway(arm.ArmType):
         for reference in inputs.get("publicIpAddresses") or []:
             address = self.require(arm.id_of(reference))
             if arm.look_up(address.inputs, "sku.name") != "Standard":
-                text = f"NAT gateway {record.id} needs public addresses of sku Standard; {address.id} is not."
+                text = (
+                    f"NAT gateway {record.id} needs public addresses of sku Standard; "
+                    f"{address.id} is not."
+                )
                 raise arm.ArmError(400, "NatGatewayAndPublicIpSkuMismatch", text)
 
 
@@ -194,7 +252,9 @@ class BastionHost(arm.ArmType):
     """Azure Bastion, which the sandbox does not have: previews refuse it too."""
 
     token = "azure-native:network:BastionHost"
-    path = arm.GROUP_PATH + "/providers/Microsoft.Network/bastionHosts/{bastionHostName}"
+    path = (
+        arm.GROUP_PATH + "/providers/Microsoft.Network/bastionHosts/{bastionHostName}"
+    )
     inputs = {
         **arm.tracked_resource("bastionHostName"),
         "sku": arm.SKU,

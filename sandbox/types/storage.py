@@ -16,7 +16,9 @@ _REGISTRY_NAME = re.compile(r"[a-zA-Z0-9]{5,50}")
 _REGISTRY_SKUS = ("Basic", "Standard", "Premium")
 _IN_REGISTRY = re.compile(r"[a-zA-Z0-9-]{5,50}")
 # A repository, those below a folder, or all.
-_ACTION = re.compile(r"repositories/(\*|[a-z0-9._/-]+(/\*)?)/(content/(read|write|delete)|metadata/(read|write))")
+_ACTION = re.compile(
+    r"repositories/(\*|[a-z0-9._/-]+(/\*)?)/(content/(read|write|delete)|metadata/(read|write))"
+)
 _PASSWORDS = ("password1", "password2")
 # How long new network rules have no effect. On Azure, it is "a few minutes"
 # (https://learn.microsoft.com/azure/container-registry/container-registry-access-selected-networks).
@@ -32,23 +34,36 @@ class Vault(arm.ArmType):
         **arm.tracked_resource("vaultName"),
         "properties": kit.Property("object", "Tenant, sku, firewall.", required=True),
     }
-    taken = (409, "VaultAlreadyExists", "The vault name '{name}' is already in use. Vault names are globally unique.")
+    taken = (
+        409,
+        "VaultAlreadyExists",
+        "The vault name '{name}' is already in use. Vault names are globally unique.",
+    )
 
     def validate(self, record: Record, inputs: kit.Plain, old: Record | None) -> None:
         if not _VAULT_NAME.fullmatch(record.name):
-            text = f"The vault name '{record.name}' is invalid. A vault's name must be between 3-24 characters."
+            text = (
+                f"The vault name '{record.name}' is invalid. "
+                "A vault's name must be between 3-24 characters."
+            )
             raise arm.ArmError(400, "VaultNameNotValid", text)
         if old is None and self.find_deleted(record) is not None:
             text = (
-                "A vault with the same name already exists in deleted state. You need to either recover or purge "
+                "A vault with the same name already exists in deleted state. "
+                "You need to either recover or purge "
                 "existing key vault."
             )
             raise arm.ArmError(409, "ConflictError", text)
         if inputs["properties"].get("enablePurgeProtection") is False:
             text = 'The property "enablePurgeProtection" cannot be set to false.'
             raise arm.ArmError(400, "BadRequest", text)
-        if old is not None and arm.find_change(old.inputs, inputs, ("properties.softDeleteRetentionInDays",)):
-            text = 'The property "softDeleteRetentionInDays" has been set already and it can\'t be modified.'
+        if old is not None and arm.find_change(
+            old.inputs, inputs, ("properties.softDeleteRetentionInDays",)
+        ):
+            text = (
+                'The property "softDeleteRetentionInDays" has been set already and it '
+                "can't be modified."
+            )
             raise arm.ArmError(400, "BadRequest", text)
 
 
@@ -56,13 +71,18 @@ class VaultSecret(arm.ArmType):
     """A secret in a key vault. No file of the sandbox holds its value."""
 
     token = "azure-native:keyvault:Secret"
-    path = arm.GROUP_PATH + "/providers/Microsoft.KeyVault/vaults/{vaultName}/secrets/{secretName}"
+    path = (
+        arm.GROUP_PATH
+        + "/providers/Microsoft.KeyVault/vaults/{vaultName}/secrets/{secretName}"
+    )
     secret = "properties.value"
     inputs = {
         "resourceGroupName": arm.GROUP,
         "vaultName": arm.string("The vault's name.", required=True),
         "secretName": arm.string("The name.", required=True),
-        "properties": kit.Property("object", "Value, content type, attributes.", required=True, secret=True),
+        "properties": kit.Property(
+            "object", "Value, content type, attributes.", required=True, secret=True
+        ),
     }
 
     def validate(self, record: Record, inputs: kit.Plain, old: Record | None) -> None:
@@ -73,21 +93,44 @@ class Registry(arm.ArmType):
     """A container registry: Debian's docker-registry with TLS, and an account for each token."""
 
     token = topology.REGISTRY
-    path = arm.GROUP_PATH + "/providers/Microsoft.ContainerRegistry/registries/{registryName}"
+    path = (
+        arm.GROUP_PATH
+        + "/providers/Microsoft.ContainerRegistry/registries/{registryName}"
+    )
     in_docker = True
     inputs = {
         **arm.tracked_resource("registryName"),
-        "sku": kit.Property("object", "name: Basic, Standard or Premium.", required=True),
-        "adminUserEnabled": kit.Property("boolean", "Whether there is an account with all rights."),
+        "sku": kit.Property(
+            "object", "name: Basic, Standard or Premium.", required=True
+        ),
+        "adminUserEnabled": kit.Property(
+            "boolean", "Whether there is an account with all rights."
+        ),
         "zoneRedundancy": arm.string("Fixed at creation; without effect here."),
-        "networkRuleSet": kit.Property("object", "Which networks reach it, with Premium. Here, all do after a while."),
+        "networkRuleSet": kit.Property(
+            "object",
+            "Which networks reach it, with Premium. Here, all do after a while.",
+        ),
         "networkRuleBypassOptions": arm.string("Without effect here."),
         "publicNetworkAccess": arm.string("Whether the internet can reach it."),
-        "anonymousPullEnabled": kit.Property("boolean", "Whether images can be pulled without an account."),
+        "anonymousPullEnabled": kit.Property(
+            "boolean", "Whether images can be pulled without an account."
+        ),
     }
-    covered_values = {"publicNetworkAccess": "Enabled", "anonymousPullEnabled": False, "adminUserEnabled": False}
-    taken = (409, "AlreadyInUse", "The registry DNS name {name}.azurecr.io is already in use.")
-    outputs = {**arm.ArmType.outputs, "loginServer": arm.string("The address to log in to.")}
+    covered_values = {
+        "publicNetworkAccess": "Enabled",
+        "anonymousPullEnabled": False,
+        "adminUserEnabled": False,
+    }
+    taken = (
+        409,
+        "AlreadyInUse",
+        "The registry DNS name {name}.azurecr.io is already in use.",
+    )
+    outputs = {
+        **arm.ArmType.outputs,
+        "loginServer": arm.string("The address to log in to."),
+    }
 
     def validate(self, record: Record, inputs: kit.Plain, old: Record | None) -> None:
         if not _REGISTRY_NAME.fullmatch(record.name):
@@ -95,12 +138,26 @@ class Registry(arm.ArmType):
             raise arm.ArmError(400, "RegistryNameInvalid", text)
         sku = arm.look_up(inputs, "sku.name")
         if sku not in _REGISTRY_SKUS:
-            raise arm.ArmError(400, "InvalidSku", f"The sku must be one of {', '.join(_REGISTRY_SKUS)}; got {sku!r}.")
+            raise arm.ArmError(
+                400,
+                "InvalidSku",
+                f"The sku must be one of {', '.join(_REGISTRY_SKUS)}; got {sku!r}.",
+            )
         if inputs.get("networkRuleSet") and sku != "Premium":
-            raise arm.ArmError(400, "NetworkRuleSetNotSupported", f"Network rules are not supported for SKU {sku}.")
-        if old is not None and old.inputs.get("zoneRedundancy") != inputs.get("zoneRedundancy"):
+            raise arm.ArmError(
+                400,
+                "NetworkRuleSetNotSupported",
+                f"Network rules are not supported for SKU {sku}.",
+            )
+        if old is not None and old.inputs.get("zoneRedundancy") != inputs.get(
+            "zoneRedundancy"
+        ):
             # Azure's own words for this refusal are unknown.
-            raise arm.ArmError(409, "PropertyChangeNotAllowed", "Changing property 'zoneRedundancy' is not allowed.")
+            raise arm.ArmError(
+                409,
+                "PropertyChangeNotAllowed",
+                "Changing property 'zoneRedundancy' is not allowed.",
+            )
 
     def allocate(self, record: Record, inputs: kit.Plain) -> kit.Plain:
         """Assign an address, and the time from which the firewall lets the operator in."""
@@ -109,10 +166,16 @@ class Registry(arm.ArmType):
         sources = [rule["iPAddressOrRange"] for rule in allowed]
         added = set(sources).difference(record.facts.get("sources", ()))
         if any(map(packet_filter.has_client, added)):
-            return {"address": address, "sources": sources, "opens": int(time.time()) + _RULE_SECONDS}
+            return {
+                "address": address,
+                "sources": sources,
+                "opens": int(time.time()) + _RULE_SECONDS,
+            }
         return {"address": address, "sources": sources}
 
-    async def provision(self, record: Record, inputs: kit.Plain, old: Record | None) -> None:
+    async def provision(
+        self, record: Record, inputs: kit.Plain, old: Record | None
+    ) -> None:
         await self._driver.create_registry(record)
 
     def describe(self, record: Record) -> kit.Plain:
@@ -121,7 +184,10 @@ class Registry(arm.ArmType):
 
 
 class ScopeMap(arm.ArmType):
-    """What the tokens of a registry may do. The sandbox tells pushing from pulling, and no repositories."""
+    """What the tokens of a registry may do.
+
+    The sandbox tells pushing from pulling, and no repositories.
+    """
 
     token = "azure-native:containerregistry:ScopeMap"
     path = Registry.path + "/scopeMaps/{scopeMapName}"
@@ -129,7 +195,9 @@ class ScopeMap(arm.ArmType):
         "resourceGroupName": arm.GROUP,
         "registryName": arm.string("The registry's name.", required=True),
         "scopeMapName": arm.string("The name.", required=True),
-        "actions": kit.Property("array", "Such as repositories/*/content/read.", required=True),
+        "actions": kit.Property(
+            "array", "Such as repositories/*/content/read.", required=True
+        ),
         "description": arm.string("For people."),
     }
 
@@ -138,11 +206,16 @@ class ScopeMap(arm.ArmType):
         _check_name(record)
         for action in inputs["actions"]:
             if not _ACTION.fullmatch(action):
-                raise arm.ArmError(400, "InvalidScopeMapAction", f"The action '{action}' is invalid.")
+                raise arm.ArmError(
+                    400, "InvalidScopeMapAction", f"The action '{action}' is invalid."
+                )
 
 
 class Token(arm.ArmType):
-    """An account of a registry, with up to two passwords. Nothing in the sandbox holds these, only their hashes."""
+    """An account of a registry, with up to two passwords.
+
+    Nothing in the sandbox holds these, only their hashes.
+    """
 
     token = topology.REGISTRY_TOKEN
     path = Registry.path + "/tokens/{tokenName}"
@@ -161,9 +234,16 @@ class Token(arm.ArmType):
 
     def allocate(self, record: Record, inputs: kit.Plain) -> kit.Plain:
         """Keep the passwords that the request names: as on Azure, any request without them deletes them."""
-        named = {password["name"] for password in (inputs.get("credentials") or {}).get("passwords") or ()}
+        named = {
+            password["name"]
+            for password in (inputs.get("credentials") or {}).get("passwords") or ()
+        }
         known = record.facts.get("passwords", {})
-        return {"passwords": {name: password for name, password in known.items() if name in named}}
+        return {
+            "passwords": {
+                name: password for name, password in known.items() if name in named
+            }
+        }
 
     def describe(self, record: Record) -> kit.Plain:
         return {"credentials": {"passwords": _list_passwords(record)}}
@@ -171,15 +251,26 @@ class Token(arm.ArmType):
     async def generate_password(self, token_id: str, name: str) -> kit.Plain:
         """Create a password, which only this answer contains, in place of the one with the same name."""
         if name not in _PASSWORDS:
-            raise arm.ArmError(400, "InvalidPasswordName", f"The password name must be password1 or 2; got '{name}'.")
-        value, time = secrets.token_urlsafe(32), datetime.datetime.now(datetime.UTC).isoformat()
+            raise arm.ArmError(
+                400,
+                "InvalidPasswordName",
+                f"The password name must be password1 or 2; got '{name}'.",
+            )
+        value = secrets.token_urlsafe(32)
+        time = datetime.datetime.now(datetime.UTC).isoformat()
         with self._store.transaction() as records:
             token = self.require(token_id)
-            password = {"creationTime": time, "hash": registries.hash_login(token.name, value)}
+            password = {
+                "creationTime": time,
+                "hash": registries.hash_login(token.name, value),
+            }
             token.facts["passwords"][name] = password
             records[token.id.lower()] = token
         await self._driver.reconcile()
-        return {"username": token.name, "passwords": [{"name": name, "creationTime": time, "value": value}]}
+        return {
+            "username": token.name,
+            "passwords": [{"name": name, "creationTime": time, "value": value}],
+        }
 
 
 def _check_name(record: Record) -> None:
@@ -190,4 +281,7 @@ def _check_name(record: Record) -> None:
 
 def _list_passwords(token: Record) -> Sequence[dict[str, Any]]:
     passwords = sorted(token.facts["passwords"].items())
-    return [{"name": name, "creationTime": password["creationTime"]} for name, password in passwords]
+    return [
+        {"name": name, "creationTime": password["creationTime"]}
+        for name, password in passwords
+    ]

@@ -6,7 +6,11 @@ from examples.shop.api.shop_api import resp
 
 
 class MemoryStore:
-    """Answers like Redis. `commands` has the received commands; `refusal` is the error to raise instead, if set."""
+    """Answers like Redis.
+
+    `commands` has the received commands; `refusal` is the error to raise instead, if
+    set.
+    """
 
     def __init__(self) -> None:
         self.commands: list[resp.Command] = []
@@ -23,7 +27,8 @@ class MemoryStore:
         return [self._execute(*command) for command in commands]
 
     def _execute(self, verb: str, key: str, *rest: str) -> resp.Reply:
-        members, fields = self._sets.setdefault(key, set()), self._hashes.setdefault(key, {})
+        members = self._sets.setdefault(key, set())
+        fields = self._hashes.setdefault(key, {})
         verbs: dict[str, Callable[..., resp.Reply]] = {
             "GET": lambda: self.texts.get(key),
             "SADD": lambda member: members.add(member),

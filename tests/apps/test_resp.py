@@ -5,7 +5,6 @@ import io
 import socket
 import threading
 import time
-from collections.abc import Iterator
 
 import pytest
 
@@ -13,11 +12,11 @@ from examples.shop.api.shop_api import resp
 
 
 @contextlib.contextmanager
-def _scripted_store(replies: list[bytes]) -> Iterator[int]:
+def _scripted_store(replies):
     """Answer each connection with the next reply, and close it."""
     with socket.create_server(("127.0.0.1", 0)) as listener:
 
-        def serve() -> None:
+        def serve():
             for reply in replies:
                 connection, _ = listener.accept()
                 with connection:
@@ -30,8 +29,11 @@ def _scripted_store(replies: list[bytes]) -> Iterator[int]:
         thread.join(5)
 
 
-def test_a_command_is_encoded_as_an_array_of_bulk_strings() -> None:
-    assert resp.encode(("SET", "k", "ü")) == b"*3\r\n$3\r\nSET\r\n$1\r\nk\r\n$2\r\n\xc3\xbc\r\n"
+def test_a_command_is_encoded_as_an_array_of_bulk_strings():
+    assert (
+        resp.encode(("SET", "k", "ü"))
+        == b"*3\r\n$3\r\nSET\r\n$1\r\nk\r\n$2\r\n\xc3\xbc\r\n"
+    )
 
 
 @pytest.mark.parametrize(
@@ -45,47 +47,59 @@ def test_a_command_is_encoded_as_an_array_of_bulk_strings() -> None:
         (b"*0\r\n", []),
     ],
 )
-def test_a_reply_is_decoded(data: bytes, reply: resp.Reply) -> None:
+def test_a_reply_is_decoded(data, reply):
     assert resp.read_reply(io.BytesIO(data)) == reply
 
 
 @pytest.mark.parametrize("data", [b"", b"+O", b"$5\r\nab"])
-def test_an_incomplete_reply_is_a_lost_connection(data: bytes) -> None:
+def test_an_incomplete_reply_is_a_lost_connection(data):
     with pytest.raises(ConnectionError, match="the store closed the connection"):
         resp.read_reply(io.BytesIO(data))
 
 
 @pytest.mark.parametrize(
     ("data", "error"),
-    [(b"-ERR no\r\n", "ERR no"), (b"!x\r\n", "The store sent an unknown kind of reply: b'!x\\r\\n'.")],
+    [
+        (b"-ERR no\r\n", "ERR no"),
+        (b"!x\r\n", "The store sent an unknown kind of reply: b'!x\\r\\n'."),
+    ],
 )
-def test_an_error_reply_is_an_error(data: bytes, error: str) -> None:
+def test_an_error_reply_is_an_error(data, error):
     with pytest.raises(resp.StoreError) as caught:
         resp.read_reply(io.BytesIO(data))
 
     assert str(caught.value) == error
 
 
-@pytest.mark.parametrize("failure", [b"", b"-LOADING wait\r\n", b"-WRONGPASS no\r\n-NOAUTH no\r\n"])
-def test_commands_are_sent_again_while_the_store_restarts(failure: bytes) -> None:
+@pytest.mark.parametrize(
+    "failure", [b"", b"-LOADING wait\r\n", b"-WRONGPASS no\r\n-NOAUTH no\r\n"]
+)
+def test_commands_are_sent_again_while_the_store_restarts(failure):
     with _scripted_store([failure, b"+OK\r\n:7\r\n"]) as port:
-        replies = resp.RedisStore("127.0.0.1", port, "pw").exchange([("SCARD", "orders")])
+        replies = resp.RedisStore("127.0.0.1", port, "pw").exchange(
+            [("SCARD", "orders")]
+        )
 
     assert replies == [7]
 
 
-def test_an_unavailable_store_is_an_error_after_a_while() -> None:
+def test_an_unavailable_store_is_an_error_after_a_while():
     with socket.create_server(("127.0.0.1", 0)) as listener:
         port = listener.getsockname()[1]
     started = time.monotonic()
 
-    with pytest.raises(resp.StoreUnavailable, match=r"The store did not answer within 0\.3 s: .*refused\."):
-        resp.RedisStore("127.0.0.1", port, "pw", retry_seconds=0.3).exchange([("GET", "x")])
+    with pytest.raises(
+        resp.StoreUnavailable,
+        match=r"The store did not answer within 0\.3 s: .*refused\.",
+    ):
+        resp.RedisStore("127.0.0.1", port, "pw", retry_seconds=0.3).exchange(
+            [("GET", "x")]
+        )
 
     assert time.monotonic() - started < 2
 
 
-def test_a_refused_command_is_not_repeated() -> None:
+def test_a_refused_command_is_not_repeated():
     with _scripted_store([b"+OK\r\n-OOM no room\r\n"]) as port:
         with pytest.raises(resp.StoreError, match="OOM no room"):
             resp.RedisStore("127.0.0.1", port, "pw").exchange([("SADD", "orders", "1")])

@@ -1,10 +1,8 @@
 """The answers of the shop's API, with a store in memory."""
 
-from typing import Any
-
 import pytest
 
-from examples.shop.api.shop_api import catalog, resp, serving, shop
+from examples.shop.api.shop_api import catalog, resp, shop
 from tests.apps import memory_store, shop_containers
 
 VISITOR = "visitor1234"
@@ -12,27 +10,31 @@ WHERE = {"tier": "api", "node": "worker-0", "task": "1", "digest": "sha256:abc"}
 
 
 @pytest.fixture
-def store() -> memory_store.MemoryStore:
+def store():
     return memory_store.MemoryStore()
 
 
 @pytest.fixture
-def api(store: memory_store.MemoryStore) -> shop.Shop:
-    return shop.Shop(catalog.read_catalog((shop_containers.SHOP / "catalog.json").read_text()), store, WHERE)
+def api(store):
+    return shop.Shop(
+        catalog.read_catalog((shop_containers.SHOP / "catalog.json").read_text()),
+        store,
+        WHERE,
+    )
 
 
-def _product(answer: serving.Answer, sku: str) -> dict[str, Any]:
+def _product(answer, sku):
     return next(product for product in answer.body["products"] if product["sku"] == sku)
 
 
-def test_a_new_visitor_sees_an_empty_cart(api: shop.Shop) -> None:
+def test_a_new_visitor_sees_an_empty_cart(api):
     answer = api.respond("GET", f"/api/shop/{VISITOR}", b"")
 
     assert answer.status == 200
     assert [product["quantity"] for product in answer.body["products"]] == [0, 0, 0, 0]
 
 
-def test_the_answer_names_the_tasks_of_api_and_store(api: shop.Shop, store: memory_store.MemoryStore) -> None:
+def test_the_answer_names_the_tasks_of_api_and_store(api, store):
     store.texts["where:store"] = '{"tier":"store","node":"worker-1"}'
 
     answer = api.respond("GET", "/api/where", b"")
@@ -40,52 +42,61 @@ def test_the_answer_names_the_tasks_of_api_and_store(api: shop.Shop, store: memo
     assert answer.body == {"api": WHERE, "store": {"tier": "store", "node": "worker-1"}}
 
 
-def test_the_store_is_null_until_its_task_has_a_name(api: shop.Shop) -> None:
+def test_the_store_is_null_until_its_task_has_a_name(api):
     assert api.respond("GET", "/api/where", b"").body["store"] is None
 
 
-def test_a_like_counts_once_however_often_it_is_sent(api: shop.Shop) -> None:
+def test_a_like_counts_once_however_often_it_is_sent(api):
     api.respond("PUT", f"/api/likes/{VISITOR}/honey", b"")
     answer = api.respond("PUT", f"/api/likes/{VISITOR}/honey", b"")
 
-    assert (_product(answer, "honey")["likes"], _product(answer, "honey")["liked"]) == (1, True)
+    assert (_product(answer, "honey")["likes"], _product(answer, "honey")["liked"]) == (
+        1,
+        True,
+    )
 
 
-def test_a_like_can_be_taken_back(api: shop.Shop) -> None:
+def test_a_like_can_be_taken_back(api):
     api.respond("PUT", f"/api/likes/{VISITOR}/honey", b"")
     answer = api.respond("DELETE", f"/api/likes/{VISITOR}/honey", b"")
 
-    assert (_product(answer, "honey")["likes"], _product(answer, "honey")["liked"]) == (0, False)
+    assert (_product(answer, "honey")["likes"], _product(answer, "honey")["liked"]) == (
+        0,
+        False,
+    )
 
 
-def test_the_like_of_another_visitor_only_counts(api: shop.Shop) -> None:
+def test_the_like_of_another_visitor_only_counts(api):
     api.respond("PUT", "/api/likes/someoneelse/honey", b"")
     answer = api.respond("GET", f"/api/shop/{VISITOR}", b"")
 
-    assert (_product(answer, "honey")["likes"], _product(answer, "honey")["liked"]) == (1, False)
+    assert (_product(answer, "honey")["likes"], _product(answer, "honey")["liked"]) == (
+        1,
+        False,
+    )
 
 
-def test_a_cart_holds_the_last_quantity(api: shop.Shop) -> None:
+def test_a_cart_holds_the_last_quantity(api):
     api.respond("PUT", f"/api/carts/{VISITOR}/candle", b'{"quantity": 2}')
     answer = api.respond("PUT", f"/api/carts/{VISITOR}/candle", b'{"quantity": 5}')
 
     assert _product(answer, "candle")["quantity"] == 5
 
 
-def test_quantity_zero_removes_a_product_from_the_cart(api: shop.Shop) -> None:
+def test_quantity_zero_removes_a_product_from_the_cart(api):
     api.respond("PUT", f"/api/carts/{VISITOR}/candle", b'{"quantity": 2}')
     answer = api.respond("PUT", f"/api/carts/{VISITOR}/candle", b'{"quantity": 0}')
 
     assert _product(answer, "candle")["quantity"] == 0
 
 
-def test_a_cart_expires_a_week_after_its_last_change(api: shop.Shop, store: memory_store.MemoryStore) -> None:
+def test_a_cart_expires_a_week_after_its_last_change(api, store):
     api.respond("PUT", f"/api/carts/{VISITOR}/candle", b'{"quantity": 2}')
 
     assert ("EXPIRE", f"cart:{VISITOR}", "604800") in store.commands
 
 
-def test_an_order_empties_the_cart_and_counts_once(api: shop.Shop) -> None:
+def test_an_order_empties_the_cart_and_counts_once(api):
     api.respond("PUT", f"/api/carts/{VISITOR}/candle", b'{"quantity": 2}')
     api.respond("PUT", f"/api/orders/{VISITOR}/order-0001", b"")
     answer = api.respond("PUT", f"/api/orders/{VISITOR}/order-0001", b"")
@@ -94,12 +105,24 @@ def test_an_order_empties_the_cart_and_counts_once(api: shop.Shop) -> None:
 
 
 @pytest.mark.parametrize(
-    "body", [b"", b"{}", b"[]", b"2", b'{"quantity": -1}', b'{"quantity": 100}', b'{"quantity": true}']
+    "body",
+    [
+        b"",
+        b"{}",
+        b"[]",
+        b"2",
+        b'{"quantity": -1}',
+        b'{"quantity": 100}',
+        b'{"quantity": true}',
+    ],
 )
-def test_an_invalid_quantity_is_refused(api: shop.Shop, body: bytes) -> None:
+def test_an_invalid_quantity_is_refused(api, body):
     answer = api.respond("PUT", f"/api/carts/{VISITOR}/candle", body)
 
-    assert answer == (400, {"error": 'The body must be {"quantity": n} with n from 0 to 99.'})
+    assert answer == (
+        400,
+        {"error": 'The body must be {"quantity": n} with n from 0 to 99.'},
+    )
 
 
 @pytest.mark.parametrize(
@@ -107,20 +130,30 @@ def test_an_invalid_quantity_is_refused(api: shop.Shop, body: bytes) -> None:
     [
         ("GET", "/api/nothing", 404, "There is nothing at /api/nothing."),
         ("GET", "/api/shop/x", 404, "There is nothing at /api/shop/x."),
-        ("GET", f"/api/likes/{VISITOR}/honey", 405, f"/api/likes/{VISITOR}/honey takes DELETE and PUT."),
+        (
+            "GET",
+            f"/api/likes/{VISITOR}/honey",
+            405,
+            f"/api/likes/{VISITOR}/honey takes DELETE and PUT.",
+        ),
         ("PUT", f"/api/likes/{VISITOR}/wasps", 404, "There is no product 'wasps'."),
     ],
 )
-def test_an_invalid_request_is_refused(api: shop.Shop, method: str, path: str, status: int, error: str) -> None:
+def test_an_invalid_request_is_refused(api, method, path, status, error):
     assert api.respond(method, path, b"") == (status, {"error": error})
 
 
-def test_an_unavailable_store_is_a_503_with_the_reason(api: shop.Shop, store: memory_store.MemoryStore) -> None:
-    store.refusal = resp.StoreUnavailable("The store did not answer within 20 s: refused.")
+def test_an_unavailable_store_is_a_503_with_the_reason(api, store):
+    store.refusal = resp.StoreUnavailable(
+        "The store did not answer within 20 s: refused."
+    )
 
     answer = api.respond("GET", "/api/where", b"")
 
-    assert answer == (503, {"error": "The store did not answer within 20 s: refused.", "api": WHERE})
+    assert answer == (
+        503,
+        {"error": "The store did not answer within 20 s: refused.", "api": WHERE},
+    )
 
 
 @pytest.mark.parametrize(
@@ -131,7 +164,8 @@ def test_an_unavailable_store_is_a_503_with_the_reason(api: shop.Shop, store: me
         ('{"products": {}}', "The catalog must be an object with a list 'products'."),
         (
             '{"products": [{"sku": "a"}]}',
-            "products[0] must have exactly the fields ['art', 'cents', 'name', 'note', 'sku']; got {'sku': 'a'}.",
+            "products[0] must have exactly the fields ['art', 'cents', 'name', "
+            "'note', 'sku']; got {'sku': 'a'}.",
         ),
         (
             '{"products": [{"sku": "a", "name": "A", "note": "", "cents": "1", "art": "jar"}]}',
@@ -144,7 +178,7 @@ def test_an_unavailable_store_is_a_503_with_the_reason(api: shop.Shop, store: me
         ),
     ],
 )
-def test_an_invalid_catalog_is_refused(text: str, error: str) -> None:
+def test_an_invalid_catalog_is_refused(text, error):
     with pytest.raises(catalog.CatalogError) as caught:
         catalog.read_catalog(text)
 

@@ -6,6 +6,6 @@ from tools.record import environments
 
 
 @pytest.fixture(autouse=True)
-def project_folder(monkeypatch: pytest.MonkeyPatch) -> None:
+def project_folder(monkeypatch):
     """Make the project's folder the working directory, as Pulumi does."""
     monkeypatch.chdir(environments.ROOT)

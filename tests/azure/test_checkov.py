@@ -1,11 +1,10 @@
 """checkov's findings about the templates of test, of prod, and of prod with every option.
 
-tools/policy/skips.yaml has the reason for each finding that we accept. The test fails on any other finding, and on a
-reason that is no longer needed.
+tools/policy/skips.yaml has the reason for each finding that we accept. The test fails
+on any other finding, and on a reason that is no longer needed.
 """
 
 import json
-import pathlib
 import subprocess
 from typing import Any
 
@@ -17,13 +16,15 @@ from tests import judges
 from tests.unit.stacks import environments
 from tools.record import environments as stacks
 
-_SKIPS: list[dict[str, Any]] = yaml.safe_load((stacks.ROOT / "tools/policy/skips.yaml").read_text(encoding="utf-8"))
+_SKIPS: list[dict[str, Any]] = yaml.safe_load(
+    (stacks.ROOT / "tools/policy/skips.yaml").read_text(encoding="utf-8")
+)
 _ENVIRONMENTS = ("test", "prod", "everything")
 # prod with a secret in its machines' user-data.
 _LEAK = "leak"
 _SECRET = "# https://ours.blob.core.windows.net"
-# checkov searches the user-data of a machine as one text, which takes 40 seconds. Searching each line finds the same,
-# since none of its patterns needs a line break.
+# checkov searches the user-data of a machine as one text, which takes 40 seconds.
+# Searching each line finds the same, since none of its patterns needs a line break.
 _CHECKOV = """
 import runpy
 from checkov.common.util import secrets
@@ -34,7 +35,7 @@ runpy.run_module("checkov.main", run_name="__main__")
 
 
 @pytest.fixture(scope="module")
-def templates(tmp_path_factory: pytest.TempPathFactory) -> pathlib.Path:
+def templates(tmp_path_factory):
     """Return a folder with the templates."""
     folder = tmp_path_factory.mktemp("templates")
     with pytest.MonkeyPatch.context() as patch:
@@ -42,36 +43,64 @@ def templates(tmp_path_factory: pytest.TempPathFactory) -> pathlib.Path:
         for name in _ENVIRONMENTS:
             text = template.format_template(environments.deploy_judged(name).resources)
             (folder / f"{name}.json").write_text(text, encoding="utf-8")
-    leak = (folder / "prod.json").read_text(encoding="utf-8").replace("#cloud-config", f"#cloud-config\\n{_SECRET}")
+    leak = (
+        (folder / "prod.json")
+        .read_text(encoding="utf-8")
+        .replace("#cloud-config", f"#cloud-config\\n{_SECRET}")
+    )
     (folder / f"{_LEAK}.json").write_text(leak, encoding="utf-8")
     return folder
 
 
 @pytest.fixture(scope="module")
-def report(templates: pathlib.Path) -> dict[str, Any]:
+def report(templates):
     """Return checkov's report about the templates."""
-    command = [str(judges.find_program("checkov")), "-c", _CHECKOV, "--directory", str(templates), "--framework", "arm"]
+    command = [
+        str(judges.find_program("checkov")),
+        "-c",
+        _CHECKOV,
+        "--directory",
+        str(templates),
+        "--framework",
+        "arm",
+    ]
     options = ["--output", "json", "--compact", "--skip-download", "--soft-fail"]
     done = subprocess.run(
-        [*command, *options], stdout=subprocess.PIPE, stderr=subprocess.DEVNULL, text=True, check=True
+        [*command, *options],
+        stdout=subprocess.PIPE,
+        stderr=subprocess.DEVNULL,
+        text=True,
+        check=True,
     )
     parsed: dict[str, Any] = json.loads(done.stdout)
     return parsed
 
 
-def _get_type(finding: dict[str, Any]) -> str:
-    """Return the type in `type.name`. A type has one dot, and a name may be an expression with more."""
+def _get_type(finding):
+    """Return the type in `type.name`.
+
+    A type has one dot, and a name may be an expression with more.
+    """
     return ".".join(finding["resource"].split(".")[:2])
 
 
-def _list_findings(report: dict[str, Any], name: str) -> dict[tuple[str, str], str]:
-    """List what checkov reports about a template, by check and type of resource, with the name of the check."""
-    failed = [finding for finding in report["results"]["failed_checks"] if finding["file_path"] == f"/{name}.json"]
-    return {(finding["check_id"], _get_type(finding)): finding["check_name"] for finding in failed}
+def _list_findings(report, name):
+    """List what checkov reports about a template, by check and type of resource, with
+    the name of the check.
+    """
+    failed = [
+        finding
+        for finding in report["results"]["failed_checks"]
+        if finding["file_path"] == f"/{name}.json"
+    ]
+    return {
+        (finding["check_id"], _get_type(finding)): finding["check_name"]
+        for finding in failed
+    }
 
 
 @pytest.mark.parametrize("name", _ENVIRONMENTS)
-def test_checkov_reports_only_what_is_accepted_with_a_reason(name: str, report: dict[str, Any]) -> None:
+def test_checkov_reports_only_what_is_accepted_with_a_reason(name, report):
     findings = _list_findings(report, name)
 
     accepted = [
@@ -84,15 +113,18 @@ def test_checkov_reports_only_what_is_accepted_with_a_reason(name: str, report: 
     assert sorted(findings) == sorted(accepted), findings
 
 
-def test_checkov_finds_a_secret_in_user_data(report: dict[str, Any]) -> None:
+def test_checkov_finds_a_secret_in_user_data(report):
     found = _list_findings(report, _LEAK).keys() - _list_findings(report, "prod").keys()
 
     assert found == {("CKV_AZURE_45", "Microsoft.Compute/virtualMachines")}
 
 
-def test_checkov_reads_every_resource(report: dict[str, Any]) -> None:
+def test_checkov_reads_every_resource(report):
     types = {_get_type(check) for check in report["results"]["passed_checks"]}
 
     assert report["summary"]["parsing_errors"] == 0
-    assert {"Microsoft.Compute/virtualMachines", "Microsoft.ContainerRegistry/registries"} <= types
+    assert {
+        "Microsoft.Compute/virtualMachines",
+        "Microsoft.ContainerRegistry/registries",
+    } <= types
     assert report["summary"]["passed"] > 80

@@ -16,29 +16,40 @@ _Validate = Callable[[dict[str, Any]], list[str]]
 
 
 @pytest.fixture(scope="session")
-def validate() -> _Validate:
+def validate():
     """Return a function that lists Ignition's findings about a config."""
     program = judges.find_program("ignition")
 
-    def run(config: dict[str, Any]) -> list[str]:
-        done = subprocess.run([program], input=json.dumps(config), stdout=subprocess.PIPE, text=True, check=True)
+    def run(config):
+        done = subprocess.run(
+            [program],
+            input=json.dumps(config),
+            stdout=subprocess.PIPE,
+            text=True,
+            check=True,
+        )
         return done.stdout.splitlines()
 
     return run
 
 
-def _make_config() -> dict[str, Any]:
-    text = boot.make_container_host(host_keys.KEYS, "azureuser", form=boot.Format.IGNITION)
+def _make_config():
+    text = boot.make_container_host(
+        host_keys.KEYS, "azureuser", form=boot.Format.IGNITION
+    )
     config: dict[str, Any] = json.loads(text)
     return config
 
 
-def test_ignition_accepts_the_config_of_a_host(validate: _Validate) -> None:
+def test_ignition_accepts_the_config_of_a_host(validate):
     assert validate(_make_config()) == []
 
 
-def test_ignition_accepts_the_config_that_all_hosts_share(validate: _Validate) -> None:
-    assert validate(boot.container_host_facts("azureuser", form=boot.Format.IGNITION)) == []
+def test_ignition_accepts_the_config_that_all_hosts_share(validate):
+    assert (
+        validate(boot.container_host_facts("azureuser", form=boot.Format.IGNITION))
+        == []
+    )
 
 
 @pytest.mark.parametrize(
@@ -54,7 +65,7 @@ def test_ignition_accepts_the_config_that_all_hosts_share(validate: _Validate) -
         (("passwd", "users", 0, "name"), 1),
     ],
 )
-def test_ignition_reports_mistakes(validate: _Validate, path: tuple[str | int, ...], value: Any) -> None:
+def test_ignition_reports_mistakes(validate, path, value):
     config = copy.deepcopy(_make_config())
     *outer, last = path
     parent: Any = config

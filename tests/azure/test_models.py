@@ -28,7 +28,10 @@ _OTHER_VERSIONS = {
     "azure-native:resources:ResourceGroup": ("2024-03-01", "2024-07-01"),
     "azure-native:authorization:ManagementLockByScope": ("2020-05-01", "2016-09-01"),
     **dict.fromkeys(
-        ("azure-native:containerregistry:ScopeMap", "azure-native:containerregistry:Token"),
+        (
+            "azure-native:containerregistry:ScopeMap",
+            "azure-native:containerregistry:Token",
+        ),
         ("2024-11-01-preview", "2023-01-01-preview"),
     ),
     "azure-native:consumption:Budget": ("2024-08-01", "2021-10-01"),
@@ -38,12 +41,18 @@ _Validate = Callable[[list[tuple[str, Any]]], dict[str, Any]]
 
 
 @pytest.fixture(scope="session")
-def validate() -> _Validate:
+def validate():
     """Return a function that validates a list of types and bodies."""
     command = [judges.find_program("models"), _VALIDATOR]
 
-    def run(requests: list[tuple[str, Any]]) -> dict[str, Any]:
-        done = subprocess.run(command, input=json.dumps(requests), stdout=subprocess.PIPE, text=True, check=True)
+    def run(requests):
+        done = subprocess.run(
+            command,
+            input=json.dumps(requests),
+            stdout=subprocess.PIPE,
+            text=True,
+            check=True,
+        )
         answer: dict[str, Any] = json.loads(done.stdout)
         return answer
 
@@ -51,16 +60,22 @@ def validate() -> _Validate:
 
 
 @functools.cache
-def _list_resources(environment: str) -> list[arm.Resource]:
+def _list_resources(environment):
     return arm.list_azure(environments.deploy_judged(environment).resources)
 
 
 @functools.cache
-def _make_body(token: str) -> dict[str, Any]:
-    return arm.make_body(next(resource for resource in _list_resources("everything") if resource.token == token))
+def _make_body(token):
+    return arm.make_body(
+        next(
+            resource
+            for resource in _list_resources("everything")
+            if resource.token == token
+        )
+    )
 
 
-def _mutate(token: str, path: str, value: Any) -> tuple[str, Any]:
+def _mutate(token, path, value):
     """Return a valid body with one value changed, or removed if `value` is None."""
     body = copy.deepcopy(_make_body(token))
     *outer, last = path.split("/")
@@ -74,27 +89,62 @@ def _mutate(token: str, path: str, value: Any) -> tuple[str, Any]:
     return token, body
 
 
-def test_the_models_find_nothing_wrong_with_any_environment(validate: _Validate) -> None:
-    resources = [resource for environment in environments.JUDGED for resource in _list_resources(environment)]
-    findings = validate([(resource.token, arm.make_body(resource)) for resource in resources])["findings"]
+def test_the_models_find_nothing_wrong_with_any_environment(validate):
+    resources = [
+        resource
+        for environment in environments.JUDGED
+        for resource in _list_resources(environment)
+    ]
+    findings = validate(
+        [(resource.token, arm.make_body(resource)) for resource in resources]
+    )["findings"]
 
-    assert [(resource.name, found) for resource, found in zip(resources, findings, strict=True) if found] == []
+    assert [
+        (resource.name, found)
+        for resource, found in zip(resources, findings, strict=True)
+        if found
+    ] == []
 
 
-def test_the_models_have_the_api_version_that_is_sent(validate: _Validate) -> None:
+def test_the_models_have_the_api_version_that_is_sent(validate):
     versions = validate([(token, {}) for token in catalogue.TYPES])["versions"]
 
-    pairs = {token: (type_.api_version, versions[token]) for token, type_ in catalogue.TYPES.items()}
-    assert {token: pair for token, pair in pairs.items() if pair[0] != pair[1]} == _OTHER_VERSIONS
+    pairs = {
+        token: (type_.api_version, versions[token])
+        for token, type_ in catalogue.TYPES.items()
+    }
+    assert {
+        token: pair for token, pair in pairs.items() if pair[0] != pair[1]
+    } == _OTHER_VERSIONS
 
 
 _MUTATIONS: list[tuple[str, str, Any, str]] = [
     # Unknown properties.
-    (catalogue.MACHINE, "properties/osprofile", {}, ".properties.osprofile: is unknown"),
+    (
+        catalogue.MACHINE,
+        "properties/osprofile",
+        {},
+        ".properties.osprofile: is unknown",
+    ),
     (catalogue.MACHINE, "vmSize", "Standard_B1s", ".vmSize: is unknown"),
-    (catalogue.MACHINE, "properties/osProfile/adminUser", "a", ".properties.osProfile.adminUser: is unknown"),
-    (_GROUP, "properties/securityRules/0/priority", 100, ".properties.securityRules[0].priority: is unknown"),
-    (_BALANCER, "properties/probes/0/properties/path", "/", ".properties.probes[0].properties.path: is unknown"),
+    (
+        catalogue.MACHINE,
+        "properties/osProfile/adminUser",
+        "a",
+        ".properties.osProfile.adminUser: is unknown",
+    ),
+    (
+        _GROUP,
+        "properties/securityRules/0/priority",
+        100,
+        ".properties.securityRules[0].priority: is unknown",
+    ),
+    (
+        _BALANCER,
+        "properties/probes/0/properties/path",
+        "/",
+        ".properties.probes[0].properties.path: is unknown",
+    ),
     (_REGISTRY, "adminUserEnabled", True, ".adminUserEnabled: is unknown"),
     # Wrong types.
     (catalogue.MACHINE, "zones", "1", ".zones: must be a list"),
@@ -104,8 +154,18 @@ _MUTATIONS: list[tuple[str, str, Any, str]] = [
         "64",
         ".properties.storageProfile.osDisk.diskSizeGB: must be of type int",
     ),
-    (catalogue.MACHINE, "properties/hardwareProfile", "big", ".properties.hardwareProfile: must be an object"),
-    (_REGISTRY, "properties/adminUserEnabled", "true", ".properties.adminUserEnabled: must be of type bool"),
+    (
+        catalogue.MACHINE,
+        "properties/hardwareProfile",
+        "big",
+        ".properties.hardwareProfile: must be an object",
+    ),
+    (
+        _REGISTRY,
+        "properties/adminUserEnabled",
+        "true",
+        ".properties.adminUserEnabled: must be of type bool",
+    ),
     (_GROUP, "tags", [], ".tags: must be an object"),
     (_GROUP, "tags/project", 1, ".tags.project: must be of type str"),
     # Missing required properties.
@@ -130,57 +190,121 @@ _MUTATIONS: list[tuple[str, str, Any, str]] = [
         "Permit",
         ".properties.securityRules[0].properties.access: must be one of Allow, Deny",
     ),
-    (_BALANCER, "sku/name", "Free", ".sku.name: must be one of Basic, Gateway, Standard"),
+    (
+        _BALANCER,
+        "sku/name",
+        "Free",
+        ".sku.name: must be one of Basic, Gateway, Standard",
+    ),
     # Read-only properties.
     (catalogue.MACHINE, "properties/vmId", "1", ".properties.vmId: is read-only"),
-    (_REGISTRY, "properties/loginServer", "a.azurecr.io", ".properties.loginServer: is read-only"),
-    (f"{_NETWORK}VirtualNetwork", "properties/resourceGuid", "1", ".properties.resourceGuid: is read-only"),
+    (
+        _REGISTRY,
+        "properties/loginServer",
+        "a.azurecr.io",
+        ".properties.loginServer: is read-only",
+    ),
+    (
+        f"{_NETWORK}VirtualNetwork",
+        "properties/resourceGuid",
+        "1",
+        ".properties.resourceGuid: is read-only",
+    ),
 ]
 
 
-def test_the_models_find_every_kind_of_mistake(validate: _Validate) -> None:
-    findings = validate([_mutate(token, path, value) for token, path, value, _ in _MUTATIONS])["findings"]
+def test_the_models_find_every_kind_of_mistake(validate):
+    findings = validate(
+        [_mutate(token, path, value) for token, path, value, _ in _MUTATIONS]
+    )["findings"]
 
     assert findings == [[sentence] for _, _, _, sentence in _MUTATIONS]
 
 
-def test_the_models_check_every_property_that_is_sent(validate: _Validate) -> None:
+def test_the_models_check_every_property_that_is_sent(validate):
     tokens = sorted({resource.token for resource in _list_resources("everything")})
-    paths = [(token, path) for token in tokens for path in _list_leaves(_make_body(token), "")]
-    findings = validate([_mutate(token, path, {"no": ["such"]}) for token, path in paths])["findings"]
+    paths = [
+        (token, path)
+        for token in tokens
+        for path in _list_leaves(_make_body(token), "")
+    ]
+    findings = validate(
+        [_mutate(token, path, {"no": ["such"]}) for token, path in paths]
+    )["findings"]
 
-    assert [path for path, found in zip(paths, findings, strict=True) if not found] == []
+    assert [
+        path for path, found in zip(paths, findings, strict=True) if not found
+    ] == []
     assert len(paths) > 100
 
 
-_SAMPLES = {"string": "a", "integer": 1, "number": 1, "boolean": True, "array": [], "object": {}}
+_SAMPLES = {
+    "string": "a",
+    "integer": 1,
+    "number": 1,
+    "boolean": True,
+    "array": [],
+    "object": {},
+}
 # They say that Azure reads no such property, or one of another type.
-_MISFITS = ("is unknown", "is read-only", "must be of type", "must be a list", "must be an object")
+_MISFITS = (
+    "is unknown",
+    "is read-only",
+    "must be of type",
+    "must be a list",
+    "must be an object",
+)
 
 
-def test_the_models_have_every_property_that_the_sandbox_covers(validate: _Validate, tmp_path: pathlib.Path) -> None:
+def test_the_models_have_every_property_that_the_sandbox_covers(validate, tmp_path):
     # No program has the others.
-    types = [type_ for type_ in sandbox.Azure(tmp_path).types.values() if type_.token in catalogue.TYPES]
+    types = [
+        type_
+        for type_ in sandbox.Azure(tmp_path).types.values()
+        if type_.token in catalogue.TYPES
+    ]
     rows = [(type_, key) for type_ in types for key in type_.inputs]
-    names = {type_.token: dict.fromkeys(re.findall(r"{(\w+)}", type_.path), "a") for type_, _ in rows}
+    names = {
+        type_.token: dict.fromkeys(re.findall(r"{(\w+)}", type_.path), "a")
+        for type_, _ in rows
+    }
     resources = [
-        arm.Resource(token=type_.token, name="it", inputs={**names[type_.token], key: _SAMPLES[type_.inputs[key].kind]})
+        arm.Resource(
+            token=type_.token,
+            name="it",
+            inputs={**names[type_.token], key: _SAMPLES[type_.inputs[key].kind]},
+        )
         for type_, key in rows
     ]
-    findings = validate([(resource.token, arm.make_body(resource)) for resource in resources])["findings"]
+    findings = validate(
+        [(resource.token, arm.make_body(resource)) for resource in resources]
+    )["findings"]
 
-    misfits = [[finding for finding in found if any(word in finding for word in _MISFITS)] for found in findings]
-    assert [(type_.token, key, found) for (type_, key), found in zip(rows, misfits, strict=True) if found] == []
+    misfits = [
+        [finding for finding in found if any(word in finding for word in _MISFITS)]
+        for found in findings
+    ]
+    assert [
+        (type_.token, key, found)
+        for (type_, key), found in zip(rows, misfits, strict=True)
+        if found
+    ] == []
 
 
-def _list_leaves(value: Any, path: str) -> list[str]:
-    items = enumerate(value) if isinstance(value, list) else value.items() if isinstance(value, dict) else None
+def _list_leaves(value, path):
+    items = (
+        enumerate(value)
+        if isinstance(value, list)
+        else value.items()
+        if isinstance(value, dict)
+        else None
+    )
     if items is None or (isinstance(value, list) and not isinstance(value[0], dict)):
         return [path.removeprefix("/")]
     return [leaf for key, item in items for leaf in _list_leaves(item, f"{path}/{key}")]
 
 
-def test_the_bodies_have_real_user_data() -> None:
+def test_the_bodies_have_real_user_data():
     custom_data = _make_body(catalogue.MACHINE)["properties"]["osProfile"]["customData"]
 
     assert base64.b64decode(custom_data).startswith(b"#cloud-config\n")

@@ -3,10 +3,7 @@
 import contextlib
 import functools
 import os
-import pathlib
 import subprocess
-from collections.abc import Iterator
-from typing import Any
 
 import grpc
 import pytest
@@ -22,15 +19,18 @@ _UNKNOWN = "04da6b54-80e4-46f7-96ec-b56ff0331ba9"
 
 
 @pytest.fixture(scope="module")
-def analyzer() -> Iterator[Any]:
+def analyzer():
     """Return the client of a pack that runs for prod."""
     with _run_pack(judges.find_program("policy"), "prod") as client:
         yield client
 
 
 @contextlib.contextmanager
-def _run_pack(python: pathlib.Path, stack: str) -> Iterator[Any]:
-    """Run the pack, which prints its port as a plugin does. The engine passes the stack in the environment."""
+def _run_pack(python, stack):
+    """Run the pack, which prints its port as a plugin does.
+
+    The engine passes the stack in the environment.
+    """
     process = subprocess.Popen(
         [python, "-u", "tools/policy", "127.0.0.1:1", "."],
         cwd=environments.ROOT,
@@ -40,7 +40,9 @@ def _run_pack(python: pathlib.Path, stack: str) -> Iterator[Any]:
     )
     try:
         assert process.stdout is not None
-        with grpc.insecure_channel(f"127.0.0.1:{int(process.stdout.readline())}") as channel:
+        with grpc.insecure_channel(
+            f"127.0.0.1:{int(process.stdout.readline())}"
+        ) as channel:
             yield analyzer_pb2_grpc.AnalyzerStub(channel)
     finally:
         process.kill()
@@ -48,72 +50,102 @@ def _run_pack(python: pathlib.Path, stack: str) -> Iterator[Any]:
 
 
 @functools.cache
-def _list_resources() -> list[arm.Resource]:
+def _list_resources():
     return arm.sort(environments.dry_run("prod").resources)
 
 
-def _find(token: str) -> arm.Resource:
+def _find(token):
     return next(resource for resource in _list_resources() if resource.token == token)
 
 
-def _make_request(message: Any, resource: arm.Resource, **changes: Any) -> Any:
+def _make_request(message, resource, **changes):
     properties = struct_pb2.Struct()
     properties.update({**resource.inputs, **changes})
     urn = f"urn:pulumi:prod::azure-swarm::{resource.token}::{resource.name}"
-    return message(type=resource.token, name=resource.name, urn=urn, properties=properties)
+    return message(
+        type=resource.token, name=resource.name, urn=urn, properties=properties
+    )
 
 
-def _analyze(analyzer: Any, resource: arm.Resource, **changes: Any) -> list[tuple[str, str]]:
-    response = analyzer.Analyze(_make_request(analyzer_pb2.AnalyzeRequest, resource, **changes))
-    return [(diagnostic.policyName, diagnostic.message) for diagnostic in response.diagnostics]
+def _analyze(analyzer, resource, **changes):
+    response = analyzer.Analyze(
+        _make_request(analyzer_pb2.AnalyzeRequest, resource, **changes)
+    )
+    return [
+        (diagnostic.policyName, diagnostic.message)
+        for diagnostic in response.diagnostics
+    ]
 
 
-def _analyze_stack(analyzer: Any, resources: list[arm.Resource]) -> list[str]:
-    requests = [_make_request(analyzer_pb2.AnalyzerResource, resource) for resource in resources]
-    response = analyzer.AnalyzeStack(analyzer_pb2.AnalyzeStackRequest(resources=requests))
+def _analyze_stack(analyzer, resources):
+    requests = [
+        _make_request(analyzer_pb2.AnalyzerResource, resource) for resource in resources
+    ]
+    response = analyzer.AnalyzeStack(
+        analyzer_pb2.AnalyzeStackRequest(resources=requests)
+    )
     return [diagnostic.policyName for diagnostic in response.diagnostics]
 
 
-def test_the_pack_lists_every_rule_as_mandatory(analyzer: Any) -> None:
+def test_the_pack_lists_every_rule_as_mandatory(analyzer):
     policies = analyzer.GetAnalyzerInfo(empty_pb2.Empty()).policies
 
-    names = {rule.name for rule in policy.RULES} | {rule.name for rule in policy.STACK_RULES}
+    names = {rule.name for rule in policy.RULES} | {
+        rule.name for rule in policy.STACK_RULES
+    }
     assert {listed.name for listed in policies} == names
     assert {listed.enforcementLevel for listed in policies} == {analyzer_pb2.MANDATORY}
 
 
-def test_every_rule_is_advisory_in_dev() -> None:
+def test_every_rule_is_advisory_in_dev():
     with _run_pack(judges.find_program("policy"), "dev") as dev:
         policies = dev.GetAnalyzerInfo(empty_pb2.Empty()).policies
 
     assert {listed.enforcementLevel for listed in policies} == {analyzer_pb2.ADVISORY}
 
 
-def test_the_pack_reports_nothing_in_prod(analyzer: Any) -> None:
-    assert [breach for resource in _list_resources() for breach in _analyze(analyzer, resource)] == []
+def test_the_pack_reports_nothing_in_prod(analyzer):
+    assert [
+        breach
+        for resource in _list_resources()
+        for breach in _analyze(analyzer, resource)
+    ] == []
     assert _analyze_stack(analyzer, _list_resources()) == []
 
 
-def test_the_pack_reports_what_the_rule_reports(analyzer: Any) -> None:
+def test_the_pack_reports_what_the_rule_reports(analyzer):
     group = _find("azure-native:network:NetworkSecurityGroup")
-    rules = [{**group.inputs["securityRules"][0], "sourceAddressPrefix": "*"}, *group.inputs["securityRules"][1:]]
+    rules = [
+        {**group.inputs["securityRules"][0], "sourceAddressPrefix": "*"},
+        *group.inputs["securityRules"][1:],
+    ]
 
     ((name, message),) = _analyze(analyzer, group, securityRules=rules)
     assert name == "ssh-from-named-networks"
-    assert "Allow SSH only from named networks: security rule 'operator-ssh' allows '*'." in message
+    assert (
+        "Allow SSH only from named networks: security rule 'operator-ssh' allows '*'."
+        in message
+    )
 
 
-def test_a_value_that_a_preview_does_not_know_is_reported_as_such(analyzer: Any) -> None:
-    ((name, message),) = _analyze(analyzer, _find("azure-native:network:Subnet"), networkSecurityGroup=_UNKNOWN)
+def test_a_value_that_a_preview_does_not_know_is_reported_as_such(analyzer):
+    ((name, message),) = _analyze(
+        analyzer, _find("azure-native:network:Subnet"), networkSecurityGroup=_UNKNOWN
+    )
 
     assert name == "subnet-has-a-security-group"
     assert "during preview" in message
 
 
-def test_the_pack_checks_the_stack_as_a_whole(analyzer: Any) -> None:
-    inputs = {"ipConfigurations": [{"name": "primary", "publicIPAddress": {"id": "/a"}}]}
+def test_the_pack_checks_the_stack_as_a_whole(analyzer):
+    inputs = {
+        "ipConfigurations": [{"name": "primary", "publicIPAddress": {"id": "/a"}}]
+    }
     interfaces = [
-        arm.Resource(token="azure-native:network:NetworkInterface", name=name, inputs=inputs) for name in "ab"
+        arm.Resource(
+            token="azure-native:network:NetworkInterface", name=name, inputs=inputs
+        )
+        for name in "ab"
     ]
 
     assert _analyze_stack(analyzer, interfaces) == ["one-way-in"]

@@ -1,10 +1,11 @@
 """Validates request bodies against Microsoft's own models. The Python that has the models runs it.
 
-It reads bodies on stdin and writes findings to stdout. Its rules come from the models' tables, which list keys, types,
-required, read-only and bounded values, and from the annotations of their constructors, which name the enums.
+It reads bodies on stdin and writes findings to stdout. Its rules come from the models'
+tables, which list keys, types, required, read-only and bounded values, and from the
+annotations of their constructors, which name the enums.
 
-The models of locks are in azure-mgmt-resource, not in azure-mgmt-authorization. A type that the program uses and that
-has no model here fails the tests.
+The models of locks are in azure-mgmt-resource, not in azure-mgmt-authorization. A type
+that the program uses and that has no model here fails the tests.
 """
 
 import importlib
@@ -16,7 +17,8 @@ import sys
 from collections.abc import Callable
 from typing import Any
 
-# The models of each namespace of azure-native, in the API version nearest to what azure-native sends.
+# The models of each namespace of azure-native, in the API version nearest to what
+# azure-native sends.
 _MODULES = {
     "resources": "azure.mgmt.resource.resources.v2024_07_01.models",
     "network": "azure.mgmt.network.models",
@@ -32,10 +34,16 @@ _MODULES = {
 }
 # The types whose models have another name, or stand in another module.
 _EXCEPTIONS = {
-    "DeploymentStackAtResourceGroup": ("azure.mgmt.resource.deploymentstacks.v2024_03_01.models", "DeploymentStack"),
+    "DeploymentStackAtResourceGroup": (
+        "azure.mgmt.resource.deploymentstacks.v2024_03_01.models",
+        "DeploymentStack",
+    ),
     "Disk": ("azure.mgmt.compute.v2024_03_02.models", "Disk"),
     "ManagementLockByScope": (_MODULES["authorization"], "ManagementLockObject"),
-    "RoleAssignment": ("azure.mgmt.authorization.v2022_04_01.models", "RoleAssignmentCreateParameters"),
+    "RoleAssignment": (
+        "azure.mgmt.authorization.v2022_04_01.models",
+        "RoleAssignmentCreateParameters",
+    ),
     "StorageAccount": (_MODULES["storage"], "StorageAccountCreateParameters"),
     "UserAssignedIdentity": (_MODULES["managedidentity"], "Identity"),
     "Vault": (_MODULES["keyvault"], "VaultCreateOrUpdateParameters"),
@@ -52,7 +60,8 @@ _PLAIN = {
     "base64": str,
     "unix-time": int,
 }
-# Azure accepts other values too: this list of sizes ends with those of 2019, as its description says.
+# Azure accepts other values too: this list of sizes ends with those of 2019, as its
+# description says.
 _OPEN = ("VirtualMachineSizeTypes",)
 _API_VERSION = re.compile(r"""["']api-version["'], ["']([\w-]+)["']""")
 _ENUM = re.compile(r"_models\.(\w+)")
@@ -78,7 +87,9 @@ def find_version(token: str) -> str:
         return "-".join(match.groups()[:3]) + ("-preview" if match[4] else "")
     # A package with a single version names it only in its operations.
     package = importlib.import_module(module.removesuffix(".models"))
-    files = sorted(pathlib.Path(package.__path__[0], "operations").glob("*_operations.py"))
+    files = sorted(
+        pathlib.Path(package.__path__[0], "operations").glob("*_operations.py")
+    )
     matches = (_API_VERSION.search(file.read_text(encoding="utf-8")) for file in files)
     return next(match[1] for match in matches if match is not None)
 
@@ -87,30 +98,49 @@ def _check_model(models: Any, name: str, value: Any, path: str) -> list[str]:
     if not isinstance(value, dict):
         return [f"{path}: must be an object"]
     model = getattr(models, name)
-    attributes = {entry["key"].replace("\\.", "~"): (key, entry["type"]) for key, entry in model._attribute_map.items()}
+    attributes = {
+        entry["key"].replace("\\.", "~"): (key, entry["type"])
+        for key, entry in model._attribute_map.items()
+    }
     findings = _check_keys(models, model, attributes, value, "", path)
     for key, (attribute, _) in attributes.items():
         rules = model._validation.get(attribute, {})
-        if rules.get("required") and not rules.get("readonly") and _look_up(value, key) is None:
+        if (
+            rules.get("required")
+            and not rules.get("readonly")
+            and _look_up(value, key) is None
+        ):
             findings.append(f"{path}.{key}: is required")
     return findings
 
 
-def _check_keys(models: Any, model: Any, attributes: Any, value: dict[str, Any], prefix: str, path: str) -> list[str]:
+def _check_keys(
+    models: Any,
+    model: Any,
+    attributes: Any,
+    value: dict[str, Any],
+    prefix: str,
+    path: str,
+) -> list[str]:
     findings = []
     for key, item in value.items():
-        wire, where = f"{prefix}{key}", f"{path}.{prefix}{key}"
+        wire = f"{prefix}{key}"
+        where = f"{path}.{prefix}{key}"
         if wire in attributes:
             attribute, kind = attributes[wire]
             findings += _check_attribute(models, model, attribute, kind, item, where)
-        elif isinstance(item, dict) and any(known.startswith(f"{wire}.") for known in attributes):
+        elif isinstance(item, dict) and any(
+            known.startswith(f"{wire}.") for known in attributes
+        ):
             findings += _check_keys(models, model, attributes, item, f"{wire}.", path)
         else:
             findings.append(f"{where}: is unknown")
     return findings
 
 
-def _check_attribute(models: Any, model: Any, attribute: str, kind: str, value: Any, where: str) -> list[str]:
+def _check_attribute(
+    models: Any, model: Any, attribute: str, kind: str, value: Any, where: str
+) -> list[str]:
     rules = model._validation.get(attribute, {})
     if rules.get("readonly"):
         return [f"{where}: is read-only"]
@@ -125,34 +155,57 @@ def _check_value(models: Any, kind: str, value: Any, where: str) -> list[str]:
     if kind.startswith("["):
         if not isinstance(value, list):
             return [f"{where}: must be a list"]
-        lists = (_check_value(models, kind[1:-1], item, f"{where}[{index}]") for index, item in enumerate(value))
+        lists = (
+            _check_value(models, kind[1:-1], item, f"{where}[{index}]")
+            for index, item in enumerate(value)
+        )
         return [finding for findings in lists for finding in findings]
     if kind.startswith("{"):
         return _check_map(models, kind[1:-1], value, where)
     if kind == "float":
-        return [] if isinstance(value, (int, float)) else [f"{where}: must be of type float"]
+        return (
+            []
+            if isinstance(value, (int, float))
+            else [f"{where}: must be of type float"]
+        )
     if kind not in _PLAIN:
         return _check_model(models, kind, value, where)
-    fits = isinstance(value, _PLAIN[kind]) and not (kind == "int" and isinstance(value, bool))
+    fits = isinstance(value, _PLAIN[kind]) and not (
+        kind == "int" and isinstance(value, bool)
+    )
     return [] if fits else [f"{where}: must be of type {kind}"]
 
 
 def _check_map(models: Any, kind: str, value: Any, where: str) -> list[str]:
     if not isinstance(value, dict):
         return [f"{where}: must be an object"]
-    return [finding for key, item in value.items() for finding in _check_value(models, kind, item, f"{where}.{key}")]
+    return [
+        finding
+        for key, item in value.items()
+        for finding in _check_value(models, kind, item, f"{where}.{key}")
+    ]
 
 
-def _check_enum(models: Any, model: Any, attribute: str, value: Any, where: str) -> list[str]:
+def _check_enum(
+    models: Any, model: Any, attribute: str, value: Any, where: str
+) -> list[str]:
     parameter = inspect.signature(model.__init__).parameters.get(attribute)
     named = _ENUM.findall(str(parameter.annotation)) if parameter is not None else []
     kinds = [getattr(models, name) for name in named]
-    enums = [kind for kind in kinds if not hasattr(kind, "_attribute_map") and kind.__name__ not in _OPEN]
+    enums = [
+        kind
+        for kind in kinds
+        if not hasattr(kind, "_attribute_map") and kind.__name__ not in _OPEN
+    ]
     if not enums:
         return []
     allowed = sorted(member.value for kind in enums for member in kind)
     values = value if isinstance(value, list) else [value]
-    return [f"{where}: must be one of {', '.join(allowed)}" for item in values if item not in allowed]
+    return [
+        f"{where}: must be one of {', '.join(allowed)}"
+        for item in values
+        if item not in allowed
+    ]
 
 
 def _check_bounds(rules: Any, value: Any, where: str) -> list[str]:
@@ -163,7 +216,9 @@ def _check_bounds(rules: Any, value: Any, where: str) -> list[str]:
         "min_items": lambda bound: isinstance(value, list) and len(value) < bound,
         "maximum": lambda bound: isinstance(value, (int, float)) and value > bound,
         "minimum": lambda bound: isinstance(value, (int, float)) and value < bound,
-        "pattern": lambda bound: isinstance(value, str) and re.match(bound, value) is None,
+        "pattern": lambda bound: (
+            isinstance(value, str) and re.match(bound, value) is None
+        ),
     }
     return [
         f"{where}: must keep {name} {rules[name]}"
@@ -179,10 +234,20 @@ def _look_up(value: Any, key: str) -> Any:
 
 
 def main() -> None:
-    """Validate a list of [type, body], and return the findings and the API version of each type's model."""
+    """Validate a list of [type, body], and return the findings and the API version of
+    each type's model.
+    """
     requests = json.load(sys.stdin)
-    versions = {token: find_version(token) for token in sorted({token for token, _ in requests})}
-    json.dump({"findings": [validate(token, body) for token, body in requests], "versions": versions}, sys.stdout)
+    versions = {
+        token: find_version(token) for token in sorted({token for token, _ in requests})
+    }
+    json.dump(
+        {
+            "findings": [validate(token, body) for token, body in requests],
+            "versions": versions,
+        },
+        sys.stdout,
+    )
 
 
 if __name__ == "__main__":

@@ -1,7 +1,8 @@
 """Measures the speed ratios that the project promises: `python -m tests.bench`.
 
-Absolute times depend on the machine and its load, so each ratio compares two figures that are measured together. A
-ratio over its bound is reported, but is not a failure. The bench runs in its own sandboxes and removes them at the end.
+Absolute times depend on the machine and its load, so each ratio compares two figures
+that are measured together. A ratio over its bound is reported, but is not a failure.
+The bench runs in its own sandboxes and removes them at the end.
 """
 
 import argparse
@@ -26,9 +27,17 @@ def main(arguments: Sequence[str]) -> int:
     try:
         with tempfile.TemporaryDirectory(prefix="azure-swarm-bench-") as folder:
             prefix = f"azsw-bench-{os.getpid()}"
-            bench = ratios.Bench(pathlib.Path(folder), prefix, options.runs, options.costly_runs)
-            results = [ratios.MEASURES[name](bench) for name in options.only or ratios.MEASURES]
-    except (commands.BenchError, AssertionError, subprocess.CalledProcessError) as error:
+            bench = ratios.Bench(
+                pathlib.Path(folder), prefix, options.runs, options.costly_runs
+            )
+            results = [
+                ratios.MEASURES[name](bench) for name in options.only or ratios.MEASURES
+            ]
+    except (
+        commands.BenchError,
+        AssertionError,
+        subprocess.CalledProcessError,
+    ) as error:
         commands.log(f"bench: {error}")
         return 1
     except KeyboardInterrupt:
@@ -40,10 +49,23 @@ def main(arguments: Sequence[str]) -> int:
 def _make_parser() -> argparse.ArgumentParser:
     parser = argparse.ArgumentParser(prog="python -m tests.bench", description=__doc__)
     parser.add_argument("--json", action="store_true", help="print JSON")
-    parser.add_argument("--only", action="append", choices=list(ratios.MEASURES), help="measure this ratio; repeatable")
-    parser.add_argument("--runs", type=int, default=3, help="runs of each quick measurement (default %(default)s)")
     parser.add_argument(
-        "--costly-runs", type=int, default=1, help="runs of a cold up or a replacement (default %(default)s)"
+        "--only",
+        action="append",
+        choices=list(ratios.MEASURES),
+        help="measure this ratio; repeatable",
+    )
+    parser.add_argument(
+        "--runs",
+        type=int,
+        default=3,
+        help="runs of each quick measurement (default %(default)s)",
+    )
+    parser.add_argument(
+        "--costly-runs",
+        type=int,
+        default=1,
+        help="runs of a cold up or a replacement (default %(default)s)",
     )
     return parser
 

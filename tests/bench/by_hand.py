@@ -1,4 +1,6 @@
-"""Runs by_hand.sh, which builds the dev environment with the docker CLI: its input files, and the clean-up."""
+"""Runs by_hand.sh, which builds the dev environment with the docker CLI: its input
+files, and the clean-up.
+"""
 
 import contextlib
 import ipaddress
@@ -21,8 +23,13 @@ _HOSTS = ("manager-0", "worker-0", "worker-1")
 
 
 @contextlib.contextmanager
-def prepare(folder: pathlib.Path, prefix: str, network: ipaddress.IPv4Network) -> Iterator[dict[str, str]]:
-    """Write every machine's files and yield the script's variables. Remove everything with the prefix at the end."""
+def prepare(
+    folder: pathlib.Path, prefix: str, network: ipaddress.IPv4Network
+) -> Iterator[dict[str, str]]:
+    """Write every machine's files and yield the script's variables.
+
+    Remove everything with the prefix at the end.
+    """
     files = folder / "files"
     _write_files(files)
     registry = home.Home(folder, prefix, "").address_block
@@ -48,7 +55,9 @@ def run(variables: dict[str, str]) -> float:
 
 
 def _write_files(folder: pathlib.Path) -> None:
-    authority, operator = (asyncssh.generate_private_key("ssh-ed25519") for _ in range(2))
+    authority, operator = (
+        asyncssh.generate_private_key("ssh-ed25519") for _ in range(2)
+    )
     public = operator.export_public_key().decode().strip()
     for name in (*_HOSTS, "jump"):
         profile = {
@@ -57,7 +66,9 @@ def _write_files(folder: pathlib.Path) -> None:
             "linuxConfiguration": {"ssh": {"publicKeys": [{"keyData": public}]}},
         }
         user_data = _make_user_data(name, authority)
-        for path, content in machines.seed_files(name, profile, user_data.encode()).items():
+        for path, content in machines.seed_files(
+            name, profile, user_data.encode()
+        ).items():
             file = folder / name / path.lstrip("/")
             file.parent.mkdir(parents=True, exist_ok=True)
             file.write_bytes(content)
@@ -66,10 +77,16 @@ def _write_files(folder: pathlib.Path) -> None:
 
 def _make_user_data(name: str, authority: asyncssh.SSHKey) -> str:
     keys = host_keys.make_keys(name, authority)
-    return boot.make_container_host(keys, _USER) if name in _HOSTS else boot.make_jump_host(keys, _USER)
+    return (
+        boot.make_container_host(keys, _USER)
+        if name in _HOSTS
+        else boot.make_jump_host(keys, _USER)
+    )
 
 
 def _remove_images(reference: str) -> None:
-    images = environment.docker("image", "ls", "--format", "{{.Repository}}:{{.Tag}}", reference).split()
+    images = environment.docker(
+        "image", "ls", "--format", "{{.Repository}}:{{.Tag}}", reference
+    ).split()
     if images:
         environment.docker("image", "rm", *images)

@@ -1,4 +1,7 @@
-"""Times commands. If the bench is interrupted, it interrupts the running command and waits until it has cleaned up.
+"""Times commands.
+
+If the bench is interrupted, it interrupts the running command and waits until it has
+cleaned up.
 
 BenchError   a measured command failed; the message has the end of its output
 """
@@ -25,7 +28,9 @@ def log(sentence: str) -> None:
     print(sentence, file=sys.stderr, flush=True)
 
 
-def time_command(command: Sequence[str], folder: pathlib.Path, variables: Mapping[str, str]) -> float:
+def time_command(
+    command: Sequence[str], folder: pathlib.Path, variables: Mapping[str, str]
+) -> float:
     """Run a command in its own session and return how many seconds it took. Raises `BenchError`."""
     started = time.monotonic()
     with subprocess.Popen(
@@ -46,7 +51,9 @@ def time_command(command: Sequence[str], folder: pathlib.Path, variables: Mappin
     seconds = time.monotonic() - started
     if process.returncode != 0:
         last = "\n".join(output.splitlines()[-_LINES:])
-        raise BenchError(f"{' '.join(command)} ended with {process.returncode}:\n{last}")
+        raise BenchError(
+            f"{' '.join(command)} ended with {process.returncode}:\n{last}"
+        )
     log(f"  {seconds:.2f} s")
     return seconds
 
@@ -63,7 +70,10 @@ def _end(process: subprocess.Popen[str]) -> None:
 
 
 def interrupt_once() -> None:
-    """Raise `KeyboardInterrupt` on the first SIGINT or SIGTERM. Ignore later ones, so that the clean-up completes."""
+    """Raise `KeyboardInterrupt` on the first SIGINT or SIGTERM.
+
+    Ignore later ones, so that the clean-up completes.
+    """
 
     def interrupt(*_: object) -> None:
         for sign in (signal.SIGINT, signal.SIGTERM):

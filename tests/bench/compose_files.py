@@ -16,7 +16,8 @@ from tests.e2e import environment
 from tests.sandbox import pulumi_project
 from tests.sandbox.compose import real_engine, swarm_project
 
-CONVERTED, DEPLOYED = 200, 30
+CONVERTED = 200
+DEPLOYED = 30
 _STACK = "shop"
 _SECONDS = 300
 _MONITOR = datetime.timedelta(seconds=5)
@@ -61,15 +62,32 @@ _SMALL_SERVICE = """
   service-{index}: {{image: "box:1", stop_grace_period: 1s}}"""
 
 
-def time_conversion(folder: pathlib.Path, runs: int, dialect: str) -> tuple[list[float], list[float]]:
+def time_conversion(
+    folder: pathlib.Path, runs: int, dialect: str
+) -> tuple[list[float], list[float]]:
     """Time `compose convert` and `docker stack config` alternately on the same file."""
     file = folder / "many.yaml"
     file.write_text(_make_large_file())
     # Python keeps compiled modules, as on every machine that does not forbid it.
-    variables = {name: value for name, value in os.environ.items() if name != "PYTHONDONTWRITEBYTECODE"}
-    ours = [sys.executable, "-m", "azure_swarm.compose", "convert", str(file), "--stack", "many", "--dialect", dialect]
+    variables = {
+        name: value
+        for name, value in os.environ.items()
+        if name != "PYTHONDONTWRITEBYTECODE"
+    }
+    ours = [
+        sys.executable,
+        "-m",
+        "azure_swarm.compose",
+        "convert",
+        str(file),
+        "--stack",
+        "many",
+        "--dialect",
+        dialect,
+    ]
     docker = [str(real_engine.CLIENT), "stack", "config", "--compose-file", str(file)]
-    first, second = list[float](), list[float]()
+    first = list[float]()
+    second = list[float]()
     for _ in range(runs):
         first.append(commands.time_command(ours, environment.CHECKOUT, variables))
         second.append(commands.time_command(docker, folder, variables))
@@ -77,14 +95,21 @@ def time_conversion(folder: pathlib.Path, runs: int, dialect: str) -> tuple[list
 
 
 def _make_large_file() -> str:
-    services = "".join(_SERVICE.format(index=index, port=20000 + index) for index in range(CONVERTED))
+    services = "".join(
+        _SERVICE.format(index=index, port=20000 + index) for index in range(CONVERTED)
+    )
     volumes = "".join(f"  data-{index}: {{}}\n" for index in range(CONVERTED))
-    return f'version: "3.8"\nservices:{services}networks: {{front: {{}}, back: {{}}}}\nvolumes:\n{volumes}'
+    return (
+        f'version: "3.8"\nservices:{services}networks: {{front: {{}}, back: {{}}}}\n'
+        f"volumes:\n{volumes}"
+    )
 
 
 @dataclasses.dataclass(frozen=True)
 class DeploymentTimes:
-    """Seconds of each run: `pulumi up` with new services, `pulumi up` without changes, `docker stack deploy`."""
+    """Seconds of each run: `pulumi up` with new services, `pulumi up` without changes,
+    `docker stack deploy`.
+    """
 
     ups: list[float]
     unchanged: list[float]
@@ -93,7 +118,9 @@ class DeploymentTimes:
 
 def time_deployment(folder: pathlib.Path, runs: int) -> DeploymentTimes:
     """Time `docker stack deploy` and `pulumi up` over SSH alternately on the same engine."""
-    ups, unchanged, deploys = list[float](), list[float](), list[float]()
+    ups = list[float]()
+    unchanged = list[float]()
+    deploys = list[float]()
     with real_engine.RealEngine(_get_image()) as engine:
         engine.activate()
         project = swarm_project.create(engine, folder)
@@ -115,33 +142,72 @@ def time_deployment(folder: pathlib.Path, runs: int) -> DeploymentTimes:
 def _get_image() -> str:
     image = real_engine.find_image()
     if image is None or pulumi_project.PULUMI is None:
-        raise commands.BenchError("This needs pulumi and the image of the sandbox's nodes: run 'make setup'.")
+        raise commands.BenchError(
+            "This needs pulumi and the image of the sandbox's nodes: run 'make setup'."
+        )
     return image
 
 
 def _make_small_file() -> str:
-    return 'version: "3.8"\nservices:' + "".join(_SMALL_SERVICE.format(index=index) for index in range(DEPLOYED)) + "\n"
+    return (
+        'version: "3.8"\nservices:'
+        + "".join(_SMALL_SERVICE.format(index=index) for index in range(DEPLOYED))
+        + "\n"
+    )
 
 
 def _deploy(engine: real_engine.RealEngine, folder: pathlib.Path) -> None:
-    command = [str(real_engine.CLIENT), "stack", "deploy", "--detach=true", "--resolve-image", "never", "-c"]
-    variables = {"HOME": "/home/somebody", "PATH": os.defpath, "DOCKER_HOST": engine.address}
-    subprocess.run([*command, str(folder / "compose.yaml"), _STACK], env=variables, capture_output=True, check=True)
-    waiting.wait_for(lambda: _count_stable(engine) == DEPLOYED, _SECONDS, "every task stays up")
+    command = [
+        str(real_engine.CLIENT),
+        "stack",
+        "deploy",
+        "--detach=true",
+        "--resolve-image",
+        "never",
+        "-c",
+    ]
+    variables = {
+        "HOME": "/home/somebody",
+        "PATH": os.defpath,
+        "DOCKER_HOST": engine.address,
+    }
+    subprocess.run(
+        [*command, str(folder / "compose.yaml"), _STACK],
+        env=variables,
+        capture_output=True,
+        check=True,
+    )
+    waiting.wait_for(
+        lambda: _count_stable(engine) == DEPLOYED, _SECONDS, "every task stays up"
+    )
 
 
 def _count_stable(engine: real_engine.RealEngine) -> int:
-    """Count the tasks that have been running for swarm's monitor period, which `pulumi up` waits for."""
+    """Count the tasks that have been running for swarm's monitor period, which `pulumi
+    up` waits for.
+    """
     latest = successors.read_time(engine.get("/info")["SystemTime"]) - _MONITOR
-    states = [task["Status"] for task in engine.get("/tasks") if task["DesiredState"] == "running"]
-    return sum(state["State"] == "running" and successors.read_time(state["Timestamp"]) <= latest for state in states)
+    states = [
+        task["Status"]
+        for task in engine.get("/tasks")
+        if task["DesiredState"] == "running"
+    ]
+    return sum(
+        state["State"] == "running"
+        and successors.read_time(state["Timestamp"]) <= latest
+        for state in states
+    )
 
 
 def _clear(engine: real_engine.RealEngine) -> None:
     engine.remove_stack(_STACK)
     waiting.wait_for(lambda: not engine.get("/tasks"), _SECONDS, "no task is left")
     # The engine removes containers after their tasks, which would slow down what is timed next.
-    waiting.wait_for(lambda: not engine.get("/containers/json?all=true"), _SECONDS, "no container is left")
+    waiting.wait_for(
+        lambda: not engine.get("/containers/json?all=true"),
+        _SECONDS,
+        "no container is left",
+    )
 
 
 def _time(action: Callable[[], object]) -> float:

@@ -1,4 +1,7 @@
-"""The ratio of two figures that were measured in one run, with its bound, as a table or as JSON. Pure."""
+"""The ratio of two figures that were measured in one run, with its bound, as a table or as JSON.
+
+Pure.
+"""
 
 import dataclasses
 import json
@@ -25,7 +28,8 @@ class Figure:
 class Ratio:
     """Figure `a` divided by figure `b`, which should be at most `bound`.
 
-    `load` is the load average before and after. `beside` has other figures from the same run, for information only.
+    `load` is the load average before and after. `beside` has other figures from the
+    same run, for information only.
     """
 
     name: str
@@ -50,27 +54,60 @@ def make_table(ratios: Sequence[Ratio], processors: int) -> str:
     """Return a table, and below it an explanation of the figures."""
     rows = [_HEADS, *(_make_row(ratio) for ratio in ratios)]
     widths = [max(len(row[column]) for row in rows) for column in range(len(_HEADS))]
-    lines = ["  ".join(cell.ljust(width) for cell, width in zip(row, widths, strict=True)).rstrip() for row in rows]
-    return "\n".join([*lines, "", *(line for ratio in ratios for line in _explain(ratio, processors))])
+    lines = [
+        "  ".join(
+            cell.ljust(width) for cell, width in zip(row, widths, strict=True)
+        ).rstrip()
+        for row in rows
+    ]
+    return "\n".join(
+        [
+            *lines,
+            "",
+            *(line for ratio in ratios for line in _explain(ratio, processors)),
+        ]
+    )
 
 
 def _make_row(ratio: Ratio) -> tuple[str, ...]:
     figures = (f"{ratio.a.median:.2f} s", f"{ratio.b.median:.2f} s")
-    return (ratio.name, *figures, f"{ratio.ratio:.2f}", f"{ratio.bound:g}", "ok" if ratio.kept else "over")
+    return (
+        ratio.name,
+        *figures,
+        f"{ratio.ratio:.2f}",
+        f"{ratio.bound:g}",
+        "ok" if ratio.kept else "over",
+    )
 
 
 def _explain(ratio: Ratio, processors: int) -> list[str]:
     before, after = ratio.load
     load = f"load {before:.1f} before and {after:.1f} after, on {processors} processors"
-    figures = [("A =", ratio.a), ("B =", ratio.b), *(("beside:", figure) for figure in ratio.beside)]
-    return [f"{ratio.name}: {load}", *(f"  {key} {_describe(figure)}" for key, figure in figures)]
+    figures = [
+        ("A =", ratio.a),
+        ("B =", ratio.b),
+        *(("beside:", figure) for figure in ratio.beside),
+    ]
+    return [
+        f"{ratio.name}: {load}",
+        *(f"  {key} {_describe(figure)}" for key, figure in figures),
+    ]
 
 
 def _describe(figure: Figure) -> str:
-    return f"{figure.what} ({', '.join(f'{seconds:.2f}' for seconds in figure.seconds)})"
+    return (
+        f"{figure.what} ({', '.join(f'{seconds:.2f}' for seconds in figure.seconds)})"
+    )
 
 
 def make_json(ratios: Sequence[Ratio], processors: int) -> str:
     """Return the same as JSON."""
-    rows = [{**dataclasses.asdict(ratio), "ratio": round(ratio.ratio, 3), "kept": ratio.kept} for ratio in ratios]
+    rows = [
+        {
+            **dataclasses.asdict(ratio),
+            "ratio": round(ratio.ratio, 3),
+            "kept": ratio.kept,
+        }
+        for ratio in ratios
+    ]
     return json.dumps({"processors": processors, "ratios": rows}, indent=2)

@@ -1,4 +1,5 @@
-"""Times pushes and pulls on the host of a registry of blobs, where it runs with Python alone, and prints the seconds.
+"""Times pushes and pulls on the host of a registry of blobs, where it runs with Python
+alone, and prints the seconds.
 
 python3 transfers.py PUSH-PASSWORD PULL-PASSWORD RUNS   needs registry_client.py beside it
 """
@@ -17,16 +18,17 @@ from typing import Any
 import registry_client  # type: ignore[import-not-found]
 
 _MEGABYTES = 200
-_BLOBS, _FILES = "127.0.0.1:443", "127.0.0.1:5443"
+_BLOBS = "127.0.0.1:443"
+_FILES = "127.0.0.1:5443"
 _FILES_FOR_PUSHES = "127.0.0.1:5001"
 _FOLDER = "/etc/distribution"
-_TOKENS = (
-    "http://169.254.169.254/metadata/identity/oauth2/token?api-version=2018-02-01&resource=https://storage.azure.com"
-)
+_TOKENS = "http://169.254.169.254/metadata/identity/oauth2/token?api-version=2018-02-01&resource=https://storage.azure.com"
 
 
 def docker(*arguments: str, text: str = "") -> str:
-    return subprocess.run(["docker", *arguments], input=text, capture_output=True, text=True, check=True).stdout
+    return subprocess.run(
+        ["docker", *arguments], input=text, capture_output=True, text=True, check=True
+    ).stdout
 
 
 def time_once(action: Callable[..., object], *arguments: str | bytes) -> float:
@@ -36,23 +38,41 @@ def time_once(action: Callable[..., object], *arguments: str | bytes) -> float:
 
 
 def start_files(config: dict[str, Any]) -> None:
-    """Start the registry for hosts again with a folder for its images, and beside it one that takes pushes."""
+    """Start the registry for hosts again with a folder for its images, and beside it
+    one that takes pushes.
+    """
     del config["auth"]
     config["storage"] = {"filesystem": {"rootdirectory": "/var/lib/registry"}}
     folder = pathlib.Path("/tmp/files")
     docker("cp", f"registry-pull:{_FOLDER}", str(folder))
     image = docker("inspect", "--format", "{{.Config.Image}}", "registry-pull").strip()
     mounts = [f"--volume={folder}:{_FOLDER}", "--volume=files:/var/lib/registry"]
-    for name, http in (("PULL", {**config["http"], "addr": _FILES}), ("PUSH", {"addr": _FILES_FOR_PUSHES})):
+    for name, http in (
+        ("PULL", {**config["http"], "addr": _FILES}),
+        ("PUSH", {"addr": _FILES_FOR_PUSHES}),
+    ):
         (folder / name).write_text(json.dumps({**config, "http": http}))
-        docker("run", "--detach", "--network=host", *mounts, image, "registry", "serve", f"{_FOLDER}/{name}")
+        docker(
+            "run",
+            "--detach",
+            "--network=host",
+            *mounts,
+            image,
+            "registry",
+            "serve",
+            f"{_FOLDER}/{name}",
+        )
 
 
 def send(method: str, url: str, content: bytes | None = None) -> None:
     """Upload or download a blob of the storage account itself."""
     asked = urllib.request.Request(_TOKENS, headers={"Metadata": "true"})
     token = json.load(urllib.request.urlopen(asked))["access_token"]
-    headers = {"Authorization": f"Bearer {token}", "x-ms-version": "2023-11-03", "x-ms-blob-type": "BlockBlob"}
+    headers = {
+        "Authorization": f"Bearer {token}",
+        "x-ms-version": "2023-11-03",
+        "x-ms-blob-type": "BlockBlob",
+    }
     headers["Content-Type"] = "application/octet-stream"
     context = ssl.create_default_context()
     # Since 3.13 Python wants more of a certificate than the sandbox's has.
@@ -79,7 +99,9 @@ def main(push_password: str, pull_password: str, runs: str) -> None:
     docker("login", "--username=pull", "--password-stdin", _BLOBS, text=pull_password)
     blobs = registry_client.Registry("http://127.0.0.1:5000", f"push:{push_password}")
     files = registry_client.Registry(f"http://{_FILES_FOR_PUSHES}", "")
-    seconds: dict[str, list[float]] = {what: [] for what in ("upload", "download", "push", "pull", "pull from files")}
+    seconds: dict[str, list[float]] = {
+        what: [] for what in ("upload", "download", "push", "pull", "pull from files")
+    }
     for run in range(int(runs)):
         content = os.urandom(_MEGABYTES * 1_000_000)
         url = f"{azure['serviceurl']}/{azure['container']}/bench-{run}"

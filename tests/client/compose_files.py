@@ -1,4 +1,6 @@
-"""Lists compose files to load with compose-go and with this package: those of its own tests, and those of ours."""
+"""Lists compose files to load with compose-go and with this package: those of its own
+tests, and those of ours.
+"""
 
 import dataclasses
 import pathlib
@@ -14,7 +16,10 @@ from tests.unit.compose import case_files
 HOME = "/home/somebody"
 # compose-go's tests have many files as strings in Go, which end at the next backtick.
 _STRING = re.compile(r"`([^`]*)`")
-_PROJECT_VARIABLES = 'environment: {A: "${A-unset}", B: "${B-unset}", C1: "${C1-unset}", D: "${D-unset}"}'
+_PROJECT_VARIABLES = (
+    'environment: {A: "${A-unset}", B: "${B-unset}", C1: "${C1-unset}", D: '
+    '"${D-unset}"}'
+)
 _FILE = re.compile(r"^\s*(services|include):", re.MULTILINE)
 
 
@@ -24,7 +29,9 @@ class Case:
 
     name: str
     files: Sequence[pathlib.Path]
-    environment: Mapping[str, str] = dataclasses.field(default_factory=lambda: {"HOME": HOME})
+    environment: Mapping[str, str] = dataclasses.field(
+        default_factory=lambda: {"HOME": HOME}
+    )
     profiles: Sequence[str] = ()
 
 
@@ -32,14 +39,17 @@ def list_ours() -> Iterator[Case]:
     """List the cases of this package's own tests."""
     for dialect in compose.Dialect:
         for case in case_files.read_cases(dialect):
-            yield Case(case.name, case.files, {"HOME": HOME, **case.environment}, case.profiles)
+            yield Case(
+                case.name, case.files, {"HOME": HOME, **case.environment}, case.profiles
+            )
 
 
 def list_theirs(folder: pathlib.Path) -> Iterator[Case]:
     """List the files of compose-go's tests, from a copy in a folder.
 
-    Strings in its tests become files beside them. Those are also merged with the next one, and with the next two, since
-    many tests have a file, the one over it, and the result.
+    Strings in its tests become files beside them. Those are also merged with the next
+    one, and with the next two, since many tests have a file, the one over it, and the
+    result.
     """
     module = folder / "compose-go"
     shutil.copytree(judges.find_program("compose").parents[1] / "module", module)
@@ -50,7 +60,9 @@ def list_theirs(folder: pathlib.Path) -> Iterator[Case]:
         for count in (1, 2, 3):
             for index in range(len(files) - count + 1):
                 merged = files[index : index + count]
-                yield Case("+".join(str(file.relative_to(folder)) for file in merged), merged)
+                yield Case(
+                    "+".join(str(file.relative_to(folder)) for file in merged), merged
+                )
 
 
 def _write_strings(test: pathlib.Path) -> Iterator[pathlib.Path]:
@@ -71,13 +83,21 @@ def list_random(folder: pathlib.Path, seeds: Sequence[int]) -> Iterator[Case]:
             file.write_text(text)
         tagged = " with tags" if any("!" in text for text in texts) else ""
         environment = {"HOME": HOME, **random_spec_files.ENVIRONMENT}
-        yield Case(f"seed {seed}{tagged}", files, environment, ["p"] if seed % 2 else [])
+        yield Case(
+            f"seed {seed}{tagged}", files, environment, ["p"] if seed % 2 else []
+        )
 
 
 def list_env_files(folder: pathlib.Path, seeds: Sequence[int]) -> Iterator[Case]:
-    """List random environment files: those of a service, and those that give a project its variables."""
+    """List random environment files: those of a service, and those that give a project
+    its variables.
+    """
     for seed in seeds:
-        name, service = (".env", _PROJECT_VARIABLES) if seed % 2 else ("service.env", "env_file: service.env")
+        name, service = (
+            (".env", _PROJECT_VARIABLES)
+            if seed % 2
+            else ("service.env", "env_file: service.env")
+        )
         place = folder / f"env-{seed}"
         place.mkdir()
         (place / name).write_bytes(random_env_files.make_env_file(seed).encode())

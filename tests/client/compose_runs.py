@@ -1,6 +1,8 @@
-"""Loads files with compose-go, as `docker compose` does, and with this package, and lists the differences.
+"""Loads files with compose-go, as `docker compose` does, and with this package, and
+lists the differences.
 
-What compose-go loads, it prints as a compose file. That must convert to the same specs as the files themselves.
+What compose-go loads, it prints as a compose file. That must convert to the same specs
+as the files themselves.
 """
 
 import dataclasses
@@ -44,12 +46,16 @@ def ask(requests: Iterable[Mapping[str, Any]]) -> Iterator[dict[str, Any]]:
         lines.seek(0)
         program = judges.find_program("compose")
         environment = {"HOME": compose_files.HOME}
-        with subprocess.Popen([program], stdin=lines, stdout=subprocess.PIPE, env=environment) as running:
+        with subprocess.Popen(
+            [program], stdin=lines, stdout=subprocess.PIPE, env=environment
+        ) as running:
             yield from map(json.loads, running.stdout or ())
     assert running.returncode == 0
 
 
-def compare(cases: Sequence[compose_files.Case], folder: pathlib.Path) -> Iterator[Result]:
+def compare(
+    cases: Sequence[compose_files.Case], folder: pathlib.Path
+) -> Iterator[Result]:
     """Compare the cases, whose files are in a folder. The differences do not have its path."""
     printed = folder / "printed" / "compose.json"
     printed.parent.mkdir(exist_ok=True)
@@ -65,20 +71,35 @@ def compare(cases: Sequence[compose_files.Case], folder: pathlib.Path) -> Iterat
     for case, answer in zip(cases, ask(requests), strict=True):
         ours = _convert(case.files, case.environment, case.profiles)
         if "error" in answer:
-            found = [] if isinstance(ours, _Refusal) else [f"only Compose refuses: {answer['error']}"]
+            found = (
+                []
+                if isinstance(ours, _Refusal)
+                else [f"only Compose refuses: {answer['error']}"]
+            )
         else:
             printed.write_text(json.dumps(answer["project"], ensure_ascii=False))
-            found = list(_find_differences(ours, _convert([printed], answer["environment"], ("*",))))
+            found = list(
+                _find_differences(
+                    ours, _convert([printed], answer["environment"], ("*",))
+                )
+            )
         accepted = "error" not in answer and not isinstance(ours, _Refusal)
-        yield Result(accepted, [f"{case.name}: {_shorten(difference, folder)}" for difference in found])
+        yield Result(
+            accepted,
+            [f"{case.name}: {_shorten(difference, folder)}" for difference in found],
+        )
 
 
 def _shorten(difference: str, folder: pathlib.Path) -> str:
     """Return a difference as one line, without the folders of the files."""
-    return " ".join(difference.replace(f"{folder}/", "").replace(f"{case_files.ROOT}/", "").split())
+    return " ".join(
+        difference.replace(f"{folder}/", "").replace(f"{case_files.ROOT}/", "").split()
+    )
 
 
-def _find_differences(ours: compose.StackSpec | _Refusal, theirs: compose.StackSpec | _Refusal) -> Iterator[str]:
+def _find_differences(
+    ours: compose.StackSpec | _Refusal, theirs: compose.StackSpec | _Refusal
+) -> Iterator[str]:
     if isinstance(ours, _Refusal):
         if not (isinstance(theirs, _Refusal) and ours.readable and theirs.readable):
             yield f"only we refuse: {ours.text}"
@@ -88,14 +109,17 @@ def _find_differences(ours: compose.StackSpec | _Refusal, theirs: compose.StackS
         return
     yield from map(str, differences.compare(ours, theirs))
     for kind in ("builds", "built_by", "depends_on"):
-        before, after = getattr(ours, kind), getattr(theirs, kind)
+        before = getattr(ours, kind)
+        after = getattr(theirs, kind)
         for name in sorted(before.keys() | after.keys()):
             if before.get(name) != after.get(name):
                 yield f"{kind}.{name}: {before.get(name)} -> {after.get(name)}"
 
 
 def _convert(
-    files: Sequence[pathlib.Path], environment: Mapping[str, str], profiles: Sequence[str]
+    files: Sequence[pathlib.Path],
+    environment: Mapping[str, str],
+    profiles: Sequence[str],
 ) -> compose.StackSpec | _Refusal:
     project = None
     try:

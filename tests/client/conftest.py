@@ -1,4 +1,6 @@
-"""The seeds of the random files: the same in every run, except in `make fuzz`, which prints its seed."""
+"""The seeds of the random files: the same in every run, except in `make fuzz`, which
+prints its seed.
+"""
 
 import os
 

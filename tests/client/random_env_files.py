@@ -2,9 +2,32 @@
 
 import random
 
-_NAMES = ("A", "B", "SET", "under_score", "a.b-c", "C1", "export D", "export  E", "\tF", "G[0]", "é")
+_NAMES = (
+    "A",
+    "B",
+    "SET",
+    "under_score",
+    "a.b-c",
+    "C1",
+    "export D",
+    "export  E",
+    "\tF",
+    "G[0]",
+    "é",
+)
 _SIGNS = ("=", "=", "=", " = ", ":", ": ", "=\t")
-_ENDS = ("\n", "\n", "\n", "\r\n", "\n\n", " \n", " # comment\n", "#not\n", "\n  # comment\n", "\t#tab\n")
+_ENDS = (
+    "\n",
+    "\n",
+    "\n",
+    "\r\n",
+    "\n\n",
+    " \n",
+    " # comment\n",
+    "#not\n",
+    "\n  # comment\n",
+    "\t#tab\n",
+)
 _PARTS = (
     *(
         "text",
@@ -22,7 +45,23 @@ _PARTS = (
         "${UNSET:-d}",
         "${SET:+x}",
     ),
-    *("${A-${B}}", "#", " #", "=", ":", " ", "\t", "\u00a0", "é", "\\x41", "\\101", "\\0101", "\\u00e9", "{", "}"),
+    *(
+        "${A-${B}}",
+        "#",
+        " #",
+        "=",
+        ":",
+        " ",
+        "\t",
+        "\u00a0",
+        "é",
+        "\\x41",
+        "\\101",
+        "\\0101",
+        "\\u00e9",
+        "{",
+        "}",
+    ),
 )
 _DAMAGE = (
     "$",

@@ -1,6 +1,7 @@
 """Makes random files of the Compose Specification from a seed, to compare us with Compose.
 
-They have what `random_files` makes, and the keys, tags and variables that `docker stack deploy` does not know.
+They have what `random_files` makes, and the keys, tags and variables that `docker stack
+deploy` does not know.
 """
 
 import json
@@ -21,10 +22,39 @@ _OTHERS = {
 }
 _NAMES = ("web", "db", "ab", "under_score", "Z9")
 # In YAML these are not quoted.
-_PLAIN = ("0x1F", "007", "0o17", "1e3", "1.50", "12:30", "yes", "True", "~", "1_000", ".5", "+1", "2027-11-30")
-_LITERALS = ("a", "b c", "$$", "$SET", "$THREE-x", "-", ":", "?", "{x}", "=", "ü", "${SET?no}", "")
+_PLAIN = (
+    "0x1F",
+    "007",
+    "0o17",
+    "1e3",
+    "1.50",
+    "12:30",
+    "yes",
+    "True",
+    "~",
+    "1_000",
+    ".5",
+    "+1",
+    "2027-11-30",
+)
+_LITERALS = (
+    "a",
+    "b c",
+    "$$",
+    "$SET",
+    "$THREE-x",
+    "-",
+    ":",
+    "?",
+    "{x}",
+    "=",
+    "ü",
+    "${SET?no}",
+    "",
+)
 _SCALARS = (*_PLAIN, "text", "", "a b", "ünï", 0, 1, -1, 3.5, 65536, True, False)
-# The value of a key that begins with a tag or an anchor has it, and a string that begins with ¤ is not quoted.
+# The value of a key that begins with a tag or an anchor has it, and a string that
+# begins with ¤ is not quoted.
 _MARKED = re.compile(r'"([!&]\w+) ([^"]*)":')
 _UNQUOTED = re.compile(r'"¤([^"]*)"')
 _MERGE = "¤<<"
@@ -54,7 +84,10 @@ class Generator(random_files.Generator):
     def make_texts(self, count: int) -> list[str]:
         """Return files to merge with each other."""
         base = self.file()
-        return [_format(value) for value in [base, *(self.over(base) for _ in range(count - 1))]]
+        return [
+            _format(value)
+            for value in [base, *(self.over(base) for _ in range(count - 1))]
+        ]
 
     def file(self) -> dict[str, Any]:
         """Return the value of a file."""
@@ -72,9 +105,20 @@ class Generator(random_files.Generator):
     def over(self, base: dict[str, Any]) -> dict[str, Any]:
         """Return the value of a file to merge over another one. Some of its values have tags."""
         name = self._random.choice(sorted(base["services"]))
-        service = {key: item for key, item in self._make_service([name], name).items() if key != "image"}
-        sections = {"networks": {"front": self._network()}, "volumes": {"v1": self._volume()}}
-        return {**self._make_common(), "services": {name: self._tag(service)}, **sections}
+        service = {
+            key: item
+            for key, item in self._make_service([name], name).items()
+            if key != "image"
+        }
+        sections = {
+            "networks": {"front": self._network()},
+            "volumes": {"v1": self._volume()},
+        }
+        return {
+            **self._make_common(),
+            "services": {name: self._tag(service)},
+            **sections,
+        }
 
     def _make_common(self) -> dict[str, Any]:
         """Return what services may take from an alias."""
@@ -84,21 +128,30 @@ class Generator(random_files.Generator):
             "ports": self._ports,
             "stop_signal": self._any("INT"),
         }
-        return {f"&common x-{self._random.random()}": self._tag(self._some(makers, 0.5))}
+        return {
+            f"&common x-{self._random.random()}": self._tag(self._some(makers, 0.5))
+        }
 
     def _tag(self, service: dict[str, Any]) -> dict[str, Any]:
         """Return a service with tags on some of its values."""
         return {
-            key if key == _MERGE else f"{self._random.choice(self._tags)}{key}": item for key, item in service.items()
+            key if key == _MERGE else f"{self._random.choice(self._tags)}{key}": item
+            for key, item in service.items()
         }
 
     def _labels(self) -> Any:
         pairs = {
-            key: self._random.choice((*_SCALARS, None, *[self._text()] * 9)) for key in self._random.sample(_NAMES, 2)
+            key: self._random.choice((*_SCALARS, None, *[self._text()] * 9))
+            for key in self._random.sample(_NAMES, 2)
         }
         if self._random.random() < 0.5:
-            return {key: f"¤{item}" if item in _PLAIN else item for key, item in pairs.items()}
-        return [key if value is None else f"{key}={value}" for key, value in pairs.items()]
+            return {
+                key: f"¤{item}" if item in _PLAIN else item
+                for key, item in pairs.items()
+            }
+        return [
+            key if value is None else f"{key}={value}" for key, value in pairs.items()
+        ]
 
     def _text(self, depth: int = 0) -> str:
         """Return a text with variables, which may have others in their defaults."""
@@ -106,7 +159,8 @@ class Generator(random_files.Generator):
         text = "".join(pick.choice(_LITERALS) for _ in range(pick.randint(0, 2)))
         if depth > 2 or pick.random() < 0.3:
             return text
-        name, operator = pick.choice(("SET", "EMPTY", "UNSET")), pick.choice(("", "-", ":-", "+", ":+"))
+        name = pick.choice(("SET", "EMPTY", "UNSET"))
+        operator = pick.choice(("", "-", ":-", "+", ":+"))
         return f"{text}${{{name}{operator}{self._text(depth + 1) if operator else ''}}}{pick.choice(_LITERALS)}"
 
     def _make_service(self, names: list[str], name: str) -> dict[str, Any]:
@@ -115,9 +169,15 @@ class Generator(random_files.Generator):
         makers: dict[str, Callable[[], Any]] = {
             "build": self._build,
             "dns_opt": self._any(["a"], ["b", "c"]),
-            "env_file": self._any("one.env", ["one.env", "two.env"], [{"path": "no.env", "required": False}]),
+            "env_file": self._any(
+                "one.env",
+                ["one.env", "two.env"],
+                [{"path": "no.env", "required": False}],
+            ),
             "group_add": self._any(["a", 5]),
-            "healthcheck": self._any({"disable": True}, {"start_interval": "1s", "interval": "1m"}),
+            "healthcheck": self._any(
+                {"disable": True}, {"start_interval": "1s", "interval": "1m"}
+            ),
             "platform": self._any("linux/arm64"),
             "profiles": self._any(["p"], []),
             "pull_policy": self._any("always", "missing", "build"),
@@ -125,7 +185,9 @@ class Generator(random_files.Generator):
             "working_dir": self._any("${UNSET:-/w}"),
         }
         if earlier:
-            makers["depends_on"] = self._any(earlier, {earlier[0]: {"condition": "service_healthy"}})
+            makers["depends_on"] = self._any(
+                earlier, {earlier[0]: {"condition": "service_healthy"}}
+            )
             makers["extends"] = self._any(earlier[0], {"service": earlier[0]})
         service = super()._service() | self._some(makers, 0.15)
         if "deploy" not in service:
@@ -145,42 +207,89 @@ class Generator(random_files.Generator):
         }
 
     def _ports(self) -> list[Any]:
-        long = {"target": 70, "published": self._random.choice(("8070", 8071, "8072-8073")), "host_ip": "127.0.0.1"}
-        return [*super()._ports(), *self._several(({"name": "web", "app_protocol": "http", "target": 71}, long))()]
+        long = {
+            "target": 70,
+            "published": self._random.choice(("8070", 8071, "8072-8073")),
+            "host_ip": "127.0.0.1",
+        }
+        return [
+            *super()._ports(),
+            *self._several(
+                ({"name": "web", "app_protocol": "http", "target": 71}, long)
+            )(),
+        ]
 
     def _volumes(self) -> list[Any]:
         long: tuple[Any, ...] = (
-            {"type": "volume", "source": "v1", "target": "/s1", "volume": {"subpath": "a", "nocopy": False}},
-            {"type": "bind", "source": "${SET}", "target": "/s2", "bind": {"create_host_path": False, "selinux": "z"}},
+            {
+                "type": "volume",
+                "source": "v1",
+                "target": "/s1",
+                "volume": {"subpath": "a", "nocopy": False},
+            },
+            {
+                "type": "bind",
+                "source": "${SET}",
+                "target": "/s2",
+                "bind": {"create_host_path": False, "selinux": "z"},
+            },
             {"type": "tmpfs", "target": "/s3/", "tmpfs": {"size": "5m", "mode": 0o700}},
         )
-        return [*super()._volumes(), *self._several(("v1:/s4:Z", "${UNSET:-/a}:/s5/:ro", "./data.txt:/s6", *long))()]
+        return [
+            *super()._volumes(),
+            *self._several(
+                ("v1:/s4:Z", "${UNSET:-/a}:/s5/:ro", "./data.txt:/s6", *long)
+            )(),
+        ]
 
     def _network(self) -> dict[str, Any]:
         makers: dict[str, Callable[[], Any]] = {
             "enable_ipv6": self._any(True, "${YES}"),
-            "ipam": self._any({"config": [{"subnet": "10.9.0.0/16", "gateway": "10.9.0.1"}]}, {"options": {"a": "b"}}),
+            "ipam": self._any(
+                {"config": [{"subnet": "10.9.0.0/16", "gateway": "10.9.0.1"}]},
+                {"options": {"a": "b"}},
+            ),
         }
         return super()._network() | self._some(makers, 0.2)
 
     def _volume(self) -> dict[str, Any]:
-        device = {"type": "none", "o": "bind", "device": self._random.choice(("./data", "/data", "${SET}"))}
-        return super()._volume() | self._some({"driver": self._any("local"), "driver_opts": lambda: device}, 0.2)
+        device = {
+            "type": "none",
+            "o": "bind",
+            "device": self._random.choice(("./data", "/data", "${SET}")),
+        }
+        return super()._volume() | self._some(
+            {"driver": self._any("local"), "driver_opts": lambda: device}, 0.2
+        )
 
     def _object(self, section: str) -> dict[str, Any]:
         fields = super()._object(section)
         if self._random.random() < 0.5:
             return fields
         del fields["file"]
-        return fields | ({"environment": "SET"} if section == "secrets" else {"content": "a $$ ${SET}"})
+        return fields | (
+            {"environment": "SET"}
+            if section == "secrets"
+            else {"content": "a $$ ${SET}"}
+        )
 
     def _deploy(self) -> Any:
         deploy = super()._deploy() or {}
-        unfit = () if deploy.get("mode", "replicated") == "replicated" else ("replicas", "update_config")
+        unfit = (
+            ()
+            if deploy.get("mode", "replicated") == "replicated"
+            else ("replicas", "update_config")
+        )
         return {key: item for key, item in deploy.items() if key not in unfit}
 
     def _amounts(self) -> dict[str, Any]:
-        return self._some({"cpus": self._any("0.5", 2), "memory": self._any("50M", "1.5g", "5000000")}, 0.6)
+        return self._some(
+            {
+                "cpus": self._any("0.5", 2),
+                "memory": self._any("50M", "1.5g", "5000000"),
+            },
+            0.6,
+        )
 
     def _build(self) -> Any:
         makers: dict[str, Callable[[], Any]] = {

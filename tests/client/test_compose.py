@@ -1,4 +1,6 @@
-"""This package reads files as Compose does, except for the differences that `compose_differences.yaml` explains."""
+"""This package reads files as Compose does, except for the differences that
+`compose_differences.yaml` explains.
+"""
 
 import pathlib
 import re
@@ -8,14 +10,18 @@ import yaml
 
 from tests.client import compose_files, compose_runs, conftest
 
-_TABLE = yaml.safe_load(pathlib.Path(__file__).with_name("compose_differences.yaml").read_text(encoding="utf-8"))
+_TABLE = yaml.safe_load(
+    pathlib.Path(__file__)
+    .with_name("compose_differences.yaml")
+    .read_text(encoding="utf-8")
+)
 _EXPLAINED = [line for row in _TABLE for line in row["lines"]]
 # At least so many that every known difference occurs.
 _SEEDS = range(conftest.SEED, conftest.SEED + max(2000, conftest.CASES))
 
 
 @pytest.fixture(scope="module")
-def results(tmp_path_factory: pytest.TempPathFactory) -> list[compose_runs.Result]:
+def results(tmp_path_factory):
     """Return what became of every case."""
     folder = tmp_path_factory.mktemp("compose")
     cases = [
@@ -28,20 +34,28 @@ def results(tmp_path_factory: pytest.TempPathFactory) -> list[compose_runs.Resul
 
 
 @pytest.fixture(scope="module")
-def found(results: list[compose_runs.Result]) -> list[str]:
+def found(results):
     """Return a line for each difference."""
     return [line for result in results for line in result.differences]
 
 
-def test_every_difference_is_explained(found: list[str]) -> None:
-    assert [line for line in found if not any(re.search(explained, line) for explained in _EXPLAINED)] == []
+def test_every_difference_is_explained(found):
+    assert [
+        line
+        for line in found
+        if not any(re.search(explained, line) for explained in _EXPLAINED)
+    ] == []
 
 
-def test_every_explanation_is_needed(found: list[str]) -> None:
-    assert [explained for explained in _EXPLAINED if not any(re.search(explained, line) for line in found)] == []
+def test_every_explanation_is_needed(found):
+    assert [
+        explained
+        for explained in _EXPLAINED
+        if not any(re.search(explained, line) for line in found)
+    ] == []
 
 
-def test_both_accept_many_files(results: list[compose_runs.Result]) -> None:
+def test_both_accept_many_files(results):
     accepted = sum(result.accepted for result in results)
 
     assert accepted > 3000

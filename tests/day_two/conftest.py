@@ -1,30 +1,35 @@
 """The environment of the session, and the table of the results."""
 
 import pathlib
-from collections.abc import Iterator
 
 import pytest
 
 from tests.day_two import table
-from tests.day_two.scenarios import Scenarios, create
+from tests.day_two.scenarios import create
 from tests.e2e import environment
 
 TABLE = environment.CHECKOUT / "docs" / "day-two.md"
 
 
 @pytest.fixture(scope="session")
-def session(tmp_path_factory: pytest.TempPathFactory) -> Iterator[Scenarios]:
+def session(tmp_path_factory):
     """Yield the environment."""
-    with create(pathlib.Path(tmp_path_factory.mktemp("day-two")), "azsw-day2", "10.127.0.0/16") as scenarios:
+    with create(
+        pathlib.Path(tmp_path_factory.mktemp("day-two")), "azsw-day2", "10.127.0.0/16"
+    ) as scenarios:
         # Scenarios replace every host, and move the data's place between them.
         scenarios.env.pulumi("config", "set", "--path", "allowDataLoss[0]", "shop_data")
         yield scenarios
 
 
 @pytest.fixture
-def scenarios(session: Scenarios, request: pytest.FixtureRequest) -> Iterator[Scenarios]:
-    """Yield the environment for one test. Write its rows, or let the next test repair the environment if it failed."""
-    before, known = request.session.testsfailed, set(session.rows)
+def scenarios(session, request):
+    """Yield the environment for one test.
+
+    Write its rows, or let the next test repair the environment if it failed.
+    """
+    before = request.session.testsfailed
+    known = set(session.rows)
     yield session
     if request.session.testsfailed > before:
         session.failed = True
@@ -34,7 +39,7 @@ def scenarios(session: Scenarios, request: pytest.FixtureRequest) -> Iterator[Sc
 
 
 @pytest.fixture
-def version(scenarios: Scenarios) -> str:
+def version(scenarios):
     """Return a host image that no host has yet, so that every host is replaced for it."""
     scenarios.env.image_version += 1
     return f"Debian:debian-13:13-gen2:0.20260101.{scenarios.env.image_version}"

@@ -1,4 +1,6 @@
-"""The commands in the runbooks of docs/, and how scenarios run them: as printed, with values for the placeholders."""
+"""The commands in the runbooks of docs/, and how scenarios run them: as printed, with
+values for the placeholders.
+"""
 
 import json
 import re
@@ -15,21 +17,39 @@ _COMMAND = re.compile(r"`((?:make|pulumi|docker|git|az|eval|sudo|sandbox/run)\s[
 def read_blocks() -> dict[str, str]:
     """Return the pages' code blocks by the heading above them."""
     texts = [(environment.CHECKOUT / page).read_text() for page in PAGES]
-    sections = [section for text in texts for section in re.split("^##+ ", text, flags=re.MULTILINE)[1:]]
-    return {section.partition("\n")[0]: block for section in sections for block in _BLOCK.findall(section)}
+    sections = [
+        section
+        for text in texts
+        for section in re.split("^##+ ", text, flags=re.MULTILINE)[1:]
+    ]
+    return {
+        section.partition("\n")[0]: block
+        for section in sections
+        for block in _BLOCK.findall(section)
+    }
 
 
 def list_commands() -> list[str]:
     """List the commands with options or values in the pages' sentences and tables."""
-    texts = [_BLOCK.sub("", (environment.CHECKOUT / page).read_text()) for page in PAGES]
+    texts = [
+        _BLOCK.sub("", (environment.CHECKOUT / page).read_text()) for page in PAGES
+    ]
     found = [command.split() for text in texts for command in _COMMAND.findall(text)]
     # Sentences also name commands, such as `make up`, which have plain words only.
-    return [" ".join(words) for words in found if not all(re.fullmatch("[a-z][a-z/-]*", word) for word in words)]
+    return [
+        " ".join(words)
+        for words in found
+        if not all(re.fullmatch("[a-z][a-z/-]*", word) for word in words)
+    ]
 
 
 def split(block: str) -> Iterator[tuple[int, str]]:
-    """Yield the commands of a block, each with the number in the comment above it, such as `# 2. Copy the volume.`"""
-    step, lines = 0, list[str]()
+    """Yield the commands of a block, each with the number in the comment above it, such as `# 2.
+
+    Copy the volume.`
+    """
+    step = 0
+    lines = list[str]()
     for line in block.splitlines():
         if not lines and (numbered := re.match(r"# (\d+)\. ", line)):
             step = int(numbered[1])
@@ -50,15 +70,25 @@ def run(env: environment.Environment, command: str, **values: str) -> str:
     return env.shell(_fill(command, values))
 
 
-def follow(env: environment.Environment, heading: str, *steps: int, **values: Callable[[str], str]) -> None:
+def follow(
+    env: environment.Environment,
+    heading: str,
+    *steps: int,
+    **values: Callable[[str], str],
+) -> None:
     """Run the code block below a heading, or some of its steps.
 
-    `values` return what an operator writes for a placeholder after reading the output of the command before.
+    `values` return what an operator writes for a placeholder after reading the output
+    of the command before.
     """
     output = ""
     for step, command in split(read_blocks()[heading]):
         if step in steps or not steps:
-            found = {name: find(output) for name, find in values.items() if re.search(rf"\b{name}\b", command)}
+            found = {
+                name: find(output)
+                for name, find in values.items()
+                if re.search(rf"\b{name}\b", command)
+            }
             output = env.shell(_fill(command, found))
 
 
@@ -66,7 +96,9 @@ def follow_doctor(env: environment.Environment, problem: str, **values: str) -> 
     """Run the command that `make doctor` prints for a problem."""
     output = env.make("doctor", "JSON=1", check=False)
     findings = json.JSONDecoder().raw_decode(output[output.index("{") :])[0]["findings"]
-    commands = [finding["command"] for finding in findings if problem in finding["what"]]
+    commands = [
+        finding["command"] for finding in findings if problem in finding["what"]
+    ]
     assert len(commands) == 1, output
     env.shell(_fill(commands[0], values))
 

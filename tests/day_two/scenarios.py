@@ -1,4 +1,7 @@
-"""One environment for all scenarios. Each one names the settings it starts from, and measures its row under load."""
+"""One environment for all scenarios.
+
+Each one names the settings it starts from, and measures its row under load.
+"""
 
 import contextlib
 import dataclasses
@@ -15,7 +18,8 @@ from tests.e2e import environment
 
 WORKERS = 2
 # The application with a port in `ingress` mode.
-MESH, MESH_PORT = "examples/shop/mesh.yaml", 8080
+MESH = "examples/shop/mesh.yaml"
+MESH_PORT = 8080
 LOST = "requests were lost"
 
 
@@ -27,16 +31,25 @@ class Scenarios:
     """
 
     env: environment.Environment
-    settings: dict[str, object] = dataclasses.field(default_factory=lambda: {"managers": 1, "workers": WORKERS})
+    settings: dict[str, object] = dataclasses.field(
+        default_factory=lambda: {"managers": 1, "workers": WORKERS}
+    )
     rows: dict[str, table.Row] = dataclasses.field(default_factory=dict)
     failed: bool = True
 
-    def settle(self, managers: int = 1, workers: int = WORKERS, storage_host: str = "worker-0") -> None:
-        """Apply these settings before the load begins, and repair the environment if the last scenario failed.
+    def settle(
+        self, managers: int = 1, workers: int = WORKERS, storage_host: str = "worker-0"
+    ) -> None:
+        """Apply these settings before the load begins, and repair the environment if
+        the last scenario failed.
 
         As in prod, a worker keeps the data, so that it survives the loss of managers.
         """
-        wanted: dict[str, object] = {"managers": managers, "workers": workers, "storageHost": storage_host}
+        wanted: dict[str, object] = {
+            "managers": managers,
+            "workers": workers,
+            "storageHost": storage_host,
+        }
         if self.failed:
             self._restore()
             self.configure(**wanted)
@@ -49,11 +62,18 @@ class Scenarios:
         waiting.wait_for(self._has_store, 60, "the store runs where its data is")
 
     def _has_store(self) -> bool:
-        return any(task["CurrentState"].startswith("Running") for task in self.env.tasks("shop_store"))
+        return any(
+            task["CurrentState"].startswith("Running")
+            for task in self.env.tasks("shop_store")
+        )
 
     def _restore(self) -> None:
         """Restore the files that scenarios edit."""
-        shutil.copytree(environment.CHECKOUT / "examples", self.env.folder / "examples", dirs_exist_ok=True)
+        shutil.copytree(
+            environment.CHECKOUT / "examples",
+            self.env.folder / "examples",
+            dirs_exist_ok=True,
+        )
         shutil.copy(pathlib.Path(__file__).parent / "mesh.yaml", self.env.folder / MESH)
         self.env.clear("drainedHosts")
 
@@ -77,15 +97,26 @@ class Scenarios:
         """Run a scenario under load and keep its row. The test itself judges the failures."""
         began = time.monotonic()
         # Connections through a node break when it leaves, so these clients keep none.
-        mesh = load.Load(MESH_PORT, fresh=2, kept=0, host=self.env.address, requests=[("GET", "/", None)])
+        mesh = load.Load(
+            MESH_PORT,
+            fresh=2,
+            kept=0,
+            host=self.env.address,
+            requests=[("GET", "/", None)],
+        )
         with mesh, self.env.load() as tally:
             yield tally
         self.keep(scenario, tally, mesh.tally, time.monotonic() - began)
         if table.ALLOWED[scenario] == "0":
-            lost, requests = mesh.tally.failures, mesh.tally.requests
-            assert lost == [], f"{len(lost)} of {requests} in ingress mode, from {lost[0]} to {lost[-1]}"
+            lost = mesh.tally.failures
+            requests = mesh.tally.requests
+            assert lost == [], (
+                f"{len(lost)} of {requests} in ingress mode, from {lost[0]} to {lost[-1]}"
+            )
 
-    def keep(self, scenario: str, tally: load.Tally, mesh: load.Tally, seconds: float) -> None:
+    def keep(
+        self, scenario: str, tally: load.Tally, mesh: load.Tally, seconds: float
+    ) -> None:
         """Keep the row of a scenario."""
         assert scenario in table.ALLOWED, f"{scenario!r} is not in the table"
         self.rows[scenario] = table.Row(scenario, tally, mesh, seconds)
@@ -98,7 +129,9 @@ class Scenarios:
 
     def list_nodes(self) -> list[tuple[str, str]]:
         """List the swarm's nodes with their states."""
-        return sorted((node["Hostname"], node["Status"]) for node in self.env.swarm("node", "ls"))
+        return sorted(
+            (node["Hostname"], node["Status"]) for node in self.env.swarm("node", "ls")
+        )
 
     def list_hosts(self) -> list[tuple[str, str]]:
         """List the nodes that should exist: every host of the outputs, ready."""
@@ -106,16 +139,22 @@ class Scenarios:
 
 
 @contextlib.contextmanager
-def create(folder: pathlib.Path, prefix: str, addresses: str, stack: str = "dev") -> Iterator[Scenarios]:
+def create(
+    folder: pathlib.Path, prefix: str, addresses: str, stack: str = "dev"
+) -> Iterator[Scenarios]:
     """Yield the environment of a stack, with an application for each kind of published port."""
     with environment.create(folder, prefix, {"addressSpace": addresses}, stack) as env:
-        for index, application in enumerate(("shop=examples/shop/compose.yaml", f"mesh={MESH}")):
+        for index, application in enumerate(
+            ("shop=examples/shop/compose.yaml", f"mesh={MESH}")
+        ):
             env.pulumi("config", "set", "--path", f"applications[{index}]", application)
         yield Scenarios(env)
 
 
 class Poller:
-    """Checks something all the time, from entering to leaving, for what must hold at every moment."""
+    """Checks something all the time, from entering to leaving, for what must hold at
+    every moment.
+    """
 
     pause = 0.5
 
@@ -151,7 +190,14 @@ class Quorum(Poller):
 
     def poll(self) -> None:
         with contextlib.suppress(environment.CommandFailed):
-            managers = [node["ManagerStatus"] for node in self._env.swarm("node", "ls") if node["ManagerStatus"]]
+            managers = [
+                node["ManagerStatus"]
+                for node in self._env.swarm("node", "ls")
+                if node["ManagerStatus"]
+            ]
             self.polls += 1
-            if sum(status in ("Leader", "Reachable") for status in managers) <= len(managers) // 2:
+            if (
+                sum(status in ("Leader", "Reachable") for status in managers)
+                <= len(managers) // 2
+            ):
                 self.lost.append(str(managers))

@@ -1,4 +1,6 @@
-"""The scenarios of docs/day-two.md in order, the requests that each may lose, and the table of the latest results."""
+"""The scenarios of docs/day-two.md in order, the requests that each may lose, and the
+table of the latest results.
+"""
 
 import dataclasses
 from collections.abc import Mapping
@@ -31,7 +33,8 @@ ALLOWED: Mapping[str, str] = {
     "a worker leaves the swarm by hand, then what `make doctor` says": _NOTICED,
     "the edge proxy itself gets a new image (global, stop-first), one node at a time": "0",
     "one of three managers killed, then refresh and up": "0",
-    "two of three managers killed (tasks on workers), up refused, then the documented recovery": "0",
+    "two of three managers killed (tasks on workers), up refused, "
+    "then the documented recovery": "0",
     "one of three managers locked for good, then made to join again": "0",
     "bad image: crash loop": "0",
     "bad image: no such digest": "0",
@@ -79,11 +82,18 @@ class Row:
 
 def update(text: str, rows: Mapping[str, Row]) -> str:
     """Return the document with new rows in place of the old ones, in the order of the scenarios."""
-    lines = {line.split(" | ")[0].removeprefix("| "): f"{line}\n" for line in text.splitlines()}
+    lines = {
+        line.split(" | ")[0].removeprefix("| "): f"{line}\n"
+        for line in text.splitlines()
+    }
     lines |= {name: _render_row(row) for name, row in rows.items()}
     return _HEAD + "".join(lines[name] for name in ALLOWED if name in lines)
 
 
 def _render_row(row: Row) -> str:
-    counts = " | ".join(f"{len(tally.failures)} | {tally.requests}" for tally in (row.host, row.ingress))
-    return f"| {row.scenario} | {counts} | {ALLOWED[row.scenario]} | {row.seconds:.0f} |\n"
+    counts = " | ".join(
+        f"{len(tally.failures)} | {tally.requests}" for tally in (row.host, row.ingress)
+    )
+    return (
+        f"| {row.scenario} | {counts} | {ALLOWED[row.scenario]} | {row.seconds:.0f} |\n"
+    )

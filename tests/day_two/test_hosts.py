@@ -5,7 +5,7 @@ import time
 import pytest
 
 from tests.day_two import runbooks
-from tests.day_two.scenarios import MESH, WORKERS, Quorum, Scenarios
+from tests.day_two.scenarios import MESH, WORKERS, Quorum
 from tests.e2e import environment
 
 COMPOSE = "examples/shop/compose.yaml"
@@ -15,8 +15,8 @@ ON_WORKERS = "      placement: {constraints: [node.role == worker]}\n"
 NOTICED_SECONDS = 20
 
 
-def test_workers_scale_from_two_to_four_and_back(scenarios: Scenarios) -> None:
-    def change() -> None:
+def test_workers_scale_from_two_to_four_and_back(scenarios):
+    def change():
         scenarios.configure(workers=4)
         scenarios.env.up()
         scenarios.configure(workers=2)
@@ -27,8 +27,8 @@ def test_workers_scale_from_two_to_four_and_back(scenarios: Scenarios) -> None:
     scenarios.lossless("workers 2 to 4, 4 to 2", change)
 
 
-def test_all_workers_go_and_the_data_stays(scenarios: Scenarios) -> None:
-    def change() -> None:
+def test_all_workers_go_and_the_data_stays(scenarios):
+    def change():
         for workers in (0, 1, 0):
             scenarios.configure(workers=workers)
             scenarios.env.up()
@@ -36,7 +36,9 @@ def test_all_workers_go_and_the_data_stays(scenarios: Scenarios) -> None:
     scenarios.settle(storage_host="manager-0")
     store = _list_ids(scenarios.env.tasks("shop_store"))
 
-    with scenarios.edited(MESH, lambda text: text.replace("[node.role == worker]", "[]")):
+    with scenarios.edited(
+        MESH, lambda text: text.replace("[node.role == worker]", "[]")
+    ):
         scenarios.lossless("workers 2 to 0, 0 to 1, 1 to 0", change)
 
         assert _list_ids(scenarios.env.tasks("shop_store")) == store != []
@@ -45,22 +47,25 @@ def test_all_workers_go_and_the_data_stays(scenarios: Scenarios) -> None:
         scenarios.configure(workers=WORKERS)
 
 
-def _list_ids(tasks: list[dict[str, str]]) -> list[str]:
+def _list_ids(tasks):
     return [task["ID"] for task in tasks]
 
 
-def test_every_host_is_replaced_including_the_only_manager(scenarios: Scenarios, version: str) -> None:
+def test_every_host_is_replaced_including_the_only_manager(scenarios, version):
     scenarios.settle()
     before = scenarios.env.swarm_id()
     scenarios.env.configure(hostImage=version)
 
-    scenarios.lossless("every worker and the single manager replaced (new host image)", scenarios.env.up)
+    scenarios.lossless(
+        "every worker and the single manager replaced (new host image)",
+        scenarios.env.up,
+    )
 
     assert scenarios.env.swarm_id() == before
 
 
 @pytest.mark.parametrize(("old", "new"), [(1, 3), (3, 5), (5, 3)])
-def test_managers_scale_up_and_down(scenarios: Scenarios, old: int, new: int) -> None:
+def test_managers_scale_up_and_down(scenarios, old, new):
     scenarios.settle(managers=old)
     scenarios.configure(managers=new)
 
@@ -71,7 +76,7 @@ def test_managers_scale_up_and_down(scenarios: Scenarios, old: int, new: int) ->
     assert quorum.lost == []
 
 
-def test_a_new_manager_dies_while_it_joins(scenarios: Scenarios) -> None:
+def test_a_new_manager_dies_while_it_joins(scenarios):
     scenarios.settle()
     env = scenarios.env
     generation = env.find("manager-0").rpartition("-")[2]
@@ -79,10 +84,13 @@ def test_a_new_manager_dies_while_it_joins(scenarios: Scenarios) -> None:
 
     with (
         Quorum(env) as quorum,
-        scenarios.under_load("managers 1 to 3, one dies while it joins, then refresh and up") as tally,
+        scenarios.under_load(
+            "managers 1 to 3, one dies while it joins, then refresh and up"
+        ) as tally,
     ):
         with env.running_up() as run:
-            # A second later it would be the second manager, and without it the first one has no quorum.
+            # A second later it would be the second manager, and without it the first
+            # one has no quorum.
             run.wait_for_output(f"manager-1-{generation}-ready created")
             environment.docker("rm", "--force", env.find("manager-1"))
             code, _ = run.finish()
@@ -95,21 +103,24 @@ def test_a_new_manager_dies_while_it_joins(scenarios: Scenarios) -> None:
     assert scenarios.list_nodes() == scenarios.list_hosts()
 
 
-def test_all_three_managers_are_replaced_in_one_up(scenarios: Scenarios, version: str) -> None:
+def test_all_three_managers_are_replaced_in_one_up(scenarios, version):
     scenarios.settle(managers=3)
     before = scenarios.env.swarm_id()
     scenarios.env.configure(hostImage=version)
 
     with Quorum(scenarios.env) as quorum:
-        scenarios.lossless("all three managers and every worker replaced in one up, quorum polled", scenarios.env.up)
+        scenarios.lossless(
+            "all three managers and every worker replaced in one up, quorum polled",
+            scenarios.env.up,
+        )
 
     assert quorum.polls > 0
     assert quorum.lost == []
     assert scenarios.env.swarm_id() == before
 
 
-def test_one_of_three_managers_is_lost(scenarios: Scenarios) -> None:
-    def change() -> None:
+def test_one_of_three_managers_is_lost(scenarios):
+    def change():
         environment.docker("rm", "--force", scenarios.env.find("manager-1"))
         scenarios.env.make("refresh")
         scenarios.env.make("up")
@@ -121,15 +132,22 @@ def test_one_of_three_managers_is_lost(scenarios: Scenarios) -> None:
     assert scenarios.list_nodes() == scenarios.list_hosts()
 
 
-def test_two_of_three_managers_are_lost_and_the_documented_recovery_works(scenarios: Scenarios) -> None:
+def test_two_of_three_managers_are_lost_and_the_documented_recovery_works(scenarios):
     scenarios.settle(managers=3)
     env = scenarios.env
 
-    # The recovery restarts the surviving manager's swarm, and its own tasks are unreachable for a while.
-    with scenarios.edited(COMPOSE, lambda text: text.replace(SPREAD, f"{SPREAD}{ON_WORKERS}")):
-        env.edit("examples/shop/web/site/index.html", lambda text: text + "\n<!-- during the loss -->\n")
+    # The recovery restarts the surviving manager's swarm, and its own tasks are
+    # unreachable for a while.
+    with scenarios.edited(
+        COMPOSE, lambda text: text.replace(SPREAD, f"{SPREAD}{ON_WORKERS}")
+    ):
+        env.edit(
+            "examples/shop/web/site/index.html",
+            lambda text: text + "\n<!-- during the loss -->\n",
+        )
         with scenarios.under_load(
-            "two of three managers killed (tasks on workers), up refused, then the documented recovery"
+            "two of three managers killed (tasks on workers), up refused, "
+            "then the documented recovery"
         ) as tally:
             for name in ("manager-1", "manager-2"):
                 environment.docker("rm", "--force", env.find(name))
@@ -144,7 +162,9 @@ def test_two_of_three_managers_are_lost_and_the_documented_recovery_works(scenar
 
 
 @pytest.mark.parametrize("autolock", ["false", "true"])
-def test_three_managers_sleep_for_months_and_the_documented_recovery_works(scenarios: Scenarios, autolock: str) -> None:
+def test_three_managers_sleep_for_months_and_the_documented_recovery_works(
+    scenarios, autolock
+):
     scenarios.settle(managers=3)
     env = scenarios.env
     env.configure(autolock=autolock)
@@ -160,14 +180,18 @@ def test_three_managers_sleep_for_months_and_the_documented_recovery_works(scena
     env.clear("autolock")
 
 
-def test_a_manager_is_locked_for_good(scenarios: Scenarios) -> None:
+def test_a_manager_is_locked_for_good(scenarios):
     scenarios.settle(managers=3)
     env = scenarios.env
     env.configure(autolock="true")
     env.up()
 
-    with scenarios.under_load("one of three managers locked for good, then made to join again") as tally:
-        environment.docker("exec", env.find("manager-1"), "systemctl", "restart", "docker")
+    with scenarios.under_load(
+        "one of three managers locked for good, then made to join again"
+    ) as tally:
+        environment.docker(
+            "exec", env.find("manager-1"), "systemctl", "restart", "docker"
+        )
         runbooks.run(env, "make ssh HOST=manager-1 CMD='docker swarm leave --force'")
         env.make("refresh")
         env.make("up")
@@ -178,7 +202,7 @@ def test_a_manager_is_locked_for_good(scenarios: Scenarios) -> None:
     env.up()
 
 
-def test_managers_scale_down_to_one(scenarios: Scenarios) -> None:
+def test_managers_scale_down_to_one(scenarios):
     scenarios.settle(managers=3)
     scenarios.configure(managers=1)
 
@@ -189,7 +213,7 @@ def test_managers_scale_down_to_one(scenarios: Scenarios) -> None:
     assert scenarios.list_nodes() == scenarios.list_hosts()
 
 
-def test_a_worker_is_lost(scenarios: Scenarios) -> None:
+def test_a_worker_is_lost(scenarios):
     scenarios.settle()
 
     with scenarios.under_load("a worker's machine lost, then refresh and up") as tally:
@@ -198,18 +222,24 @@ def test_a_worker_is_lost(scenarios: Scenarios) -> None:
         scenarios.env.make("refresh")
         scenarios.env.make("up")
 
-    assert [when - killed for when in tally.lost_at if when - killed > NOTICED_SECONDS] == []
+    assert [
+        when - killed for when in tally.lost_at if when - killed > NOTICED_SECONDS
+    ] == []
     assert scenarios.list_nodes() == scenarios.list_hosts()
 
 
-def test_a_worker_leaves_by_hand(scenarios: Scenarios) -> None:
+def test_a_worker_leaves_by_hand(scenarios):
     scenarios.settle()
     env = scenarios.env
 
-    with scenarios.under_load("a worker leaves the swarm by hand, then what `make doctor` says") as tally:
+    with scenarios.under_load(
+        "a worker leaves the swarm by hand, then what `make doctor` says"
+    ) as tally:
         left = time.monotonic()
         environment.docker("exec", env.find("worker-1"), "docker", "swarm", "leave")
         runbooks.follow_doctor(env, "has left the swarm")
 
-    assert [when - left for when in tally.lost_at if when - left > NOTICED_SECONDS] == []
+    assert [
+        when - left for when in tally.lost_at if when - left > NOTICED_SECONDS
+    ] == []
     assert scenarios.list_nodes() == scenarios.list_hosts()

@@ -1,24 +1,25 @@
-"""The runbooks of docs/operations.md and docs/troubleshooting.md are followed word for word in a small prod."""
+"""The runbooks of docs/operations.md and docs/troubleshooting.md are followed word for
+word in a small prod.
+"""
 
 import pathlib
 import time
-from collections.abc import Iterator
 
 import pytest
 import yaml
 
-from tests import load
 from tests.day_two import runbooks
-from tests.day_two.scenarios import Scenarios, create
+from tests.day_two.scenarios import create
 from tests.day_two.test_hosts import NOTICED_SECONDS
 from tests.e2e import environment, mishaps
 
 PAGE = "examples/shop/web/site/index.html"
-COPY, RESTORE = "Copy a volume to your machine", "Copy a volume back"
+COPY = "Copy a volume to your machine"
+RESTORE = "Copy a volume back"
 
 
 @pytest.fixture(scope="module")
-def session(tmp_path_factory: pytest.TempPathFactory) -> Iterator[Scenarios]:
+def session(tmp_path_factory):
     """Yield the stack that the pages name, with its protection and locks but fewer hosts."""
     folder = pathlib.Path(tmp_path_factory.mktemp("runbooks"))
     with create(folder, "azsw-runbooks", "10.126.0.0/16", "prod") as scenarios:
@@ -27,13 +28,19 @@ def session(tmp_path_factory: pytest.TempPathFactory) -> Iterator[Scenarios]:
         runbooks.run(scenarios.env, "sandbox/run .venv/bin/python -m sandbox.sweep")
 
 
-def list_others(tally: load.Tally, since: float = 0) -> list[str]:
-    """List the failures that have another reason than the store, as the API gives it, and were sent after a moment."""
+def list_others(tally, since=0):
+    """List the failures that have another reason than the store, as the API gives it,
+    and were sent after a moment.
+    """
     failures = zip(tally.failures, tally.lost_at, strict=True)
-    return [failure for failure, sent in failures if """503 b'{"error":""" not in failure and sent > since]
+    return [
+        failure
+        for failure, sent in failures
+        if """503 b'{"error":""" not in failure and sent > since
+    ]
 
 
-def test_every_host_is_replaced_and_the_volume_moves(scenarios: Scenarios, version: str) -> None:
+def test_every_host_is_replaced_and_the_volume_moves(scenarios, version):
     name = "runbook: every host replaced, the volume moved"
     scenarios.settle()
     env = scenarios.env
@@ -47,17 +54,23 @@ def test_every_host_is_replaced_and_the_volume_moves(scenarios: Scenarios, versi
     assert list_others(tally) == []
     assert scenarios.rows[name].ingress.failures == []
     assert env.count_orders() == orders
-    assert [host for host in env.containers() if host in before and ("-worker-" in host or "-manager-" in host)] == []
+    assert [
+        host
+        for host in env.containers()
+        if host in before and ("-worker-" in host or "-manager-" in host)
+    ] == []
     assert scenarios.list_nodes() == scenarios.list_hosts()
     assert env.changes() == {}
 
 
-def test_data_outlives_a_lost_host(scenarios: Scenarios) -> None:
+def test_data_outlives_a_lost_host(scenarios):
     scenarios.settle()
     env = scenarios.env
     orders = env.count_orders("PUT", "orders/customer/first-order")
 
-    with scenarios.under_load("the host with the volume lost, then refresh and up") as tally:
+    with scenarios.under_load(
+        "the host with the volume lost, then refresh and up"
+    ) as tally:
         lost = time.monotonic()
         mishaps.delete_machine(env, "worker-0")
         env.make("refresh")
@@ -69,7 +82,7 @@ def test_data_outlives_a_lost_host(scenarios: Scenarios) -> None:
     assert env.changes() == {}
 
 
-def test_a_volume_comes_back_from_a_snapshot(scenarios: Scenarios) -> None:
+def test_a_volume_comes_back_from_a_snapshot(scenarios):
     scenarios.settle()
     env = scenarios.env
     orders = env.count_orders("PUT", "orders/customer/first-order")
@@ -80,7 +93,7 @@ def test_a_volume_comes_back_from_a_snapshot(scenarios: Scenarios) -> None:
     assert env.changes() == {}
 
 
-def test_a_volume_is_copied_and_restored(scenarios: Scenarios) -> None:
+def test_a_volume_is_copied_and_restored(scenarios):
     scenarios.settle()
     env = scenarios.env
     orders = env.count_orders("PUT", "orders/customer/first-order")
@@ -92,8 +105,8 @@ def test_a_volume_is_copied_and_restored(scenarios: Scenarios) -> None:
     assert env.count_orders() == orders
 
 
-def test_a_state_is_restored_that_is_older_than_a_host(scenarios: Scenarios) -> None:
-    def restore() -> None:
+def test_a_state_is_restored_that_is_older_than_a_host(scenarios):
+    def restore():
         runbooks.run(env, "pulumi stack import -s prod --file state.json")
         for target in ("refresh", "preview", "up"):
             env.make(target)
@@ -114,8 +127,8 @@ def test_a_state_is_restored_that_is_older_than_a_host(scenarios: Scenarios) -> 
 
 
 # The following tests keep the third worker, to save the time of its leaving.
-def test_a_lost_jump_host_is_replaced(scenarios: Scenarios) -> None:
-    def replace() -> None:
+def test_a_lost_jump_host_is_replaced(scenarios):
+    def replace():
         runbooks.run(env, "make refresh FORCE=1")
         env.make("up")
 
@@ -132,8 +145,8 @@ def test_a_lost_jump_host_is_replaced(scenarios: Scenarios) -> None:
     assert env.changes() == {}
 
 
-def test_releases_are_rolled_back(scenarios: Scenarios) -> None:
-    def roll_back() -> None:
+def test_releases_are_rolled_back(scenarios):
+    def roll_back():
         runbooks.run(env, "git revert COMMIT", COMMIT="HEAD")
         env.make("up")
         images.append(env.outputs["stacks"])
@@ -145,8 +158,12 @@ def test_releases_are_rolled_back(scenarios: Scenarios) -> None:
     scenarios.settle(workers=3)
     env = scenarios.env
     images = [env.outputs["stacks"]]
-    author = "git config user.name Operator && git config user.email operator@example.com"
-    env.shell(f"git init --quiet && {author} && git add . && git commit --quiet --message 'First release'")
+    author = (
+        "git config user.name Operator && git config user.email operator@example.com"
+    )
+    env.shell(
+        f"git init --quiet && {author} && git add . && git commit --quiet --message 'First release'"
+    )
     env.edit(PAGE, lambda text: f"{text}\n<!-- second release -->\n")
     env.shell("git commit --quiet --all --message 'Second release'")
     env.make("up")
@@ -158,13 +175,20 @@ def test_releases_are_rolled_back(scenarios: Scenarios) -> None:
     assert images[0] != images[1]
 
 
-def test_join_tokens_and_unlock_key_are_rotated(scenarios: Scenarios) -> None:
-    def read_secrets() -> set[str]:
-        manager, key = env.find("manager-0"), env.read("stack", "output", "--json", "--show-secrets")["unlockKey"]
+def test_join_tokens_and_unlock_key_are_rotated(scenarios):
+    def read_secrets():
+        manager = env.find("manager-0")
+        key = env.read("stack", "output", "--json", "--show-secrets")["unlockKey"]
         command = ("docker", "swarm", "join-token", "--quiet")
-        return {key, *(environment.docker("exec", manager, *command, role) for role in ("worker", "manager"))}
+        return {
+            key,
+            *(
+                environment.docker("exec", manager, *command, role)
+                for role in ("worker", "manager")
+            ),
+        }
 
-    def rotate() -> None:
+    def rotate():
         runbooks.run(env, "pulumi config set tokenRotation 2027-01 -s prod")
         runbooks.run(env, "pulumi config set registryRotation 2027-01 -s prod")
         env.make("up")
@@ -180,8 +204,11 @@ def test_join_tokens_and_unlock_key_are_rotated(scenarios: Scenarios) -> None:
     assert env.changes() == {}
 
 
-def test_a_generated_secret_is_replaced(scenarios: Scenarios) -> None:
-    command = "pulumi up -s prod --replace 'urn:pulumi:prod::azure-swarm::swarm:index:RandomToken::shop_store_password'"
+def test_a_generated_secret_is_replaced(scenarios):
+    command = (
+        "pulumi up -s prod --replace "
+        "'urn:pulumi:prod::azure-swarm::swarm:index:RandomToken::shop_store_password'"
+    )
     scenarios.settle(workers=3)
     env = scenarios.env
     orders = env.count_orders("PUT", "orders/customer/first-order")
@@ -194,7 +221,7 @@ def test_a_generated_secret_is_replaced(scenarios: Scenarios) -> None:
     assert env.count_orders() == orders
 
 
-def test_an_external_secret_is_created(scenarios: Scenarios) -> None:
+def test_an_external_secret_is_created(scenarios):
     scenarios.settle(workers=3)
     env = scenarios.env
     command = "make ssh HOST=manager-0 CMD='docker secret create NAME -' < FILE"
@@ -204,10 +231,12 @@ def test_an_external_secret_is_created(scenarios: Scenarios) -> None:
     assert "licence" in [secret["Name"] for secret in env.swarm("secret", "ls")]
 
 
-def test_ci_finds_no_difference_after_a_killed_up(scenarios: Scenarios) -> None:
-    def run_workflow() -> None:
+def test_ci_finds_no_difference_after_a_killed_up(scenarios):
+    def run_workflow():
         runbooks.run(env, "pulumi cancel -s prod")
-        for step in yaml.safe_load(runbooks.read_blocks()["CI"])["jobs"]["prod"]["steps"]:
+        for step in yaml.safe_load(runbooks.read_blocks()["CI"])["jobs"]["prod"][
+            "steps"
+        ]:
             if "run" in step:
                 env.shell(f"unset PULUMI_SKIP_CONFIRMATIONS\n{step['run']}")
 
@@ -223,21 +252,23 @@ def test_ci_finds_no_difference_after_a_killed_up(scenarios: Scenarios) -> None:
     assert "the stack is currently locked" in locked
 
 
-def test_scripts_get_the_findings(scenarios: Scenarios) -> None:
+def test_scripts_get_the_findings(scenarios):
     scenarios.settle(workers=3)
 
     runbooks.follow(scenarios.env, "In scripts")
 
 
-def test_the_sandbox_shows_the_logs_of_the_load_balancer(scenarios: Scenarios) -> None:
+def test_the_sandbox_shows_the_logs_of_the_load_balancer(scenarios):
     scenarios.settle(workers=3)
     env = scenarios.env
 
-    assert env.find("manager-0") in runbooks.run(env, "docker ps --filter label=azure-swarm.sandbox")
+    assert env.find("manager-0") in runbooks.run(
+        env, "docker ps --filter label=azure-swarm.sandbox"
+    )
     assert runbooks.run(env, "docker logs PREFIX-edge", PREFIX=env.prefix) != ""
 
 
-def test_prod_is_destroyed_only_without_protection(scenarios: Scenarios) -> None:
+def test_prod_is_destroyed_only_without_protection(scenarios):
     scenarios.settle(workers=3)
     env = scenarios.env
     before = sorted(env.containers())

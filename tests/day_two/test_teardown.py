@@ -3,11 +3,10 @@
 import time
 
 from tests import load
-from tests.day_two.scenarios import Scenarios
 from tests.e2e import environment
 
 
-def test_destroy_succeeds_while_hosts_are_gone(scenarios: Scenarios) -> None:
+def test_destroy_succeeds_while_hosts_are_gone(scenarios):
     scenarios.settle()
     env = scenarios.env
     environment.docker("rm", "--force", env.find("worker-1"))
@@ -16,5 +15,10 @@ def test_destroy_succeeds_while_hosts_are_gone(scenarios: Scenarios) -> None:
 
     env.make("down")
 
-    scenarios.keep("destroy while hosts are gone", load.Tally(), load.Tally(), time.monotonic() - began)
+    scenarios.keep(
+        "destroy while hosts are gone",
+        load.Tally(),
+        load.Tally(),
+        time.monotonic() - began,
+    )
     assert env.leftovers() == []

@@ -4,7 +4,6 @@ import contextlib
 import pathlib
 import shutil
 import time
-from collections.abc import Iterator
 
 import pytest
 
@@ -19,14 +18,17 @@ class Ledger:
 
     client: writer.Writer
 
-    def __init__(self, env: environment.Environment) -> None:
+    def __init__(self, env):
         self.env = env
         self._disasters = 0
         self._backed_up: set[int] | None = None
 
     @contextlib.contextmanager
-    def survives(self, disaster: str) -> Iterator[None]:
-        """Write rows before, during and after a disaster. Require that the confirmed ones are there, and note it."""
+    def survives(self, disaster):
+        """Write rows before, during and after a disaster.
+
+        Require that the confirmed ones are there, and note it.
+        """
         self._disasters += 1
         self._backed_up = None
         self.client = writer.Writer(self.env.address, first=self._disasters * 10**6)
@@ -46,7 +48,7 @@ class Ledger:
         counts = map(len, (before, confirmed - before, confirmed & after, lost))
         page.write(page.Row(disaster, *counts, self.client.silent_seconds, seconds))
 
-    def back_up(self) -> None:
+    def back_up(self):
         """Take a backup, and write more. Only rows that are confirmed from now on may be lost."""
         self._backed_up = writer.read_rows(self.client.address)
         self.env.make("backup")
@@ -54,11 +56,21 @@ class Ledger:
 
 
 @pytest.fixture(scope="session")
-def ledger(tmp_path_factory: pytest.TempPathFactory) -> Iterator[Ledger]:
+def ledger(tmp_path_factory):
     """Prod with its zones, protection and locks, and two workers."""
-    with environment.create(tmp_path_factory.mktemp("disasters"), "azsw-disasters", _SETTINGS, "prod") as env:
-        shutil.copytree(pathlib.Path(__file__).parent / "ledger", env.folder / "examples/ledger")
-        env.pulumi("config", "set", "--path", "applications[0]", "ledger=examples/ledger/compose.yaml")
+    with environment.create(
+        tmp_path_factory.mktemp("disasters"), "azsw-disasters", _SETTINGS, "prod"
+    ) as env:
+        shutil.copytree(
+            pathlib.Path(__file__).parent / "ledger", env.folder / "examples/ledger"
+        )
+        env.pulumi(
+            "config",
+            "set",
+            "--path",
+            "applications[0]",
+            "ledger=examples/ledger/compose.yaml",
+        )
         try:
             env.make("up")
             yield Ledger(env)

@@ -25,6 +25,11 @@ def write(row: Row) -> None:
     """Put new figures into the row of a disaster."""
     figures = " | ".join(f"{figure:.0f}" for figure in dataclasses.astuple(row)[1:])
     start = f"| {row.disaster} |"
-    text, count = re.subn(rf"^{re.escape(start)} \d.*$", f"{start} {figures} |", FILE.read_text(), flags=re.MULTILINE)
+    text, count = re.subn(
+        rf"^{re.escape(start)} \d.*$",
+        f"{start} {figures} |",
+        FILE.read_text(),
+        flags=re.MULTILINE,
+    )
     assert count == 1, f"{FILE} has {count} rows for {row.disaster!r}"
     FILE.write_text(text)

@@ -1,4 +1,7 @@
-"""The disasters of docs/disasters.md, one after the other in one environment. Each is met as that page says."""
+"""The disasters of docs/disasters.md, one after the other in one environment.
+
+Each is met as that page says.
+"""
 
 import json
 
@@ -9,7 +12,7 @@ from tests.e2e import environment, mishaps
 VOLUME = "ledger_data"
 
 
-def test_every_worker_is_replaced(ledger) -> None:
+def test_every_worker_is_replaced(ledger):
     env = ledger.env
     workers = {env.find("worker-0"), env.find("worker-1")}
     env.configure(workerSize="Standard_D8as_v5")
@@ -20,7 +23,7 @@ def test_every_worker_is_replaced(ledger) -> None:
     assert workers.isdisjoint(env.containers())
 
 
-def test_an_up_is_killed_while_the_disk_moves(ledger) -> None:
+def test_an_up_is_killed_while_the_disk_moves(ledger):
     env = ledger.env
     env.configure(storageHost="worker-1")
 
@@ -29,10 +32,12 @@ def test_an_up_is_killed_while_the_disk_moves(ledger) -> None:
             run.wait_for_output("moving the disk to worker-1-")
         runbooks.follow_doctor(env, "waits for the disk")
 
-    assert [task["Node"].rpartition("-")[0] for task in env.tasks("ledger_db")] == ["worker-1"]
+    assert [task["Node"].rpartition("-")[0] for task in env.tasks("ledger_db")] == [
+        "worker-1"
+    ]
 
 
-def test_the_host_with_the_data_is_lost(ledger) -> None:
+def test_the_host_with_the_data_is_lost(ledger):
     env = ledger.env
     host = env.tasks("ledger_db")[0]["Node"].rpartition("-")[0]
 
@@ -42,17 +47,23 @@ def test_the_host_with_the_data_is_lost(ledger) -> None:
         env.make("up")
 
 
-def test_the_disk_is_full(ledger) -> None:
+def test_the_disk_is_full(ledger):
     env = ledger.env
     host = env.tasks("ledger_db")[0]["Node"]
 
     with ledger.survives("the disk full"):
-        environment.docker("exec", f"{env.prefix}-{host}", "sh", "-c", f"! cat /dev/zero >{disk.FOLDER}/{VOLUME}/dump")
+        environment.docker(
+            "exec",
+            f"{env.prefix}-{host}",
+            "sh",
+            "-c",
+            f"! cat /dev/zero >{disk.FOLDER}/{VOLUME}/dump",
+        )
         ledger.client.wait_for_silence()
         runbooks.follow_doctor(env, "The disk with the volumes is 100% full")
 
 
-def test_a_volume_is_deleted_and_restored(ledger) -> None:
+def test_a_volume_is_deleted_and_restored(ledger):
     env = ledger.env
     host = env.tasks("ledger_db")[0]["Node"]
 
@@ -65,7 +76,7 @@ def test_a_volume_is_deleted_and_restored(ledger) -> None:
         env.make("restore", f"VOLUME={VOLUME}")
 
 
-def test_all_managers_are_lost(ledger) -> None:
+def test_all_managers_are_lost(ledger):
     env = ledger.env
     swarm_id = env.swarm_id()
 
@@ -80,7 +91,7 @@ def test_all_managers_are_lost(ledger) -> None:
     assert env.swarm_id() != swarm_id
 
 
-def test_a_new_environment_begins_with_a_snapshot(ledger) -> None:
+def test_a_new_environment_begins_with_a_snapshot(ledger):
     env = ledger.env
     env.configure(protect=False, lock=False)
     env.make("up")

@@ -1,4 +1,6 @@
-"""A client of the ledger that writes all the time, and knows which rows PostgreSQL has confirmed."""
+"""A client of the ledger that writes all the time, and knows which rows PostgreSQL has
+confirmed.
+"""
 
 import http.client
 import itertools
@@ -32,22 +34,35 @@ class Writer(scenarios.Poller):
     def wait_for_more(self, rows: int = 50) -> None:
         """Wait until so many more rows are confirmed."""
         enough = len(self.confirmed) + rows
-        waiting.wait_for(lambda: len(self.confirmed) >= enough, 180, f"{rows} more rows")
+        waiting.wait_for(
+            lambda: len(self.confirmed) >= enough, 180, f"{rows} more rows"
+        )
 
     def wait_for_silence(self) -> None:
         """Wait until the ledger has confirmed nothing for some seconds."""
-        waiting.wait_for(lambda: time.monotonic() - max([*self.confirmed.values()]) > 3, 180, "no more rows")
+        waiting.wait_for(
+            lambda: time.monotonic() - max([*self.confirmed.values()]) > 3,
+            180,
+            "no more rows",
+        )
 
     @property
     def silent_seconds(self) -> float:
         """How long there was no answer, in all."""
-        gaps = [after - before for before, after in itertools.pairwise(self.confirmed.values())]
+        gaps = [
+            after - before
+            for before, after in itertools.pairwise(self.confirmed.values())
+        ]
         return sum(gap for gap in gaps if gap > _GAP_SECONDS)
 
 
 def read_rows(address: str) -> set[int]:
     """Return the rows that the database has."""
-    return set(waiting.wait_for(lambda: _ask(address, "GET", "/rows"), 60, "the ledger lists its rows"))
+    return set(
+        waiting.wait_for(
+            lambda: _ask(address, "GET", "/rows"), 60, "the ledger lists its rows"
+        )
+    )
 
 
 def _ask(address: str, method: str, path: str) -> list[int] | None:

@@ -7,7 +7,13 @@ TEMPLATE = {"ContainerSpec": {"Image": "web@sha256:2"}}
 
 def make_service(mode: dict[str, Any] | None = None, **more: Any) -> dict[str, Any]:
     template = {**TEMPLATE, **more.pop("template", {})}
-    return {"Spec": {"Mode": mode or {"Replicated": {"Replicas": 1}}, "TaskTemplate": template}, **more}
+    return {
+        "Spec": {
+            "Mode": mode or {"Replicated": {"Replicas": 1}},
+            "TaskTemplate": template,
+        },
+        **more,
+    }
 
 
 def make_task(state: str = "running", **more: Any) -> dict[str, Any]:
@@ -21,7 +27,9 @@ def make_restarted(state: str, policy: dict[str, Any], **more: Any) -> dict[str,
     return make_task(state, Spec={**TEMPLATE, "RestartPolicy": policy}, **more)
 
 
-def make_node(node_id: str = "n1", state: str = "ready", availability: str = "active", **spec: Any) -> dict[str, Any]:
+def make_node(
+    node_id: str = "n1", state: str = "ready", availability: str = "active", **spec: Any
+) -> dict[str, Any]:
     return {
         "ID": node_id,
         "Status": {"State": state},

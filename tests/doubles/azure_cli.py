@@ -1,7 +1,8 @@
 """A stand-in for Azure's CLI, which answers `az rest` about sizes and quotas as Azure does.
 
-The answers have the form of azure-cli's own recordings (test_list_compute_skus_filter.yaml, test_vm_usage.yaml), with
-restrictions as others reported them of westeurope.
+The answers have the form of azure-cli's own recordings
+(test_list_compute_skus_filter.yaml, test_vm_usage.yaml), with restrictions as others
+reported them of westeurope.
 """
 
 import json
@@ -10,12 +11,18 @@ from collections.abc import Sequence
 from typing import Any
 
 REFUSAL = (
-    'ERROR: Forbidden({"error":{"code":"AuthorizationFailed","message":"The client does not have authorization"}})'
+    'ERROR: Forbidden({"error":{"code":"AuthorizationFailed","message":"The client '
+    'does not have authorization"}})'
 )
 
 
 def make_sku(
-    name: str, family: str, cpus: int = 2, *, restrictions: Sequence[Any] = (), **capabilities: str
+    name: str,
+    family: str,
+    cpus: int = 2,
+    *,
+    restrictions: Sequence[Any] = (),
+    **capabilities: str,
 ) -> dict[str, Any]:
     """Return a VM size of westeurope."""
     features = {"vCPUs": str(cpus), "HyperVGenerations": "V1,V2", **capabilities}
@@ -25,8 +32,12 @@ def make_sku(
         "tier": "Standard",
         "family": family,
         "locations": ["westeurope"],
-        "locationInfo": [{"location": "westeurope", "zones": ["2", "1", "3"], "zoneDetails": []}],
-        "capabilities": [{"name": key, "value": value} for key, value in features.items()],
+        "locationInfo": [
+            {"location": "westeurope", "zones": ["2", "1", "3"], "zoneDetails": []}
+        ],
+        "capabilities": [
+            {"name": key, "value": value} for key, value in features.items()
+        ],
         "restrictions": list(restrictions),
     }
 
@@ -52,7 +63,12 @@ def make_usage(name: str, title: str, limit: int, used: int = 0) -> dict[str, An
     }
 
 
-_DISK = {"resourceType": "disks", "name": "Premium_LRS", "locations": ["westeurope"], "capabilities": []}
+_DISK = {
+    "resourceType": "disks",
+    "name": "Premium_LRS",
+    "locations": ["westeurope"],
+    "capabilities": [],
+}
 SKUS = [
     _DISK,
     make_sku("Standard_B2ats_v2", "standardBasv2Family"),
@@ -70,15 +86,22 @@ USAGES = [
 ]
 
 
-def install(folder: pathlib.Path, skus: Sequence[Any] = SKUS, usages: Sequence[Any] = USAGES) -> None:
+def install(
+    folder: pathlib.Path, skus: Sequence[Any] = SKUS, usages: Sequence[Any] = USAGES
+) -> None:
     """Write `az` into a folder, which belongs on the PATH."""
     for name, items in {"skus": skus, "usages": usages}.items():
         (folder / f"{name}.json").write_text(json.dumps({"value": items}))
-    write_script(folder, 'case "$*" in */skus\\?*) cat skus.json ;; */usages\\?*) cat usages.json ;; esac')
+    write_script(
+        folder,
+        'case "$*" in */skus\\?*) cat skus.json ;; */usages\\?*) cat usages.json ;; esac',
+    )
 
 
 def write_script(folder: pathlib.Path, command: str) -> None:
     """Write an `az` that runs a command of the shell, and logs its arguments."""
     script = folder / "az"
-    script.write_text(f'#!/bin/sh\ncd "$(dirname "$0")"\necho "$*" >> az.log\n{command}\n')
+    script.write_text(
+        f'#!/bin/sh\ncd "$(dirname "$0")"\necho "$*" >> az.log\n{command}\n'
+    )
     script.chmod(0o755)

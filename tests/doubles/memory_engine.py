@@ -1,4 +1,6 @@
-"""The Engine API of one machine in memory: membership, nodes, and the swarm's objects through the leader."""
+"""The Engine API of one machine in memory: membership, nodes, and the swarm's objects
+through the leader.
+"""
 
 import asyncio
 import json
@@ -10,16 +12,24 @@ from azure_swarm.providers.swarm.transport.hosts import EngineError, HostUnreach
 from tests.doubles import memory_swarm, virtual_time
 
 _LOCKED = (
-    'Swarm is encrypted and needs to be unlocked before it can be used. Please use "docker swarm unlock" to unlock it.'
+    "Swarm is encrypted and needs to be unlocked before it can be used. "
+    'Please use "docker swarm unlock" to unlock it.'
 )
-_NO_MANAGER = "This node is not a swarm manager. Worker nodes can't view or modify cluster state."
-_EXPIRED = "certificate (1 - x) not valid after Sat, 19 Dec 2026: x509: certificate has expired or is not yet valid: "
+_NO_MANAGER = (
+    "This node is not a swarm manager. Worker nodes can't view or modify cluster state."
+)
+_EXPIRED = (
+    "certificate (1 - x) not valid after Sat, 19 Dec 2026: x509: "
+    "certificate has expired or is not yet valid: "
+)
 
 
 class Engine:
     """`Engine` of one machine."""
 
-    def __init__(self, machines: "memory_swarm.Machines", machine: "memory_swarm.Machine") -> None:
+    def __init__(
+        self, machines: "memory_swarm.Machines", machine: "memory_swarm.Machine"
+    ) -> None:
         self._machines = machines
         self._machine = machine
 
@@ -36,49 +46,77 @@ class Engine:
         await asyncio.sleep(0)
         await self._machines.connect(self._machine.name)
         self._machines.step()
-        if not (self._machine.up and self._machine.engine_up and self._machine.docker_group_at_login):
-            raise HostUnreachable(f"The engine of host '{self._machine.name}' does not answer: no access.")
+        if not (
+            self._machine.up
+            and self._machine.engine_up
+            and self._machine.docker_group_at_login
+        ):
+            raise HostUnreachable(
+                f"The engine of host '{self._machine.name}' does not answer: no access."
+            )
         if path.startswith("/distribution/"):
             await asyncio.sleep(self._leading_swarm().objects.registry_seconds)
         if method == "GET":
             return self._answer(method, path, query or {}, body, registry_auth)
         with self._machines.changed(f"{method} {path}"):
-            answer = self._answer(method, path, query or {}, json.loads(json.dumps(body)), registry_auth)
+            answer = self._answer(
+                method, path, query or {}, json.loads(json.dumps(body)), registry_auth
+            )
         if path == "/swarm/unlock":
             await self._await_leader()
         if path in self._machines.lost_answers:
             self._machines.lost_answers.remove(path)
-            raise HostUnreachable(f"The engine of host '{self._machine.name}' does not answer: connection lost.")
+            raise HostUnreachable(
+                f"The engine of host '{self._machine.name}' does not answer: connection lost."
+            )
         return answer
 
     async def _await_leader(self) -> None:
         """Wait until the engine is back in the swarm, or until the client gives up."""
-        swarm, machine = self._machine.swarm, self._machine
+        swarm = self._machine.swarm
+        machine = self._machine
         for _ in range(ssh_hosts.REQUEST_SECONDS):
             if swarm is not None and swarm.has_leader():
                 machine.state = "active"
                 return
             await asyncio.sleep(1)
             self._machines.step()
-        raise HostUnreachable(f"The engine of host '{machine.name}' does not answer: TimeoutError.")
+        raise HostUnreachable(
+            f"The engine of host '{machine.name}' does not answer: TimeoutError."
+        )
 
-    async def fetch(self, path: str, *, query: Mapping[str, str] | None = None) -> bytes:
+    async def fetch(
+        self, path: str, *, query: Mapping[str, str] | None = None
+    ) -> bytes:
         """Return the log of a task."""
         await asyncio.sleep(0)
         return self._leading_swarm().objects.read_log(path.split("/")[2])
 
-    def _answer(self, method: str, path: str, query: Mapping[str, str], body: Any, auth: Any) -> Any:
+    def _answer(
+        self, method: str, path: str, query: Mapping[str, str], body: Any, auth: Any
+    ) -> Any:
         if path == "/info":
             return self._info()
         if path.startswith("/containers/"):
             return self._machine.containers[path.split("/")[2]]
-        own = {"init": self._init, "join": self._join, "leave": self._leave, "unlock": self._unlock}
+        own = {
+            "init": self._init,
+            "join": self._join,
+            "leave": self._leave,
+            "unlock": self._unlock,
+        }
         if path.startswith("/swarm/") and path[7:] in own:
             return own[path[7:]](query, body)
         swarm = self._leading_swarm()
         if path == "/swarm":
             version = {"Index": swarm.version}
-            return {"ID": swarm.id, "Version": version, "Spec": swarm.spec, "JoinTokens": swarm.tokens, **swarm.start}
+            return {
+                "ID": swarm.id,
+                "Version": version,
+                "Spec": swarm.spec,
+                "JoinTokens": swarm.tokens,
+                **swarm.start,
+            }
         if path == "/swarm/unlockkey":
             return {"UnlockKey": swarm.unlock_key}
         if path == "/swarm/update":
@@ -91,14 +129,26 @@ class Engine:
         machine = self._machine
         if machine.state == "locked":
             raise EngineError(503, _LOCKED)
-        if machine.swarm is None or machine.state == "error" or machine.node_id not in machine.swarm.managers():
+        if (
+            machine.swarm is None
+            or machine.state == "error"
+            or machine.node_id not in machine.swarm.managers()
+        ):
             raise EngineError(503, _NO_MANAGER)
         if machine.starting:
-            raise EngineError(503, "This node is not a swarm manager. Manager is being prepared or has trouble.")
+            raise EngineError(
+                503,
+                "This node is not a swarm manager. Manager is being prepared or has trouble.",
+            )
         if machine.swarm.election > 1:
-            raise EngineError(503, "rpc error: code = Unavailable desc = transport is closing")
+            raise EngineError(
+                503, "rpc error: code = Unavailable desc = transport is closing"
+            )
         if not machine.swarm.has_leader():
-            raise EngineError(503, "rpc error: code = Unknown desc = The swarm does not have a leader.")
+            raise EngineError(
+                503,
+                "rpc error: code = Unknown desc = The swarm does not have a leader.",
+            )
         return machine.swarm
 
     def _info(self) -> dict[str, Any]:
@@ -114,9 +164,20 @@ class Engine:
     def _describe_membership(self) -> dict[str, Any]:
         machine = self._machine
         if machine.state in ("locked", "error"):
-            away = {"NodeID": "", "LocalNodeState": machine.state, "ControlAvailable": False}
-            return away if machine.state == "locked" else {**away, "Error": _EXPIRED, "NodeAddr": machine.address}
-        info: dict[str, Any] = {"NodeID": machine.node_id, "LocalNodeState": machine.state}
+            away = {
+                "NodeID": "",
+                "LocalNodeState": machine.state,
+                "ControlAvailable": False,
+            }
+            return (
+                away
+                if machine.state == "locked"
+                else {**away, "Error": _EXPIRED, "NodeAddr": machine.address}
+            )
+        info: dict[str, Any] = {
+            "NodeID": machine.node_id,
+            "LocalNodeState": machine.state,
+        }
         if machine.swarm is None:
             return info
         if machine.swarm.nodes.get(machine.node_id, {}).get("joining"):
@@ -124,7 +185,9 @@ class Engine:
             return {"NodeID": "", "LocalNodeState": "pending"}
         if machine.node_id in machine.swarm.managers() and not machine.starting:
             # Without a leader the engine knows no id (seen on 20.10).
-            info["Cluster"] = {"ID": machine.swarm.id if machine.swarm.has_leader() else ""}
+            info["Cluster"] = {
+                "ID": machine.swarm.id if machine.swarm.has_leader() else ""
+            }
             info |= {"ControlAvailable": True, "NodeAddr": machine.address}
         nodes = machine.swarm.nodes
         info["RemoteManagers"] = [
@@ -137,7 +200,10 @@ class Engine:
         if self._machine.state == "error" and body.get("ForceNewCluster"):
             raise EngineError(503, _NO_MANAGER)
         if self._machine.state != "inactive":
-            raise EngineError(503, 'This node is already part of a swarm. Use "docker swarm leave" to leave this.')
+            raise EngineError(
+                503,
+                'This node is already part of a swarm. Use "docker swarm leave" to leave this.',
+            )
         swarm = memory_swarm.Swarm(self._machines)
         swarm.start |= {key: body[key] for key in swarm.start if key in body}
         swarm.spec |= body.get("Spec", {})
@@ -148,17 +214,26 @@ class Engine:
 
     def _join(self, _query: Mapping[str, str], body: Any) -> None:
         if self._machine.state != "inactive":
-            raise EngineError(503, 'This node is already part of a swarm. Use "docker swarm leave" to leave this.')
+            raise EngineError(
+                503,
+                'This node is already part of a swarm. Use "docker swarm leave" to leave this.',
+            )
         for swarm in self._machines.swarms:
             for role in ("Manager", "Worker"):
                 if body["JoinToken"] == swarm.tokens[role] and swarm.has_leader():
                     swarm.add(self._machine, role.lower(), body["Availability"])
-                    swarm.nodes[self._machine.node_id]["joining"] = memory_swarm.JOIN_STEPS
+                    swarm.nodes[self._machine.node_id]["joining"] = (
+                        memory_swarm.JOIN_STEPS
+                    )
                     return
-        raise EngineError(400, "rpc error: code = InvalidArgument desc = A valid join token is necessary to join.")
+        raise EngineError(
+            400,
+            "rpc error: code = InvalidArgument desc = A valid join token is necessary to join.",
+        )
 
     def _leave(self, query: Mapping[str, str], _body: Any) -> None:
-        machine, swarm = self._machine, self._machine.swarm
+        machine = self._machine
+        swarm = self._machine.swarm
         if machine.state == "pending" and not machine.starting:
             machine.state = "inactive"
             return
@@ -166,14 +241,19 @@ class Engine:
             raise EngineError(503, "This node is not part of a swarm")
         if machine.node_id in swarm.managers() and query.get("force") != "true":
             raise EngineError(
-                503, "You are attempting to leave the swarm on a node that is participating as a manager."
+                503,
+                "You are attempting to leave the swarm on a node that is "
+                "participating as a manager.",
             )
         node = swarm.nodes.get(machine.node_id)
         if node is not None:
             node["silence"] = memory_swarm.NOTICE_STEPS - 2
         if swarm.managers() == [machine.node_id]:
             self._machines.swarms.remove(swarm)
-        machine.state, machine.node_id, machine.swarm, machine.disk_key = "inactive", "", None, ""
+        machine.state = "inactive"
+        machine.node_id = ""
+        machine.swarm = None
+        machine.disk_key = ""
         machine.starting = 0
 
     def _unlock(self, _query: Mapping[str, str], body: Any) -> None:
@@ -183,7 +263,9 @@ class Engine:
             raise EngineError(401, "swarm could not be unlocked: invalid key provided")
         self._machine.state = "pending"
 
-    def _update_swarm(self, swarm: "memory_swarm.Swarm", query: Mapping[str, str], body: Any) -> None:
+    def _update_swarm(
+        self, swarm: "memory_swarm.Swarm", query: Mapping[str, str], body: Any
+    ) -> None:
         check_version(query, swarm.version)
         swarm.spec = body
         swarm.next_version()
@@ -195,37 +277,60 @@ class Engine:
             if query.get(f"rotate{role}Token") == "true":
                 swarm.tokens[role] = self._machines.new_id("SWMTKN")
 
-    def _nodes(self, swarm: "memory_swarm.Swarm", method: str, path: str, query: Mapping[str, str], body: Any) -> Any:
+    def _nodes(
+        self,
+        swarm: "memory_swarm.Swarm",
+        method: str,
+        path: str,
+        query: Mapping[str, str],
+        body: Any,
+    ) -> Any:
         words = path.strip("/").split("/")
         if len(words) == 1:
             return [swarm.describe(node_id) for node_id in swarm.nodes]
         if words[1] not in swarm.nodes:
             raise EngineError(404, f"node {words[1]} not found")
         if method == "DELETE":
-            return self._remove_node(swarm, words[1], force=query.get("force") == "true")
+            return self._remove_node(
+                swarm, words[1], force=query.get("force") == "true"
+            )
         if method == "GET":
             return swarm.describe(words[1])
         return self._update_node(swarm, words[1], query, body)
 
-    def _remove_node(self, swarm: "memory_swarm.Swarm", node_id: str, *, force: bool) -> None:
+    def _remove_node(
+        self, swarm: "memory_swarm.Swarm", node_id: str, *, force: bool
+    ) -> None:
         node = swarm.nodes[node_id]
         if node["consensus"]:
-            raise EngineError(400, f"node {node_id} is a cluster manager and is a member of the raft cluster.")
+            raise EngineError(
+                400,
+                f"node {node_id} is a cluster manager and is a member of the raft cluster.",
+            )
         if node["Status"]["State"] == "ready" and not force:
             raise EngineError(400, f"node {node_id} is not down and can't be removed")
         del swarm.nodes[node_id]
 
-    def _update_node(self, swarm: "memory_swarm.Swarm", node_id: str, query: Mapping[str, str], body: Any) -> None:
+    def _update_node(
+        self,
+        swarm: "memory_swarm.Swarm",
+        node_id: str,
+        query: Mapping[str, str],
+        body: Any,
+    ) -> None:
         node = swarm.nodes[node_id]
         check_version(query, node["Version"]["Index"])
         last = body["Role"] == "worker" and swarm.managers() == [node_id]
         if last:
             raise EngineError(400, "attempting to demote the last manager of the swarm")
-        node["Spec"], node["UpdatedAt"] = body, virtual_time.format_time()
+        node["Spec"] = body
+        node["UpdatedAt"] = virtual_time.format_time()
         node["Version"]["Index"] = swarm.next_version()
 
 
 def check_version(query: Mapping[str, str], version: int) -> None:
     """Raise an error for a write that does not have the present version."""
     if query["version"] != str(version):
-        raise EngineError(500, "rpc error: code = Unknown desc = update out of sequence")
+        raise EngineError(
+            500, "rpc error: code = Unknown desc = update out of sequence"
+        )

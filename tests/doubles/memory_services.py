@@ -1,4 +1,6 @@
-"""The swarm's objects in memory, and the requests for them: networks, configs, secrets, services and their tasks."""
+"""The swarm's objects in memory, and the requests for them: networks, configs, secrets,
+services and their tasks.
+"""
 
 import base64
 import copy
@@ -19,9 +21,15 @@ class Objects:
 
     def __init__(self, swarm: "memory_swarm.Swarm") -> None:
         self.swarm = swarm
-        self.stored: dict[str, dict[str, dict[str, Any]]] = {kind: {} for kind in _KINDS}
-        # The engine creates it with the swarm, for published ports. It lists a change a moment later.
-        self.ingress = {**_fill_network({"Name": "ingress", "Ingress": True}), "Id": "ingress-id"}
+        self.stored: dict[str, dict[str, dict[str, Any]]] = {
+            kind: {} for kind in _KINDS
+        }
+        # The engine creates it with the swarm, for published ports. It lists a change a
+        # moment later.
+        self.ingress = {
+            **_fill_network({"Name": "ingress", "Ingress": True}),
+            "Id": "ingress-id",
+        }
         self.coming_ingress = self.ingress
         self.tasks: dict[str, dict[str, Any]] = {}
         self.registry_auths: list[Mapping[str, str] | None] = []
@@ -31,11 +39,13 @@ class Objects:
         self.conflicts = 0
         # The data of secrets, which the engine never returns.
         self.contents: dict[str, bytes] = {}
-        # The digests in the registry, by image; the images that the engine asked for; and how long it answers.
+        # The digests in the registry, by image; the images that the engine asked for;
+        # and how long it answers.
         self.digests: dict[str, str] = {}
         self.resolved: list[str] = []
         self.registry_seconds = 0.0
-        # Nodes (by id) that run no tasks: "broken" ones fail them, "slow" ones delay them, "full" ones take none.
+        # Nodes (by id) that run no tasks: "broken" ones fail them, "slow" ones delay
+        # them, "full" ones take none.
         self.faults: dict[str, str] = {}
         # How long tasks take to stop.
         self.stopping_seconds = 0.0
@@ -43,7 +53,9 @@ class Objects:
         # The logs of containers, by image.
         self.logs: dict[str, bytes] = {}
 
-    def answer(self, method: str, path: str, query: Mapping[str, str], body: Any, auth: Any) -> Any:
+    def answer(
+        self, method: str, path: str, query: Mapping[str, str], body: Any, auth: Any
+    ) -> Any:
         """Answer a request."""
         kind, *words = path.strip("/").split("/")
         filters = json.loads(query.get("filters", "{}"))
@@ -54,7 +66,11 @@ class Objects:
         if kind == "networks" and words and query.get("scope") == "swarm":
             return self._find_named_network(words[0])
         if words == ["create"]:
-            return self._create_ingress(body) if body.get("Ingress") else self._create(kind, body, auth)
+            return (
+                self._create_ingress(body)
+                if body.get("Ingress")
+                else self._create(kind, body, auth)
+            )
         if not words:
             return self._list(kind, filters)
         if method == "DELETE" and words[0] == self.ingress.get("Id"):
@@ -70,7 +86,10 @@ class Objects:
         self.resolved.append(image)
         registry = image.rpartition("/")[0]
         if registry not in [known.rpartition("/")[0] for known in self.digests]:
-            raise EngineError(500, f'Get "http://{registry}/v2/": dial tcp {registry}: connect: connection refused')
+            raise EngineError(
+                500,
+                f'Get "http://{registry}/v2/": dial tcp {registry}: connect: connection refused',
+            )
         if image not in self.digests:
             raise EngineError(404, "manifest unknown: manifest unknown")
         return {"Descriptor": {"digest": self.digests[image]}}
@@ -87,7 +106,9 @@ class Objects:
         raise EngineError(404, f"network {name} not found")
 
     def hash_secret(self, command: str) -> str:
-        """Return the output of `sha256sum` for the file of a secret, whose name is the secret's id."""
+        """Return the output of `sha256sum` for the file of a secret, whose name is the
+        secret's id.
+        """
         secret_id = command.rstrip("'").rsplit("/", 1)[1]
         return f"{hashlib.sha256(self.contents[secret_id]).hexdigest()}  {secret_id}\n"
 
@@ -96,17 +117,26 @@ class Objects:
         text = self.logs.get(self.tasks[task_id]["Spec"]["ContainerSpec"]["Image"], b"")
         return b"\x01\0\0\0" + len(text).to_bytes(4, "big") + text if text else b""
 
-    def _list(self, kind: str, filters: Mapping[str, list[str]]) -> list[dict[str, Any]]:
+    def _list(
+        self, kind: str, filters: Mapping[str, list[str]]
+    ) -> list[dict[str, Any]]:
         prefixes = filters.get("name", [""])
         existing = list(self.stored[kind].values())
         if kind == "networks":
             existing += [self.ingress] if self.ingress else []
             self.ingress = self.coming_ingress
-        return [copy.deepcopy(item) for item in existing if _get_name(item).startswith(tuple(prefixes))]
+        return [
+            copy.deepcopy(item)
+            for item in existing
+            if _get_name(item).startswith(tuple(prefixes))
+        ]
 
     def _create(self, kind: str, body: Any, auth: Any) -> dict[str, str]:
         if any(_get_name(item) == body["Name"] for item in self.stored[kind].values()):
-            raise EngineError(409, "rpc error: code = AlreadyExists desc = name conflicts with an existing object")
+            raise EngineError(
+                409,
+                "rpc error: code = AlreadyExists desc = name conflicts with an existing object",
+            )
         if kind == "services":
             self._refuse_taken_ports(body, "")
         object_id = self.swarm.machines.new_id(kind.removesuffix("s"))
@@ -131,8 +161,13 @@ class Objects:
     def _delete_ingress(self) -> None:
         for service in self.stored["services"].values():
             if _list_ingress_ports(service["Spec"]):
-                text = f"ingress network cannot be removed because service {service['ID']} depends on it"
-                raise EngineError(400, f"rpc error: code = FailedPrecondition desc = {text}")
+                text = (
+                    "ingress network cannot be removed because service "
+                    f"{service['ID']} depends on it"
+                )
+                raise EngineError(
+                    400, f"rpc error: code = FailedPrecondition desc = {text}"
+                )
         if not self.coming_ingress:
             raise EngineError(500, f"network {self.ingress['Id']} not found")
         self.coming_ingress = {}
@@ -143,7 +178,10 @@ class Objects:
             self.accounts[service["ID"]] = auth
         self.orchestrator.written.add(service["ID"])
         service["UpdateStatus"] = None
-        if "ReplicatedJob" in service["Spec"]["Mode"] or "GlobalJob" in service["Spec"]["Mode"]:
+        if (
+            "ReplicatedJob" in service["Spec"]["Mode"]
+            or "GlobalJob" in service["Spec"]["Mode"]
+        ):
             service["JobStatus"] = {"JobIteration": {"Index": self.swarm.version}}
 
     def _refuse_taken_ports(self, spec: dict[str, Any], service_id: str) -> None:
@@ -152,21 +190,39 @@ class Objects:
             if taken and service["ID"] != service_id:
                 owner = f"service '{service['Spec']['Name']}' ({service['ID']})"
                 text = f"port '{min(taken)}' is already in use by {owner} as an ingress port"
-                raise EngineError(400, f"rpc error: code = InvalidArgument desc = {text}")
+                raise EngineError(
+                    400, f"rpc error: code = InvalidArgument desc = {text}"
+                )
 
-    def _update(self, kind: str, existing: dict[str, Any], query: Mapping[str, str], body: Any, auth: Any) -> None:
+    def _update(
+        self,
+        kind: str,
+        existing: dict[str, Any],
+        query: Mapping[str, str],
+        body: Any,
+        auth: Any,
+    ) -> None:
         if self.conflicts > 0:
             self.conflicts -= 1
             existing["Version"]["Index"] = self.swarm.next_version()
         memory_engine.check_version(query, existing["Version"]["Index"])
         if kind == "services":
             if body["Name"] != existing["Spec"]["Name"]:
-                raise EngineError(501, "rpc error: code = Unimplemented desc = renaming services is not supported")
+                raise EngineError(
+                    501,
+                    "rpc error: code = Unimplemented desc = renaming services is not supported",
+                )
             if set(body["Mode"]) != set(existing["Spec"]["Mode"]):
-                raise EngineError(501, "rpc error: code = Unimplemented desc = service mode change is not allowed")
+                raise EngineError(
+                    501,
+                    "rpc error: code = Unimplemented desc = service mode change is not allowed",
+                )
             self._refuse_taken_ports(body, existing["ID"])
         if kind in ("configs", "secrets") and body["Name"] != existing["Spec"]["Name"]:
-            raise EngineError(400, "rpc error: code = InvalidArgument desc = only updates to Labels are allowed")
+            raise EngineError(
+                400,
+                "rpc error: code = InvalidArgument desc = only updates to Labels are allowed",
+            )
         existing["Spec"] = _fill_spec(kind, body)
         existing["Version"]["Index"] = self.swarm.next_version()
         if kind == "services":
@@ -179,36 +235,64 @@ class Objects:
             if object_id in json.dumps(service["Spec"])
         ]
         if kind in ("configs", "secrets") and used_by:
-            name = f"{kind.removesuffix('s')} '{_get_name(self.stored[kind][object_id])}'"
+            name = (
+                f"{kind.removesuffix('s')} '{_get_name(self.stored[kind][object_id])}'"
+            )
             users = f"service{'s' * (len(used_by) > 1)}: {', '.join(used_by)}"
             raise EngineError(
-                400, f"rpc error: code = InvalidArgument desc = {name} is in use by the following {users}"
+                400,
+                f"rpc error: code = InvalidArgument desc = {name} is in use by the "
+                f"following {users}",
             )
         if kind == "networks":
-            tasks = [task["ID"] for task in self.tasks.values() if memory_tasks.is_alive(task)]
-            attached = [task for task in tasks if object_id in json.dumps(self.tasks[task]["Spec"])]
+            tasks = [
+                task["ID"]
+                for task in self.tasks.values()
+                if memory_tasks.is_alive(task)
+            ]
+            attached = [
+                task
+                for task in tasks
+                if object_id in json.dumps(self.tasks[task]["Spec"])
+            ]
             if used_by or attached:
                 user = f"service {used_by[0]}" if used_by else f"task {attached[0]}"
                 text = f"network {object_id} is in use by {user}"
-                raise EngineError(400, f"rpc error: code = FailedPrecondition desc = {text}")
+                raise EngineError(
+                    400, f"rpc error: code = FailedPrecondition desc = {text}"
+                )
         del self.stored[kind][object_id]
 
     def _list_tasks(self, filters: Mapping[str, list[str]]) -> list[dict[str, Any]]:
         for service_id in filters.get("service", []):
             self._find("services", service_id)
-        return [copy.deepcopy(task) for task in self.tasks.values() if _matches(task, filters)]
+        return [
+            copy.deepcopy(task)
+            for task in self.tasks.values()
+            if _matches(task, filters)
+        ]
 
 
 def _matches(task: dict[str, Any], filters: Mapping[str, list[str]]) -> bool:
-    facts = {"service": task["ServiceID"], "node": task["NodeID"], "desired-state": task["DesiredState"]}
+    facts = {
+        "service": task["ServiceID"],
+        "node": task["NodeID"],
+        "desired-state": task["DesiredState"],
+    }
     names = filters.get("name")
     named = names is None or any(task["Name"].startswith(name) for name in names)
-    return named and all(facts[key] in values for key, values in filters.items() if key in facts)
+    return named and all(
+        facts[key] in values for key, values in filters.items() if key in facts
+    )
 
 
 def _list_ingress_ports(spec: Mapping[str, Any]) -> set[int]:
     ports = (spec.get("EndpointSpec") or {}).get("Ports") or []
-    return {port["PublishedPort"] for port in ports if port.get("PublishMode", "ingress") == "ingress"}
+    return {
+        port["PublishedPort"]
+        for port in ports
+        if port.get("PublishMode", "ingress") == "ingress"
+    }
 
 
 def _get_name(item: Mapping[str, Any]) -> str:
@@ -229,19 +313,28 @@ def _fill_network(body: dict[str, Any]) -> dict[str, Any]:
     config = ipam.get("Config") or [{"Subnet": "10.0.1.0/24"}]
     filled["IPAM"] = {"Driver": "default", "Options": None} | ipam
     filled["IPAM"]["Config"] = [{"Gateway": "10.0.1.1", **pool} for pool in config]
-    filled["Options"] = {**(body.get("Options") or {}), "com.docker.network.driver.overlay.vxlanid_list": "4097"}
+    filled["Options"] = {
+        **(body.get("Options") or {}),
+        "com.docker.network.driver.overlay.vxlanid_list": "4097",
+    }
     return filled
 
 
 def _fill_spec(kind: str, body: dict[str, Any]) -> dict[str, Any]:
     """Return a spec with what the engine adds to it."""
     if kind != "services":
-        return {key: value for key, value in body.items() if key != "Data" or kind != "secrets"}
+        return {
+            key: value
+            for key, value in body.items()
+            if key != "Data" or kind != "secrets"
+        }
     filled = copy.deepcopy(body)
     filled.setdefault("Labels", {})
     filled.setdefault("Mode", {"Replicated": {}})
     if "Replicated" in filled["Mode"]:
-        filled["Mode"]["Replicated"] = {"Replicas": 1} | (filled["Mode"]["Replicated"] or {})
+        filled["Mode"]["Replicated"] = {"Replicas": 1} | (
+            filled["Mode"]["Replicated"] or {}
+        )
     filled["EndpointSpec"] = {"Mode": "vip"} | (filled.get("EndpointSpec") or {})
     template = filled["TaskTemplate"]
     template.setdefault("ForceUpdate", 0)

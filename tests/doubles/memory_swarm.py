@@ -1,7 +1,9 @@
-"""Machines and a Docker swarm in memory, which behave like the engine (moby 20.10) as far as the provider can tell.
+"""Machines and a Docker swarm in memory, which behave like the engine (moby 20.10) as
+far as the provider can tell.
 
-`Machines` is the `Hosts` of a test. Every request and command moves the swarm on by one step: it notices dead nodes,
-elects leaders, applies roles, starts and stops tasks. `interrupt_at` interrupts a run at its n-th change.
+`Machines` is the `Hosts` of a test. Every request and command moves the swarm on by one
+step: it notices dead nodes, elects leaders, applies roles, starts and stops tasks.
+`interrupt_at` interrupts a run at its n-th change.
 """
 
 import asyncio
@@ -63,13 +65,20 @@ class Swarm:
         self.nodes: dict[str, dict[str, Any]] = {}
         self.leader = ""
         self.election = 0
-        self.tokens = {"Manager": machines.new_id("SWMTKN-m"), "Worker": machines.new_id("SWMTKN-w")}
+        self.tokens = {
+            "Manager": machines.new_id("SWMTKN-m"),
+            "Worker": machines.new_id("SWMTKN-w"),
+        }
         self.spec: dict[str, Any] = {
             "EncryptionConfig": {},
             "Orchestration": {"TaskHistoryRetentionLimit": 5},
             "CAConfig": {"NodeCertExpiry": 7_776_000_000_000_000},
         }
-        self.start: dict[str, Any] = {"DefaultAddrPool": ["10.0.0.0/8"], "SubnetSize": 24, "DataPathPort": 4789}
+        self.start: dict[str, Any] = {
+            "DefaultAddrPool": ["10.0.0.0/8"],
+            "SubnetSize": 24,
+            "DataPathPort": 4789,
+        }
         self.unlock_key = ""
         self.version = 10
         self.objects = memory_services.Objects(self)
@@ -77,13 +86,18 @@ class Swarm:
     def add(self, machine: Machine, role: str, availability: str) -> None:
         """Add a machine as a node."""
         node_id = self.machines.new_id("node")
-        machine.state, machine.node_id, machine.swarm = "active", node_id, self
+        machine.state = "active"
+        machine.node_id = node_id
+        machine.swarm = self
         self.nodes[node_id] = {
             "ID": node_id,
             "Version": {"Index": self.next_version()},
             "UpdatedAt": virtual_time.format_time(),
             "Spec": {"Role": role, "Availability": availability, "Labels": {}},
-            "Description": {"Hostname": machine.name, "Platform": {"OS": "linux", "Architecture": "x86_64"}},
+            "Description": {
+                "Hostname": machine.name,
+                "Platform": {"OS": "linux", "Architecture": "x86_64"},
+            },
             "Status": {"State": "ready", "Addr": machine.address},
             "silence": 0,
             "returning": 0,
@@ -97,9 +111,17 @@ class Swarm:
         return self.version
 
     def machine_of(self, node_id: str) -> Machine | None:
-        """Return the living machine of a node. An engine that is locked or in error takes no part in the swarm."""
+        """Return the living machine of a node.
+
+        An engine that is locked or in error takes no part in the swarm.
+        """
         for machine in self.machines.all.values():
-            if node_id and machine.node_id == node_id and machine.up and machine.engine_up:
+            if (
+                node_id
+                and machine.node_id == node_id
+                and machine.up
+                and machine.engine_up
+            ):
                 return None if machine.state in ("locked", "error") else machine
         return None
 
@@ -147,14 +169,20 @@ class Swarm:
         for node in self.nodes.values():
             if node["Status"]["State"] != "down":
                 node["Status"]["State"] = "unknown"
-                node["silence"], node["returning"] = 0, _ELECTION_STEPS + _RETURN_STEPS
+                node["silence"] = 0
+                node["returning"] = _ELECTION_STEPS + _RETURN_STEPS
 
     def describe(self, node_id: str) -> dict[str, Any]:
         """Return a node as the API does."""
-        node = {key: value for key, value in self.nodes[node_id].items() if key not in _HIDDEN}
+        node = {
+            key: value
+            for key, value in self.nodes[node_id].items()
+            if key not in _HIDDEN
+        }
         machine = self.machine_of(node_id)
         if self.nodes[node_id]["joining"]:
-            node["Description"], node["Status"] = {}, {"State": "unknown"}
+            node["Description"] = {}
+            node["Status"] = {"State": "unknown"}
         if self.nodes[node_id]["consensus"]:
             address = f"{self.nodes[node_id]['Status']['Addr']}:2377"
             node["ManagerStatus"] = {
@@ -211,26 +239,32 @@ class Machines:
     def expire(self, *names: str) -> None:
         """Start machines that were stopped until their certificates had expired."""
         for name in names:
-            self.all[name].state, self.all[name].starting = "error", 0
+            self.all[name].state = "error"
+            self.all[name].starting = 0
 
     def stop_engine(self, name: str) -> None:
         """Stop the engine of a machine."""
         self.all[name].engine_up = False
 
     def start_engine(self, name: str) -> None:
-        """Start an engine again: it is locked, or pending until it is back in its swarm. Its containers have ended."""
+        """Start an engine again: it is locked, or pending until it is back in its swarm.
+
+        Its containers have ended.
+        """
         machine = self.all[name]
         machine.engine_up = True
         if machine.swarm is not None:
             machine.swarm.objects.orchestrator.fail_tasks(machine.node_id)
         if machine.state == "active" and not machine.disk_key:
-            machine.state, machine.starting = "pending", _RETURN_STEPS
+            machine.state = "pending"
+            machine.starting = _RETURN_STEPS
         self.restart(name)
 
     def stop(self, name: str) -> None:
         """Stop a machine. Its disk stays, but not what is in /run."""
         self.stop_engine(name)
-        self.all[name].up, self.all[name].leaving_since = False, None
+        self.all[name].up = False
+        self.all[name].leaving_since = None
 
     def start(self, name: str) -> None:
         """Start a machine that was stopped."""
@@ -264,7 +298,11 @@ class Machines:
         machine = self._reach(host)
         now = asyncio.get_running_loop().time() + machine.clock_ahead
         self.step()
-        if disk.FOLDER in command and command.split()[-1] != "mount" and " volumes take" not in command:
+        if (
+            disk.FOLDER in command
+            and command.split()[-1] != "mount"
+            and " volumes take" not in command
+        ):
             # No volume of a host in memory has data, and no container uses one for long.
             return ""
         if command.startswith("sudo sh -c") or disk.FOLDER in command:
@@ -272,7 +310,9 @@ class Machines:
                 return ""
         if "touch" in command:
             with self.changed("stop traffic"):
-                machine.leaving_since = now if machine.leaving_since is None else machine.leaving_since
+                machine.leaving_since = (
+                    now if machine.leaving_since is None else machine.leaving_since
+                )
             return f"{machine.leaving_since:.0f}\n"
         if f"rm -f {LEAVING}" in command:
             with self.changed("resume traffic"):
@@ -282,7 +322,10 @@ class Machines:
             machine.restarting = False
             return ""
         if command.startswith("ls "):
-            marks = {LEAVING: machine.leaving_since is not None, RESTARTING: machine.restarting}
+            marks = {
+                LEAVING: machine.leaving_since is not None,
+                RESTARTING: machine.restarting,
+            }
             return "".join(f"{path}\n" for path, exists in marks.items() if exists)
         if "journalctl" in command:
             return machine.journal
@@ -298,17 +341,28 @@ class Machines:
         return answers.get(command, machine.cloud_init)
 
     async def connect(self, host: str) -> None:
-        """Wait while SSH is cut. A short cut only delays an answer, a longer one ends the connection."""
+        """Wait while SSH is cut.
+
+        A short cut only delays an answer, a longer one ends the connection.
+        """
         remaining = self.cut_until - virtual_time.get_time()
         if remaining > 0:
             await asyncio.sleep(min(remaining, CONNECT_SECONDS))
         if remaining > CONNECT_SECONDS:
-            raise HostUnreachable(f"Host '{host}' cannot be reached over SSH: no answer.")
+            raise HostUnreachable(
+                f"Host '{host}' cannot be reached over SSH: no answer."
+            )
 
     def _reach(self, host: str) -> Machine:
         machine = self.all.get(host)
-        if machine is None or not machine.up or asyncio.get_running_loop().time() < machine.booted_at:
-            raise HostUnreachable(f"Host '{host}' cannot be reached over SSH: no answer.")
+        if (
+            machine is None
+            or not machine.up
+            or asyncio.get_running_loop().time() < machine.booted_at
+        ):
+            raise HostUnreachable(
+                f"Host '{host}' cannot be reached over SSH: no answer."
+            )
         return machine
 
     def step(self) -> None:

@@ -1,7 +1,8 @@
 """The swarm's orchestrator in memory: it starts, restarts and updates tasks as swarmkit does.
 
-tests/sandbox/test_contract.py holds it to a real engine. An image whose name contains "broken" fails at every start,
-one with "missing" is rejected, and a command `exit N` ends at once; other containers run.
+tests/sandbox/test_contract.py holds it to a real engine. An image whose name contains
+"broken" fails at every start, one with "missing" is rejected, and a command `exit N`
+ends at once; other containers run.
 """
 
 import asyncio
@@ -34,7 +35,11 @@ class PassingFault(dict[str, str]):
 
     def get(self, node: str, default: Any = None) -> Any:
         """Return the fault of a node at present."""
-        return super().get(node, default) if virtual_time.get_time() < self._until else default
+        return (
+            super().get(node, default)
+            if virtual_time.get_time() < self._until
+            else default
+        )
 
 
 class Orchestrator:
@@ -42,7 +47,8 @@ class Orchestrator:
 
     def __init__(self, objects: "memory_services.Objects") -> None:
         self._objects = objects
-        # What the API does not show: the endpoint and the account of a new task, and when it started to stop or ended.
+        # What the API does not show: the endpoint and the account of a new task, and
+        # when it started to stop or ended.
         self._endpoints: dict[str, Any] = {}
         self._accounts: dict[str, Any] = {}
         self._stopping: dict[str, float] = {}
@@ -50,7 +56,8 @@ class Orchestrator:
         # Services that were written since the last step, and when a task of an update last changed.
         self.written: set[str] = set()
         self._updated: dict[str, float] = {}
-        # The tasks that were there before the update of a service: only new ones pause it (updater.go).
+        # The tasks that were there before the update of a service: only new ones pause
+        # it (updater.go).
         self._older: dict[str, set[str]] = {}
 
     def step(self) -> None:
@@ -60,10 +67,20 @@ class Orchestrator:
         for service in self._objects.stored["services"].values():
             slots = self._list_slots(service)
             for task in self._list_tasks(service):
-                if get_slot(task) not in slots and not (self._is_frozen(task) and self._suits(service, task)):
+                if get_slot(task) not in slots and not (
+                    self._is_frozen(task) and self._suits(service, task)
+                ):
                     _stop(task)
             for slot in slots:
-                self._fill(service, slot, [task for task in self._list_tasks(service) if get_slot(task) == slot])
+                self._fill(
+                    service,
+                    slot,
+                    [
+                        task
+                        for task in self._list_tasks(service)
+                        if get_slot(task) == slot
+                    ],
+                )
             if service["ID"] in self.written:
                 self.written.remove(service["ID"])
             elif not is_job(service):
@@ -74,25 +91,40 @@ class Orchestrator:
         for task in self._objects.tasks.values():
             if task["NodeID"] == node_id and task["Status"]["State"] == "running":
                 error = "task: non-zero exit (137)"
-                task["Status"] = {"State": "failed", "Err": error, "Timestamp": virtual_time.format_time()}
+                task["Status"] = {
+                    "State": "failed",
+                    "Err": error,
+                    "Timestamp": virtual_time.format_time(),
+                }
 
     def _list_tasks(self, service: Service) -> list[Task]:
-        return [task for task in self._objects.tasks.values() if task["ServiceID"] == service["ID"]]
+        return [
+            task
+            for task in self._objects.tasks.values()
+            if task["ServiceID"] == service["ID"]
+        ]
 
     def _run(self, task: Task) -> None:
         """Do what the node's agent does."""
         if task["ServiceID"] not in self._objects.stored["services"]:
             task["DesiredState"] = "remove"
-        lives, fault = self._objects.swarm.machine_of(task["NodeID"]), self._objects.faults.get(task["NodeID"], "")
+        lives = self._objects.swarm.machine_of(task["NodeID"])
+        fault = self._objects.faults.get(task["NodeID"], "")
         if task["Status"]["State"] in _ENDED or (task["NodeID"] and not lives):
             return
         ahead = lives.clock_ahead if lives else 0
         if task["DesiredState"] in ("shutdown", "remove"):
             since = self._stopping.setdefault(task["ID"], _now())
             if _now() - since >= self._objects.stopping_seconds:
-                task["Status"] = {"State": "shutdown", "Timestamp": virtual_time.format_time(ahead)}
+                task["Status"] = {
+                    "State": "shutdown",
+                    "Timestamp": virtual_time.format_time(ahead),
+                }
         elif task["Status"]["State"] == "preparing" and fault != "slow":
-            task["Status"] = {**_start(task, fault), "Timestamp": virtual_time.format_time(ahead)}
+            task["Status"] = {
+                **_start(task, fault),
+                "Timestamp": virtual_time.format_time(ahead),
+            }
         if task["Status"]["State"] in _ENDED:
             self._ended[task["ID"]] = _now()
 
@@ -100,29 +132,51 @@ class Orchestrator:
         """List the slots that need a task: numbers, or the nodes of a global service."""
         mode = service["Spec"]["Mode"]
         if "Global" in mode or "GlobalJob" in mode:
-            return [node["ID"] for node in self._list_takers(service["Spec"]["TaskTemplate"])]
+            return [
+                node["ID"]
+                for node in self._list_takers(service["Spec"]["TaskTemplate"])
+            ]
         if "ReplicatedJob" in mode:
-            return list(range(1, (mode["ReplicatedJob"] or {}).get("TotalCompletions", 1) + 1))
+            return list(
+                range(1, (mode["ReplicatedJob"] or {}).get("TotalCompletions", 1) + 1)
+            )
         replicas = (mode["Replicated"] or {}).get("Replicas")
         return list(range(1, (1 if replicas is None else replicas) + 1))
 
     def _list_takers(self, template: Mapping[str, Any]) -> list[dict[str, Any]]:
         """List the nodes that take new tasks."""
         swarm = self._objects.swarm
-        nodes = [swarm.describe(node_id) for node_id in swarm.nodes if self._objects.faults.get(node_id) != "full"]
-        return [node for node in nodes if constraints.takes_tasks(node) and fits(template, node)]
+        nodes = [
+            swarm.describe(node_id)
+            for node_id in swarm.nodes
+            if self._objects.faults.get(node_id) != "full"
+        ]
+        return [
+            node
+            for node in nodes
+            if constraints.takes_tasks(node) and fits(template, node)
+        ]
 
     def _is_frozen(self, task: Task) -> bool:
-        """True for a task of a global service on a paused node: it is neither stopped nor updated."""
+        """True for a task of a global service on a paused node: it is neither stopped
+        nor updated.
+        """
         if "Slot" in task:
             return False
         node = self._objects.swarm.nodes.get(task["NodeID"])
-        return node is not None and node["Spec"]["Availability"] == "pause" and node["Status"]["State"] == "ready"
+        return (
+            node is not None
+            and node["Spec"]["Availability"] == "pause"
+            and node["Status"]["State"] == "ready"
+        )
 
     def _suits(self, service: Service, task: Task) -> bool:
         """True if the task's node satisfies the present constraints of the service."""
-        swarm, template = self._objects.swarm, service["Spec"]["TaskTemplate"]
-        return task["NodeID"] in swarm.nodes and fits(template, swarm.describe(task["NodeID"]))
+        swarm = self._objects.swarm
+        template = service["Spec"]["TaskTemplate"]
+        return task["NodeID"] in swarm.nodes and fits(
+            template, swarm.describe(task["NodeID"])
+        )
 
     def _can_stay(self, task: Task) -> bool:
         """True if the task's node still lets it run."""
@@ -132,7 +186,10 @@ class Orchestrator:
         if task["NodeID"] not in swarm.nodes:
             return False
         node = swarm.describe(task["NodeID"])
-        works = node["Status"]["State"] == "ready" and node["Spec"]["Availability"] != "drain"
+        works = (
+            node["Status"]["State"] == "ready"
+            and node["Spec"]["Availability"] != "drain"
+        )
         return works and fits(task["Spec"], node)
 
     def _fill(self, service: Service, slot: Any, tasks: list[Task]) -> None:
@@ -142,11 +199,19 @@ class Orchestrator:
                 _stop(task)
             elif task["Status"]["State"] == "pending" and is_alive(task):
                 self._assign(task)
-        stopping = [task for task in tasks if _is_stopping(task) and self._objects.swarm.machine_of(task["NodeID"])]
+        stopping = [
+            task
+            for task in tasks
+            if _is_stopping(task) and self._objects.swarm.machine_of(task["NodeID"])
+        ]
         if any(map(is_alive, tasks)) or stopping:
             return
         last = next(
-            (task for task in reversed(tasks) if task.get("JobIteration", {"Index": 0}) == _read_iteration(service)),
+            (
+                task
+                for task in reversed(tasks)
+                if task.get("JobIteration", {"Index": 0}) == _read_iteration(service)
+            ),
             None,
         )
         if last is None or last["Status"]["State"] not in (*_FAILED, "complete"):
@@ -159,9 +224,16 @@ class Orchestrator:
 
     def _restarts(self, service: Service, last: Task, tasks: list[Task]) -> bool:
         policy = service["Spec"]["TaskTemplate"].get("RestartPolicy") or {}
-        condition, most = policy.get("Condition", "any"), policy.get("MaxAttempts") or 0
-        attempts = [task for task in tasks if task["Spec"] == last["Spec"] and task["Status"]["State"] in _ENDED]
-        done = last["Status"]["State"] == "complete" and (condition == "on-failure" or is_job(service))
+        condition = policy.get("Condition", "any")
+        most = policy.get("MaxAttempts") or 0
+        attempts = [
+            task
+            for task in tasks
+            if task["Spec"] == last["Spec"] and task["Status"]["State"] in _ENDED
+        ]
+        done = last["Status"]["State"] == "complete" and (
+            condition == "on-failure" or is_job(service)
+        )
         if condition == "none" or done or (most and len(attempts) > most):
             return False
         return _now() - self._ended.get(last["ID"], 0) >= _read_seconds(policy, "Delay")
@@ -188,58 +260,119 @@ class Orchestrator:
         return self._objects.tasks[task_id]
 
     def _assign(self, task: Task) -> None:
-        """Assign a task to the node with the fewest tasks of its service; that of a global service has a node."""
-        loads = [other["NodeID"] for other in self._objects.tasks.values() if _is_sibling(task, other)]
-        nodes = [node for node in self._list_takers(task["Spec"]) if task["NodeID"] in ("", node["ID"])]
+        """Assign a task to the node with the fewest tasks of its service; that of a
+        global service has a node.
+        """
+        loads = [
+            other["NodeID"]
+            for other in self._objects.tasks.values()
+            if _is_sibling(task, other)
+        ]
+        nodes = [
+            node
+            for node in self._list_takers(task["Spec"])
+            if task["NodeID"] in ("", node["ID"])
+        ]
         takers = sorted(
-            (node for node in nodes if self._has_free_ports(task, node["ID"])), key=lambda node: loads.count(node["ID"])
+            (node for node in nodes if self._has_free_ports(task, node["ID"])),
+            key=lambda node: loads.count(node["ID"]),
         )
         if takers:
-            task["NodeID"], task["Status"] = takers[0]["ID"], {"State": "preparing"}
+            task["NodeID"] = takers[0]["ID"]
+            task["Status"] = {"State": "preparing"}
             return
         excluded = 0 if task["NodeID"] else len(self._objects.swarm.nodes) - len(nodes)
-        reasons = [("scheduling constraints not satisfied", excluded), ("host-mode port already in use", len(nodes))]
-        error = "; ".join(f"{reason} on {count} node{'s' * (count > 1)}" for reason, count in reasons if count)
-        task["Status"] = {"State": "pending", "Err": error if task["NodeID"] else f"no suitable node ({error})"}
+        reasons = [
+            ("scheduling constraints not satisfied", excluded),
+            ("host-mode port already in use", len(nodes)),
+        ]
+        error = "; ".join(
+            f"{reason} on {count} node{'s' * (count > 1)}"
+            for reason, count in reasons
+            if count
+        )
+        task["Status"] = {
+            "State": "pending",
+            "Err": error if task["NodeID"] else f"no suitable node ({error})",
+        }
 
     def _has_free_ports(self, task: Task, node_id: str) -> bool:
         """True if no other task publishes the same port on the node itself."""
         others = [
             other
             for other in self._objects.tasks.values()
-            if other is not task and other["NodeID"] == node_id and other["Status"]["State"] not in _ENDED
+            if other is not task
+            and other["NodeID"] == node_id
+            and other["Status"]["State"] not in _ENDED
         ]
-        taken = [port for other in others for port in _list_host_ports(self._endpoints.get(other["ID"]))]
+        taken = [
+            port
+            for other in others
+            for port in _list_host_ports(self._endpoints.get(other["ID"]))
+        ]
         return not set(taken) & set(_list_host_ports(self._endpoints.get(task["ID"])))
 
     def _update(self, service: Service) -> None:
         """Replace outdated tasks, as many at once as the service allows."""
-        config, status = service["Spec"].get("UpdateConfig") or {}, service.get("UpdateStatus") or {}
-        tasks = [task for task in self._list_tasks(service) if not self._is_frozen(task)]
-        outdated = [task for task in tasks if is_alive(task) and self._is_outdated(service, task)]
+        config = service["Spec"].get("UpdateConfig") or {}
+        status = service.get("UpdateStatus") or {}
+        tasks = [
+            task for task in self._list_tasks(service) if not self._is_frozen(task)
+        ]
+        outdated = [
+            task
+            for task in tasks
+            if is_alive(task) and self._is_outdated(service, task)
+        ]
         current = [task for task in tasks if not self._is_outdated(service, task)]
-        if status.get("State") == "paused" or (not outdated and status.get("State") != "updating"):
+        if status.get("State") == "paused" or (
+            not outdated and status.get("State") != "updating"
+        ):
             return
         if not status:
             self._updated[service["ID"]] = _now()
             self._older[service["ID"]] = {task["ID"] for task in tasks}
         service["UpdateStatus"] = {"State": "updating", "Message": "update in progress"}
         older = self._older.get(service["ID"], ())
-        failed = [task for task in current if task["Status"]["State"] in _FAILED and task["ID"] not in older]
+        failed = [
+            task
+            for task in current
+            if task["Status"]["State"] in _FAILED and task["ID"] not in older
+        ]
         if failed and config.get("FailureAction", "pause") == "pause":
             reason = f"update paused due to failure or early termination of task {failed[0]['ID']}"
             service["UpdateStatus"] = {"State": "paused", "Message": reason}
             return
-        busy = [task for task in current if is_alive(task) and task["Status"]["State"] != "running"]
-        busy += [task for task in tasks if _is_stopping(task) and self._objects.swarm.machine_of(task["NodeID"])]
+        busy = [
+            task
+            for task in current
+            if is_alive(task) and task["Status"]["State"] != "running"
+        ]
+        busy += [
+            task
+            for task in tasks
+            if _is_stopping(task) and self._objects.swarm.machine_of(task["NodeID"])
+        ]
         if busy or outdated:
             self._updated[service["ID"]] = _now()
-            self._replace(service, outdated, current, (config.get("Parallelism", 1) or len(tasks)) - len(busy))
+            self._replace(
+                service,
+                outdated,
+                current,
+                (config.get("Parallelism", 1) or len(tasks)) - len(busy),
+            )
         elif _now() - self._updated[service["ID"]] >= _read_seconds(config, "Monitor"):
-            service["UpdateStatus"] = {"State": "completed", "Message": "update completed"}
+            service["UpdateStatus"] = {
+                "State": "completed",
+                "Message": "update completed",
+            }
 
-    def _replace(self, service: Service, outdated: list[Task], current: list[Task], count: int) -> None:
-        start_first = (service["Spec"].get("UpdateConfig") or {}).get("Order") == "start-first"
+    def _replace(
+        self, service: Service, outdated: list[Task], current: list[Task], count: int
+    ) -> None:
+        start_first = (service["Spec"].get("UpdateConfig") or {}).get(
+            "Order"
+        ) == "start-first"
         successors = {get_slot(task): task for task in current if is_alive(task)}
         for task in outdated:
             successor = successors.get(get_slot(task))
@@ -255,12 +388,20 @@ class Orchestrator:
 
     def _is_outdated(self, service: Service, task: Task) -> bool:
         """True if swarmkit replaces the task (orchestrator/task.go: IsTaskDirty)."""
-        wanted, actual = service["Spec"]["TaskTemplate"], task["Spec"]
-        same_template = all(wanted.get(key) == actual.get(key) for key in _read_fields(wanted) | _read_fields(actual))
+        wanted = service["Spec"]["TaskTemplate"]
+        actual = task["Spec"]
+        same_template = all(
+            wanted.get(key) == actual.get(key)
+            for key in _read_fields(wanted) | _read_fields(actual)
+        )
         if _read_placement(wanted) == _read_placement(actual):
-            same_endpoint = self._endpoints.get(task["ID"]) == service["Spec"].get("EndpointSpec")
+            same_endpoint = self._endpoints.get(task["ID"]) == service["Spec"].get(
+                "EndpointSpec"
+            )
             return not (same_template and same_endpoint)
-        same_account = self._accounts.get(task["ID"]) == self._objects.accounts.get(service["ID"])
+        same_account = self._accounts.get(task["ID"]) == self._objects.accounts.get(
+            service["ID"]
+        )
         return not (same_template and same_account and self._suits(service, task))
 
 
@@ -271,7 +412,11 @@ def get_slot(task: Task) -> Any:
 
 def get_template(service: Service) -> dict[str, Any]:
     """Return the template as a task reports it: without the runtime, which only services report."""
-    return {key: copy.deepcopy(value) for key, value in service["Spec"]["TaskTemplate"].items() if key != "Runtime"}
+    return {
+        key: copy.deepcopy(value)
+        for key, value in service["Spec"]["TaskTemplate"].items()
+        if key != "Runtime"
+    }
 
 
 def is_job(service: Service) -> bool:
@@ -281,7 +426,10 @@ def is_job(service: Service) -> bool:
 
 def is_alive(task: Task) -> bool:
     """True if a task runs or will run."""
-    return task["Status"]["State"] not in _ENDED and task["DesiredState"] not in ("shutdown", "remove")
+    return task["Status"]["State"] not in _ENDED and task["DesiredState"] not in (
+        "shutdown",
+        "remove",
+    )
 
 
 def fits(template: Mapping[str, Any], node: Mapping[str, Any]) -> bool:
@@ -292,7 +440,9 @@ def fits(template: Mapping[str, Any], node: Mapping[str, Any]) -> bool:
 
 def _list_host_ports(endpoint: Mapping[str, Any] | None) -> list[int]:
     ports = (endpoint or {}).get("Ports") or []
-    return [port["PublishedPort"] for port in ports if port.get("PublishMode") == "host"]
+    return [
+        port["PublishedPort"] for port in ports if port.get("PublishMode") == "host"
+    ]
 
 
 def _read_fields(template: Mapping[str, Any]) -> set[str]:
@@ -301,17 +451,31 @@ def _read_fields(template: Mapping[str, Any]) -> set[str]:
 
 
 def _read_placement(template: Mapping[str, Any]) -> dict[str, Any] | None:
-    """Return the placement without empty lists. To swarm, none at all is something else than an empty one."""
+    """Return the placement without empty lists.
+
+    To swarm, none at all is something else than an empty one.
+    """
     placement = template.get("Placement")
-    return None if placement is None else {key: value for key, value in placement.items() if value}
+    return (
+        None
+        if placement is None
+        else {key: value for key, value in placement.items() if value}
+    )
 
 
 def _is_stopping(task: Task) -> bool:
-    return task["Status"]["State"] not in _ENDED and task["DesiredState"] in ("shutdown", "remove")
+    return task["Status"]["State"] not in _ENDED and task["DesiredState"] in (
+        "shutdown",
+        "remove",
+    )
 
 
 def _is_sibling(task: Task, other: Task) -> bool:
-    return other is not task and other["ServiceID"] == task["ServiceID"] and is_alive(other)
+    return (
+        other is not task
+        and other["ServiceID"] == task["ServiceID"]
+        and is_alive(other)
+    )
 
 
 def _stop(task: Task) -> None:
@@ -333,10 +497,15 @@ def _now() -> float:
 
 def _start(task: Task, fault: str) -> dict[str, Any]:
     container = task["Spec"]["ContainerSpec"]
-    image, command = container["Image"], (container.get("Command") or [""])[-1]
+    image = container["Image"]
+    command = (container.get("Command") or [""])[-1]
     if "missing" in image:
         return {"State": "rejected", "Err": f"No such image: {image}"}
-    code = 1 if "broken" in image or fault == "broken" else int(command.removeprefix("exit ") or 0)
+    code = (
+        1
+        if "broken" in image or fault == "broken"
+        else int(command.removeprefix("exit ") or 0)
+    )
     if code:
         return {"State": "failed", "Err": f"task: non-zero exit ({code})"}
     ends = command.startswith("exit") or task["DesiredState"] == "complete"

@@ -43,7 +43,11 @@ class _EngineHandler(http.server.BaseHTTPRequestHandler):
             return self._send(200, "")
         if self.path.startswith("/cut"):
             return self._cut_off()
-        answer = {"path": self.path, "body": body, "auth": self.headers.get("X-Registry-Auth", "")}
+        answer = {
+            "path": self.path,
+            "body": body,
+            "auth": self.headers.get("X-Registry-Auth", ""),
+        }
         return self._send(200, json.dumps(answer))
 
     do_GET = do_POST = do_DELETE = _answer
@@ -91,7 +95,11 @@ def _make(type_: kit.ResourceType, inputs: dict[str, Any]) -> dict[str, Any]:
 
 def write_keys(folder: pathlib.Path, principal: str) -> dict[str, Any]:
     authority = _make(keys.SshAuthority(), {"comment": "test"})
-    inputs = {"name": principal, "principals": [principal], "caPrivateKey": authority["caPrivateKey"]}
+    inputs = {
+        "name": principal,
+        "principals": [principal],
+        "caPrivateKey": authority["caPrivateKey"],
+    }
     identity = _make(keys.HostIdentity(), inputs)
     (folder / "host").write_text(identity["privateKey"])
     (folder / "host").chmod(0o600)
@@ -106,7 +114,9 @@ def find_port() -> int:
         return int(probe.getsockname()[1])
 
 
-def _configure(folder: pathlib.Path, port: int, settings: str, *, certified: bool) -> pathlib.Path:
+def _configure(
+    folder: pathlib.Path, port: int, settings: str, *, certified: bool
+) -> pathlib.Path:
     lines = [
         f"Port {port}",
         "ListenAddress 127.0.0.1",
@@ -129,21 +139,33 @@ def _configure(folder: pathlib.Path, port: int, settings: str, *, certified: boo
 
 def find_sshd() -> str:
     """Return the server that the set-up provides."""
-    return subprocess.run([_SETUP], stdout=subprocess.PIPE, text=True, check=True).stdout.strip()
+    return subprocess.run(
+        [_SETUP], stdout=subprocess.PIPE, text=True, check=True
+    ).stdout.strip()
 
 
 def find_client(name: str) -> str:
-    """Return a program of OpenSSH, such as `ssh`: the machine's own, or else the one that came with the server."""
-    return shutil.which(name) or str(pathlib.Path(find_sshd()).parent / "usr/bin" / name)
+    """Return a program of OpenSSH, such as `ssh`: the machine's own, or else the one
+    that came with the server.
+    """
+    return shutil.which(name) or str(
+        pathlib.Path(find_sshd()).parent / "usr/bin" / name
+    )
 
 
 @contextlib.contextmanager
 def serve(
-    folder: pathlib.Path, settings: str = "", *, principal: str = HOST, certified: bool = True
+    folder: pathlib.Path,
+    settings: str = "",
+    *,
+    principal: str = HOST,
+    certified: bool = True,
 ) -> Iterator[Server]:
     """Run an sshd with more settings after its own."""
-    authority, port = write_keys(folder, principal), find_port()
-    config, log = _configure(folder, port, settings, certified=certified), folder / "log"
+    authority = write_keys(folder, principal)
+    port = find_port()
+    config = _configure(folder, port, settings, certified=certified)
+    log = folder / "log"
     if getpass.getuser() == "root":
         pathlib.Path("/run/sshd").mkdir(exist_ok=True)
     process = subprocess.Popen([find_sshd(), "-D", "-f", str(config), "-E", str(log)])
@@ -151,7 +173,8 @@ def serve(
     threading.Thread(target=engine.serve_forever, daemon=True).start()
     try:
         _await_listening(log, process)
-        public, private = authority["caPublicKey"], authority["operatorPrivateKey"]
+        public = authority["caPublicKey"]
+        private = authority["operatorPrivateKey"]
         yield Server(port, public, private, str(folder / "docker.sock"), log)
     finally:
         engine.shutdown()
@@ -188,7 +211,11 @@ def run(
     access: ssh.SshAccess[str] | None = None,
 ) -> Any:
     async def main() -> Any:
-        hosts = ssh_hosts.SshHosts(access or make_access(server), port=server.port, docker_socket=server.docker_socket)
+        hosts = ssh_hosts.SshHosts(
+            access or make_access(server),
+            port=server.port,
+            docker_socket=server.docker_socket,
+        )
         try:
             return await use(hosts)
         finally:

@@ -1,4 +1,5 @@
-"""Runs the swarm provider on machines in memory, with the operations that Pulumi calls: check, create, diff and so on.
+"""Runs the swarm provider on machines in memory, with the operations that Pulumi calls:
+check, create, diff and so on.
 
 Each call is a separate run with a new cluster object, as if it came from a new process.
 """
@@ -9,7 +10,11 @@ from typing import Any, TypeVar
 
 from azure_swarm.providers import kit
 from azure_swarm.providers.swarm import plugin
-from azure_swarm.providers.swarm.transport.swarm_client import ResolveImage, SwarmClient, SwarmClientSource
+from azure_swarm.providers.swarm.transport.swarm_client import (
+    ResolveImage,
+    SwarmClient,
+    SwarmClientSource,
+)
 from tests.doubles import memory_swarm, virtual_time
 
 _T = TypeVar("_T")
@@ -26,12 +31,19 @@ class Resource:
     @property
     def inputs(self) -> dict[str, Any]:
         """The inputs within the state."""
-        return {key: value for key, value in self.state.items() if key in make_type(self.kind).inputs}
+        return {
+            key: value
+            for key, value in self.state.items()
+            if key in make_type(self.kind).inputs
+        }
 
 
 def make_types(source: SwarmClientSource | None = None) -> dict[str, kit.ResourceType]:
     """Return the resource types of one provider by their short names."""
-    return {type_.token.rpartition(":")[2]: type_ for type_ in plugin.make_plugin(source).types}
+    return {
+        type_.token.rpartition(":")[2]: type_
+        for type_ in plugin.make_plugin(source).types
+    }
 
 
 def make_type(kind: str, source: SwarmClientSource | None = None) -> kit.ResourceType:
@@ -58,27 +70,46 @@ class SwarmProvider:
 
     def context(self, timeout: float = 0) -> kit.Context:
         """Return the context of an operation."""
-        return kit.Context("it", "urn:it", timeout, self.progress.append, self.warnings.append, self.infos.append)
+        return kit.Context(
+            "it",
+            "urn:it",
+            timeout,
+            self.progress.append,
+            self.warnings.append,
+            self.infos.append,
+        )
 
     def _make_client(self) -> SwarmClient:
         return SwarmClient(
-            self.machines, self.managers, resolve_image=self.resolve_image, allow_data_loss=self.allow_data_loss
+            self.machines,
+            self.managers,
+            resolve_image=self.resolve_image,
+            allow_data_loss=self.allow_data_loss,
         )
 
     def run(
-        self, kind: str, operation: Callable[[kit.ResourceType], Awaitable[_T]], book: list[str] | None = None
+        self,
+        kind: str,
+        operation: Callable[[kit.ResourceType], Awaitable[_T]],
+        book: list[str] | None = None,
     ) -> _T:
-        """Run an operation; `book` has the managers that the cluster remembers from a diff of the swarm."""
+        """Run an operation; `book` has the managers that the cluster remembers from a
+        diff of the swarm.
+        """
 
         async def main() -> _T:
-            source, client = SwarmClientSource(), self._make_client()
+            source = SwarmClientSource()
+            client = self._make_client()
             client.remember(book or [])
             source.set(client)
             return await operation(make_type(kind, source))
 
         return virtual_time.run(main())
 
-    def run_all(self, operations: Sequence[tuple[str, Callable[[kit.ResourceType], Awaitable[Any]]]]) -> list[Any]:
+    def run_all(
+        self,
+        operations: Sequence[tuple[str, Callable[[kit.ResourceType], Awaitable[Any]]]],
+    ) -> list[Any]:
         """Run operations one after another in one run."""
 
         async def main() -> list[Any]:
@@ -90,40 +121,67 @@ class SwarmProvider:
         return virtual_time.run(main())
 
     def create(
-        self, kind: str, inputs: dict[str, Any], *, timeout: float = 0, book: list[str] | None = None
+        self,
+        kind: str,
+        inputs: dict[str, Any],
+        *,
+        timeout: float = 0,
+        book: list[str] | None = None,
     ) -> Resource:
         """Check and create."""
         checked = make_type(kind).check(inputs, {})
         assert checked.failures == ()
-        created = self.run(kind, lambda type_: type_.create(self.context(timeout), checked.inputs), book)
+        created = self.run(
+            kind,
+            lambda type_: type_.create(self.context(timeout), checked.inputs),
+            book,
+        )
         return Resource(kind, created.id, checked.inputs | created.outputs)
 
     def foresee(self, kind: str, inputs: dict[str, Any]) -> dict[str, Any]:
         """Check, and preview a create with a cluster."""
         checked = make_type(kind).check(inputs, {})
-        return self.run(kind, lambda type_: type_.preview_create(self.context(), checked.inputs))
+        return self.run(
+            kind, lambda type_: type_.preview_create(self.context(), checked.inputs)
+        )
 
     def preview_update(self, resource: Resource, **changes: Any) -> dict[str, Any]:
         """Check, and preview an update with a cluster."""
         inputs = make_type(resource.kind).check(resource.inputs | changes, {}).inputs
-        return self.run(resource.kind, lambda type_: type_.preview_update(self.context(), resource.state, inputs))
+        return self.run(
+            resource.kind,
+            lambda type_: type_.preview_update(self.context(), resource.state, inputs),
+        )
 
     def update(self, resource: Resource, **changes: Any) -> Resource:
         """Check and update."""
         inputs = make_type(resource.kind).check(resource.inputs | changes, {}).inputs
         outputs = self.run(
-            resource.kind, lambda type_: type_.update(self.context(), resource.id, resource.state, inputs)
+            resource.kind,
+            lambda type_: type_.update(
+                self.context(), resource.id, resource.state, inputs
+            ),
         )
         return Resource(resource.kind, resource.id, inputs | outputs)
 
     def read(self, resource: Resource) -> Resource | None:
         """Refresh."""
-        observed = self.run(resource.kind, lambda type_: type_.read(self.context(), resource.id, resource.state))
-        return None if observed is None else Resource(resource.kind, observed.id, observed.inputs | observed.state)
+        observed = self.run(
+            resource.kind,
+            lambda type_: type_.read(self.context(), resource.id, resource.state),
+        )
+        return (
+            None
+            if observed is None
+            else Resource(resource.kind, observed.id, observed.inputs | observed.state)
+        )
 
     def delete(self, resource: Resource) -> None:
         """Delete."""
-        self.run(resource.kind, lambda type_: type_.delete(self.context(), resource.id, resource.state))
+        self.run(
+            resource.kind,
+            lambda type_: type_.delete(self.context(), resource.id, resource.state),
+        )
 
     def diff(self, resource: Resource, **changes: Any) -> dict[str, kit.Change]:
         """Compare the state with changed inputs."""
@@ -133,7 +191,10 @@ class SwarmProvider:
         """Compare the state with the swarm, as every `up` does."""
         inputs = resource.inputs | changes
         return self.run(
-            resource.kind, lambda type_: type_.find_drift(self.context(), resource.id, resource.state, inputs)
+            resource.kind,
+            lambda type_: type_.find_drift(
+                self.context(), resource.id, resource.state, inputs
+            ),
         )
 
     def make_swarm(self, **settings: Any) -> Resource:
@@ -161,7 +222,9 @@ class SwarmProvider:
         )
 
 
-def diff(kind: str, state: dict[str, Any], inputs: dict[str, Any]) -> dict[str, kit.Change]:
+def diff(
+    kind: str, state: dict[str, Any], inputs: dict[str, Any]
+) -> dict[str, kit.Change]:
     """Compare a state with inputs, without a cluster."""
     type_ = make_type(kind)
     return type_.diff(state, type_.check(inputs, {}).inputs)
@@ -169,7 +232,10 @@ def diff(kind: str, state: dict[str, Any], inputs: dict[str, Any]) -> dict[str, 
 
 def failures(kind: str, inputs: dict[str, Any]) -> dict[str, str]:
     """Return the failures of a check by path."""
-    return {failure.path: failure.reason for failure in make_type(kind).check(inputs, {}).failures}
+    return {
+        failure.path: failure.reason
+        for failure in make_type(kind).check(inputs, {}).failures
+    }
 
 
 def predict_create(kind: str, inputs: dict[str, Any]) -> dict[str, Any]:

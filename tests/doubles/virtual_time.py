@@ -10,7 +10,10 @@ _T = TypeVar("_T")
 
 
 class _Selector(selectors.DefaultSelector):
-    """Advances the clock instead of waiting, unless a file descriptor is ready. All loops share the clock."""
+    """Advances the clock instead of waiting, unless a file descriptor is ready.
+
+    All loops share the clock.
+    """
 
     now = 1_000_000.0
 
@@ -35,8 +38,12 @@ class _Loop(asyncio.SelectorEventLoop):
 
 
 def format_time(ahead: float = 0) -> str:
-    """Return the running loop's time as an engine writes it whose clock is `ahead` by some seconds."""
-    now = datetime.datetime(2026, 1, 1) + datetime.timedelta(seconds=asyncio.get_running_loop().time() + ahead)
+    """Return the running loop's time as an engine writes it whose clock is `ahead` by
+    some seconds.
+    """
+    now = datetime.datetime(2026, 1, 1) + datetime.timedelta(
+        seconds=asyncio.get_running_loop().time() + ahead
+    )
     return f"{now.isoformat(timespec='microseconds')}000Z"
 
 

@@ -2,7 +2,6 @@
 
 import os
 import pathlib
-from collections.abc import Iterator
 
 import pytest
 
@@ -10,7 +9,7 @@ from tests.e2e import environment
 
 
 @pytest.fixture(scope="module")
-def dev(tmp_path_factory: pytest.TempPathFactory) -> Iterator[environment.Environment]:
+def dev(tmp_path_factory):
     """One manager and two workers, separate from the developer's own sandbox."""
     folder = pathlib.Path(tmp_path_factory.mktemp("dev"))
     with environment.create(folder, f"azsw-e2e-{os.getpid()}", {}) as env:

@@ -1,4 +1,6 @@
-"""An environment, as a rule in its own sandbox: a copy of the checkout that tests may edit, and users' commands."""
+"""An environment, as a rule in its own sandbox: a copy of the checkout that tests may
+edit, and users' commands.
+"""
 
 import contextlib
 import dataclasses
@@ -44,7 +46,14 @@ class Environment:
     def make(self, *arguments: str, check: bool = True) -> str:
         """Run `make …` and return its output."""
         return self._run(
-            ["make", "--no-print-directory", *arguments, f"STACK={self.stack}", f"CLOUD={self.cloud}"], check
+            [
+                "make",
+                "--no-print-directory",
+                *arguments,
+                f"STACK={self.stack}",
+                f"CLOUD={self.cloud}",
+            ],
+            check,
         )
 
     def pulumi(self, *arguments: str, check: bool = True) -> str:
@@ -64,19 +73,45 @@ class Environment:
         return self.pulumi("up", "--yes", "--skip-preview", *arguments, check=check)
 
     def shell(self, command: str) -> str:
-        """Run a command line as in a shell of the sandbox, and return its output. Nobody answers questions."""
-        variables = [f"STACK={self.stack}", "PULUMI_SKIP_CONFIRMATIONS=true", "GIT_EDITOR=true"]
-        return self._run(["env", *variables, "sandbox/run", "bash", "-eo", "pipefail", "-c", command], check=True)
+        """Run a command line as in a shell of the sandbox, and return its output.
+
+        Nobody answers questions.
+        """
+        variables = [
+            f"STACK={self.stack}",
+            "PULUMI_SKIP_CONFIRMATIONS=true",
+            "GIT_EDITOR=true",
+        ]
+        return self._run(
+            [
+                "env",
+                *variables,
+                "sandbox/run",
+                "bash",
+                "-eo",
+                "pipefail",
+                "-c",
+                command,
+            ],
+            check=True,
+        )
 
     def _execute(self, command: list[str]) -> subprocess.CompletedProcess[str]:
         return subprocess.run(
-            command, cwd=self.folder, env=self.variables, capture_output=True, text=True, timeout=self._seconds
+            command,
+            cwd=self.folder,
+            env=self.variables,
+            capture_output=True,
+            text=True,
+            timeout=self._seconds,
         )
 
     def _run(self, command: list[str], check: bool) -> str:
         done = self._execute(command)
         output = done.stdout + done.stderr
-        assert done.returncode == 0 or not check, f"{' '.join(command)} ended with {done.returncode}:\n{output}"
+        assert done.returncode == 0 or not check, (
+            f"{' '.join(command)} ended with {done.returncode}:\n{output}"
+        )
         return output
 
     def read(self, *arguments: str) -> Any:
@@ -93,19 +128,32 @@ class Environment:
 
     def read_token(self, name: str) -> str:
         """Return the value of a random token from the state."""
-        resources = self.read("stack", "export", "--show-secrets")["deployment"]["resources"]
-        (value,) = (found["outputs"]["value"] for found in resources if found["urn"].endswith(f"::{name}"))
+        resources = self.read("stack", "export", "--show-secrets")["deployment"][
+            "resources"
+        ]
+        (value,) = (
+            found["outputs"]["value"]
+            for found in resources
+            if found["urn"].endswith(f"::{name}")
+        )
         return str(json.loads(value["plaintext"]))
 
     @property
     def address(self) -> str:
         """Return the host name in the first published URL."""
-        return str(urllib.parse.urlparse(next(iter(self.outputs["ingress"].values()))).hostname)
+        return str(
+            urllib.parse.urlparse(next(iter(self.outputs["ingress"].values()))).hostname
+        )
 
     def configure(self, **settings: object) -> None:
         """Change the stack's settings as users do."""
         for key, value in settings.items():
-            self.pulumi("config", "set", key, value if isinstance(value, str) else json.dumps(value))
+            self.pulumi(
+                "config",
+                "set",
+                key,
+                value if isinstance(value, str) else json.dumps(value),
+            )
 
     def clear(self, key: str) -> None:
         """Remove a setting if it exists."""
@@ -115,9 +163,13 @@ class Environment:
         """Run a preview, and return the operation and the changed paths by resource name."""
         steps = self.read("preview", "--json", "--diff")["steps"]
         return {
-            step["urn"].rpartition("::")[2]: {"op": step["op"], "paths": sorted(step.get("detailedDiff") or {})}
+            step["urn"].rpartition("::")[2]: {
+                "op": step["op"],
+                "paths": sorted(step.get("detailedDiff") or {}),
+            }
             for step in steps
-            if step["op"] != "same" and "azure-swarm:components" not in _own_type(step["urn"])
+            if step["op"] != "same"
+            and "azure-swarm:components" not in _own_type(step["urn"])
         }
 
     def containers(self) -> list[str]:
@@ -125,19 +177,32 @@ class Environment:
         return self._list("ps", "--all", "--format", "{{.Names}}")
 
     def _list(self, *arguments: str) -> list[str]:
-        return docker(*arguments, "--filter", f"label={home.LABEL}={self.prefix}").split()
+        return docker(
+            *arguments, "--filter", f"label={home.LABEL}={self.prefix}"
+        ).split()
 
     def leftovers(self) -> list[str]:
         """List everything in Docker that has this sandbox's label."""
         networks = self._list("network", "ls", "--format", "{{.Name}}")
-        return [*self.containers(), *networks, *self._list("volume", "ls", "--format", "{{.Name}}")]
+        return [
+            *self.containers(),
+            *networks,
+            *self._list("volume", "ls", "--format", "{{.Name}}"),
+        ]
 
     def find(self, host: str) -> str:
         """Return the container of the host with this logical name."""
-        return next(name for name in self.containers() if name.startswith(f"{self.prefix}-{host}-"))
+        return next(
+            name
+            for name in self.containers()
+            if name.startswith(f"{self.prefix}-{host}-")
+        )
 
     def swarm(self, *arguments: str) -> list[dict[str, Any]]:
-        """Run a docker command on the first manager that answers, and return its rows. New and leaving ones may not."""
+        """Run a docker command on the first manager that answers, and return its rows.
+
+        New and leaving ones may not.
+        """
         *others, last = [name for name in self.containers() if "-manager-" in name]
         for name in others:
             with contextlib.suppress(CommandFailed):
@@ -146,24 +211,44 @@ class Environment:
 
     def swarm_id(self) -> str:
         """Return the swarm's id."""
-        return docker("exec", self.find("manager-0"), "docker", "info", "--format", "{{.Swarm.Cluster.ID}}").strip()
+        return docker(
+            "exec",
+            self.find("manager-0"),
+            "docker",
+            "info",
+            "--format",
+            "{{.Swarm.Cluster.ID}}",
+        ).strip()
 
     def swarm_do(self, *arguments: str) -> None:
         """Run a docker command on the first manager, as someone might do by hand."""
         docker("exec", self.find("manager-0"), "docker", *arguments)
 
     def expire_certificates(self) -> None:
-        """Let the certificates of all nodes expire, as after a sleep of months. Engines notice when they restart."""
-        nodes = sorted(name for name in self.containers() if "-manager-" in name or "-worker-" in name)
+        """Let the certificates of all nodes expire, as after a sleep of months.
+
+        Engines notice when they restart.
+        """
+        nodes = sorted(
+            name
+            for name in self.containers()
+            if "-manager-" in name or "-worker-" in name
+        )
         certificates.expire(nodes, functools.partial(docker, "exec"))
 
     def tasks(self, service: str) -> list[dict[str, Any]]:
         """List the running tasks of a service."""
-        return self.swarm("service", "ps", service, "--no-trunc", "--filter", "desired-state=running")
+        return self.swarm(
+            "service", "ps", service, "--no-trunc", "--filter", "desired-state=running"
+        )
 
     def count_orders(self, method: str = "GET", path: str = "shop/customer") -> int:
-        """Send a request to the shop's API, and return how many orders the store has in its volume."""
-        request = urllib.request.Request(f"http://{self.address}/api/{path}", method=method)
+        """Send a request to the shop's API, and return how many orders the store has in
+        its volume.
+        """
+        request = urllib.request.Request(
+            f"http://{self.address}/api/{path}", method=method
+        )
         with urllib.request.urlopen(request, timeout=40) as answer:
             return int(json.load(answer)["orders"])
 
@@ -174,7 +259,10 @@ class Environment:
             yield running.tally
 
     def kill_up(self, seconds: float) -> bool:
-        """Start `make up` and kill it with all its processes after some seconds. False if it ended before that."""
+        """Start `make up` and kill it with all its processes after some seconds.
+
+        False if it ended before that.
+        """
         with self.running_up() as run:
             run.wait_at_most(seconds)
             return run.process.returncode is None
@@ -198,7 +286,11 @@ class Environment:
             with contextlib.suppress(ProcessLookupError):
                 os.killpg(process.pid, signal.SIGKILL)
             process.wait()
-            waiting.wait_for(lambda: not _list_running(process.pid), 60, "the killed processes are gone")
+            waiting.wait_for(
+                lambda: not _list_running(process.pid),
+                60,
+                "the killed processes are gone",
+            )
 
     def edit(self, file: str, change: Callable[[str], str]) -> None:
         """Edit a file in the copy of the checkout."""
@@ -218,7 +310,9 @@ class Run:
 
     def wait_for_output(self, text: str, seconds: float = 120) -> None:
         """Wait until the output contains a text."""
-        waiting.wait_for(lambda: text in self.log.read_text(), seconds, f"the up prints {text!r}")
+        waiting.wait_for(
+            lambda: text in self.log.read_text(), seconds, f"the up prints {text!r}"
+        )
 
     def wait_at_most(self, seconds: float) -> None:
         """Wait until it ends, or for this time."""
@@ -256,12 +350,17 @@ CommandFailed = subprocess.CalledProcessError
 
 def docker(*arguments: str) -> str:
     """Run docker on this machine. Raises `CommandFailed`."""
-    return subprocess.run(["docker", *arguments], capture_output=True, text=True, check=True).stdout
+    return subprocess.run(
+        ["docker", *arguments], capture_output=True, text=True, check=True
+    ).stdout
 
 
 @contextlib.contextmanager
 def create(
-    folder: pathlib.Path, prefix: str, settings: Mapping[str, object], stack: str = "dev"
+    folder: pathlib.Path,
+    prefix: str,
+    settings: Mapping[str, object],
+    stack: str = "dev",
 ) -> Iterator[Environment]:
     """Yield an environment in a copy of the checkout, and remove everything at the end."""
     environment = Environment(copy_checkout(folder), folder / "sandbox", prefix, stack)
@@ -285,10 +384,15 @@ def copy_checkout(folder: pathlib.Path) -> pathlib.Path:
 def check_health_seldom(examples: pathlib.Path) -> None:
     """Let the shop's tasks be checked twice a minute once they are healthy.
 
-    Each check starts runc. At the example's pace, three idle environments take half of a machine with two cores.
+    Each check starts runc. At the example's pace, three idle environments take half of
+    a machine with two cores.
     """
     file = examples / "shop/compose.yaml"
-    text, count = re.subn(r"\n( +)interval: \d+s", r"\n\1interval: 30s\n\1start_interval: 1s", file.read_text())
+    text, count = re.subn(
+        r"\n( +)interval: \d+s",
+        r"\n\1interval: 30s\n\1start_interval: 1s",
+        file.read_text(),
+    )
     assert count, f"{file} has no health check"
     file.write_text(re.sub(r"start_period: \d+s", "start_period: 60s", text))
 

@@ -1,4 +1,6 @@
-"""A user who is new to this machine: not root, in the group docker, and with a copy of the checkout in the home."""
+"""A user who is new to this machine: not root, in the group docker, and with a copy of
+the checkout in the home.
+"""
 
 import contextlib
 import dataclasses
@@ -13,7 +15,9 @@ from collections.abc import Generator, Iterator, Sequence
 from sandbox import home
 from tests.e2e import environment
 
-NAME, UID, SECONDS = "plain", 47110, 600.0
+NAME = "plain"
+UID = 47110
+SECONDS = 600.0
 CHECKOUT = "azure-swarm"
 # What a new user has on Debian.
 PATH = "/usr/local/bin:/usr/bin:/bin"
@@ -28,20 +32,38 @@ class PlainUser:
     home: pathlib.Path
 
     def run(self, line: str, text: str = "", *, codes: Sequence[int] = (0,)) -> str:
-        """Run a command line with this text as its input, and return its output without messages."""
+        """Run a command line with this text as its input, and return its output without
+        messages.
+        """
         command = self._make_command(line)
-        done = subprocess.run(command, cwd=self.home, input=text, capture_output=True, text=True, timeout=SECONDS)
-        assert done.returncode in codes, f"{line} ended with {done.returncode}:\n{done.stdout}{done.stderr}"
+        done = subprocess.run(
+            command,
+            cwd=self.home,
+            input=text,
+            capture_output=True,
+            text=True,
+            timeout=SECONDS,
+        )
+        assert done.returncode in codes, (
+            f"{line} ended with {done.returncode}:\n{done.stdout}{done.stderr}"
+        )
         return done.stdout
 
     def make(self, *arguments: str, text: str = "") -> str:
         """Run make for the checkout."""
-        return self.run(shlex.join(["make", "--no-print-directory", "-C", CHECKOUT, *arguments]), text)
+        return self.run(
+            shlex.join(["make", "--no-print-directory", "-C", CHECKOUT, *arguments]),
+            text,
+        )
 
     def follow(self, line: str) -> Generator[str]:
         """Yield the lines that a command writes, and press Ctrl-C when the caller wants no more."""
         with subprocess.Popen(
-            self._make_command(line), cwd=self.home, stdout=subprocess.PIPE, text=True, start_new_session=True
+            self._make_command(line),
+            cwd=self.home,
+            stdout=subprocess.PIPE,
+            text=True,
+            start_new_session=True,
         ) as process:
             try:
                 yield from process.stdout or ()
@@ -49,25 +71,59 @@ class PlainUser:
                 os.killpg(process.pid, signal.SIGINT)
 
     def _make_command(self, line: str) -> list[str]:
-        """Return the command of another user, whom only its own mount namespace knows, so nothing stays behind.
+        """Return the command of another user, whom only its own mount namespace knows,
+        so nothing stays behind.
 
-        It may read all files, since the Python and the Pulumi of these tests may be in the home of root.
+        It may read all files, since the Python and the Pulumi of these tests may be in
+        the home of root.
         """
         mount = 'mount --bind "$0" /etc/passwd && exec "$@"'
         rights = "+dac_read_search"
-        user = [f"--reuid={UID}", f"--regid={grp.getgrnam('docker').gr_gid}", "--clear-groups"]
+        user = [
+            f"--reuid={UID}",
+            f"--regid={grp.getgrnam('docker').gr_gid}",
+            "--clear-groups",
+        ]
         user += [f"--inh-caps={rights}", f"--ambient-caps={rights}"]
-        variables = [f"HOME={self.home}", f"USER={NAME}", f"PATH={PATH}", "TERM=xterm", "SHELL=/bin/bash"]
-        words = ["unshare", "--mount", "sh", "-c", mount, str(self.home.parent / "passwd"), "setpriv", *user]
+        variables = [
+            f"HOME={self.home}",
+            f"USER={NAME}",
+            f"PATH={PATH}",
+            "TERM=xterm",
+            "SHELL=/bin/bash",
+        ]
+        words = [
+            "unshare",
+            "--mount",
+            "sh",
+            "-c",
+            mount,
+            str(self.home.parent / "passwd"),
+            "setpriv",
+            *user,
+        ]
         # Tests that run in the background ignore Ctrl-C, and so would the command.
-        return [*ROOT, *words, "env", "-i", "--default-signal=INT", *variables, "bash", "-c", line]
+        return [
+            *ROOT,
+            *words,
+            "env",
+            "-i",
+            "--default-signal=INT",
+            *variables,
+            "bash",
+            "-c",
+            line,
+        ]
 
 
 @contextlib.contextmanager
 def create(folder: pathlib.Path) -> Iterator[PlainUser]:
     """Yield a user whose home is in a folder, and remove what is left of the sandbox at the end."""
     user = PlainUser(folder / "home")
-    cache = pathlib.Path(os.environ.get("AZURE_SWARM_CACHE") or pathlib.Path.home() / ".cache/azure-swarm")
+    cache = pathlib.Path(
+        os.environ.get("AZURE_SWARM_CACHE")
+        or pathlib.Path.home() / ".cache/azure-swarm"
+    )
     copy = environment.copy_checkout(user.home).rename(user.home / CHECKOUT)
     environment.check_health_seldom(copy / "examples")
     own = user.home / ".cache/azure-swarm"
@@ -76,7 +132,10 @@ def create(folder: pathlib.Path) -> Iterator[PlainUser]:
         (own / name).symlink_to(cache / name)
     entry = f"{NAME}:x:{UID}:{grp.getgrnam('docker').gr_gid}::{user.home}:/bin/bash\n"
     (folder / "passwd").write_text(pathlib.Path("/etc/passwd").read_text() + entry)
-    subprocess.run([*ROOT, "chown", "--recursive", "--no-dereference", str(UID), user.home], check=True)
+    subprocess.run(
+        [*ROOT, "chown", "--recursive", "--no-dereference", str(UID), user.home],
+        check=True,
+    )
     try:
         yield user
     finally:

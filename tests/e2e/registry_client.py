@@ -1,4 +1,5 @@
-"""Pushes images to a registry and pulls them by digest, with nothing but Python: it also runs on a host.
+"""Pushes images to a registry and pulls them by digest, with nothing but Python: it
+also runs on a host.
 
 python3 registry_client.py push URL ACCOUNT MEGABYTES   pushes new images until stdin ends, and prints their digests
 python3 registry_client.py pull URL ACCOUNT DIGEST...   pulls images, checks every byte, and prints their size
@@ -31,10 +32,18 @@ class Registry:
 
     def __init__(self, url: str, account: str) -> None:
         self._url = f"{url}/v2/{REPOSITORY}"
-        self._headers = {"Authorization": f"Basic {base64.b64encode(account.encode()).decode()}"}
+        self._headers = {
+            "Authorization": f"Basic {base64.b64encode(account.encode()).decode()}"
+        }
 
-    def _send(self, method: str, url: str, data: bytes | None = None, kind: str = "") -> http.client.HTTPResponse:
-        headers = {**self._headers, "Accept": _IMAGE, "Content-Type": kind or "application/octet-stream"}
+    def _send(
+        self, method: str, url: str, data: bytes | None = None, kind: str = ""
+    ) -> http.client.HTTPResponse:
+        headers = {
+            **self._headers,
+            "Accept": _IMAGE,
+            "Content-Type": kind or "application/octet-stream",
+        }
         request = urllib.request.Request(url, data, headers, method=method)
         answer: http.client.HTTPResponse = urllib.request.urlopen(request, timeout=60)
         return answer
@@ -48,21 +57,37 @@ class Registry:
 
     def push(self, megabytes: int) -> str:
         """Push an image of two layers with a random file each, and return its digest."""
-        layers = [{"mediaType": _LAYER, **self.upload(_make_layer(megabytes * 500_000))} for _ in range(2)]
+        layers = [
+            {"mediaType": _LAYER, **self.upload(_make_layer(megabytes * 500_000))}
+            for _ in range(2)
+        ]
         files = {"type": "layers", "diff_ids": [layer["digest"] for layer in layers]}
-        content = json.dumps({"architecture": "amd64", "os": "linux", "rootfs": files}).encode()
+        content = json.dumps(
+            {"architecture": "amd64", "os": "linux", "rootfs": files}
+        ).encode()
         config = {"mediaType": _CONFIG, **self.upload(content)}
-        manifest = json.dumps({"schemaVersion": 2, "mediaType": _IMAGE, "config": config, "layers": layers}).encode()
+        manifest = json.dumps(
+            {
+                "schemaVersion": 2,
+                "mediaType": _IMAGE,
+                "config": config,
+                "layers": layers,
+            }
+        ).encode()
         digest = _hash(manifest)
         self._send("PUT", f"{self._url}/manifests/{digest}", manifest, _IMAGE)
         return digest
 
     def pull(self, digest: str) -> int:
         """Pull an image, and return its size. Raise an error if any byte is missing or wrong."""
-        return sum(len(self._read(f"blobs/{part}", part)) for part in self._list_parts(digest))
+        return sum(
+            len(self._read(f"blobs/{part}", part)) for part in self._list_parts(digest)
+        )
 
     def delete(self, digest: str) -> list[str]:
-        """Delete an image, and return the digests of its parts, which stay until the registry cleans up."""
+        """Delete an image, and return the digests of its parts, which stay until the
+        registry cleans up.
+        """
         parts = self._list_parts(digest)
         self._send("DELETE", f"{self._url}/manifests/{digest}")
         return parts
@@ -84,7 +109,8 @@ def _hash(content: bytes) -> str:
 
 def _make_layer(size: int) -> bytes:
     """Return the archive of a layer whose only file has random content."""
-    archive, file = io.BytesIO(), tarfile.TarInfo(f"file-{os.urandom(4).hex()}")
+    archive = io.BytesIO()
+    file = tarfile.TarInfo(f"file-{os.urandom(4).hex()}")
     file.size = size
     with tarfile.open(fileobj=archive, mode="w") as writer:
         writer.addfile(file, io.BytesIO(os.urandom(size)))
@@ -92,7 +118,10 @@ def _make_layer(size: int) -> bytes:
 
 
 def repeat(action: Callable[[], object], end: IO[str], *, shows_errors: bool) -> None:
-    """Do something until a file ends, at least once, and print each result. Nothing else ends it."""
+    """Do something until a file ends, at least once, and print each result.
+
+    Nothing else ends it.
+    """
     waiting = threading.Thread(target=end.read, daemon=True)
     waiting.start()
     ended = False

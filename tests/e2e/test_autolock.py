@@ -4,13 +4,11 @@ import json
 import os
 import pathlib
 import subprocess
-from collections.abc import Iterator
 
 import pytest
 
 from tests import waiting
 from tests.e2e import environment
-from tests.e2e.environment import Environment
 
 pytestmark = pytest.mark.long
 
@@ -18,46 +16,60 @@ MANAGERS = ("manager-0", "manager-1", "manager-2")
 
 
 @pytest.fixture(scope="module")
-def locking(tmp_path_factory: pytest.TempPathFactory) -> Iterator[Environment]:
+def locking(tmp_path_factory):
     """Three managers with autolock."""
     folder = pathlib.Path(tmp_path_factory.mktemp("locking"))
     settings = {"managers": 3, "workers": 0, "autolock": True}
     with environment.create(folder, f"azsw-lock-{os.getpid()}", settings) as env:
         # Without an application, whose tasks each reboot would move.
-        env.edit("Pulumi.dev.yaml", lambda text: f"{text}  azure-swarm:applications: []\n")
+        env.edit(
+            "Pulumi.dev.yaml", lambda text: f"{text}  azure-swarm:applications: []\n"
+        )
         env.up()
         yield env
 
 
-def restart_engines(env: Environment, *hosts: str) -> None:
+def restart_engines(env, *hosts):
     for host in hosts:
         environment.docker("exec", env.find(host), "systemctl", "restart", "docker")
-    waiting.wait_for(lambda: {read_state(env, host) for host in hosts} == {"locked"}, 60, "the managers are locked")
+    waiting.wait_for(
+        lambda: {read_state(env, host) for host in hosts} == {"locked"},
+        60,
+        "the managers are locked",
+    )
 
 
-def read_state(env: Environment, host: str) -> str:
-    return environment.docker("exec", env.find(host), "docker", "info", "-f", "{{.Swarm.LocalNodeState}}").strip()
+def read_state(env, host):
+    return environment.docker(
+        "exec", env.find(host), "docker", "info", "-f", "{{.Swarm.LocalNodeState}}"
+    ).strip()
 
 
-def read_key(env: Environment) -> str:
+def read_key(env):
     return str(env.read("stack", "output", "--json", "--show-secrets")["unlockKey"])
 
 
-def assert_doctor_knows(env: Environment, *hosts: str) -> None:
+def assert_doctor_knows(env, *hosts):
     """Check that the doctor finds these locked managers, with the same command for all."""
     output = env.make("doctor", "JSON=1", check=False)
     findings = json.JSONDecoder().raw_decode(output[output.index("{") :])[0]["findings"]
-    commands = [finding["command"] for finding in findings if finding["what"].endswith("is locked.")]
+    commands = [
+        finding["command"]
+        for finding in findings
+        if finding["what"].endswith("is locked.")
+    ]
     assert commands == ["make unlock"] * len(hosts)
 
 
-def assert_healthy(env: Environment) -> None:
-    assert [node["ManagerStatus"] for node in env.swarm("node", "ls")].count("Leader") == 1
+def assert_healthy(env):
+    assert [node["ManagerStatus"] for node in env.swarm("node", "ls")].count(
+        "Leader"
+    ) == 1
     assert {read_state(env, host) for host in MANAGERS} == {"active"}
 
 
 @pytest.mark.parametrize("hosts", [["manager-1"], MANAGERS])
-def test_an_up_unlocks_managers_and_shows_no_key(locking: Environment, hosts: list[str]) -> None:
+def test_an_up_unlocks_managers_and_shows_no_key(locking, hosts):
     restart_engines(locking, *hosts)
 
     assert "is locked: 'make unlock' unlocks it" in locking.make("status", check=False)
@@ -65,16 +77,22 @@ def test_an_up_unlocks_managers_and_shows_no_key(locking: Environment, hosts: li
     shown = locking.pulumi("preview", "--diff") + locking.make("up")
 
     key = read_key(locking)
-    files = [path for path in locking.state.rglob("*") if path.is_file() and key in path.read_text(errors="replace")]
+    files = [
+        path
+        for path in locking.state.rglob("*")
+        if path.is_file() and key in path.read_text(errors="replace")
+    ]
     assert key.startswith("SWMKEY-")
     assert (key in shown, files) == (False, [])
     assert_healthy(locking)
     locking.up("--expect-no-changes")
 
 
-def test_a_reboot_unlocks_each_manager_before_the_next(locking: Environment) -> None:
+def test_a_reboot_unlocks_each_manager_before_the_next(locking):
     for host in MANAGERS:
-        environment.docker("exec", locking.find(host), "touch", "/var/run/reboot-required")
+        environment.docker(
+            "exec", locking.find(host), "touch", "/var/run/reboot-required"
+        )
 
     output = locking.make("reboot")
 
@@ -82,33 +100,53 @@ def test_a_reboot_unlocks_each_manager_before_the_next(locking: Environment) -> 
     assert_healthy(locking)
 
 
-def test_a_new_key_is_in_the_state_at_once(locking: Environment) -> None:
+def test_a_new_key_is_in_the_state_at_once(locking):
     before = read_key(locking)
 
     locking.configure(tokenRotation="2027-01")
     locking.make("up")
 
-    live = environment.docker("exec", locking.find("manager-0"), "docker", "swarm", "unlock-key", "--quiet").strip()
+    live = environment.docker(
+        "exec", locking.find("manager-0"), "docker", "swarm", "unlock-key", "--quiet"
+    ).strip()
     assert read_key(locking) == live != before
 
 
-def test_a_key_that_only_people_know_is_asked_for_and_not_lost(locking: Environment, tmp_path: pathlib.Path) -> None:
+def test_a_key_that_only_people_know_is_asked_for_and_not_lost(locking, tmp_path):
     locking.configure(autolock=False)
     locking.make("up")
     locking.swarm_do("swarm", "update", "--autolock")
     key = tmp_path / "key"
-    key.write_text(environment.docker("exec", locking.find("manager-0"), "docker", "swarm", "unlock-key", "--quiet"))
+    key.write_text(
+        environment.docker(
+            "exec",
+            locking.find("manager-0"),
+            "docker",
+            "swarm",
+            "unlock-key",
+            "--quiet",
+        )
+    )
     restart_engines(locking, *MANAGERS)
 
     refusals = [locking.pulumi("preview", check=False), locking.up(check=False)]
     assert_doctor_knows(locking, *MANAGERS)
-    command, variables = ["make", "unlock"], locking.variables
+    command = ["make", "unlock"]
+    variables = locking.variables
     # In a new session it reads the key from its input, as there is no terminal.
     subprocess.run(
-        command, cwd=locking.folder, env=variables, stdin=key.open(), check=True, timeout=120, start_new_session=True
+        command,
+        cwd=locking.folder,
+        env=variables,
+        stdin=key.open(),
+        check=True,
+        timeout=120,
+        start_new_session=True,
     )
 
-    assert [refusal.count("is locked and its key is unknown") > 0 for refusal in refusals] == [True, True]
+    assert [
+        refusal.count("is locked and its key is unknown") > 0 for refusal in refusals
+    ] == [True, True]
     assert_healthy(locking)
     locking.make("refresh")
     locking.make("up")

@@ -1,13 +1,13 @@
-"""A newcomer follows docs/azure.md word for word. The hosts are real; Azure, `az` and `curl` are stand-ins.
+"""A newcomer follows docs/azure.md word for word.
+
+The hosts are real; Azure, `az` and `curl` are stand-ins.
 
 The stand-in for Azure allows what the guide's role allows, and nothing else.
 """
 
 import os
-import pathlib
 import re
 import subprocess
-from collections.abc import Iterator
 
 import pytest
 
@@ -30,19 +30,26 @@ NO_SMOKE = f"! echo no | env --unset=PULUMI_SKIP_CONFIRMATIONS {SMOKE}"
 
 
 @pytest.fixture
-def newcomer(tmp_path: pathlib.Path) -> Iterator[environment.Environment]:
+def newcomer(tmp_path):
     """A new clone with one worker. The operator's network in the sandbox is allowed, too."""
     copy = environment.copy_checkout(tmp_path)
     subprocess.run(["git", "init", "--quiet"], cwd=copy, check=True)
-    created = environment.Environment(copy, tmp_path / "sandbox", f"azsw-guide-{os.getpid()}")
+    created = environment.Environment(
+        copy, tmp_path / "sandbox", f"azsw-guide-{os.getpid()}"
+    )
     networks = "  azure-swarm:operatorNetworks: ['', 203.0.113.0/24]\n"
-    created.edit("Pulumi.dev.yaml", lambda text: text.replace('workers: "2"', 'workers: "1"') + networks)
+    created.edit(
+        "Pulumi.dev.yaml",
+        lambda text: text.replace('workers: "2"', 'workers: "1"') + networks,
+    )
     yield created
     environment.sweep(created)
 
 
-def make_variables(newcomer: environment.Environment, programs: pathlib.Path) -> dict[str, str]:
-    """Return the variables of a shell that has these programs, and believes that the sandbox is Azure."""
+def make_variables(newcomer, programs):
+    """Return the variables of a shell that has these programs, and believes that the
+    sandbox is Azure.
+    """
     place = {"SANDBOX_HOME": str(newcomer.state), "SANDBOX_PREFIX": newcomer.prefix}
     bundle = certificates.ensure_bundle(newcomer.state / "ca")
     (newcomer.state / "pulumi").mkdir()
@@ -60,7 +67,7 @@ def make_variables(newcomer: environment.Environment, programs: pathlib.Path) ->
     }
 
 
-def test_the_guide_works_word_for_word(newcomer: environment.Environment, tmp_path: pathlib.Path) -> None:
+def test_the_guide_works_word_for_word(newcomer, tmp_path):
     programs = {
         "az": AZ,
         "curl": "echo 20.1.2.3",

@@ -1,4 +1,5 @@
-"""An environment after its first `up`: what it shows, failures, scaling, lost machines, drift and mistakes.
+"""An environment after its first `up`: what it shows, failures, scaling, lost machines,
+drift and mistakes.
 
 The tests share the environment and run in order. Each one leaves it as the settings describe it.
 """
@@ -12,19 +13,18 @@ import pytest
 from sandbox import store, topology
 from tests import waiting
 from tests.e2e import environment, mishaps
-from tests.e2e.environment import Environment
 from tools.operate import audit
 
 LOST = "requests were lost"
 
 
 @pytest.fixture(scope="module", autouse=True)
-def first_up(dev: Environment) -> str:
+def first_up(dev):
     """The output of the first `make up`."""
     return dev.make("up")
 
 
-def test_up_shows_nodes_services_and_an_address_that_answers(dev: Environment, first_up: str) -> None:
+def test_up_shows_nodes_services_and_an_address_that_answers(dev, first_up):
     assert "manager-0-" in first_up
     assert "shop_web" in first_up
     assert f"http://{dev.address}" in first_up
@@ -35,39 +35,51 @@ def test_up_shows_nodes_services_and_an_address_that_answers(dev: Environment, f
     assert dev.make("url").strip() == f"http://{dev.address}"
 
 
-def test_the_outputs_describe_the_environment(dev: Environment) -> None:
+def test_the_outputs_describe_the_environment(dev):
     outputs = dev.outputs
 
     assert outputs["ingress"] == {"shop_edge:80": f"http://{dev.address}"}
-    assert [(node["role"], node["zone"]) for node in outputs["nodes"]] == [("manager", ""), *[("worker", "")] * 2]
+    assert [(node["role"], node["zone"]) for node in outputs["nodes"]] == [
+        ("manager", ""),
+        *[("worker", "")] * 2,
+    ]
     assert set(outputs["stacks"]["shop"]) == {"api", "edge", "store", "web"}
     assert outputs["registry"] in outputs["stacks"]["shop"]["web"]
 
 
-def test_the_swarm_matches_the_outputs(dev: Environment) -> None:
-    nodes = {node["Hostname"]: (node["Status"], node["Availability"]) for node in dev.swarm("node", "ls")}
+def test_the_swarm_matches_the_outputs(dev):
+    nodes = {
+        node["Hostname"]: (node["Status"], node["Availability"])
+        for node in dev.swarm("node", "ls")
+    }
     images = {task["Image"] for task in dev.tasks("shop_web")}
-    answer = json.load(urllib.request.urlopen(f"http://{dev.address}/where", timeout=10))
+    answer = json.load(
+        urllib.request.urlopen(f"http://{dev.address}/where", timeout=10)
+    )
 
     assert nodes == {node["name"]: ("Ready", "Active") for node in dev.outputs["nodes"]}
     assert images == {dev.outputs["stacks"]["shop"]["web"]}
     assert answer["digest"] in dev.outputs["stacks"]["shop"]["web"]
 
 
-def test_cloud_init_reports_no_error_on_the_hosts(dev: Environment) -> None:
+def test_cloud_init_reports_no_error_on_the_hosts(dev):
     hosts = [dev.find(host) for host in ("manager-0", "worker-0", "net-jump")]
 
-    # The command fails with exit code 2 if there were recoverable errors, although the status is still "done".
-    assert [environment.docker("exec", host, "cloud-init", "status").strip() for host in hosts] == ["status: done"] * 3
+    # The command fails with exit code 2 if there were recoverable errors, although the
+    # status is still "done".
+    assert [
+        environment.docker("exec", host, "cloud-init", "status").strip()
+        for host in hosts
+    ] == ["status: done"] * 3
 
 
-def test_status_prints_json(dev: Environment) -> None:
+def test_status_prints_json(dev):
     output = dev.make("status", "JSON=1")
 
     assert "manager-0-" in output[output.index("{") :]
 
 
-def test_a_restart_loses_no_request_and_is_no_change(dev: Environment) -> None:
+def test_a_restart_loses_no_request_and_is_no_change(dev):
     before = {task["ID"] for task in dev.tasks("shop_web")}
 
     with dev.load() as tally:
@@ -80,37 +92,59 @@ def test_a_restart_loses_no_request_and_is_no_change(dev: Environment) -> None:
     assert dev.changes() == {}
 
 
-def test_the_hosts_break_exactly_the_accepted_rules_of_the_audit(dev: Environment) -> None:
+def test_the_hosts_break_exactly_the_accepted_rules_of_the_audit(dev):
     output = dev.make("audit", "JSON=1")
     rules = json.JSONDecoder().raw_decode(output[output.index("{") :])[0]["rules"]
 
-    accepted = {rule for entry in audit.read_accepted("sandbox") for rule in entry.rules}
+    accepted = {
+        rule for entry in audit.read_accepted("sandbox") for rule in entry.rules
+    }
     assert {rule["rule"] for rule in rules if rule["failures"]} == accepted
     assert [rule for rule in rules if rule["result"] == "fail"] == []
 
 
-def test_no_file_has_a_plain_secret(dev: Environment) -> None:
+def test_no_file_has_a_plain_secret(dev):
     key = dev.pulumi("stack", "output", "operatorKey", "--show-secrets").splitlines()[1]
     secrets = [key, dev.read_token("registry-push-password")]
 
-    texts = {path: path.read_text(errors="replace") for path in dev.state.rglob("*") if path.is_file()}
+    texts = {
+        path: path.read_text(errors="replace")
+        for path in dev.state.rglob("*")
+        if path.is_file()
+    }
 
-    assert [path for path, text in texts.items() if any(secret in text for secret in secrets)] == []
+    assert [
+        path
+        for path, text in texts.items()
+        if any(secret in text for secret in secrets)
+    ] == []
 
 
 @pytest.mark.long
-def test_an_interrupted_rotation_of_the_registrys_passwords_continues_and_restarts_no_task(dev: Environment) -> None:
-    def list_passwords() -> list[list[str]]:
-        tokens = store.Store(dev.state / "resources.json").list_of(topology.REGISTRY_TOKEN)
+def test_an_interrupted_rotation_of_the_registrys_passwords_continues_and_restarts_no_task(
+    dev,
+):
+    def list_passwords():
+        tokens = store.Store(dev.state / "resources.json").list_of(
+            topology.REGISTRY_TOKEN
+        )
         return [sorted(token.facts["passwords"]) for token in tokens]
 
-    def list_tasks() -> list[str]:
-        return sorted(task["ID"] for service in dev.swarm("service", "ls") for task in dev.tasks(service["Name"]))
+    def list_tasks():
+        return sorted(
+            task["ID"]
+            for service in dev.swarm("service", "ls")
+            for task in dev.tasks(service["Name"])
+        )
 
     before = list_tasks()
     dev.configure(registryRotation="2027-01")
     with dev.running_up():
-        waiting.wait_for(lambda: ["password1", "password2"] in list_passwords(), 120, "a new password exists")
+        waiting.wait_for(
+            lambda: ["password1", "password2"] in list_passwords(),
+            120,
+            "a new password exists",
+        )
 
     dev.make("up")
 
@@ -120,9 +154,17 @@ def test_an_interrupted_rotation_of_the_registrys_passwords_continues_and_restar
     dev.up("--expect-no-changes")
 
 
-def test_an_edit_is_previewed_and_a_restart_of_sshd_during_its_up_does_no_harm(dev: Environment) -> None:
-    dev.edit("examples/shop/compose.yaml", lambda text: text.replace("DRAIN_SECONDS=5", "DRAIN_SECONDS=6", 1))
-    assert dev.changes() == {"shop_web": {"op": "update", "paths": ["spec.TaskTemplate.ContainerSpec.Env[0]"]}}
+def test_an_edit_is_previewed_and_a_restart_of_sshd_during_its_up_does_no_harm(dev):
+    dev.edit(
+        "examples/shop/compose.yaml",
+        lambda text: text.replace("DRAIN_SECONDS=5", "DRAIN_SECONDS=6", 1),
+    )
+    assert dev.changes() == {
+        "shop_web": {
+            "op": "update",
+            "paths": ["spec.TaskTemplate.ContainerSpec.Env[0]"],
+        }
+    }
 
     with dev.load() as tally, dev.running_up() as run:
         run.wait_for_output("tasks run the wanted spec")
@@ -134,7 +176,7 @@ def test_an_edit_is_previewed_and_a_restart_of_sshd_during_its_up_does_no_harm(d
 
 
 @pytest.mark.long
-def test_a_missing_digest_fails_the_up_without_a_lost_request(dev: Environment) -> None:
+def test_a_missing_digest_fails_the_up_without_a_lost_request(dev):
     with dev.load() as tally:
         with mishaps.missing_digest(dev) as image:
             output = dev.up(check=False)
@@ -146,9 +188,7 @@ def test_a_missing_digest_fails_the_up_without_a_lost_request(dev: Environment) 
 
 
 @pytest.mark.long
-def test_a_release_arrives_although_a_new_host_has_no_capacity(
-    dev: Environment, monkeypatch: pytest.MonkeyPatch
-) -> None:
+def test_a_release_arrives_although_a_new_host_has_no_capacity(dev, monkeypatch):
     size = "Standard_B2as_v2"
     before = {task["Image"] for task in dev.tasks("shop_api")}
     dev.configure(workers=3)
@@ -174,22 +214,27 @@ def test_a_release_arrives_although_a_new_host_has_no_capacity(
 
 
 @pytest.mark.long
-def test_a_new_jump_host_changes_nothing_else(dev: Environment) -> None:
+def test_a_new_jump_host_changes_nothing_else(dev):
     dev.configure(jumpSize="Standard_B2als_v2")
 
     previewed = dev.changes()
     output = dev.up()
 
-    # Before the old way goes, the first manager must answer by the new one. 'up' says so if it has to wait for that.
-    manager = next(node["name"] for node in dev.outputs["nodes"] if node["role"] == "manager")
+    # Before the old way goes, the first manager must answer by the new one. 'up' says
+    # so if it has to wait for that.
+    manager = next(
+        node["name"] for node in dev.outputs["nodes"] if node["role"] == "manager"
+    )
     expected = previewed.keys() - {f"{manager}-ready"}
     changed = set(re.findall(r" (\S+) (?:created|updated|deleted|replaced) ", output))
     assert changed - {f"{manager}-ready"} == expected
-    assert {name for name in expected if not name.startswith("net-jump-")} == {"swarm-provider"}
+    assert {name for name in expected if not name.startswith("net-jump-")} == {
+        "swarm-provider"
+    }
 
 
 @pytest.mark.long
-def test_after_a_sleep_of_months_a_wake_and_an_up_bring_everything_back(dev: Environment) -> None:
+def test_after_a_sleep_of_months_a_wake_and_an_up_bring_everything_back(dev):
     before = dev.swarm_id()
     dev.expire_certificates()
     dev.make("sleep")
@@ -197,14 +242,21 @@ def test_after_a_sleep_of_months_a_wake_and_an_up_bring_everything_back(dev: Env
     output = dev.make("wake", check=False)
     dev.make("up")
 
-    assert "expired while they were stopped: 'make up' lets them join the swarm again" in output
+    assert (
+        "expired while they were stopped: 'make up' lets them join the swarm again"
+        in output
+    )
     assert dev.swarm_id() == before
     assert [node["Status"] for node in dev.swarm("node", "ls")] == ["Ready"] * 3
 
 
 @pytest.mark.long
-def test_a_lost_machine_is_found_by_refresh_and_replaced(dev: Environment) -> None:
-    lost = next(node["name"] for node in dev.outputs["nodes"] if node["name"].startswith("worker-1-"))
+def test_a_lost_machine_is_found_by_refresh_and_replaced(dev):
+    lost = next(
+        node["name"]
+        for node in dev.outputs["nodes"]
+        if node["name"].startswith("worker-1-")
+    )
     environment.docker("rm", "--force", f"{dev.prefix}-{lost}")
 
     output = dev.make("refresh")
@@ -212,44 +264,56 @@ def test_a_lost_machine_is_found_by_refresh_and_replaced(dev: Environment) -> No
 
     assert lost in output
     nodes = [(node["Hostname"], node["Status"]) for node in dev.swarm("node", "ls")]
-    assert sorted(nodes) == sorted((node["name"], "Ready") for node in dev.outputs["nodes"])
+    assert sorted(nodes) == sorted(
+        (node["name"], "Ready") for node in dev.outputs["nodes"]
+    )
 
 
 @pytest.mark.long
-def test_manual_changes_are_found_and_reverted(dev: Environment) -> None:
+def test_manual_changes_are_found_and_reverted(dev):
     dev.swarm_do("service", "scale", "shop_web=3")
 
     dev.make("refresh")
 
-    assert dev.changes() == {"shop_web": {"op": "update", "paths": ["spec.Mode.Replicated.Replicas"]}}
+    assert dev.changes() == {
+        "shop_web": {"op": "update", "paths": ["spec.Mode.Replicated.Replicas"]}
+    }
     dev.make("up")
     assert len(dev.tasks("shop_web")) == 2
 
 
 @pytest.mark.long
-def test_a_killed_up_can_continue(dev: Environment) -> None:
+def test_a_killed_up_can_continue(dev):
     dev.configure(workers=3)
     dev.kill_up(seconds=6)
 
     dev.make("up")
 
     nodes = [(node["Hostname"], node["Status"]) for node in dev.swarm("node", "ls")]
-    assert sorted(nodes) == sorted((node["name"], "Ready") for node in dev.outputs["nodes"])
+    assert sorted(nodes) == sorted(
+        (node["name"], "Ready") for node in dev.outputs["nodes"]
+    )
     assert len(nodes) == 4
     dev.up("--expect-no-changes")
 
 
-def test_an_edit_that_was_killed_and_undone_does_not_stay(dev: Environment) -> None:
-    def read_variables() -> list[str]:
+def test_an_edit_that_was_killed_and_undone_does_not_stay(dev):
+    def read_variables():
         (service,) = dev.swarm("service", "inspect", "shop_api")
         return list(service["Spec"]["TaskTemplate"]["ContainerSpec"]["Env"])
 
     address = "      - STORE_ADDRESS=store:6379\n"
     abandoned = f"{address}      - ABANDONED=yes\n"
-    dev.edit("examples/shop/compose.yaml", lambda text: text.replace(address, abandoned))
+    dev.edit(
+        "examples/shop/compose.yaml", lambda text: text.replace(address, abandoned)
+    )
     with dev.running_up():
-        waiting.wait_for(lambda: "ABANDONED=yes" in read_variables(), 120, "the swarm has the edit")
-    dev.edit("examples/shop/compose.yaml", lambda text: text.replace(abandoned, address))
+        waiting.wait_for(
+            lambda: "ABANDONED=yes" in read_variables(), 120, "the swarm has the edit"
+        )
+    dev.edit(
+        "examples/shop/compose.yaml", lambda text: text.replace(abandoned, address)
+    )
 
     dev.make("up")
 
@@ -257,7 +321,7 @@ def test_an_edit_that_was_killed_and_undone_does_not_stay(dev: Environment) -> N
     dev.up("--expect-no-changes")
 
 
-def test_data_follows_another_storage_host(dev: Environment) -> None:
+def test_data_follows_another_storage_host(dev):
     orders = dev.count_orders("PUT", "orders/customer/first-order")
     dev.configure(storageHost="worker-0")
 
@@ -265,12 +329,14 @@ def test_data_follows_another_storage_host(dev: Environment) -> None:
     dev.make("up")
 
     assert "Stops while the disk with its volumes moves to worker-0-" in previewed
-    assert [task["Node"].rpartition("-")[0] for task in dev.tasks("shop_store")] == ["worker-0"]
+    assert [task["Node"].rpartition("-")[0] for task in dev.tasks("shop_store")] == [
+        "worker-0"
+    ]
     assert dev.count_orders() == orders
     dev.up("--expect-no-changes")
 
 
-def test_a_volume_comes_back_from_a_snapshot(dev: Environment) -> None:
+def test_a_volume_comes_back_from_a_snapshot(dev):
     orders = dev.count_orders()
     (taken,) = json.loads(dev.make("backup", "JSON=1"))
     assert dev.count_orders("PUT", "orders/customer/later-order") == orders + 1
@@ -284,22 +350,31 @@ def test_a_volume_comes_back_from_a_snapshot(dev: Environment) -> None:
     dev.up("--expect-no-changes")
 
 
-def test_a_wrong_setting_is_refused_in_one_sentence_and_changes_nothing(dev: Environment) -> None:
+def test_a_wrong_setting_is_refused_in_one_sentence_and_changes_nothing(dev):
     dev.configure(workerSize="huge")
 
     output = dev.up(check=False)
     dev.pulumi("config", "rm", "workerSize")
 
-    assert "azure-swarm:workerSize must be an Azure size such as 'Standard_B2als_v2'; got 'huge'." in output
+    assert (
+        "azure-swarm:workerSize must be an Azure size such as 'Standard_B2als_v2'; got 'huge'."
+        in output
+    )
     assert "Traceback" not in output
     dev.up("--expect-no-changes")
 
 
-def test_a_wrong_key_in_a_compose_file_is_refused_with_file_and_key(dev: Environment) -> None:
-    dev.edit("examples/shop/compose.yaml", lambda text: text.replace("stop_grace_period:", "stop_grace:", 1))
+def test_a_wrong_key_in_a_compose_file_is_refused_with_file_and_key(dev):
+    dev.edit(
+        "examples/shop/compose.yaml",
+        lambda text: text.replace("stop_grace_period:", "stop_grace:", 1),
+    )
 
     output = dev.up(check=False)
-    dev.edit("examples/shop/compose.yaml", lambda text: text.replace("stop_grace:", "stop_grace_period:", 1))
+    dev.edit(
+        "examples/shop/compose.yaml",
+        lambda text: text.replace("stop_grace:", "stop_grace_period:", 1),
+    )
 
     assert "examples/shop/compose.yaml" in output
     assert "stop_grace" in output

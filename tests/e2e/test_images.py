@@ -1,10 +1,11 @@
-"""Images: from other registries, each with its own account and its own authority, and from builds."""
+"""Images: from other registries, each with its own account and its own authority, and
+from builds.
+"""
 
 import contextlib
 import json
 import os
 import pathlib
-from collections.abc import Iterator
 
 import pytest
 
@@ -12,7 +13,6 @@ from sandbox import certificates, home
 from sandbox.images import names
 from tests import waiting
 from tests.e2e import environment
-from tests.e2e.environment import Environment
 
 pytestmark = pytest.mark.long
 
@@ -21,7 +21,8 @@ FOLDER = "examples/pulled"
 ADDRESS_SPACE = "10.79.0.0/16"
 # In the subnet of the hosts, far from their addresses.
 ACCOUNTS = {"10.79.100.5": "first:pass:word-1", "10.79.100.6": "second:pass-word-2"}
-# The folders of their authorities. Commands in the sandbox trust its own one, as your machine trusts a registry's.
+# The folders of their authorities. Commands in the sandbox trust its own one, as your
+# machine trusts a registry's.
 AUTHORITIES = {"10.79.100.5": "other/ca", "10.79.100.6": "sandbox/ca"}
 CONFIG = """\
 version: 0.1
@@ -32,25 +33,38 @@ auth: {htpasswd: {realm: test, path: /run/htpasswd}}
 
 
 @pytest.fixture(scope="module")
-def folder(tmp_path_factory: pytest.TempPathFactory) -> pathlib.Path:
+def folder(tmp_path_factory):
     return pathlib.Path(tmp_path_factory.mktemp("pulling"))
 
 
 @pytest.fixture(scope="module")
-def pulling(folder: pathlib.Path) -> Iterator[Environment]:
+def pulling(folder):
     """One manager that trusts both registries, and an application without services."""
-    authorities, settings = {}, {"workers": 0, "addressSpace": ADDRESS_SPACE}
+    authorities = {}
+    settings = {"workers": 0, "addressSpace": ADDRESS_SPACE}
     for server, place in AUTHORITIES.items():
         certificates.ensure_authority(folder / place)
         authorities[server] = (folder / place / "ca.pem").read_text()
     with environment.create(folder, f"azsw-pull-{os.getpid()}", settings) as env:
         (env.folder / FOLDER / "app").mkdir(parents=True)
         (env.folder / FOLDER / "compose.yaml").write_text("services: {}\n")
-        env.pulumi("config", "set", "--path", "applications[0]", f"plain={FOLDER}/compose.yaml")
+        env.pulumi(
+            "config", "set", "--path", "applications[0]", f"plain={FOLDER}/compose.yaml"
+        )
         for server, account in ACCOUNTS.items():
-            env.pulumi("config", "set", "--secret", "--path", f'registryAccounts["{server}"]', account)
+            env.pulumi(
+                "config",
+                "set",
+                "--secret",
+                "--path",
+                f'registryAccounts["{server}"]',
+                account,
+            )
         env.edit(
-            "Pulumi.dev.yaml", lambda text: f"{text}  azure-swarm:registryAuthorities: {json.dumps(authorities)}\n"
+            "Pulumi.dev.yaml",
+            lambda text: (
+                f"{text}  azure-swarm:registryAuthorities: {json.dumps(authorities)}\n"
+            ),
         )
         env.make("up")
         with contextlib.ExitStack() as stack:
@@ -60,18 +74,24 @@ def pulling(folder: pathlib.Path) -> Iterator[Environment]:
 
 
 @contextlib.contextmanager
-def run_registry(env: Environment, server: str, folder: pathlib.Path) -> Iterator[None]:
+def run_registry(env, server, folder):
     """Run a registry on the network of the hosts, with an image that the manager pushes."""
     (network,) = env._list("network", "ls", "--format", "{{.Name}}")
     files = folder / server
     files.mkdir()
-    key, certificate = certificates.make_server_certificate(folder / AUTHORITIES[server], server)
+    key, certificate = certificates.make_server_certificate(
+        folder / AUTHORITIES[server], server
+    )
     (files / "tls.key").write_bytes(key)
     (files / "tls.pem").write_bytes(certificate)
     (files / "config.yml").write_text(CONFIG)
     user, _, password = ACCOUNTS[server].partition(":")
-    start = f"htpasswd -nbB {user} {password} > /run/htpasswd; exec docker-registry serve /run/config.yml"
-    name, label = f"{env.prefix}-{server}", f"{home.LABEL}={env.prefix}"
+    start = (
+        f"htpasswd -nbB {user} {password} > /run/htpasswd; "
+        "exec docker-registry serve /run/config.yml"
+    )
+    name = f"{env.prefix}-{server}"
+    label = f"{home.LABEL}={env.prefix}"
     place = ("--name", name, "--label", label, "--network", network, "--ip", server)
     environment.docker("create", *place, names.services_image(), "sh", "-c", start)
     try:
@@ -83,12 +103,16 @@ def run_registry(env: Environment, server: str, folder: pathlib.Path) -> Iterato
         environment.docker("rm", "--force", "--volumes", name)
 
 
-def push_image(env: Environment, server: str, user: str, password: str) -> None:
+def push_image(env, server, user, password):
     """Push an image from the manager, and leave neither image nor login there."""
     image = f"{server}/team/sleeper:1"
     manager = ("exec", env.find("manager-0"), "sh", "-euc")
     login = f"docker login --username {user} --password {password} {server}"
-    waiting.wait_for(lambda: environment.docker(*manager, f"{login} || true"), 120, "the registry accepts a login")
+    waiting.wait_for(
+        lambda: environment.docker(*manager, f"{login} || true"),
+        120,
+        "the registry accepts a login",
+    )
     environment.docker(
         *manager,
         f"""tar -c /bin/busybox | docker import -c 'CMD ["/bin/busybox", "sleep", "1000000"]' - {image}
@@ -96,14 +120,22 @@ def push_image(env: Environment, server: str, user: str, password: str) -> None:
     )
 
 
-def test_each_service_is_pulled_with_the_account_of_its_registry(pulling: Environment) -> None:
-    services = {f"from-{server[-1]}": {"image": f"{server}/team/sleeper:1", "init": True} for server in ACCOUNTS}
-    (pulling.folder / FOLDER / "compose.yaml").write_text(json.dumps({"services": services}))
+def test_each_service_is_pulled_with_the_account_of_its_registry(pulling):
+    services = {
+        f"from-{server[-1]}": {"image": f"{server}/team/sleeper:1", "init": True}
+        for server in ACCOUNTS
+    }
+    (pulling.folder / FOLDER / "compose.yaml").write_text(
+        json.dumps({"services": services})
+    )
 
     preview = pulling.pulumi("preview", "--diff")
     output = pulling.make("up")
 
-    images = {pulling.tasks(f"plain_{service}")[0]["Image"].partition("@")[0] for service in services}
+    images = {
+        pulling.tasks(f"plain_{service}")[0]["Image"].partition("@")[0]
+        for service in services
+    }
     assert images == {f"{server}/team/sleeper:1" for server in ACCOUNTS}
     state = pulling.pulumi("stack", "export")
     settings = (pulling.folder / "Pulumi.dev.yaml").read_text()
@@ -112,7 +144,7 @@ def test_each_service_is_pulled_with_the_account_of_its_registry(pulling: Enviro
     assert "warning" not in output
 
 
-def test_nodes_pull_a_copy_and_the_preview_says_that_the_tag_has_moved(pulling: Environment) -> None:
+def test_nodes_pull_a_copy_and_the_preview_says_that_the_tag_has_moved(pulling):
     server, account = list(ACCOUNTS.items())[-1]
     pulling.pulumi("config", "set", "--path", "mirroredImages[0]", f"{server}/*")
     pulling.make("up")
@@ -128,14 +160,23 @@ def test_nodes_pull_a_copy_and_the_preview_says_that_the_tag_has_moved(pulling: 
     assert "has only images that are needed" in pulling.make("clean-registry")
 
 
-def test_the_doctor_accepts_the_accounts(pulling: Environment) -> None:
+def test_the_doctor_accepts_the_accounts(pulling):
     assert "login" not in pulling.make("doctor", check=False)
 
 
-def test_a_wrong_account_fails_the_up_with_the_registrys_answer(pulling: Environment) -> None:
+def test_a_wrong_account_fails_the_up_with_the_registrys_answer(pulling):
     server = next(iter(ACCOUNTS))
-    pulling.pulumi("config", "set", "--secret", "--path", f'registryAccounts["{server}"]', "first:guessed")
-    pulling.edit(f"{FOLDER}/compose.yaml", lambda text: text.replace("sleeper:1", "other:1", 1))
+    pulling.pulumi(
+        "config",
+        "set",
+        "--secret",
+        "--path",
+        f'registryAccounts["{server}"]',
+        "first:guessed",
+    )
+    pulling.edit(
+        f"{FOLDER}/compose.yaml", lambda text: text.replace("sleeper:1", "other:1", 1)
+    )
 
     output = pulling.make("up", check=False)
 
@@ -143,7 +184,7 @@ def test_a_wrong_account_fails_the_up_with_the_registrys_answer(pulling: Environ
     assert "guessed" not in output
 
 
-def test_a_failed_build_shows_the_end_of_its_log(pulling: Environment) -> None:
+def test_a_failed_build_shows_the_end_of_its_log(pulling):
     (pulling.folder / FOLDER / "app/Dockerfile").write_text(
         "FROM debian:trixie-slim\nRUN echo $((6 * 7)) is the reason; exit 3\n"
     )
@@ -157,8 +198,10 @@ def test_a_failed_build_shows_the_end_of_its_log(pulling: Environment) -> None:
     assert "42 is the reason" in output.partition("The end of its log:")[2]
 
 
-def test_a_file_that_docker_ignores_builds_and_pushes_nothing(pulling: Environment) -> None:
-    (pulling.folder / FOLDER / "app/Dockerfile").write_text("FROM debian:trixie-slim\nCOPY . /app\n")
+def test_a_file_that_docker_ignores_builds_and_pushes_nothing(pulling):
+    (pulling.folder / FOLDER / "app/Dockerfile").write_text(
+        "FROM debian:trixie-slim\nCOPY . /app\n"
+    )
     (pulling.folder / FOLDER / "app/.dockerignore").write_text("*.log\n")
     pulling.make("up")
 
@@ -168,18 +211,34 @@ def test_a_file_that_docker_ignores_builds_and_pushes_nothing(pulling: Environme
 
 
 @contextlib.contextmanager
-def trusted_here(server: str, authority: pathlib.Path) -> Iterator[None]:
+def trusted_here(server, authority):
     """Let this machine's engine trust a registry. A container does it, since only root may."""
-    mounts = ("--volume", "/etc/docker/certs.d:/trusted", "--volume", f"{authority}:/ca.pem:ro")
-    shell = ("run", "--rm", "--network", "none", *mounts, names.services_image(), "sh", "-euc")
-    environment.docker(*shell, f"mkdir -p /trusted/{server}; cp /ca.pem /trusted/{server}/ca.crt")
+    mounts = (
+        "--volume",
+        "/etc/docker/certs.d:/trusted",
+        "--volume",
+        f"{authority}:/ca.pem:ro",
+    )
+    shell = (
+        "run",
+        "--rm",
+        "--network",
+        "none",
+        *mounts,
+        names.services_image(),
+        "sh",
+        "-euc",
+    )
+    environment.docker(
+        *shell, f"mkdir -p /trusted/{server}; cp /ca.pem /trusted/{server}/ca.crt"
+    )
     try:
         yield
     finally:
         environment.docker(*shell, f"rm -r /trusted/{server}")
 
 
-def test_an_existing_registry_gets_the_images_that_are_built_here(pulling: Environment, folder: pathlib.Path) -> None:
+def test_an_existing_registry_gets_the_images_that_are_built_here(pulling, folder):
     server = list(ACCOUNTS)[-1]
     before = pulling.outputs["registry"]
 

@@ -4,12 +4,10 @@ import dataclasses
 import json
 import os
 import pathlib
-from collections.abc import Iterator
 
 import pytest
 
 from tests.e2e import environment
-from tests.e2e.environment import Environment
 
 pytestmark = pytest.mark.long
 
@@ -19,18 +17,31 @@ STACKS = {"dev": "10.71.0.0/16", "test": "10.72.0.0/16", "prod": "10.73.0.0/16"}
 
 
 @pytest.fixture(scope="module")
-def stacks(tmp_path_factory: pytest.TempPathFactory) -> Iterator[dict[str, Environment]]:
+def stacks(tmp_path_factory):
     """Three environments of one host each, which are not deployed yet."""
     folder = pathlib.Path(tmp_path_factory.mktemp("promotion"))
     with environment.create(folder, f"azsw-promote-{os.getpid()}", {}) as dev:
         application = dev.folder / "examples/versions"
         application.mkdir()
-        for name, text in {"compose.yaml": COMPOSE, "Dockerfile": DOCKERFILE, "version": "one"}.items():
+        for name, text in {
+            "compose.yaml": COMPOSE,
+            "Dockerfile": DOCKERFILE,
+            "version": "one",
+        }.items():
             (application / name).write_text(text)
         for name, network in STACKS.items():
-            settings = {"addressSpace": network, "workers": "0", "applications": ["app=examples/versions/compose.yaml"]}
-            lines = [f"  azure-swarm:{key}: {json.dumps(value)}\n" for key, value in settings.items()]
-            (dev.folder / f"Pulumi.{name}.yaml").write_text(f"config:\n{''.join(lines)}")
+            settings = {
+                "addressSpace": network,
+                "workers": "0",
+                "applications": ["app=examples/versions/compose.yaml"],
+            }
+            lines = [
+                f"  azure-swarm:{key}: {json.dumps(value)}\n"
+                for key, value in settings.items()
+            ]
+            (dev.folder / f"Pulumi.{name}.yaml").write_text(
+                f"config:\n{''.join(lines)}"
+            )
         environments = {name: dataclasses.replace(dev, stack=name) for name in STACKS}
         try:
             yield environments
@@ -39,12 +50,12 @@ def stacks(tmp_path_factory: pytest.TempPathFactory) -> Iterator[dict[str, Envir
                 environments[other].make("down", check=False)
 
 
-def read_version(env: Environment) -> str:
+def read_version(env):
     """Return the version in a stack's container."""
     return env.make("exec", "SERVICE=web", "CMD=cat /version").splitlines()[0]
 
 
-def test_a_change_is_built_once_and_goes_to_prod_and_back(stacks: dict[str, Environment]) -> None:
+def test_a_change_is_built_once_and_goes_to_prod_and_back(stacks):
     dev, test, prod = stacks.values()
     dev.make("up")
     test.make("promote", "FROM=dev", "TO=test")
@@ -58,7 +69,9 @@ def test_a_change_is_built_once_and_goes_to_prod_and_back(stacks: dict[str, Envi
     test.make("promote", "FROM=dev", "TO=test")
     plan = prod.make("promote", "FROM=test", "TO=prod")
 
-    digests = {env.outputs["images"]["app_web"].partition("@")[2] for env in stacks.values()}
+    digests = {
+        env.outputs["images"]["app_web"].partition("@")[2] for env in stacks.values()
+    }
     assert len(digests) == 1
     assert digests.pop().partition(":")[2][:12] in plan
     assert read_version(prod) == "two"

@@ -1,17 +1,16 @@
-"""An environment goes on under this program, with its data, and the release that deployed it can have it back.
+"""An environment goes on under this program, with its data, and the release that
+deployed it can have it back.
 
-`tests/upgrade/releases` lists the releases. Their program runs with its own sandbox, as on a laptop where somebody
-updates the checkout.
+`tests/upgrade/releases` lists the releases. Their program runs with its own sandbox, as
+on a laptop where somebody updates the checkout.
 """
 
 import json
-import pathlib
 import shutil
-from collections.abc import Iterator
 
 import pytest
 
-from tests import checkout, load
+from tests import checkout
 from tests.e2e import environment
 from tests.e2e.environment import Environment
 from tests.upgrade import releases
@@ -21,20 +20,29 @@ _SMALL = {"managers": 1, "workers": 2, "addressSpace": "10.127.0.0/16"}
 
 
 class Laptop:
-    """A folder with the program of a release. Applications, settings and the sandbox's state belong to its user."""
+    """A folder with the program of a release.
 
-    def __init__(self, release: str, folder: pathlib.Path) -> None:
-        self._release, self._files, self._examples = release, folder / "checkout", folder / "examples"
+    Applications, settings and the sandbox's state belong to its user.
+    """
+
+    def __init__(self, release, folder):
+        self._release = release
+        self._files = folder / "checkout"
+        self._examples = folder / "examples"
         releases.unpack_files(release, folder / "release")
         shutil.move(folder / "release/examples", self._examples)
         environment.check_health_seldom(self._examples)
         self._program = folder / "release"
         self.env = Environment(self._files, folder / "sandbox", "azsw-upgrade", "prod")
 
-    def check_out(self, *, release: bool) -> None:
+    def check_out(self, *, release):
         """Change to the program of the release, or to that of this checkout."""
         settings = self._files / _SETTINGS
-        kept = settings.read_text() if settings.exists() else (self._program / _SETTINGS).read_text()
+        kept = (
+            settings.read_text()
+            if settings.exists()
+            else (self._program / _SETTINGS).read_text()
+        )
         shutil.rmtree(self._files, ignore_errors=True)
         if release:
             shutil.copytree(self._program, self._files, symlinks=True)
@@ -47,8 +55,10 @@ class Laptop:
 
 
 @pytest.fixture(scope="module", params=releases.list_releases())
-def laptop(request: pytest.FixtureRequest, tmp_path_factory: pytest.TempPathFactory) -> Iterator[Laptop]:
-    """A release that has deployed an environment with prod's protection, and an order in its store."""
+def laptop(request, tmp_path_factory):
+    """A release that has deployed an environment with prod's protection, and an order
+    in its store.
+    """
     laptop = Laptop(request.param, tmp_path_factory.mktemp("upgrade"))
     laptop.check_out(release=True)
     env = laptop.env
@@ -64,12 +74,18 @@ def laptop(request: pytest.FixtureRequest, tmp_path_factory: pytest.TempPathFact
         env.shell("sandbox/run .venv/bin/python -m sandbox.sweep")
 
 
-def list_lost(tally: load.Tally) -> list[str]:
-    """List the requests that got no answer for another reason than the store, which the API then names."""
-    return [failure for failure in tally.failures if "The store did not answer" not in failure]
+def list_lost(tally):
+    """List the requests that got no answer for another reason than the store, which the
+    API then names.
+    """
+    return [
+        failure
+        for failure in tally.failures
+        if "The store did not answer" not in failure
+    ]
 
 
-def update(env: Environment) -> list[str]:
+def update(env):
     """Run `make up` under load, and return the lost requests."""
     with env.load() as tally:
         env.make("up")
@@ -78,7 +94,7 @@ def update(env: Environment) -> list[str]:
     return list_lost(tally)
 
 
-def test_this_program_takes_over_with_all_data(laptop: Laptop) -> None:
+def test_this_program_takes_over_with_all_data(laptop):
     hosts = laptop.env.containers()
     laptop.check_out(release=False)
 
@@ -88,13 +104,13 @@ def test_this_program_takes_over_with_all_data(laptop: Laptop) -> None:
     assert laptop.env.changes() == {}
 
 
-def test_the_release_can_have_it_back(laptop: Laptop) -> None:
+def test_the_release_can_have_it_back(laptop):
     laptop.check_out(release=True)
 
     assert update(laptop.env) == []
 
 
-def test_a_killed_update_that_replaces_the_host_with_the_data_continues(laptop: Laptop) -> None:
+def test_a_killed_update_that_replaces_the_host_with_the_data_continues(laptop):
     env = laptop.env
     laptop.check_out(release=False)
     env.pulumi("config", "set", "--path", "hostSizes.worker-0", "Standard_D8as_v5")

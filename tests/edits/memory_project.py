@@ -1,4 +1,6 @@
-"""A Pulumi project whose swarm is in memory: the real engine runs, and this process is its program and its provider."""
+"""A Pulumi project whose swarm is in memory: the real engine runs, and this process is
+its program and its provider.
+"""
 
 import asyncio
 import concurrent.futures
@@ -34,7 +36,9 @@ from tools.operate.stack import pulumi_cli
 _STATE = "state/.pulumi/stacks/test/test.json"
 # The engine takes real time between two requests, in which others must not reach their deadline.
 _PACE = 0.001
-_ACCESS = ssh.SshAccess[pulumi.Input[str]](ca_public_key="ssh-ed25519 CA", operator_private_key="key")
+_ACCESS = ssh.SshAccess[pulumi.Input[str]](
+    ca_public_key="ssh-ed25519 CA", operator_private_key="key"
+)
 
 
 class _Machines(memory_swarm.Machines):
@@ -45,7 +49,11 @@ class _Machines(memory_swarm.Machines):
     def changed(self, what: str) -> Any:
         """Note a change. After the one that kills the run, none succeeds."""
         guard = super().changed(what)
-        if self.interrupt_at is not None and len(self.changes) >= self.interrupt_at and self.process is not None:
+        if (
+            self.interrupt_at is not None
+            and len(self.changes) >= self.interrupt_at
+            and self.process is not None
+        ):
             self.process.kill()
             if len(self.changes) > self.interrupt_at:
                 raise asyncio.CancelledError
@@ -55,8 +63,9 @@ class _Machines(memory_swarm.Machines):
 class _Program(automation_server.LanguageServer):
     """A program in this process.
 
-    Pulumi leaves the tasks of a refused run to the garbage collector. If that finds them while pytest parses the
-    source of a failed test, Python 3.11 fails with "AST constructor recursion depth mismatch", and pytest crashes.
+    Pulumi leaves the tasks of a refused run to the garbage collector. If that finds
+    them while pytest parses the source of a failed test, Python 3.11 fails with "AST
+    constructor recursion depth mismatch", and pytest crashes.
     """
 
     def Run(self, request: Any, context: Any) -> Any:
@@ -92,18 +101,25 @@ class MemoryProject:
     stack = "test"
 
     def __init__(self, folder: pathlib.Path, plan: plans.Plan) -> None:
-        self.folder, self.plan, self.killed = folder, plan, 0
-        self.name, self.has_parent = "swarm", False
+        self.folder = folder
+        self.plan = plan
+        self.killed = 0
+        self.name = "swarm"
+        self.has_parent = False
         self.allow_data_loss: list[str] = []
         self._machines = _Machines(*plans.MANAGERS, *plans.WORKERS)
         self._loop = virtual_time.make_loop(_PACE)
         threading.Thread(target=self._loop.run_forever, daemon=True).start()
         self._language = grpc.server(concurrent.futures.ThreadPoolExecutor(2))
-        language_pb2_grpc.add_LanguageRuntimeServicer_to_server(_Program(self._declare), self._language)
+        language_pb2_grpc.add_LanguageRuntimeServicer_to_server(
+            _Program(self._declare), self._language
+        )
         self._port = self._language.add_insecure_port("127.0.0.1:0")
         self._language.start()
         (folder / "state").mkdir()
-        (folder / "Pulumi.yaml").write_text(json.dumps({"name": "test", "runtime": "python"}))
+        (folder / "Pulumi.yaml").write_text(
+            json.dumps({"name": "test", "runtime": "python"})
+        )
         self.run("stack", "init", self.stack)
 
     def close(self) -> None:
@@ -121,7 +137,8 @@ class MemoryProject:
         """Go back to an earlier time."""
         shutil.rmtree(self.folder / "state")
         shutil.copytree(saved.state, self.folder / "state")
-        self.plan, self._machines = saved.plan, copy.deepcopy(saved.machines)
+        self.plan = saved.plan
+        self._machines = copy.deepcopy(saved.machines)
 
     def up(self, *flags: str) -> checks.Run:
         """Preview and update."""
@@ -141,14 +158,26 @@ class MemoryProject:
 
     def resolve_interruption(self) -> None:
         """Do what `make up` does first."""
-        pulumi_cli.remove_stale_locks(self.folder / "state/.pulumi/locks/organization/test/test")
-        assert commands._resolve_interruption(self, commands.Cloud.SANDBOX, self.read("stack", "export")) == 0
+        pulumi_cli.remove_stale_locks(
+            self.folder / "state/.pulumi/locks/organization/test/test"
+        )
+        assert (
+            commands._resolve_interruption(
+                self, commands.Cloud.SANDBOX, self.read("stack", "export")
+            )
+            == 0
+        )
 
     def list_objects(self) -> dict[checks.Name, Any]:
         """Return the swarm's objects and nodes."""
         swarm = self._machines.swarm
-        objects = {kind: list(items.values()) for kind, items in swarm.objects.stored.items()}
-        nodes = [{"Name": node["Description"]["Hostname"], "Spec": node["Spec"]} for node in swarm.nodes.values()]
+        objects = {
+            kind: list(items.values()) for kind, items in swarm.objects.stored.items()
+        }
+        nodes = [
+            {"Name": node["Description"]["Hostname"], "Spec": node["Spec"]}
+            for node in swarm.nodes.values()
+        ]
         return checks.index_objects({**objects, "nodes": nodes})
 
     def cut_connection(self) -> None:
@@ -171,20 +200,32 @@ class MemoryProject:
 
     def list_resources(self) -> dict[str, str]:
         """Return the ids in Pulumi's state by URN."""
-        state = json.loads((self.folder / _STATE).read_text())["checkpoint"]["latest"]["resources"]
+        state = json.loads((self.folder / _STATE).read_text())["checkpoint"]["latest"][
+            "resources"
+        ]
         return {resource["urn"]: resource.get("id", "") for resource in state}
 
     def list_strays(self) -> set[str]:
         """List the ids that only the swarm or only Pulumi's state has."""
         kinds = ("Service", "Network", "Config", "Secret", "SwarmNode")
         resources = self.list_resources().items()
-        known = {found for urn, found in resources if urn.split("::")[2].rpartition(":")[2] in kinds}
+        known = {
+            found
+            for urn, found in resources
+            if urn.split("::")[2].rpartition(":")[2] in kinds
+        }
         swarm = self._machines.swarm
-        return known ^ {*swarm.nodes, *(item for items in swarm.objects.stored.values() for item in items)}
+        return known ^ {
+            *swarm.nodes,
+            *(item for items in swarm.objects.stored.values() for item in items),
+        }
 
     def list_swarms(self) -> dict[str, list[str]]:
         """Return the ids of each swarm's nodes and services."""
-        return {swarm.id: sorted([*swarm.nodes, *swarm.objects.stored["services"]]) for swarm in self._machines.swarms}
+        return {
+            swarm.id: sorted([*swarm.nodes, *swarm.objects.stored["services"]])
+            for swarm in self._machines.swarms
+        }
 
     def list_tasks(self) -> dict[checks.Name, set[str]]:
         """Return the ids of the running tasks by service."""
@@ -193,7 +234,8 @@ class MemoryProject:
             ("services", service["Spec"]["Name"]): {
                 task["ID"]
                 for task in objects.tasks.values()
-                if task["ServiceID"] == service["ID"] and task["DesiredState"] == "running"
+                if task["ServiceID"] == service["ID"]
+                and task["DesiredState"] == "running"
             }
             for service in objects.stored["services"].values()
         }
@@ -224,11 +266,17 @@ class MemoryProject:
     def _deploy(self, *command: str) -> checks.Run:
         self.plan.write(self.folder)
         # An update truncates the log of its preview, except where it is a pipe.
-        options = (f"--client=127.0.0.1:{self._port}", "--exec-kind=auto.inline", "--event-log=/dev/stderr")
+        options = (
+            f"--client=127.0.0.1:{self._port}",
+            "--exec-kind=auto.inline",
+            "--event-log=/dev/stderr",
+        )
         done = self._run((*command, *options))
         return checks.read_run(done.returncode, done.stdout, done.stderr)
 
-    def _run(self, command: tuple[str, ...], data: str = "") -> subprocess.CompletedProcess[str]:
+    def _run(
+        self, command: tuple[str, ...], data: str = ""
+    ) -> subprocess.CompletedProcess[str]:
         with self._serve_plugin() as port:
             self._machines.process = subprocess.Popen(
                 [str(pulumi_project.PULUMI), *command, *pulumi_project.FLAGS],
@@ -245,7 +293,8 @@ class MemoryProject:
                 text=True,
             )
             output, errors = self._machines.process.communicate(data)
-            code, self._machines.process = self._machines.process.returncode, None
+            code = self._machines.process.returncode
+            self._machines.process = None
         return subprocess.CompletedProcess(command, code, output, errors)
 
     @contextlib.contextmanager
@@ -272,7 +321,9 @@ class MemoryProject:
     def _declare(self) -> None:
         """Declare the plan, as a program does."""
         hosts = {
-            name: swarm_cluster.ExistingHost(host_name=name, private_ip="10.0.9.1", access=_ACCESS)
+            name: swarm_cluster.ExistingHost(
+                host_name=name, private_ip="10.0.9.1", access=_ACCESS
+            )
             for name in (self.plan.manager, *self.plan.workers)
         }
         args: swarm_cluster.SwarmClusterArgs = {
@@ -282,9 +333,22 @@ class MemoryProject:
             "drained": self.plan.drained,
             "allow_data_loss": self.allow_data_loss,
         }
-        read = compose_stack.read_compose_files("shop", [str(self.folder / "compose.yaml")])
-        parent = pulumi.ComponentResource("test:Platform", "platform") if self.has_parent else None
-        cluster = swarm_cluster.SwarmCluster(self.name, args, pulumi.ResourceOptions(parent=parent))
+        read = compose_stack.read_compose_files(
+            "shop", [str(self.folder / "compose.yaml")]
+        )
+        parent = (
+            pulumi.ComponentResource("test:Platform", "platform")
+            if self.has_parent
+            else None
+        )
+        cluster = swarm_cluster.SwarmCluster(
+            self.name, args, pulumi.ResourceOptions(parent=parent)
+        )
         compose_stack.ComposeStack(
-            "shop", {"cluster": cluster, "model": read.model, "tcp_keepalive": self.plan.keepalive}
+            "shop",
+            {
+                "cluster": cluster,
+                "model": read.model,
+                "tcp_keepalive": self.plan.keepalive,
+            },
         )

@@ -1,4 +1,7 @@
-"""Random edits of an application and its hosts, as people make them. The same seed makes the same edit."""
+"""Random edits of an application and its hosts, as people make them.
+
+The same seed makes the same edit.
+"""
 
 import copy
 import dataclasses
@@ -37,7 +40,12 @@ class Plan:
         """Write the compose file and the files that it names."""
         for name, text in (self.configs | self.secrets).items():
             (folder / name).write_text(text)
-        compose = {"version": "3.8", "services": self.services, "networks": self.networks, "volumes": {"data": {}}}
+        compose = {
+            "version": "3.8",
+            "services": self.services,
+            "networks": self.networks,
+            "volumes": {"data": {}},
+        }
         compose["configs"] = {name: {"file": f"./{name}"} for name in self.configs}
         compose["secrets"] = {name: {"file": f"./{name}"} for name in self.secrets}
         (folder / "compose.yaml").write_text(json.dumps(compose))
@@ -46,13 +54,20 @@ class Plan:
 def _make_service(*networks: str) -> Service:
     """Return a service that is complete soon and ends soon."""
     policy = {"monitor": "1s", "parallelism": 0}
-    return {"image": "box:1", "networks": [*networks], "stop_grace_period": "1s", "deploy": {"update_config": policy}}
+    return {
+        "image": "box:1",
+        "networks": [*networks],
+        "stop_grace_period": "1s",
+        "deploy": {"update_config": policy},
+    }
 
 
 def make_start() -> Plan:
     """Return a plan to begin with."""
     services = {"web": _make_service("back"), "api": _make_service()}
-    return Plan(services, networks={"back": {}}, workers={name: {} for name in WORKERS[:2]})
+    return Plan(
+        services, networks={"back": {}}, workers={name: {} for name in WORKERS[:2]}
+    )
 
 
 @dataclasses.dataclass(frozen=True)
@@ -72,7 +87,10 @@ class Edit:
 def choose(pick: random.Random, *, hosts: bool) -> list[Edit]:
     """Return one to three edits of the application and, if wanted, of the hosts."""
     kinds = sorted(_KINDS if hosts else _APPLICATION_KINDS)
-    return [Edit(pick.choice(kinds), pick.randrange(10**6)) for _ in range(pick.randint(1, 3))]
+    return [
+        Edit(pick.choice(kinds), pick.randrange(10**6))
+        for _ in range(pick.randint(1, 3))
+    ]
 
 
 def apply(plan: Plan, edits: Iterable[Edit]) -> Plan:
@@ -82,12 +100,20 @@ def apply(plan: Plan, edits: Iterable[Edit]) -> Plan:
 
 def reorder(plan: Plan, pick: random.Random) -> Plan:
     """Return the same plan in another order."""
-    return Plan(**{field.name: _shuffle(getattr(plan, field.name), pick) for field in dataclasses.fields(plan)})
+    return Plan(
+        **{
+            field.name: _shuffle(getattr(plan, field.name), pick)
+            for field in dataclasses.fields(plan)
+        }
+    )
 
 
 def _shuffle(value: Any, pick: random.Random) -> Any:
     if isinstance(value, dict):
-        return {key: _shuffle(value[key], pick) for key in pick.sample(list(value), len(value))}
+        return {
+            key: _shuffle(value[key], pick)
+            for key in pick.sample(list(value), len(value))
+        }
     return pick.sample(value, len(value)) if isinstance(value, list) else value
 
 
@@ -107,7 +133,8 @@ def _edit_mapping(key: str) -> Callable[[Plan, random.Random], None]:
     """Return an edit that sets or removes one entry of a service's mapping."""
 
     def edit(plan: Plan, pick: random.Random) -> None:
-        mapping, name = _choose_service(plan, pick).setdefault(key, {}), pick.choice("ABC")
+        mapping = _choose_service(plan, pick).setdefault(key, {})
+        name = pick.choice("ABC")
         value = pick.choice(_VALUES)
         if mapping.get(name) == value:
             del mapping[name]
@@ -129,21 +156,31 @@ def _edit_image(plan: Plan, pick: random.Random) -> None:
 
 def _edit_ports(plan: Plan, pick: random.Random) -> None:
     """Publish a port that no other service has, or close it."""
-    port, service = f"{8000 + pick.randint(0, 9)}:80", _choose_service(plan, pick)
-    if all(port not in other.get("ports", []) for other in plan.services.values() if other is not service):
+    port = f"{8000 + pick.randint(0, 9)}:80"
+    service = _choose_service(plan, pick)
+    if all(
+        port not in other.get("ports", [])
+        for other in plan.services.values()
+        if other is not service
+    ):
         _toggle(service.setdefault("ports", []), port)
 
 
 def _edit_attachment(plan: Plan, pick: random.Random) -> None:
     """Attach a service to a network, or detach it."""
     if plan.networks:
-        _toggle(_choose_service(plan, pick).setdefault("networks", []), pick.choice(sorted(plan.networks)))
+        _toggle(
+            _choose_service(plan, pick).setdefault("networks", []),
+            pick.choice(sorted(plan.networks)),
+        )
 
 
 def _edit_network(plan: Plan, pick: random.Random) -> None:
     """Add or remove a network, or change its options."""
     name = pick.choice(_NETWORKS)
-    options = pick.choice(({}, {"attachable": True}, {"labels": {"A": "b"}}, {"internal": True}))
+    options = pick.choice(
+        ({}, {"attachable": True}, {"labels": {"A": "b"}}, {"internal": True})
+    )
     if plan.networks.get(name) == options:
         _remove(plan, "networks", name)
     else:
@@ -151,14 +188,14 @@ def _edit_network(plan: Plan, pick: random.Random) -> None:
 
 
 def _edit_content(key: str) -> Callable[[Plan, random.Random], None]:
-    """Return an edit that adds or removes a config or secret, changes its content, or who uses it."""
+    """Return an edit that adds or removes a config or secret, changes its content, or
+    who uses it.
+    """
 
     def edit(plan: Plan, pick: random.Random) -> None:
-        contents, name, content = (
-            getattr(plan, key),
-            f"{key}-{pick.choice(_FILES)}",
-            pick.choice(_CONTENTS),
-        )
+        contents = getattr(plan, key)
+        name = f"{key}-{pick.choice(_FILES)}"
+        content = pick.choice(_CONTENTS)
         if contents.get(name) == content:
             _remove(plan, key, name)
             return
@@ -188,13 +225,18 @@ def _remove_service(plan: Plan, pick: random.Random) -> None:
 def _rename_service(plan: Plan, pick: random.Random) -> None:
     free = sorted(set(_NAMES) - set(plan.services))
     if free:
-        plan.services[pick.choice(free)] = plan.services.pop(pick.choice(sorted(plan.services)))
+        plan.services[pick.choice(free)] = plan.services.pop(
+            pick.choice(sorted(plan.services))
+        )
 
 
 def _move_ports(plan: Plan, pick: random.Random) -> None:
     """Let two services swap their published ports; one of them may have none."""
-    first, second = _choose_service(plan, pick), _choose_service(plan, pick)
-    first["ports"], second["ports"] = second.get("ports", []), first.get("ports", [])
+    first = _choose_service(plan, pick)
+    second = _choose_service(plan, pick)
+    ports = first.get("ports", [])
+    first["ports"] = second.get("ports", [])
+    second["ports"] = ports
 
 
 def _edit_mode(plan: Plan, pick: random.Random) -> None:
@@ -218,7 +260,9 @@ def _edit_node(plan: Plan, pick: random.Random) -> None:
     """Drain a worker, or change its labels."""
     name = pick.choice(sorted(plan.workers))
     if pick.random() < 0.5:
-        plan.workers[name] = pick.choice(({}, {"zone": "a"}, {"zone": "b", "disk": "ssd"}))
+        plan.workers[name] = pick.choice(
+            ({}, {"zone": "a"}, {"zone": "b", "disk": "ssd"})
+        )
     elif set(plan.workers) - {name} - set(plan.drained):
         _toggle(plan.drained, name)
 
@@ -228,7 +272,10 @@ def _edit_keepalive(plan: Plan, pick: random.Random) -> None:
     plan.keepalive = not plan.keepalive
 
 
-_HOST_KINDS: dict[str, Callable[[Plan, random.Random], None]] = {"workers": _edit_workers, "node": _edit_node}
+_HOST_KINDS: dict[str, Callable[[Plan, random.Random], None]] = {
+    "workers": _edit_workers,
+    "node": _edit_node,
+}
 _APPLICATION_KINDS: dict[str, Callable[[Plan, random.Random], None]] = {
     "environment": _edit_mapping("environment"),
     "labels": _edit_mapping("labels"),

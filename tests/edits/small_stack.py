@@ -1,4 +1,7 @@
-"""A small environment of the program itself, whose settings a test changes. Pulumi's real engine deploys it."""
+"""A small environment of the program itself, whose settings a test changes.
+
+Pulumi's real engine deploys it.
+"""
 
 import contextlib
 import json
@@ -19,10 +22,16 @@ UNAVAILABLE = "Standard_D96s_v5"
 
 
 class _Way:
-    """The hosts as one access reaches them. As on Azure, the jump host cannot resolve their names."""
+    """The hosts as one access reaches them.
 
-    def __init__(self, machines: world.Machines, access: ssh.SshAccess[str], works: bool) -> None:
-        self._machines, self._works = machines, works
+    As on Azure, the jump host cannot resolve their names.
+    """
+
+    def __init__(
+        self, machines: world.Machines, access: ssh.SshAccess[str], works: bool
+    ) -> None:
+        self._machines = machines
+        self._works = works
         self._has_names = not access.jump_host
         self._addresses = dict(access.addresses or {})
 
@@ -41,21 +50,34 @@ class _Way:
         self._addresses = {**addresses, **self._addresses}
 
     def _reach(self, host: str) -> None:
-        if not self._has_names and self._addresses.get(host) != self._machines.find_address(host):
-            raise hosts.HostUnreachable(f"Host '{host}' cannot be reached over SSH: Name or service not known.")
+        if not self._has_names and self._addresses.get(
+            host
+        ) != self._machines.find_address(host):
+            raise hosts.HostUnreachable(
+                f"Host '{host}' cannot be reached over SSH: Name or service not known."
+            )
         if not self._works:
-            raise hosts.HostUnreachable(f"Host '{host}' cannot be reached over SSH: no way.")
+            raise hosts.HostUnreachable(
+                f"Host '{host}' cannot be reached over SSH: no way."
+            )
 
 
 class SmallStack:
     """The environment. `ways` has the kinds of access that work."""
 
-    def __init__(self, folder: pathlib.Path, files: pathlib.Path = project.ROOT, name: str = "small") -> None:
+    def __init__(
+        self,
+        folder: pathlib.Path,
+        files: pathlib.Path = project.ROOT,
+        name: str = "small",
+    ) -> None:
         """Take the program of this repository, or the example of this name in `files`."""
         self._program = folder / "program"
         project.lay_out(self._program, files, name)
         self._settings = self._program / f"Pulumi.{name}.yaml"
-        self._project_name = json.loads((self._program / "Pulumi.yaml").read_text())["name"]
+        self._project_name = json.loads((self._program / "Pulumi.yaml").read_text())[
+            "name"
+        ]
         self.project = project.Project(self._program, name)
         self.project._azure["SANDBOX_UNAVAILABLE_SIZES"] = UNAVAILABLE
         self.ways = {"jump", "bastion", "private", "proxyCommand"}
@@ -64,7 +86,10 @@ class SmallStack:
     def open(self) -> Iterator["SmallStack"]:
         """Let Pulumi reach the hosts and Azure."""
         self.configure()
-        with self.project.open(), mock.patch.object(ssh_hosts, "SshHosts", self._connect):
+        with (
+            self.project.open(),
+            mock.patch.object(ssh_hosts, "SshHosts", self._connect),
+        ):
             yield self
 
     def _connect(self, access: ssh.SshAccess[str]) -> _Way:
@@ -72,7 +97,10 @@ class SmallStack:
 
     def configure(self, **settings: Any) -> None:
         """Set these settings, and no others."""
-        config = {f"{self._project_name}:{key}": value for key, value in {**_SETTINGS, **settings}.items()}
+        config = {
+            f"{self._project_name}:{key}": value
+            for key, value in {**_SETTINGS, **settings}.items()
+        }
         self._settings.write_text(yaml.safe_dump({"config": config}))
 
 

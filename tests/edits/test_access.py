@@ -1,8 +1,6 @@
 """An old way to the hosts goes when the new one has worked once."""
 
-import pathlib
-from collections.abc import Iterable, Iterator, Mapping
-from typing import Any
+from collections.abc import Mapping
 
 import pytest
 
@@ -17,26 +15,36 @@ _WAYS: Mapping[str, Mapping[str, str]] = {
 
 
 @pytest.fixture
-def stack(tmp_path: pathlib.Path) -> Iterator[SmallStack]:
+def stack(tmp_path):
     with SmallStack(tmp_path).open() as opened:
         yield opened
 
 
-def list_openings(azure: Iterable[Mapping[str, Any]]) -> set[str]:
+def list_openings(azure):
     """List what exists on Azure, and from where each security group admits SSH."""
     openings = set()
     for record in azure:
         openings.add(record["id"])
         for rule in record["inputs"].get("securityRules", []):
-            sources = rule.get("sourceAddressPrefixes", [rule.get("sourceAddressPrefix")])
-            openings |= {f"{record['id']} {rule['access']} {source}" for source in sources if "ssh" in rule["name"]}
+            sources = rule.get(
+                "sourceAddressPrefixes", [rule.get("sourceAddressPrefix")]
+            )
+            openings |= {
+                f"{record['id']} {rule['access']} {source}"
+                for source in sources
+                if "ssh" in rule["name"]
+            }
     return openings
 
 
 @pytest.mark.parametrize(
-    "old", ["jump", *(pytest.param(way, marks=pytest.mark.long) for way in _WAYS if way != "jump")]
+    "old",
+    [
+        "jump",
+        *(pytest.param(way, marks=pytest.mark.long) for way in _WAYS if way != "jump"),
+    ],
 )
-def test_no_way_to_the_hosts_goes_before_the_next_one_has_worked(old: str, stack: SmallStack) -> None:
+def test_no_way_to_the_hosts_goes_before_the_next_one_has_worked(old, stack):
     stack.configure(**_WAYS[old])
     assert stack.project.up().error == ""
     before = list_openings(stack.project.save().azure)

@@ -1,8 +1,5 @@
 """The jump host needs no DNS: it gets the hosts' addresses, also of hosts that are leaving."""
 
-import pathlib
-from collections.abc import Iterator
-
 import pytest
 
 from tests.edits.small_stack import UNAVAILABLE, SmallStack
@@ -11,19 +8,22 @@ _INTERFACE = "azure-native:network:NetworkInterface"
 
 
 @pytest.fixture
-def stack(tmp_path: pathlib.Path) -> Iterator[SmallStack]:
+def stack(tmp_path):
     with SmallStack(tmp_path).open() as opened:
         assert opened.project.up().error == ""
         yield opened
 
 
-def list_nodes(stack: SmallStack) -> list[str]:
+def list_nodes(stack):
     """List the members of the swarm, without their generations."""
     swarm = stack.project.machines.swarm
-    return sorted(node["Description"]["Hostname"].rpartition("-")[0] for node in swarm.nodes.values())
+    return sorted(
+        node["Description"]["Hostname"].rpartition("-")[0]
+        for node in swarm.nodes.values()
+    )
 
 
-def test_an_old_host_leaves_after_an_update_that_failed(stack: SmallStack) -> None:
+def test_an_old_host_leaves_after_an_update_that_failed(stack):
     stack.configure(managerSize="Standard_D2as_v5", workerSize=UNAVAILABLE)
     assert "SkuNotAvailable" in stack.project.up("--continue-on-error").error
     stack.configure(managerSize="Standard_D2as_v5")
@@ -34,13 +34,16 @@ def test_an_old_host_leaves_after_an_update_that_failed(stack: SmallStack) -> No
     assert stack.project.destroy().error == ""
 
 
-def test_a_host_without_an_address_stops_no_other(stack: SmallStack) -> None:
+def test_a_host_without_an_address_stops_no_other(stack):
     stack.configure(workers="3")
     created = [urn for urn in stack.project.preview().changes if _INTERFACE in urn]
     records = stack.project.save().azure
     present = next(record for record in records if record["token"] == _INTERFACE)
     # Azure refuses to create one that exists already.
-    taken = {**present, "id": present["id"].rpartition("/")[0] + "/" + created[0].rpartition("::")[2]}
+    taken = {
+        **present,
+        "id": present["id"].rpartition("/")[0] + "/" + created[0].rpartition("::")[2],
+    }
     stack.project.write_records([*records, taken])
 
     update = stack.project.up("--continue-on-error")

@@ -1,8 +1,5 @@
 """A preview says which new machines Azure will refuse, before anything is created."""
 
-import pathlib
-from collections.abc import Iterator
-
 import pytest
 
 from tests.doubles import azure_cli
@@ -15,7 +12,7 @@ _PROBLEM = "Your quota 'Standard BASv2 Family vCPUs' has 0 free in westeurope, b
 
 
 @pytest.fixture
-def stack(tmp_path: pathlib.Path) -> Iterator[SmallStack]:
+def stack(tmp_path):
     """Return an environment whose program believes that it runs on Azure."""
     azure_cli.install(tmp_path, usages=[_EMPTY])
     with SmallStack(tmp_path).open() as opened:
@@ -24,7 +21,7 @@ def stack(tmp_path: pathlib.Path) -> Iterator[SmallStack]:
         yield opened
 
 
-def preview(stack: SmallStack) -> str:
+def preview(stack):
     """Return the output of a preview."""
     azure = stack.project._azure.pop("ARM_METADATA_HOSTNAME")
     output = stack.project._run("preview").stdout
@@ -32,7 +29,7 @@ def preview(stack: SmallStack) -> str:
     return output
 
 
-def test_only_new_machines_are_checked(stack: SmallStack, tmp_path: pathlib.Path) -> None:
+def test_only_new_machines_are_checked(stack, tmp_path):
     assert f"{_PROBLEM} net-jump, manager-0, worker-0 need 6" in preview(stack)
     assert stack.project.up().error == ""
     (tmp_path / "az.log").unlink()

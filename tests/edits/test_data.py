@@ -1,7 +1,8 @@
-"""Edits around data on Pulumi's real engine: it refuses those that would lose some, before any node changes."""
+"""Edits around data on Pulumi's real engine: it refuses those that would lose some,
+before any node changes.
+"""
 
 import copy
-import pathlib
 
 from tests.edits import plans, small_stack
 from tests.edits.memory_project import MemoryProject
@@ -11,11 +12,15 @@ _LOSS = "Service 'shop_store' has volume 'shop_data' on node 'worker-0'"
 _STORE = "{services: {store: {image: 'box:1', volumes: ['data:/data']}}, volumes: {data: {}}}"
 
 
-def test_a_refused_edit_changes_nothing_and_can_be_taken_back(tmp_path: pathlib.Path) -> None:
+def test_a_refused_edit_changes_nothing_and_can_be_taken_back(tmp_path):
     plan = plans.make_start()
     plan.workers["worker-0"] = {"disk": "ssd"}
     store = {"placement": {"constraints": ["node.labels.disk == ssd"]}}
-    plan.services["store"] = {"image": "box:1", "volumes": ["data:/data"], "deploy": store}
+    plan.services["store"] = {
+        "image": "box:1",
+        "volumes": ["data:/data"],
+        "deploy": store,
+    }
     project = MemoryProject(tmp_path, plan)
     assert project.up().code == 0
     before = project.list_objects()
@@ -35,7 +40,7 @@ def test_a_refused_edit_changes_nothing_and_can_be_taken_back(tmp_path: pathlib.
     assert (taken_back.code, taken_back.planned) == (0, [])
 
 
-def test_an_application_that_was_removed_comes_back_to_its_disk(tmp_path: pathlib.Path) -> None:
+def test_an_application_that_was_removed_comes_back_to_its_disk(tmp_path):
     with small_stack.SmallStack(tmp_path).open() as stack:
         (tmp_path / "program/store.yaml").write_text(_STORE)
         updates = []
@@ -44,4 +49,6 @@ def test_an_application_that_was_removed_comes_back_to_its_disk(tmp_path: pathli
             updates.append(stack.project.up())
 
     assert [update.error for update in updates] == ["", "", ""]
-    assert [urn for update in updates[1:] for urn in update.changes if "compute:Disk" in urn] == []
+    assert [
+        urn for update in updates[1:] for urn in update.changes if "compute:Disk" in urn
+    ] == []

@@ -1,38 +1,53 @@
-"""What Pulumi's real engine does to a running swarm whose component gets another name or parent, or that is silent."""
+"""What Pulumi's real engine does to a running swarm whose component gets another name
+or parent, or that is silent.
+"""
 
 import dataclasses
-import pathlib
-from collections.abc import Iterator
-from typing import Any
 
 import pytest
 
 from tests.edits import plans
 from tests.edits.memory_project import MemoryProject
 
-_LOSS = "Service 'shop_store' has volume 'shop_data' in another swarm than the one that it starts in after this change"
+_LOSS = (
+    "Service 'shop_store' has volume 'shop_data' in another swarm than the one that it "
+    "starts in after this change"
+)
 
 
 @pytest.fixture
-def project(tmp_path: pathlib.Path) -> Iterator[MemoryProject]:
+def project(tmp_path):
     running = MemoryProject(tmp_path, plans.make_start())
     assert running.up().code == 0
     yield running
     running.close()
 
 
-@pytest.mark.parametrize("edit", [{"name": "cluster"}, {"has_parent": True}, {"name": "cluster", "has_parent": True}])
-def test_a_swarm_whose_component_was_renamed_or_moved_goes_on(project: MemoryProject, edit: dict[str, Any]) -> None:
-    objects, tasks = project.list_objects(), project.list_tasks()
+@pytest.mark.parametrize(
+    "edit",
+    [
+        {"name": "cluster"},
+        {"has_parent": True},
+        {"name": "cluster", "has_parent": True},
+    ],
+)
+def test_a_swarm_whose_component_was_renamed_or_moved_goes_on(project, edit):
+    objects = project.list_objects()
+    tasks = project.list_tasks()
     vars(project).update(edit)
 
-    moved, again = project.up(), project.up()
+    moved = project.up()
+    again = project.up()
 
     assert (moved.code, again.code, again.planned) == (0, 0, [])
-    assert (project.list_objects(), project.list_tasks(), project.list_strays()) == (objects, tasks, set())
+    assert (project.list_objects(), project.list_tasks(), project.list_strays()) == (
+        objects,
+        tasks,
+        set(),
+    )
 
 
-def test_a_service_is_deleted_in_a_run_that_refreshes_first(project: MemoryProject) -> None:
+def test_a_service_is_deleted_in_a_run_that_refreshes_first(project):
     del project.plan.services["api"]
 
     run = project.up("--refresh")
@@ -41,8 +56,9 @@ def test_a_service_is_deleted_in_a_run_that_refreshes_first(project: MemoryProje
     assert ("services", "shop_api") not in project.list_objects()
 
 
-def test_a_refresh_without_a_connection_changes_nothing(project: MemoryProject) -> None:
-    objects, resources = project.list_objects(), project.list_resources()
+def test_a_refresh_without_a_connection_changes_nothing(project):
+    objects = project.list_objects()
+    resources = project.list_resources()
     project.cut_connection()
 
     refreshed = project.run("refresh", "--yes", "--skip-preview")
@@ -53,64 +69,93 @@ def test_a_refresh_without_a_connection_changes_nothing(project: MemoryProject) 
     assert project.list_objects() == objects
 
 
-def test_a_new_machine_joins_in_place_of_a_lost_one(project: MemoryProject) -> None:
+def test_a_new_machine_joins_in_place_of_a_lost_one(project):
     objects = project.list_objects()
     project.lose_machine("worker-1")
 
     refreshed = project.run("refresh", "--yes", "--skip-preview")
     project.create_machine("worker-1")
-    replaced, again = project.up(), project.up("--refresh")
+    replaced = project.up()
+    again = project.up("--refresh")
 
     assert (refreshed, replaced.code, again.code, again.planned) == (0, 0, 0, [])
     assert (project.list_objects(), project.list_strays()) == (objects, set())
 
 
 @pytest.fixture
-def store(project: MemoryProject) -> MemoryProject:
+def store(project):
     """Return the project with a service that has data."""
     project.plan.services["store"] = {"image": "box:1", "volumes": ["data:/data"]}
     assert project.up().code == 0
     return project
 
 
-def _replace_hosts(project: MemoryProject, *workers: str) -> None:
-    project.plan = dataclasses.replace(project.plan, manager="manager-1", workers={name: {} for name in workers})
+def _replace_hosts(project, *workers):
+    project.plan = dataclasses.replace(
+        project.plan, manager="manager-1", workers={name: {} for name in workers}
+    )
     project.name = "cluster"
 
 
-def test_no_second_swarm_starts_while_a_worker_is_in_one(project: MemoryProject) -> None:
-    plan, objects, tasks = project.plan, project.list_objects(), project.list_tasks()
+def test_no_second_swarm_starts_while_a_worker_is_in_one(project):
+    plan = project.plan
+    objects = project.list_objects()
+    tasks = project.list_tasks()
     _replace_hosts(project, "worker-0", "worker-2")
 
     refused = project.preview(), project.up("--skip-preview", "--continue-on-error")
 
-    assert [run.code != 0 and "No second swarm is started" in run.output for run in refused] == [True, True]
+    assert [
+        run.code != 0 and "No second swarm is started" in run.output for run in refused
+    ] == [True, True]
     assert (project.list_objects(), project.list_tasks()) == (objects, tasks)
 
-    project.plan, project.name = plan, "swarm"
-    taken_back, again = project.up(), project.up()
+    project.plan = plan
+    project.name = "swarm"
+    taken_back = project.up()
+    again = project.up()
 
     assert (taken_back.code, again.code, again.planned) == (0, 0, [])
-    assert (project.list_objects(), project.list_tasks(), project.list_strays()) == (objects, tasks, set())
+    assert (project.list_objects(), project.list_tasks(), project.list_strays()) == (
+        objects,
+        tasks,
+        set(),
+    )
 
 
-def test_a_swarm_with_data_outlives_a_move_to_other_hosts(store: MemoryProject) -> None:
-    plan, old, tasks = store.plan, store.list_swarms(), store.list_tasks()
+def test_a_swarm_with_data_outlives_a_move_to_other_hosts(store):
+    plan = store.plan
+    old = store.list_swarms()
+    tasks = store.list_tasks()
     _replace_hosts(store, "worker-2")
 
-    refused = store.preview(), store.up("--skip-preview", "--continue-on-error"), store.up()
+    refused = (
+        store.preview(),
+        store.up("--skip-preview", "--continue-on-error"),
+        store.up(),
+    )
 
-    assert [run.code != 0 and _LOSS in run.output for run in refused] == [True, True, True]
+    assert [run.code != 0 and _LOSS in run.output for run in refused] == [
+        True,
+        True,
+        True,
+    ]
     assert store.list_swarms().items() >= old.items()
 
-    store.plan, store.name = plan, "swarm"
-    taken_back, again = store.up(), store.up()
+    store.plan = plan
+    store.name = "swarm"
+    taken_back = store.up()
+    again = store.up()
 
     assert (taken_back.code, again.code, again.planned) == (0, 0, [])
-    assert (store.list_swarms(), store.list_tasks(), store.list_strays()) == (old, tasks, set())
+    assert (store.list_swarms(), store.list_tasks(), store.list_strays()) == (
+        old,
+        tasks,
+        set(),
+    )
 
 
-def test_a_swarm_with_data_outlives_a_move_after_an_update_that_was_refused(store: MemoryProject) -> None:
+def test_a_swarm_with_data_outlives_a_move_after_an_update_that_was_refused(store):
     old = store.list_swarms()
     _replace_hosts(store, "worker-2")
     store.name = "swarm"
@@ -123,26 +168,31 @@ def test_a_swarm_with_data_outlives_a_move_after_an_update_that_was_refused(stor
     assert store.list_swarms().items() >= old.items()
 
 
-def test_a_refused_move_cannot_be_taken_back_by_half(store: MemoryProject) -> None:
-    plan, old = store.plan, store.list_swarms()
+def test_a_refused_move_cannot_be_taken_back_by_half(store):
+    plan = store.plan
+    old = store.list_swarms()
     _replace_hosts(store, "worker-2")
     assert store.up("--skip-preview").code != 0
 
     store.plan = plan
     refused = store.preview(), store.up("--skip-preview")
 
-    assert [run.code != 0 and "Take that update back as a whole" in run.output for run in refused] == [True, True]
+    assert [
+        run.code != 0 and "Take that update back as a whole" in run.output
+        for run in refused
+    ] == [True, True]
     store.name = "swarm"
     assert store.up().code == 0
     assert store.list_swarms().items() >= old.items()
 
 
-def test_a_swarm_moves_to_other_hosts_if_its_data_may_be_lost(store: MemoryProject) -> None:
+def test_a_swarm_moves_to_other_hosts_if_its_data_may_be_lost(store):
     old = store.list_swarms()
     store.allow_data_loss = ["shop_data"]
     _replace_hosts(store, "worker-2")
 
-    moved, again = store.up(), store.up()
+    moved = store.up()
+    again = store.up()
 
     assert (moved.code, again.code, again.planned) == (0, 0, [])
     assert len(store.list_swarms()) == 1

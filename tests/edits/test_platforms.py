@@ -2,8 +2,6 @@
 
 import json
 import pathlib
-from collections.abc import Iterator
-from typing import Any
 
 import pytest
 
@@ -13,12 +11,12 @@ _BUILD = "docker:index/remoteImage:RemoteImage"
 
 
 @pytest.fixture(scope="module")
-def folder(tmp_path_factory: pytest.TempPathFactory) -> pathlib.Path:
+def folder(tmp_path_factory):
     return pathlib.Path(tmp_path_factory.mktemp("platforms"))
 
 
 @pytest.fixture(scope="module")
-def stack(folder: pathlib.Path) -> Iterator[SmallStack]:
+def stack(folder):
     """Return an environment that runs an image which is built here. The tests run in order."""
     small = SmallStack(folder)
     site = folder / "program/site"
@@ -31,14 +29,22 @@ def stack(folder: pathlib.Path) -> Iterator[SmallStack]:
         yield small
 
 
-def _find_build(stack: SmallStack) -> dict[str, Any]:
-    return next(resource for resource in stack.project.save().resources if resource["type"] == _BUILD)
+def _find_build(stack):
+    return next(
+        resource
+        for resource in stack.project.save().resources
+        if resource["type"] == _BUILD
+    )
 
 
-def test_an_image_without_a_platform_gets_one_with_its_next_content(stack: SmallStack, folder: pathlib.Path) -> None:
+def test_an_image_without_a_platform_gets_one_with_its_next_content(stack, folder):
     """As in the state of an older program."""
     state = stack.project.save().state
-    build = next(resource for resource in state["deployment"]["resources"] if resource["type"] == _BUILD)
+    build = next(
+        resource
+        for resource in state["deployment"]["resources"]
+        if resource["type"] == _BUILD
+    )
     for values in (build["inputs"], build["outputs"]):
         del values["build"]["platform"]
     del build["replacementTrigger"]
@@ -52,7 +58,7 @@ def test_an_image_without_a_platform_gets_one_with_its_next_content(stack: Small
     assert _find_build(stack)["inputs"]["build"]["platform"] == "linux/amd64"
 
 
-def test_another_processor_builds_the_image_anew(stack: SmallStack) -> None:
+def test_another_processor_builds_the_image_anew(stack):
     assert _find_build(stack)["inputs"]["build"]["platform"] == "linux/amd64"
     stack.project._azure["AZURE_SWARM_PLATFORM"] = "linux/arm64"
 

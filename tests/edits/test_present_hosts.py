@@ -1,8 +1,6 @@
 """A host stays while its machine is as planned: what else has changed, it gets in place."""
 
-import pathlib
 import re
-from collections.abc import Iterator
 
 import pytest
 
@@ -12,18 +10,20 @@ _MACHINE = "azure-native:compute:VirtualMachine::"
 
 
 @pytest.fixture
-def stack(tmp_path: pathlib.Path) -> Iterator[SmallStack]:
+def stack(tmp_path):
     with SmallStack(tmp_path).open() as opened:
         assert opened.project.up().error == ""
         yield opened
 
 
-def list_machines(changes: list[str]) -> list[str]:
+def list_machines(changes):
     """List the machines among changed resources, without their generations."""
-    return [urn.rpartition("::")[2].rpartition("-")[0] for urn in changes if _MACHINE in urn]
+    return [
+        urn.rpartition("::")[2].rpartition("-")[0] for urn in changes if _MACHINE in urn
+    ]
 
 
-def test_other_files_replace_no_host(stack: SmallStack) -> None:
+def test_other_files_replace_no_host(stack):
     tasks = stack.project.list_tasks()
 
     for settings in ({"unattendedUpgrades": True, "metadataForContainers": True}, {}):
@@ -37,7 +37,7 @@ def test_other_files_replace_no_host(stack: SmallStack) -> None:
     assert stack.project.list_tasks() == tasks
 
 
-def test_a_preview_says_why_hosts_are_replaced(stack: SmallStack) -> None:
+def test_a_preview_says_why_hosts_are_replaced(stack):
     stack.configure(workerSize="Standard_D2as_v5", dockerVersion="28.5.1")
 
     preview = stack.project._run("preview").stdout
@@ -49,7 +49,7 @@ def test_a_preview_says_why_hosts_are_replaced(stack: SmallStack) -> None:
     }
 
 
-def test_a_host_returns_to_its_old_name_with_its_old_settings(stack: SmallStack) -> None:
+def test_a_host_returns_to_its_old_name_with_its_old_settings(stack):
     before = stack.project.save().outputs["nodes"]
     stack.configure(workerSize="Standard_D2as_v5")
     assert stack.project.up().error == ""
@@ -57,4 +57,6 @@ def test_a_host_returns_to_its_old_name_with_its_old_settings(stack: SmallStack)
     stack.configure()
     assert stack.project.up().error == ""
 
-    assert [node["name"] for node in stack.project.save().outputs["nodes"]] == [node["name"] for node in before]
+    assert [node["name"] for node in stack.project.save().outputs["nodes"]] == [
+        node["name"] for node in before
+    ]

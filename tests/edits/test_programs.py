@@ -1,7 +1,6 @@
-"""What protects the environments of this repository protects a `Cluster` in somebody else's program as well."""
-
-import pathlib
-from collections.abc import Iterator
+"""What protects the environments of this repository protects a `Cluster` in somebody
+else's program as well.
+"""
 
 import pytest
 
@@ -22,7 +21,7 @@ cluster.Cluster("shop", args, pulumi.ResourceOptions(parent=parent))
 
 
 @pytest.fixture
-def stack(tmp_path: pathlib.Path) -> Iterator[SmallStack]:
+def stack(tmp_path):
     example = tmp_path / "files/examples/shop"
     example.mkdir(parents=True)
     (example / "__main__.py").write_text(_PROGRAM)
@@ -31,13 +30,13 @@ def stack(tmp_path: pathlib.Path) -> Iterator[SmallStack]:
         yield opened
 
 
-def list_ids(stack: SmallStack) -> set[str]:
+def list_ids(stack):
     """List what exists on Azure."""
     return {record["id"] for record in stack.project.save().azure}
 
 
 @pytest.mark.parametrize("has_parent", [False, True])
-def test_a_host_stays_if_its_replacement_fails(stack: SmallStack, has_parent: bool) -> None:
+def test_a_host_stays_if_its_replacement_fails(stack, has_parent):
     stack.configure(hasParent=has_parent)
     assert stack.project.up().error == ""
     before = list_ids(stack)
@@ -49,7 +48,7 @@ def test_a_host_stays_if_its_replacement_fails(stack: SmallStack, has_parent: bo
     assert before <= list_ids(stack)
 
 
-def test_a_protected_cluster_is_not_destroyed(stack: SmallStack) -> None:
+def test_a_protected_cluster_is_not_destroyed(stack):
     stack.configure(hasParent=True, protect=True)
     assert stack.project.up().error == ""
     before = list_ids(stack)

@@ -1,14 +1,14 @@
 """Random edits: a preview names exactly what an update changes, also after an interrupted one.
 
-Pulumi's real engine runs against the swarm in memory. `EDITS_SEED` chooses other edits than the usual ones.
+Pulumi's real engine runs against the swarm in memory. `EDITS_SEED` chooses other edits
+than the usual ones.
 """
 
 import itertools
 import json
 import os
-import pathlib
 import random
-from collections.abc import Callable, Iterator, Sequence
+from collections.abc import Callable, Sequence
 
 import pytest
 
@@ -17,20 +17,24 @@ from tests.edits.memory_project import MemoryProject
 
 _FIRST_SEED = int(os.environ.get("EDITS_SEED", "1"))
 # Each update has one to three edits, so four seeds make about 200.
-_UPDATES, _INTERRUPTIONS = 25, 10
+_UPDATES = 25
+_INTERRUPTIONS = 10
 
 Edits = Sequence[plans.Edit]
 Check = Callable[[MemoryProject, Edits], list[str]]
 
 
-def _list_seeds(count: int) -> list[object]:
+def _list_seeds(count):
     """List seeds. All but the first are long proofs."""
     others = range(_FIRST_SEED + 1, _FIRST_SEED + count)
-    return [_FIRST_SEED, *(pytest.param(seed, marks=pytest.mark.long) for seed in others)]
+    return [
+        _FIRST_SEED,
+        *(pytest.param(seed, marks=pytest.mark.long) for seed in others),
+    ]
 
 
 @pytest.fixture
-def project(tmp_path: pathlib.Path) -> Iterator[MemoryProject]:
+def project(tmp_path):
     running = MemoryProject(tmp_path, plans.make_start())
     assert running.up().code == 0
     yield running
@@ -38,7 +42,7 @@ def project(tmp_path: pathlib.Path) -> Iterator[MemoryProject]:
 
 
 @pytest.mark.parametrize("seed", _list_seeds(4))
-def test_an_update_does_what_its_preview_names(project: MemoryProject, seed: int) -> None:
+def test_an_update_does_what_its_preview_names(project, seed):
     pick = random.Random(seed)
 
     for _ in range(_UPDATES):
@@ -46,7 +50,7 @@ def test_an_update_does_what_its_preview_names(project: MemoryProject, seed: int
 
 
 @pytest.mark.parametrize("seed", _list_seeds(2))
-def test_an_update_after_an_interrupted_one_leaves_nothing_of_it(project: MemoryProject, seed: int) -> None:
+def test_an_update_after_an_interrupted_one_leaves_nothing_of_it(project, seed):
     pick = random.Random(seed)
 
     for _ in range(_INTERRUPTIONS):
@@ -55,7 +59,7 @@ def test_an_update_after_an_interrupted_one_leaves_nothing_of_it(project: Memory
     assert project.killed > 0
 
 
-def _check(project: MemoryProject, edits: Edits, check: Check) -> None:
+def _check(project, edits, check):
     """Make edits. If there is a problem, fail with the fewest of them that cause one."""
     saved = project.save()
     first = check(project, edits)
@@ -65,44 +69,77 @@ def _check(project: MemoryProject, edits: Edits, check: Check) -> None:
         for fewer in itertools.combinations(edits, count):
             project.restore(saved)
             if problems := check(project, fewer):
-                before, after = (json.dumps(vars(plan)) for plan in (saved.plan, project.plan))
-                pytest.fail("\n".join([str(fewer), f"from {before}", f"to   {after}", *problems]))
-    pytest.fail("\n".join([f"{edits} failed, but not when they were made again", *first]))
+                before, after = (
+                    json.dumps(vars(plan)) for plan in (saved.plan, project.plan)
+                )
+                pytest.fail(
+                    "\n".join(
+                        [str(fewer), f"from {before}", f"to   {after}", *problems]
+                    )
+                )
+    pytest.fail(
+        "\n".join([f"{edits} failed, but not when they were made again", *first])
+    )
 
 
-def _update(project: MemoryProject, edits: Edits) -> list[str]:
+def _update(project, edits):
     """Make edits and list the problems of the update."""
-    objects, tasks = project.list_objects(), project.list_tasks()
+    objects = project.list_objects()
+    tasks = project.list_tasks()
     project.plan = plans.apply(project.plan, edits)
-    run, after = project.up(), project.list_objects()
+    run = project.up()
+    after = project.list_objects()
     problems = [*checks.find_problems(run, objects, after), *_find_leftovers(project)]
     unchanged = {name for name, before in objects.items() if before == after.get(name)}
     # Tasks move when nodes change. Without that, only the services in the preview may get new ones.
-    if unchanged >= {name for name in objects.keys() | after.keys() if name[0] == "nodes"}:
+    if unchanged >= {
+        name for name in objects.keys() | after.keys() if name[0] == "nodes"
+    }:
         kept = project.list_tasks()
         problems += [
-            f"{name} got other tasks." for name in sorted(unchanged & tasks.keys()) if kept[name] != tasks[name]
+            f"{name} got other tasks."
+            for name in sorted(unchanged & tasks.keys())
+            if kept[name] != tasks[name]
         ]
     return problems
 
 
-def _interrupt(project: MemoryProject, edits: Edits) -> list[str]:
-    """Kill an update; then repeat it, take the edits back, or make others. List the problems of the next update."""
-    pick, before = random.Random(edits[0].seed), project.plan
+def _interrupt(project, edits):
+    """Kill an update; then repeat it, take the edits back, or make others.
+
+    List the problems of the next update.
+    """
+    pick = random.Random(edits[0].seed)
+    before = project.plan
     project.plan = plans.apply(before, edits)
     project.kill_up(pick.randint(1, 3), before=pick.random() < 0.5)
-    project.plan = pick.choice((project.plan, before, plans.apply(project.plan, plans.choose(pick, hosts=True))))
+    project.plan = pick.choice(
+        (
+            project.plan,
+            before,
+            plans.apply(project.plan, plans.choose(pick, hosts=True)),
+        )
+    )
     project.resolve_interruption()
     run = project.up()
-    return [f"The run failed: {run.output}"] if run.code else _find_leftovers(project, "--refresh")
+    return (
+        [f"The run failed: {run.output}"]
+        if run.code
+        else _find_leftovers(project, "--refresh")
+    )
 
 
-def _find_leftovers(project: MemoryProject, *flags: str) -> list[str]:
-    """List what another preview of the same plan, in another order, would change, and what only one side knows."""
+def _find_leftovers(project, *flags):
+    """List what another preview of the same plan, in another order, would change, and
+    what only one side knows.
+    """
     plan = project.plan
     project.plan = plans.reorder(plan, random.Random(0))
-    run, project.plan = project.preview(*flags), plan
+    run = project.preview(*flags)
+    project.plan = plan
     problems = [f"The next preview failed: {run.output}"] if run.code else []
     problems += [f"The next preview names {run.planned}."] if run.planned else []
     strays = project.list_strays()
-    return problems + ([f"Only the swarm or only the state has {strays}."] if strays else [])
+    return problems + (
+        [f"Only the swarm or only the state has {strays}."] if strays else []
+    )

@@ -1,7 +1,6 @@
-"""What a running environment cannot change is refused before anything has changed, with and without a preview."""
-
-from collections.abc import Iterator
-from typing import Any
+"""What a running environment cannot change is refused before anything has changed, with
+and without a preview.
+"""
 
 import pytest
 
@@ -14,13 +13,15 @@ _SUBNET = (
 
 
 @pytest.fixture(scope="module")
-def stack(tmp_path_factory: pytest.TempPathFactory) -> Iterator[SmallStack]:
+def stack(tmp_path_factory):
     with SmallStack(tmp_path_factory.mktemp("stack")).open() as opened:
         assert opened.project.up().error == ""
         yield opened
 
 
-@pytest.mark.parametrize("command", [["preview"], ["up", "--continue-on-error"]], ids=" ".join)
+@pytest.mark.parametrize(
+    "command", [["preview"], ["up", "--continue-on-error"]], ids=" ".join
+)
 @pytest.mark.parametrize(
     ("setting", "value", "refusal"),
     [
@@ -30,13 +31,19 @@ def stack(tmp_path_factory: pytest.TempPathFactory) -> Iterator[SmallStack]:
         ("dataPathPort", "4790", "data_path_port must be '4789'"),
         ("swarmAddressPool", "10.0.0.0/9", "swarm_address_pool must be '10.0.0.0/8'"),
         ("swarmSubnetSize", "25", "swarm_subnet_size must be '24'"),
-        ("workerSize", "Standard_D2_v3", "the size of host 'worker-0' must be a size with Trusted Launch"),
-        ("jumpSize", "Standard_A2_v2", "the size of the jump host must be a size with Trusted Launch"),
+        (
+            "workerSize",
+            "Standard_D2_v3",
+            "the size of host 'worker-0' must be a size with Trusted Launch",
+        ),
+        (
+            "jumpSize",
+            "Standard_A2_v2",
+            "the size of the jump host must be a size with Trusted Launch",
+        ),
     ],
 )
-def test_a_refused_setting_changes_nothing(
-    stack: SmallStack, setting: str, value: Any, refusal: str, command: list[str]
-) -> None:
+def test_a_refused_setting_changes_nothing(stack, setting, value, refusal, command):
     before = stack.project.save()
     # The tags alone would change nearly every resource.
     stack.configure(tags={"team": "shop"}, **{setting: value})

@@ -1,7 +1,8 @@
-"""docs/azure-role.json is enough for an environment from its creation to its end: the recorded Azure enforces it."""
+"""docs/azure-role.json is enough for an environment from its creation to its end: the
+recorded Azure enforces it.
+"""
 
 import json
-import pathlib
 import shutil
 
 import yaml
@@ -9,8 +10,9 @@ import yaml
 from tests.upgrade import project
 
 
-def test_the_documented_role_deploys_changes_and_destroys_dev(tmp_path: pathlib.Path) -> None:
-    program, settings = tmp_path / "program", tmp_path / "program/Pulumi.dev.yaml"
+def test_the_documented_role_deploys_changes_and_destroys_dev(tmp_path):
+    program = tmp_path / "program"
+    settings = tmp_path / "program/Pulumi.dev.yaml"
     project.lay_out(program, project.ROOT, "dev")
     shutil.copy(project.ROOT / settings.name, settings)
 
@@ -19,7 +21,10 @@ def test_the_documented_role_deploys_changes_and_destroys_dev(tmp_path: pathlib.
         assert not created.error, created.error
 
         changed_settings = yaml.safe_load(settings.read_text())
-        changed_settings["config"] |= {"azure-swarm:workers": "3", "azure-swarm:registryRotation": "2027"}
+        changed_settings["config"] |= {
+            "azure-swarm:workers": "3",
+            "azure-swarm:registryRotation": "2027",
+        }
         settings.write_text(yaml.safe_dump(changed_settings))
         changed = dev.up()
         assert not changed.error, changed.error

@@ -1,6 +1,7 @@
-"""The sandbox on the kernel that most users have. `make test-kernel` boots it and sets DOCKER_HOST to its engine."""
+"""The sandbox on the kernel that most users have.
 
-from collections.abc import Iterator
+`make test-kernel` boots it and sets DOCKER_HOST to its engine.
+"""
 
 import pytest
 
@@ -8,12 +9,13 @@ from azure_swarm import boot
 from sandbox.images import names
 from tests.doubles import host_keys
 from tests.sandbox import docker
-from tests.sandbox.azure import USER, Azure, Machine, make_rule, run_sandbox
+from tests.sandbox.azure import USER, make_rule, run_sandbox
 
 PORT = 8080
 # An emulated machine is ten times slower.
 SECONDS = 300
-# The equivalent of `ports: ["8080:80"]`. The answer is /etc/hostname, which Docker writes into every container.
+# The equivalent of `ports: ["8080:80"]`. The answer is /etc/hostname, which Docker
+# writes into every container.
 DEPLOY = f"""
 docker swarm init --advertise-addr eth0
 tar --create --directory=/bin busybox | docker import - web
@@ -22,13 +24,13 @@ docker service create --name web --hostname web --publish {PORT}:80 web /busybox
 
 
 @pytest.fixture(scope="module")
-def azure(tmp_path_factory: pytest.TempPathFactory) -> Iterator[Azure]:
+def azure(tmp_path_factory):
     with run_sandbox("kernel", tmp_path_factory.mktemp("sandbox")) as sandbox:
         yield sandbox
 
 
 @pytest.fixture(scope="module")
-def public(azure: Azure) -> str:
+def public(azure):
     """The load balancer's address."""
     azure.create_group()
     azure.create_network()
@@ -40,29 +42,36 @@ def public(azure: Azure) -> str:
 
 
 @pytest.fixture(scope="module")
-def node(azure: Azure, public: str) -> Machine:
+def node(azure, public):
     """A swarm of one, with a service."""
     pool = azure.id_of("loadBalancers/lb/backendAddressPools/hosts")
     user_data = boot.make_container_host(host_keys.KEYS, USER)
     machine = azure.create_machine("node", user_data, pools=[pool])
     # One command that waits, since under emulation every command takes a second to start.
-    machine.run(f"timeout {SECONDS} sh -c 'until test -e /run/cloud-init/result.json; do sleep 1; done'")
+    machine.run(
+        f"timeout {SECONDS} sh -c 'until test -e /run/cloud-init/result.json; do sleep 1; done'"
+    )
     machine.run(DEPLOY)
     return machine
 
 
-def test_a_published_port_answers_on_the_node(node: Machine) -> None:
+def test_a_published_port_answers_on_the_node(node):
     answer = node.run(f"curl -fsS http://{node.address}:{PORT}/hostname")
 
     assert answer == "web"
 
 
 @pytest.mark.usefixtures("node")
-def test_a_published_port_answers_through_the_load_balancer(public: str) -> None:
-    answer = docker.run_on_this_machine(names.services_image(), "curl", "-fsS", f"http://{public}:{PORT}/hostname")
+def test_a_published_port_answers_through_the_load_balancer(public):
+    answer = docker.run_on_this_machine(
+        names.services_image(), "curl", "-fsS", f"http://{public}:{PORT}/hostname"
+    )
 
     assert answer == "web"
 
 
-def test_the_mesh_service_does_not_run_on_a_kernel_with_ipvs(node: Machine) -> None:
-    assert node.run("systemctl show --value --property Result mesh.service") == "exec-condition"
+def test_the_mesh_service_does_not_run_on_a_kernel_with_ipvs(node):
+    assert (
+        node.run("systemctl show --value --property Result mesh.service")
+        == "exec-condition"
+    )

@@ -1,13 +1,11 @@
 """What a browser makes of the page of `make page`, with the data of stacks in memory."""
 
 import threading
-from collections.abc import Iterator
 from typing import Any
 
 import pytest
 
 from tests import browser
-from tests.browser import Browser
 from tests.unit.operate import samples, test_state
 from tools.operate.page import server, view
 
@@ -16,12 +14,24 @@ UP = {
     "running": True,
     "started": NOW,
     "ended": NOW,
-    "steps": [{"name": "worker-0-3fa9c1", "type": "HostReady", "message": "waiting for cloud-init, 34 s"}],
-    "changes": [{"change": "created", "hosts": ["worker-0-3fa9c1"], "services": [], "others": 2}],
+    "steps": [
+        {
+            "name": "worker-0-3fa9c1",
+            "type": "HostReady",
+            "message": "waiting for cloud-init, 34 s",
+        }
+    ],
+    "changes": [
+        {"change": "created", "hosts": ["worker-0-3fa9c1"], "services": [], "others": 2}
+    ],
     "errors": [{"name": "shop_web", "message": "no room"}],
 }
-OUTPUTS = {"ingress": {"shop_web:80": "http://a/"}, "nodes": [{"name": "worker-0", "role": "worker", "zone": "2"}]}
-# The lowest contrast of a text and what is behind it, and that text: https://www.w3.org/TR/WCAG22/#dfn-contrast-ratio
+OUTPUTS = {
+    "ingress": {"shop_web:80": "http://a/"},
+    "nodes": [{"name": "worker-0", "role": "worker", "zone": "2"}],
+}
+# The lowest contrast of a text and what is behind it, and that text:
+# https://www.w3.org/TR/WCAG22/#dfn-contrast-ratio
 CONTRAST = """(() => {
   const parse = color => color.match(/[\\d.]+/g).map(Number);
   const light = color => parse(color).slice(0, 3).map(value => value / 255)
@@ -39,20 +49,27 @@ CONTRAST = """(() => {
 
 
 class Served:
-    """The page with a view that a test may change while it is open. Without a view, `make page` has ended."""
+    """The page with a view that a test may change while it is open.
 
-    def __init__(self) -> None:
+    Without a view, `make page` has ended.
+    """
+
+    def __init__(self):
         self.view: dict[str, Any] | None = make_view()
         self.server = server.listen(self._read, 0)
-        threading.Thread(target=self.server.serve_forever, kwargs={"poll_interval": 0.01}, daemon=True).start()
+        threading.Thread(
+            target=self.server.serve_forever,
+            kwargs={"poll_interval": 0.01},
+            daemon=True,
+        ).start()
 
-    def _read(self) -> dict[str, Any]:
+    def _read(self):
         if self.view is None:
             raise ConnectionAbortedError
         return self.view
 
 
-def make_view(up: Any = None, **changes: Any) -> dict[str, Any]:
+def make_view(up=None, **changes):
     """Return the view of the healthy stack of the samples, with changes."""
     make = view.Maker("dev", OUTPUTS, test_state.make_export())
     return {
@@ -64,77 +81,106 @@ def make_view(up: Any = None, **changes: Any) -> dict[str, Any]:
     }
 
 
-def make_unwell() -> dict[str, Any]:
+def make_unwell():
     """Return a view with everything that the page can show."""
-    down = [samples.make_node("manager-0", "manager"), samples.make_node("worker-0", state="down")]
+    down = [
+        samples.make_node("manager-0", "manager"),
+        samples.make_node("worker-0", state="down"),
+    ]
     tasks = [samples.make_task(), samples.make_task("pending", 2, NodeID="", Slot=2)]
-    return make_view({**UP, "running": False}, swarm=samples.make_swarm(nodes=down, tasks=tasks))
+    return make_view(
+        {**UP, "running": False}, swarm=samples.make_swarm(nodes=down, tasks=tasks)
+    )
 
 
 @pytest.fixture(scope="module")
-def tab() -> Iterator[Browser]:
+def tab():
     with browser.start() as started:
         yield started
 
 
 @pytest.fixture
-def served() -> Iterator[Served]:
+def served():
     page = Served()
     yield page
     page.server.shutdown()
     page.server.server_close()
 
 
-def test_a_healthy_stack_is_well_and_its_tasks_are_with_their_hosts(tab: Browser, served: Served) -> None:
+def test_a_healthy_stack_is_well_and_its_tasks_are_with_their_hosts(tab, served):
     tab.open(served.server.url)
     tab.wait_for("All is well")
 
-    assert "All is well" in tab.evaluate("document.querySelector('[role=status]').textContent")
+    assert "All is well" in tab.evaluate(
+        "document.querySelector('[role=status]').textContent"
+    )
     assert tab.evaluate("document.title") == "All is well · dev"
-    assert "leader" in tab.evaluate("document.getElementById('host-manager-0').innerText")
-    assert tab.evaluate("document.getElementById('host-worker-0').innerText").split("\n")[-1] == "shop_web.1"
+    assert "leader" in tab.evaluate(
+        "document.getElementById('host-manager-0').innerText"
+    )
+    assert (
+        tab.evaluate("document.getElementById('host-worker-0').innerText").split("\n")[
+            -1
+        ]
+        == "shop_web.1"
+    )
     assert "Zone 2" in tab.read()
     assert tab.messages == []
 
 
-def test_findings_come_with_the_command_that_helps_and_are_never_read_as_html(tab: Browser, served: Served) -> None:
+def test_findings_come_with_the_command_that_helps_and_are_never_read_as_html(
+    tab, served
+):
     served.view = make_view(swarm_error="<b>bold</b>", swarm=None)
     tab.open(served.server.url)
     tab.wait_for("1 thing needs attention")
 
     assert "<b>bold</b>" in tab.read()
-    assert "make ssh HOST=manager-0" in tab.evaluate("document.querySelector('.findings code').textContent")
+    assert "make ssh HOST=manager-0" in tab.evaluate(
+        "document.querySelector('.findings code').textContent"
+    )
 
 
-def test_a_moving_task_and_the_progress_of_an_up_appear_without_a_reload(tab: Browser, served: Served) -> None:
+def test_a_moving_task_and_the_progress_of_an_up_appear_without_a_reload(tab, served):
     tab.open(served.server.url)
     tab.wait_for("All is well")
     tab.evaluate("document.querySelector('.addresses a').focus()")
 
-    served.view = make_view(UP, swarm=samples.make_swarm(tasks=[samples.make_task(NodeID="id-manager-0")]))
+    served.view = make_view(
+        UP, swarm=samples.make_swarm(tasks=[samples.make_task(NodeID="id-manager-0")])
+    )
     tab.wait_for("waiting for cloud-init, 34 s")
 
     assert "An up is running" in tab.read()
-    assert "shop_web.1" in tab.evaluate("document.getElementById('host-manager-0').innerText")
-    assert "shop_web.1" not in tab.evaluate("document.getElementById('host-worker-0').innerText")
+    assert "shop_web.1" in tab.evaluate(
+        "document.getElementById('host-manager-0').innerText"
+    )
+    assert "shop_web.1" not in tab.evaluate(
+        "document.getElementById('host-worker-0').innerText"
+    )
     assert tab.evaluate("document.activeElement.href") == "http://a/"
 
 
-def test_a_healthy_stack_is_not_all_if_its_last_up_failed(tab: Browser, served: Served) -> None:
+def test_a_healthy_stack_is_not_all_if_its_last_up_failed(tab, served):
     served.view = make_view({**UP, "running": False})
     tab.open(served.server.url)
 
     tab.wait_for("The last up did not finish")
 
 
-def test_a_stack_that_is_not_deployed_says_why(tab: Browser, served: Served) -> None:
-    served.view = {"stack": "dev", "cloud": "azure", "up": None, "error": "Stack dev is not deployed."}
+def test_a_stack_that_is_not_deployed_says_why(tab, served):
+    served.view = {
+        "stack": "dev",
+        "cloud": "azure",
+        "up": None,
+        "error": "Stack dev is not deployed.",
+    }
     tab.open(served.server.url)
 
     tab.wait_for("Stack dev is not deployed.")
 
 
-def test_the_page_says_when_it_is_no_longer_live(tab: Browser, served: Served) -> None:
+def test_the_page_says_when_it_is_no_longer_live(tab, served):
     tab.open(served.server.url)
     tab.wait_for("All is well")
 
@@ -145,9 +191,7 @@ def test_the_page_says_when_it_is_no_longer_live(tab: Browser, served: Served) -
 
 @pytest.mark.parametrize("dark", [False, True])
 @pytest.mark.parametrize("width", [360, 1280])
-def test_every_text_is_legible_and_fits_on_phone_and_desktop(
-    tab: Browser, served: Served, width: int, dark: bool
-) -> None:
+def test_every_text_is_legible_and_fits_on_phone_and_desktop(tab, served, width, dark):
     served.view = make_unwell()
     tab.open(served.server.url, width, dark=dark)
     tab.wait_for("no room")

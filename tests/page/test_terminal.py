@@ -2,11 +2,9 @@
 
 import contextlib
 import os
-import pathlib
 import pty
 import subprocess
 import sys
-from collections.abc import Iterator
 
 import pytest
 
@@ -16,27 +14,41 @@ SECONDS = 60.0
 class Terminal:
     """A terminal in which `make page` runs, without a stack."""
 
-    def __init__(self, folder: pathlib.Path) -> None:
+    def __init__(self, folder):
         pulumi = folder / "pulumi"
         pulumi.write_text("#!/bin/sh\necho null\n")
         pulumi.chmod(0o755)
         self.screen, inside = pty.openpty()
-        # Tests that run in the background, or under nohup, ignore these signals, and so would the command.
-        command = ["env", "--default-signal=INT,HUP", "setsid", "--ctty", sys.executable, "-m", "tools.operate", "page"]
+        # Tests that run in the background, or under nohup, ignore these signals, and so
+        # would the command.
+        command = [
+            "env",
+            "--default-signal=INT,HUP",
+            "setsid",
+            "--ctty",
+            sys.executable,
+            "-m",
+            "tools.operate",
+            "page",
+        ]
         self.process = subprocess.Popen(
             [*command, "--stack", "dev"],
-            env={**os.environ, "PATH": f"{folder}:{os.environ['PATH']}", "PULUMI_HOME": str(folder)},
+            env={
+                **os.environ,
+                "PATH": f"{folder}:{os.environ['PATH']}",
+                "PULUMI_HOME": str(folder),
+            },
             stdin=inside,
             stdout=inside,
             stderr=inside,
         )
         os.close(inside)
 
-    def read(self) -> str:
+    def read(self):
         """Return what the command has written next."""
         return os.read(self.screen, 4096).decode()
 
-    def read_rest(self) -> str:
+    def read_rest(self):
         """Return all that it still writes until it ends."""
         text = ""
         # A terminal whose last user is gone fails.
@@ -47,14 +59,14 @@ class Terminal:
 
 
 @pytest.fixture
-def terminal(tmp_path: pathlib.Path) -> Iterator[Terminal]:
+def terminal(tmp_path):
     started = Terminal(tmp_path)
     yield started
     started.process.kill()
     started.process.wait()
 
 
-def test_ctrl_c_ends_the_page_without_a_word(terminal: Terminal) -> None:
+def test_ctrl_c_ends_the_page_without_a_word(terminal):
     address = terminal.read()
 
     os.write(terminal.screen, b"\x03")
@@ -64,7 +76,7 @@ def test_ctrl_c_ends_the_page_without_a_word(terminal: Terminal) -> None:
     assert terminal.process.wait(SECONDS) == 0
 
 
-def test_the_page_ends_with_its_terminal(terminal: Terminal) -> None:
+def test_the_page_ends_with_its_terminal(terminal):
     terminal.read()
 
     os.close(terminal.screen)

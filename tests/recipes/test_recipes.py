@@ -1,7 +1,8 @@
-"""The examples of "How to add" in CONTRIBUTING.md: each patch works in a copy of the checkout and changes few files.
+"""The examples of "How to add" in CONTRIBUTING.md: each patch works in a copy of the
+checkout and changes few files.
 
-Tests and generated files do not count. The patches contain the tests that a contributor would write, and a command
-writes the generated files.
+Tests and generated files do not count. The patches contain the tests that a contributor
+would write, and a command writes the generated files.
 """
 
 import pathlib
@@ -21,8 +22,10 @@ _CHECKS = (
 )
 
 
-def _run(folder: pathlib.Path, *command: str) -> str:
-    result = subprocess.run(command, cwd=folder, stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True)
+def _run(folder, *command):
+    result = subprocess.run(
+        command, cwd=folder, stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True
+    )
     assert result.returncode == 0, result.stdout
     return result.stdout
 
@@ -37,10 +40,13 @@ def _run(folder: pathlib.Path, *command: str) -> str:
     ],
 )
 def test_an_example_works_and_changes_few_files(
-    recipe: str, most_files: int, generator: str, tmp_path: pathlib.Path
-) -> None:
+    recipe, most_files, generator, tmp_path
+):
     patch = str(_ROOT / f"tests/recipes/{recipe}.patch")
-    files = [line.split("\t")[2] for line in _run(_ROOT, "git", "apply", "--numstat", patch).splitlines()]
+    files = [
+        line.split("\t")[2]
+        for line in _run(_ROOT, "git", "apply", "--numstat", patch).splitlines()
+    ]
     counted = [file for file in files if not file.startswith("tests/")]
     tests = [file for file in files if pathlib.Path(file).name.startswith("test_")]
     checkout.copy(tmp_path)
@@ -54,5 +60,14 @@ def test_an_example_works_and_changes_few_files(
     _run(tmp_path, sys.executable, "-m", "ruff", "format", "--check", ".")
     # The examples share a cache, since most modules are the same.
     modules = [file for file in counted if file.endswith(".py")]
-    _run(tmp_path, sys.executable, "-m", "mypy", "--strict", "--cache-dir", str(tmp_path.parent / "mypy"), *modules)
+    _run(
+        tmp_path,
+        sys.executable,
+        "-m",
+        "mypy",
+        "--strict",
+        "--cache-dir",
+        str(tmp_path.parent / "mypy"),
+        *modules,
+    )
     assert len(counted) <= most_files, counted

@@ -1,4 +1,6 @@
-"""A sandbox for tests: the plugin, called as Pulumi's engine calls it, and inputs as programs give them."""
+"""A sandbox for tests: the plugin, called as Pulumi's engine calls it, and inputs as
+programs give them.
+"""
 
 import base64
 import contextlib
@@ -74,7 +76,11 @@ class Machine:
     def wait_until_booted(self) -> "Machine":
         """Wait until cloud-init has finished."""
         finished = "/run/cloud-init/result.json"
-        wait_for(lambda: self.succeeds(f"test -e {finished}"), BOOT_SECONDS, f"machine {self.name} is booted")
+        wait_for(
+            lambda: self.succeeds(f"test -e {finished}"),
+            BOOT_SECONDS,
+            f"machine {self.name} is booted",
+        )
         return self
 
 
@@ -89,9 +95,11 @@ class Azure:
         # The lower half is the subnet, the upper half is outside the virtual network.
         second, third, *_ = hashlib.sha256(place.prefix.encode()).digest()
         space = f"10.{96 + second % 16}.{third}"
-        self.prefix, self.outside_prefix = f"{space}.0/25", f"{space}.128/25"
+        self.prefix = f"{space}.0/25"
+        self.outside_prefix = f"{space}.128/25"
         self._tokens = {
-            type(covered).__name__: covered.token for covered in make_types(Store(place.folder), NullDriver(), place)
+            type(covered).__name__: covered.token
+            for covered in make_types(Store(place.folder), NullDriver(), place)
         }
 
     @property
@@ -106,7 +114,10 @@ class Azure:
 
     def id_of(self, path: str) -> str:
         """Return the ARM id of a resource of the network, compute or registry provider."""
-        provider = {"virtualMachines": "Compute", "registries": "ContainerRegistry"}.get(path.split("/")[0], "Network")
+        provider = {
+            "virtualMachines": "Compute",
+            "registries": "ContainerRegistry",
+        }.get(path.split("/")[0], "Network")
         group = f"/subscriptions/{home.SUBSCRIPTION}/resourceGroups/rg"
         return f"{group}/providers/Microsoft.{provider}/{path}"
 
@@ -121,17 +132,23 @@ class Azure:
     def diff(self, resource: Resource, **changes: Any) -> Any:
         """Return the DiffResponse for changed inputs."""
         inputs = {**resource.inputs, **changes}
-        return self.client.diff(resource.token, resource.id, resource.state, inputs, resource.inputs)
+        return self.client.diff(
+            resource.token, resource.id, resource.state, inputs, resource.inputs
+        )
 
     def update(self, resource: Resource, **changes: Any) -> None:
         """Update a resource in place."""
         inputs = {**resource.inputs, **changes}
-        resource.state = self.client.update(resource.token, resource.id, resource.state, inputs)
+        resource.state = self.client.update(
+            resource.token, resource.id, resource.state, inputs
+        )
         resource.inputs = inputs
 
     def read(self, resource: Resource) -> Plain:
         """Return the actual state, or an empty dict if the resource is gone."""
-        return self.client.read(resource.token, resource.id, resource.state, resource.inputs)[1]
+        return self.client.read(
+            resource.token, resource.id, resource.state, resource.inputs
+        )[1]
 
     def delete(self, resource: Resource) -> None:
         self.client.delete(resource.token, resource.id, resource.state)
@@ -140,19 +157,28 @@ class Azure:
         """Call a function of the provider."""
         request = provider_pb2.InvokeRequest(tok=token)
         json_format.ParseDict(arguments, request.args)
-        return dict(json_format.MessageToDict(self.client.stub.Invoke(request))["return"])
+        return dict(
+            json_format.MessageToDict(self.client.stub.Invoke(request))["return"]
+        )
 
     def create_group(self) -> Resource:
         """Create the resource group for everything else."""
         return self.create("ResourceGroup", _PLACED)
 
     def create_security_group(self, *rules: Plain) -> Resource:
-        inputs = {**_PLACED, "networkSecurityGroupName": "nsg", "securityRules": list(rules)}
+        inputs = {
+            **_PLACED,
+            "networkSecurityGroupName": "nsg",
+            "securityRules": list(rules),
+        }
         return self.create("NetworkSecurityGroup", inputs)
 
     def create_network(self) -> Resource:
         space = {"addressPrefixes": [self.prefix]}
-        return self.create("VirtualNetwork", {**_PLACED, "virtualNetworkName": "net", "addressSpace": space})
+        return self.create(
+            "VirtualNetwork",
+            {**_PLACED, "virtualNetworkName": "net", "addressSpace": space},
+        )
 
     def create_subnet(self, **more: Any) -> Resource:
         """Create the subnet, with the security group."""
@@ -168,26 +194,49 @@ class Azure:
         return self.create("Subnet", inputs)
 
     def create_address(self, name: str) -> Resource:
-        inputs = {**_PLACED, "publicIpAddressName": name, "sku": STANDARD, "publicIPAllocationMethod": "Static"}
+        inputs = {
+            **_PLACED,
+            "publicIpAddressName": name,
+            "sku": STANDARD,
+            "publicIPAllocationMethod": "Static",
+        }
         return self.create("PublicIPAddress", inputs)
 
     def create_way_out(self) -> Resource:
         """Create a NAT gateway with a public address."""
         address = self.create_address("way-out")
-        inputs = {**_PLACED, "natGatewayName": "nat", "sku": STANDARD, "publicIpAddresses": [{"id": address.id}]}
+        inputs = {
+            **_PLACED,
+            "natGatewayName": "nat",
+            "sku": STANDARD,
+            "publicIpAddresses": [{"id": address.id}],
+        }
         return self.create("NatGateway", inputs)
 
-    def create_interface(self, name: str, *, public: Resource | None = None, pools: Sequence[str] = ()) -> Resource:
+    def create_interface(
+        self, name: str, *, public: Resource | None = None, pools: Sequence[str] = ()
+    ) -> Resource:
         """Create an interface on the subnet."""
-        configuration: Plain = {"name": "primary", "subnet": {"id": self.id_of("virtualNetworks/net/subnets/hosts")}}
+        configuration: Plain = {
+            "name": "primary",
+            "subnet": {"id": self.id_of("virtualNetworks/net/subnets/hosts")},
+        }
         if public is not None:
             configuration["publicIPAddress"] = {"id": public.id}
         if pools:
-            configuration["loadBalancerBackendAddressPools"] = [{"id": pool} for pool in pools]
-        inputs = {**_PLACED, "networkInterfaceName": f"{name}-nic", "ipConfigurations": [configuration]}
+            configuration["loadBalancerBackendAddressPools"] = [
+                {"id": pool} for pool in pools
+            ]
+        inputs = {
+            **_PLACED,
+            "networkInterfaceName": f"{name}-nic",
+            "ipConfigurations": [configuration],
+        }
         return self.create("NetworkInterface", inputs)
 
-    def machine_inputs(self, name: str, user_data: str, key: str = "", offer: str = "debian-13") -> Plain:
+    def machine_inputs(
+        self, name: str, user_data: str, key: str = "", offer: str = "debian-13"
+    ) -> Plain:
         """Return the inputs of a machine with the interface `<name>-nic`."""
         path = f"/home/{USER}/.ssh/authorized_keys"
         keys = {"ssh": {"publicKeys": [{"path": path, "keyData": key}]}} if key else {}
@@ -195,14 +244,21 @@ class Azure:
             **_PLACED,
             "vmName": name,
             "hardwareProfile": {"vmSize": "Standard_B2als_v2"},
-            "networkProfile": {"networkInterfaces": [{"id": self.id_of(f"networkInterfaces/{name}-nic")}]},
+            "networkProfile": {
+                "networkInterfaces": [
+                    {"id": self.id_of(f"networkInterfaces/{name}-nic")}
+                ]
+            },
             "osProfile": {
                 "computerName": name,
                 "adminUsername": USER,
                 "customData": base64.b64encode(user_data.encode()).decode(),
                 "linuxConfiguration": {"disablePasswordAuthentication": True, **keys},
             },
-            "storageProfile": {"imageReference": {"offer": offer}, "osDisk": {"createOption": "FromImage"}},
+            "storageProfile": {
+                "imageReference": {"offer": offer},
+                "osDisk": {"createOption": "FromImage"},
+            },
         }
 
     def create_machine(
@@ -217,7 +273,9 @@ class Azure:
     ) -> Machine:
         """Create an interface and a machine, and return before the machine has booted."""
         interface = self.create_interface(name, public=public, pools=pools)
-        machine = self.create("VirtualMachine", self.machine_inputs(name, user_data, key, offer))
+        machine = self.create(
+            "VirtualMachine", self.machine_inputs(name, user_data, key, offer)
+        )
         return Machine(
             name=name,
             container=f"{self.home.prefix}-{name}",
@@ -229,27 +287,44 @@ class Azure:
 
     def registry_inputs(self, name: str) -> Plain:
         """Return the inputs of a registry."""
-        return {**_PLACED, "registryName": name, "sku": STANDARD, "adminUserEnabled": False}
+        return {
+            **_PLACED,
+            "registryName": name,
+            "sku": STANDARD,
+            "adminUserEnabled": False,
+        }
 
     def create_account(self, registry: Resource, name: str, *actions: str) -> str:
-        """Create an account of a registry that may do `actions` in every repository, and return its password."""
+        """Create an account of a registry that may do `actions` in every repository,
+        and return its password.
+        """
         inside = {**_GROUP, "registryName": registry.inputs["registryName"]}
         allowed = [f"repositories/*/{action}" for action in actions]
-        scope_map = self.create("ScopeMap", {**inside, "scopeMapName": f"{name}-scope", "actions": allowed})
-        token = self.create("Token", {**inside, "tokenName": name, "scopeMapId": scope_map.id})
+        scope_map = self.create(
+            "ScopeMap", {**inside, "scopeMapName": f"{name}-scope", "actions": allowed}
+        )
+        token = self.create(
+            "Token", {**inside, "tokenName": name, "scopeMapId": scope_map.id}
+        )
         password = registry_password.RegistryPassword()
         context = kit.Context("it", "urn:it", 0, print, print)
         with mock.patch.dict(os.environ, self.home.make_environment(os.environ)):
-            created = virtual_time.run_in_real_time(password.create(context, {"tokenId": token.id}))
+            created = virtual_time.run_in_real_time(
+                password.create(context, {"tokenId": token.id})
+            )
         return str(created.outputs["value"])
 
-    def balancer_inputs(self, address: Resource, *ports: int, probe: Plain | None = None) -> Plain:
+    def balancer_inputs(
+        self, address: Resource, *ports: int, probe: Plain | None = None
+    ) -> Plain:
         """Return the inputs of a load balancer that sends ports to the pool `hosts`."""
         return {
             **_PLACED,
             "loadBalancerName": "lb",
             "sku": STANDARD,
-            "frontendIPConfigurations": [{"name": "front", "publicIPAddress": {"id": address.id}}],
+            "frontendIPConfigurations": [
+                {"name": "front", "publicIPAddress": {"id": address.id}}
+            ],
             "backendAddressPools": [{"name": "hosts"}],
             "probes": [probe] if probe else [],
             "loadBalancingRules": [make_balancing_rule(port, probe) for port in ports],
@@ -258,7 +333,10 @@ class Azure:
     def list_remains(self) -> list[str]:
         """List this sandbox's objects in Docker and rules in this machine's packet filter."""
         text = docker.run_on_this_machine(names.services_image(), "iptables-save")
-        return [*docker.list_labelled(self.label), *(line for line in text.splitlines() if self.home.chain in line)]
+        return [
+            *docker.list_labelled(self.label),
+            *(line for line in text.splitlines() if self.home.chain in line),
+        ]
 
 
 def make_balancing_rule(port: int, probe: Plain | None = None) -> Plain:
@@ -301,7 +379,8 @@ def code_of(caught: "pytest.ExceptionInfo[grpc.RpcError]") -> str:
 def run_sandbox(name: str, folder: pathlib.Path) -> Iterator[Azure]:
     """Yield a sandbox with its state in `folder`, and remove all of it afterwards.
 
-    The prefix is the same in every run of this checkout, so the next run removes what a killed one left.
+    The prefix is the same in every run of this checkout, so the next run removes what a
+    killed one left.
     """
     digest = hashlib.sha256(str(CHECKOUT).encode()).hexdigest()[:4]
     named = {"SANDBOX_HOME": str(folder), "SANDBOX_PREFIX": f"test-{digest}-{name}"}
@@ -319,7 +398,10 @@ def run_sandbox(name: str, folder: pathlib.Path) -> Iterator[Azure]:
 
 @contextlib.contextmanager
 def _lock(prefix: str) -> Iterator[None]:
-    """Let one run of this checkout's tests at a time use a prefix. The lock of a killed run is released."""
+    """Let one run of this checkout's tests at a time use a prefix.
+
+    The lock of a killed run is released.
+    """
     with open(pathlib.Path(tempfile.gettempdir()) / f"{prefix}.lock", "w") as lock:
         fcntl.flock(lock, fcntl.LOCK_EX)
         yield
@@ -328,5 +410,12 @@ def _lock(prefix: str) -> Iterator[None]:
 def sweep(environment: dict[str, str]) -> list[str]:
     """Remove everything that a sandbox has in Docker, and return the printed lines."""
     command = [sys.executable, "-m", "sandbox.sweep"]
-    done = subprocess.run(command, cwd=CHECKOUT, env=environment, stdout=subprocess.PIPE, text=True, check=True)
+    done = subprocess.run(
+        command,
+        cwd=CHECKOUT,
+        env=environment,
+        stdout=subprocess.PIPE,
+        text=True,
+        check=True,
+    )
     return done.stdout.splitlines()

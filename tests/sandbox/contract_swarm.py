@@ -24,7 +24,9 @@ Change = Callable[[dict[str, Any]], Any]
 class Swarm(Protocol):
     """A swarm of one node."""
 
-    def request(self, method: str, path: str, body: Any = None, account: Account = None) -> Any:
+    def request(
+        self, method: str, path: str, body: Any = None, account: Account = None
+    ) -> Any:
         """Send a request. Raise an `EngineError` if the engine refuses it."""
 
     def sleep(self, seconds: float) -> None:
@@ -37,13 +39,17 @@ class Swarm(Protocol):
         """Restart the machine."""
 
     def restart_locked(self) -> None:
-        """Restart the machine when it has encrypted its files with the unlock key, a moment after that has changed."""
+        """Restart the machine when it has encrypted its files with the unlock key, a
+        moment after that has changed.
+        """
 
     def expire(self) -> None:
         """Restart the engine after its certificate has expired."""
 
     def watch_election(self) -> Iterator[str]:
-        """Kill the leader of another swarm, which has three managers; yield the states of a living worker."""
+        """Kill the leader of another swarm, which has three managers; yield the states
+        of a living worker.
+        """
 
 
 class MemorySwarm:
@@ -52,18 +58,27 @@ class MemorySwarm:
     def __init__(self) -> None:
         provider = swarm_provider.SwarmProvider("manager-0")
         provider.join_all()
-        self._machines, self._loop = provider.machines, virtual_time.make_loop()
+        self._machines = provider.machines
+        self._loop = virtual_time.make_loop()
         self._digests = provider.swarm.objects.digests
-        self._digests |= {f"{REGISTRY}/box:{number}": f"sha256:{number}" for number in (1, 2)}
+        self._digests |= {
+            f"{REGISTRY}/box:{number}": f"sha256:{number}" for number in (1, 2)
+        }
 
-    def request(self, method: str, path: str, body: Any = None, account: Account = None) -> Any:
+    def request(
+        self, method: str, path: str, body: Any = None, account: Account = None
+    ) -> Any:
         """Send a request."""
         path, _, query = path.partition("?")
 
         async def send() -> Any:
             engine = await self._machines.engine("manager-0")
             return await engine.request(
-                method, path, query=dict(urllib.parse.parse_qsl(query)), body=body, registry_auth=account
+                method,
+                path,
+                query=dict(urllib.parse.parse_qsl(query)),
+                body=body,
+                registry_auth=account,
             )
 
         return self._loop.run_until_complete(send())
@@ -95,12 +110,16 @@ class MemorySwarm:
 
     def watch_election(self) -> Iterator[str]:
         """Kill a leader, and yield the states of a worker."""
-        provider = swarm_provider.SwarmProvider("manager-0", "manager-1", "manager-2", "worker-0")
+        provider = swarm_provider.SwarmProvider(
+            "manager-0", "manager-1", "manager-2", "worker-0"
+        )
         path = f"/nodes/{provider.join_all()['worker-0'].id}"
         provider.machines.kill("manager-0")
 
         async def read() -> str:
-            node = await (await provider.machines.engine("manager-1")).request("GET", path)
+            node = await (await provider.machines.engine("manager-1")).request(
+                "GET", path
+            )
             return str(node["Status"]["State"])
 
         while True:
@@ -114,7 +133,9 @@ class EngineSwarm:
     def __init__(self, engine: real_engine.RealEngine) -> None:
         self._engine = engine
 
-    def request(self, method: str, path: str, body: Any = None, account: Account = None) -> Any:
+    def request(
+        self, method: str, path: str, body: Any = None, account: Account = None
+    ) -> Any:
         """Send a request."""
         try:
             return self._engine.request(method, path, body, account)
@@ -135,28 +156,40 @@ class EngineSwarm:
 
     def restart_locked(self) -> None:
         """Restart the machine when it has encrypted its files."""
-        encrypted = f"kek-version: {self.request('GET', '/swarm')['Version']['Index']}\n"
+        encrypted = (
+            f"kek-version: {self.request('GET', '/swarm')['Version']['Index']}\n"
+        )
         waiting.wait_for(
-            lambda: encrypted in self._engine.execute("cat", _KEY_FILE), 60, "the new unlock key is in use"
+            lambda: encrypted in self._engine.execute("cat", _KEY_FILE),
+            60,
+            "the new unlock key is in use",
         )
         self.restart()
 
     def expire(self) -> None:
         """Let the certificate expire, and restart the engine."""
-        certificates.expire(["it"], lambda _host, *command: self._engine.execute(*command))
+        certificates.expire(
+            ["it"], lambda _host, *command: self._engine.execute(*command)
+        )
         self._engine.restart()
 
     def watch_election(self) -> Iterator[str]:
         """Kill a leader, and yield the states of a worker."""
         with contextlib.ExitStack() as stack:
             image = str(real_engine.find_image())
-            leader, *others = (stack.enter_context(real_engine.RealEngine(image)) for _ in range(4))
+            leader, *others = (
+                stack.enter_context(real_engine.RealEngine(image)) for _ in range(4)
+            )
             leader.docker("swarm", "leave", "--force")
             leader.docker("swarm", "init", "--advertise-addr", leader.read_address())
             *managers, worker = [engine.join(leader) for engine in others]
             for manager in managers:
                 leader.docker("node", "promote", manager)
-            waiting.wait_for(lambda: _count_reachable(leader.get("/nodes")) == 3, 60, "three managers are reachable")
+            waiting.wait_for(
+                lambda: _count_reachable(leader.get("/nodes")) == 3,
+                60,
+                "three managers are reachable",
+            )
             # A running worker could report to the new leader before anyone has asked for its state.
             with others[-1].paused():
                 leader.kill()
@@ -165,7 +198,10 @@ class EngineSwarm:
 
 
 def _wait_for_change(engine: real_engine.RealEngine, node: str, state: str) -> str:
-    """Return the next state of a node that has this one. Managers do not answer while they elect a leader."""
+    """Return the next state of a node that has this one.
+
+    Managers do not answer while they elect a leader.
+    """
 
     def read() -> str:
         with contextlib.suppress(real_engine.Refused, OSError):
@@ -177,7 +213,10 @@ def _wait_for_change(engine: real_engine.RealEngine, node: str, state: str) -> s
 
 
 def _count_reachable(nodes: list[dict[str, Any]]) -> int:
-    return sum((node.get("ManagerStatus") or {}).get("Reachability") == "reachable" for node in nodes)
+    return sum(
+        (node.get("ManagerStatus") or {}).get("Reachability") == "reachable"
+        for node in nodes
+    )
 
 
 @contextlib.contextmanager
@@ -192,12 +231,25 @@ def open_swarm(kind: str) -> Iterator[Swarm]:
         yield EngineSwarm(engine)
 
 
-def make_spec(name: str, port: int | None = None, command: str = "", **template: Any) -> dict[str, Any]:
+def make_spec(
+    name: str, port: int | None = None, command: str = "", **template: Any
+) -> dict[str, Any]:
     """Return the spec of a service with one task."""
     container: dict[str, Any] = {"Image": "box:1", "StopSignal": "SIGKILL"}
     if command:
         container["Command"] = ["sh", "-c", command]
-    ports = [{"Protocol": "tcp", "TargetPort": 80, "PublishedPort": port, "PublishMode": "ingress"}] if port else []
+    ports = (
+        [
+            {
+                "Protocol": "tcp",
+                "TargetPort": 80,
+                "PublishedPort": port,
+                "PublishMode": "ingress",
+            }
+        ]
+        if port
+        else []
+    )
     return {
         "Name": name,
         "TaskTemplate": {"ContainerSpec": container, **template},
@@ -226,12 +278,16 @@ def update(swarm: Swarm, path: str, change: Change, account: Account = None) -> 
     existing = swarm.request("GET", path)
     spec = copy.deepcopy(existing["Spec"])
     change(spec)
-    swarm.request("POST", f"{path}/update?version={existing['Version']['Index']}", spec, account)
+    swarm.request(
+        "POST", f"{path}/update?version={existing['Version']['Index']}", spec, account
+    )
 
 
 def list_tasks(swarm: Swarm, service: str) -> list[dict[str, Any]]:
     """List the tasks of a service."""
-    return [task for task in swarm.request("GET", "/tasks") if task["ServiceID"] == service]
+    return [
+        task for task in swarm.request("GET", "/tasks") if task["ServiceID"] == service
+    ]
 
 
 def runs(task: dict[str, Any]) -> bool:

@@ -1,4 +1,6 @@
-"""The program of `test_failures.py`: a token that settings name and protect, and a resource that fails on request."""
+"""The program of `test_failures.py`: a token that settings name and protect, and a
+resource that fails on request.
+"""
 
 import pulumi
 
@@ -9,11 +11,17 @@ from azure_swarm.providers.swarm import sdk
 failures.prevent_deletes()
 config = pulumi.Config()
 name = config.require("name")
-sdk.RandomToken(name, {"length": 8}, pulumi.ResourceOptions(protect=config.get_bool("protect")))
+sdk.RandomToken(
+    name, {"length": 8}, pulumi.ResourceOptions(protect=config.get_bool("protect"))
+)
 if config.get_bool("fails"):
-    identity = sdk.HostIdentity("host", {"name": "host", "principals": ["host"], "ca_private_key": "wrong"})
+    identity = sdk.HostIdentity(
+        "host", {"name": "host", "principals": ["host"], "ca_private_key": "wrong"}
+    )
     pulumi.export("certificate", identity.certificate)
-    sdk.RandomToken("dependent", {"length": 8}, pulumi.ResourceOptions(depends_on=[identity]))
+    sdk.RandomToken(
+        "dependent", {"length": 8}, pulumi.ResourceOptions(depends_on=[identity])
+    )
 pulumi.export("name", name)
 if config.get_bool("refuses"):
     raise inputs.ComponentError("The last component refuses its inputs.")

@@ -12,7 +12,10 @@ from sandbox import certificates, home
 
 _ROOT = pathlib.Path(__file__).parents[2]
 _TOOLS = subprocess.run(
-    [_ROOT / "tools/setup/toolchain", "--print"], capture_output=True, text=True, check=False
+    [_ROOT / "tools/setup/toolchain", "--print"],
+    capture_output=True,
+    text=True,
+    check=False,
 ).stdout
 PATH = f"{pathlib.Path(sys.executable).parent}:{_TOOLS.strip()}:{os.environ['PATH']}"
 PULUMI = shutil.which("pulumi", path=PATH)
@@ -40,15 +43,25 @@ def make_environment(folder: pathlib.Path) -> dict[str, str]:
 class Project:
     """A project with a program from this folder. The test writes its compose file."""
 
-    def __init__(self, folder: pathlib.Path, program: str, environment: dict[str, str]) -> None:
+    def __init__(
+        self, folder: pathlib.Path, program: str, environment: dict[str, str]
+    ) -> None:
         self.folder = folder
         self.environment = environment
         text = (pathlib.Path(__file__).parent / program).read_text(encoding="utf-8")
         (folder / "__main__.py").write_text(text)
-        # Pulumi wants the plugin of every SDK that is installed. It would try for seconds to download azure-native.
-        paths = {"swarm": f"{_ROOT}/azure_swarm/providers/swarm/bin", "azure-native": f"{_ROOT}/sandbox/bin"}
-        plugins = {"providers": [{"name": name, "path": path} for name, path in paths.items()]}
-        (folder / "Pulumi.yaml").write_text(json.dumps({"name": "test", "runtime": "python", "plugins": plugins}))
+        # Pulumi wants the plugin of every SDK that is installed. It would try for
+        # seconds to download azure-native.
+        paths = {
+            "swarm": f"{_ROOT}/azure_swarm/providers/swarm/bin",
+            "azure-native": f"{_ROOT}/sandbox/bin",
+        }
+        plugins = {
+            "providers": [{"name": name, "path": path} for name, path in paths.items()]
+        }
+        (folder / "Pulumi.yaml").write_text(
+            json.dumps({"name": "test", "runtime": "python", "plugins": plugins})
+        )
         (folder / "state").mkdir()
         self.write("compose.yaml", "services: {}")
         done = self.run("stack", "init", "test")
@@ -79,7 +92,10 @@ class Project:
         return done.stdout
 
     def preview(self, *flags: str) -> str:
-        """Run `pulumi preview` and return its output. With `--diff` plugins only print warnings and errors."""
+        """Run `pulumi preview` and return its output.
+
+        With `--diff` plugins only print warnings and errors.
+        """
         done = self.run("preview", *flags)
         assert done.returncode == 0, done.stdout + done.stderr
         return done.stdout + done.stderr
@@ -87,15 +103,24 @@ class Project:
     def outputs(self) -> Any:
         """Return the resources in the state by name."""
         exported = json.loads(self.run("stack", "export").stdout)
-        return {resource["urn"].rpartition("::")[2]: resource for resource in exported["deployment"]["resources"]}
+        return {
+            resource["urn"].rpartition("::")[2]: resource
+            for resource in exported["deployment"]["resources"]
+        }
 
 
 def deploy_on_paper(folder: pathlib.Path) -> Project:
-    """Deploy `named_program.py` in a sandbox that only records. Pulumi's engine makes the same calls as on Azure."""
+    """Deploy `named_program.py` in a sandbox that only records.
+
+    Pulumi's engine makes the same calls as on Azure.
+    """
     sandbox = {"SANDBOX_RECORD_ONLY": "1", "SANDBOX_HOME": str(folder / "sandbox")}
     place = home.find_home(sandbox, _ROOT)
     certificates.ensure_bundle(place.folder / "ca")
-    environment = {**place.make_environment(sandbox), "PATH": f"{PATH}:{_ROOT}/sandbox/bin"}
+    environment = {
+        **place.make_environment(sandbox),
+        "PATH": f"{PATH}:{_ROOT}/sandbox/bin",
+    }
     deployed = Project(folder, "named_program.py", environment)
     deployed.up()
     return deployed

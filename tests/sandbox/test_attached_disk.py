@@ -1,12 +1,12 @@
-"""The disk with the volumes moves between real hosts, and no row that a service has written is lost."""
+"""The disk with the volumes moves between real hosts, and no row that a service has
+written is lost.
+"""
 
 import asyncio
 import json
 import os
 import shlex
 import urllib.parse
-from collections.abc import Mapping
-from typing import Any
 from unittest import mock
 
 import pytest
@@ -15,30 +15,46 @@ from azure_swarm import boot
 from azure_swarm.engine_api import disk
 from azure_swarm.providers import kit
 from azure_swarm.providers.swarm.transport.hosts import EngineError, HostUnreachable
-from azure_swarm.providers.swarm.transport.swarm_client import SwarmClient, SwarmClientSource
+from azure_swarm.providers.swarm.transport.swarm_client import (
+    SwarmClient,
+    SwarmClientSource,
+)
 from azure_swarm.providers.swarm.volumes.host_disk import HostDisk
 from tests.doubles import host_keys, swarm_provider, virtual_time
 from tests.sandbox import docker
-from tests.sandbox.azure import USER, Azure, Machine
+from tests.sandbox.azure import USER
 from tests.waiting import wait_for
 
-_WRITE = "i=0; while :; do i=$((i+1)); echo $(hostname) $i >>/data/rows; usleep 50000; done"
+_WRITE = (
+    "i=0; while :; do i=$((i+1)); echo $(hostname) $i >>/data/rows; usleep 50000; done"
+)
 _SERVICE = "shop_store"
 
 
 class _Engine:
     """The engine of a machine, by a command there."""
 
-    def __init__(self, machine: Machine) -> None:
+    def __init__(self, machine):
         self._machine = machine
 
-    async def request(
-        self, method: str, path: str, *, query: Mapping[str, str] | None = None, body: Any = None, **_login: Any
-    ) -> Any:
+    async def request(self, method, path, *, query=None, body=None, **_login):
         url = f"http://engine{path}?{urllib.parse.urlencode(query or {})}"
         data = ["--json", json.dumps(body)] if body is not None else []
-        command = ["curl", "-s", "-w", "\n%{http_code}", "--unix-socket", "/run/docker.sock", "-X", method, *data, url]
-        output = await asyncio.to_thread(docker.check_output, "exec", self._machine.container, *command)
+        command = [
+            "curl",
+            "-s",
+            "-w",
+            "\n%{http_code}",
+            "--unix-socket",
+            "/run/docker.sock",
+            "-X",
+            method,
+            *data,
+            url,
+        ]
+        output = await asyncio.to_thread(
+            docker.check_output, "exec", self._machine.container, *command
+        )
         content, _, status = output.rpartition("\n")
         if int(status) >= 400:
             raise EngineError(int(status), json.loads(content)["message"])
@@ -48,13 +64,13 @@ class _Engine:
 class _Hosts:
     """The machines, by commands of Docker in place of SSH."""
 
-    def __init__(self, *machines: Machine) -> None:
+    def __init__(self, *machines):
         self._machines = {machine.name: machine for machine in machines}
 
-    async def engine(self, host: str) -> _Engine:
+    async def engine(self, host):
         return _Engine(self._machines[host])
 
-    async def run(self, host: str, command: str, *, seconds: float = 60) -> str:
+    async def run(self, host, command, *, seconds=60):
         words = ["exec", self._machines[host].container, "sh", "-c", command]
         done = await asyncio.to_thread(docker.run, *words)
         if "is not running" in done.stderr or "is paused" in done.stderr:
@@ -67,25 +83,37 @@ class _Hosts:
 class Environment:
     """Two hosts in a swarm, and a disk."""
 
-    def __init__(self, azure: Azure) -> None:
+    def __init__(self, azure):
         azure.create_group()
         azure.create_security_group()
         azure.create_network()
         azure.create_subnet(natGateway={"id": azure.create_way_out().id})
         user_data = boot.make_container_host(host_keys.KEYS, USER)
         self.azure = azure
-        self.front, self.back = (azure.create_machine(name, user_data) for name in ("front", "back"))
+        self.front, self.back = (
+            azure.create_machine(name, user_data) for name in ("front", "back")
+        )
         for host in (self.front, self.back):
-            host.wait_until_booted().run("cp /usr/bin/busybox / && tar -C / -c busybox | docker import - tools")
+            host.wait_until_booted().run(
+                "cp /usr/bin/busybox / && tar -C / -c busybox | docker import - tools"
+            )
         self.front.run(f"docker swarm init --advertise-addr {self.front.address}")
         token = self.front.run("docker swarm join-token -q worker").strip()
         self.back.run(f"docker swarm join --token {token} {self.front.address}")
-        inputs = {"sku": {"name": "StandardSSD_LRS"}, "creationData": {"createOption": "Empty"}, "diskSizeGB": 1}
-        placed = {"resourceGroupName": "rg", "location": "westeurope", "diskName": "volumes"}
+        inputs = {
+            "sku": {"name": "StandardSSD_LRS"},
+            "creationData": {"createOption": "Empty"},
+            "diskSizeGB": 1,
+        }
+        placed = {
+            "resourceGroupName": "rg",
+            "location": "westeurope",
+            "diskName": "volumes",
+        }
         self.disk = azure.create("Disk", {**placed, **inputs})
         self.messages = list[str]()
 
-    def bring(self, host: Machine) -> None:
+    def bring(self, host):
         """Bring the disk to a host, as an `up` does."""
         source = SwarmClientSource()
         source.set(SwarmClient(_Hosts(self.front, self.back), ["front"]))  # type: ignore[arg-type]
@@ -96,39 +124,59 @@ class Environment:
             "sizeGib": 1,
             "services": {_SERVICE: ["shop_data"]},
         }
-        context = kit.Context("it", "urn:it", 0, self.messages.append, self.messages.append, self.messages.append)
+        context = kit.Context(
+            "it",
+            "urn:it",
+            0,
+            self.messages.append,
+            self.messages.append,
+            self.messages.append,
+        )
         with mock.patch.dict(os.environ, self.azure.home.make_environment(os.environ)):
-            virtual_time.run_in_real_time(swarm_provider.make_type("AttachedDisk", source).create(context, inputs))
+            virtual_time.run_in_real_time(
+                swarm_provider.make_type("AttachedDisk", source).create(context, inputs)
+            )
 
-    def find_task(self) -> tuple[str, str]:
+    def find_task(self):
         """Return id and node of the only running task."""
-        command = f"docker service ps --filter desired-state=running --format '{{{{.ID}}}} {{{{.Node}}}}' {_SERVICE}"
+        command = (
+            f"docker service ps --filter desired-state=running --format '{{{{.ID}}}} "
+            f"{{{{.Node}}}}' {_SERVICE}"
+        )
         task, node = self.front.run(command).split()
         return task, node
 
-    def read_rows(self, host: Machine) -> list[str]:
+    def read_rows(self, host):
         """Return what the service has written."""
         container = f"$(docker ps -q --filter name={_SERVICE} | head -n 1)"
         return host.run(f"docker exec {container} /busybox cat /data/rows").splitlines()
 
 
 @pytest.fixture(scope="module")
-def environment(azure: Azure) -> Environment:
-    """The hosts. A service with a volume has begun on the second one, with two tasks that start first."""
+def environment(azure):
+    """The hosts.
+
+    A service with a volume has begun on the second one, with two tasks that start
+    first.
+    """
     environment = Environment(azure)
-    front, back = environment.front, environment.back
+    front = environment.front
+    back = environment.back
     front.run("docker node update --availability drain front")
     mount = "type=volume,source=shop_data,target=/data"
     write = shlex.quote(_WRITE)
     create = f"docker service create --detach --no-resolve-image --name {_SERVICE} --mount {mount}"
-    front.run(f"{create} --replicas 2 --update-order start-first --stop-grace-period 1s tools /busybox sh -c {write}")
+    front.run(
+        f"{create} --replicas 2 --update-order start-first --stop-grace-period 1s "
+        f"tools /busybox sh -c {write}"
+    )
     written = f"docker exec $(docker ps -lq --filter name={_SERVICE}) /busybox test -e /data/rows"
     wait_for(lambda: back.succeeds(written), 60, "the service has written a row")
     front.run("docker node update --availability active front")
     return environment
 
 
-def test_a_volume_is_copied_from_the_host_where_its_service_runs(environment: Environment) -> None:
+def test_a_volume_is_copied_from_the_host_where_its_service_runs(environment):
     before = environment.read_rows(environment.back)
 
     environment.bring(environment.front)
@@ -136,10 +184,13 @@ def test_a_volume_is_copied_from_the_host_where_its_service_runs(environment: En
     assert environment.find_task()[1] == "front"
     rows = environment.read_rows(environment.front)
     assert rows[: len(before)] == before
-    assert environment.front.run(f"ls {disk.FOLDER}").split() == ["lost+found", "shop_data"]
+    assert environment.front.run(f"ls {disk.FOLDER}").split() == [
+        "lost+found",
+        "shop_data",
+    ]
 
 
-def test_nothing_stops_if_the_disk_is_there(environment: Environment) -> None:
+def test_nothing_stops_if_the_disk_is_there(environment):
     before = environment.find_task()
 
     environment.bring(environment.front)
@@ -147,9 +198,11 @@ def test_nothing_stops_if_the_disk_is_there(environment: Environment) -> None:
     assert environment.find_task() == before
 
 
-def test_nothing_stops_while_another_container_uses_the_disk(environment: Environment) -> None:
+def test_nothing_stops_while_another_container_uses_the_disk(environment):
     before = environment.find_task()
-    environment.front.run("docker run -d --name by-hand --network none -v shop_data:/data tools /busybox sleep 600")
+    environment.front.run(
+        "docker run -d --name by-hand --network none -v shop_data:/data tools /busybox sleep 600"
+    )
 
     with pytest.raises(kit.ResourceError, match="remove by-hand on host 'front' first"):
         environment.bring(environment.back)
@@ -158,21 +211,29 @@ def test_nothing_stops_while_another_container_uses_the_disk(environment: Enviro
     assert environment.find_task() == before
 
 
-def test_a_volume_of_a_host_takes_the_place_of_an_empty_folder_and_of_nothing_else(environment: Environment) -> None:
+def test_a_volume_of_a_host_takes_the_place_of_an_empty_folder_and_of_nothing_else(
+    environment,
+):
     front = environment.front
     front.run(f"cd {disk.FOLDER} && mkdir empty used && echo disk >used/file")
     for volume in ("empty", "used"):
-        front.run(f"docker run --rm --network none -v {volume}:/data tools /busybox sh -c 'echo host >/data/file'")
+        front.run(
+            f"docker run --rm --network none -v {volume}:/data tools /busybox sh -c "
+            "'echo host >/data/file'"
+        )
     on_host = HostDisk(SwarmClient(_Hosts(front), ["front"]), "front")
 
     left = virtual_time.run_in_real_time(on_host.take(["empty", "used"]))
 
-    assert front.run(f"cd {disk.FOLDER} && cat empty/file used/file").split() == ["host", "disk"]
+    assert front.run(f"cd {disk.FOLDER} && cat empty/file used/file").split() == [
+        "host",
+        "disk",
+    ]
     assert [*left] == ["used"]
     assert front.run(f"cat /var/lib/docker/volumes/{left['used']}/_data/file") == "host"
 
 
-def test_the_disk_follows_its_host(environment: Environment) -> None:
+def test_the_disk_follows_its_host(environment):
     before = environment.read_rows(environment.front)
 
     environment.bring(environment.back)
@@ -181,23 +242,31 @@ def test_the_disk_follows_its_host(environment: Environment) -> None:
     assert environment.read_rows(environment.back)[: len(before)] == before
 
 
-def test_the_disk_leaves_a_host_that_hangs_and_one_that_is_lost(environment: Environment) -> None:
-    azure, front, back = environment.azure, environment.front, environment.back
+def test_the_disk_leaves_a_host_that_hangs_and_one_that_is_lost(environment):
+    azure = environment.azure
+    front = environment.front
+    back = environment.back
     rows = environment.read_rows(back)
     docker.check_output("pause", back.container)
-    wait_for(lambda: "Down" in front.run("docker node ls --format '{{.Status}}'"), 60, "the node is down")
+    wait_for(
+        lambda: "Down" in front.run("docker node ls --format '{{.Status}}'"),
+        60,
+        "the node is down",
+    )
 
     environment.bring(front)
 
     assert environment.messages.count("taking a snapshot of the volumes") == 2
-    assert [message for message in environment.messages if "without a snapshot" in message] == []
+    assert [
+        message for message in environment.messages if "without a snapshot" in message
+    ] == []
     assert "stopping back, which does not answer" in environment.messages
     assert environment.find_task()[1] == "front"
     assert environment.read_rows(front)[: len(rows)] == rows
     assert azure.read(environment.disk)["managedBy"] == front.resource.id
 
 
-def test_the_disk_stays_when_its_machine_is_deleted(environment: Environment) -> None:
+def test_the_disk_stays_when_its_machine_is_deleted(environment):
     environment.azure.delete(environment.front.resource)
 
     assert environment.azure.read(environment.disk).get("managedBy") is None

@@ -1,75 +1,107 @@
-"""What the provider relies on in a swarm. Each test runs on a real engine and on the swarm in memory.
+"""What the provider relies on in a swarm.
+
+Each test runs on a real engine and on the swarm in memory.
 
 So the unit tests, which use the latter, cannot accept what the engine refuses.
 """
 
 import itertools
-from collections.abc import Iterator
-from typing import Any
 
 import pytest
 
 from azure_swarm.engine_api import nodes
 from azure_swarm.providers.swarm.transport.hosts import EngineError
 from tests.sandbox import contract_swarm
-from tests.sandbox.contract_swarm import SECOND, Change, Swarm, create, list_tasks, make_spec, runs, update, wait_for
+from tests.sandbox.contract_swarm import (
+    SECOND,
+    create,
+    list_tasks,
+    make_spec,
+    runs,
+    update,
+    wait_for,
+)
 
 
 @pytest.fixture(scope="module", params=["memory", "engine"])
-def swarm(request: pytest.FixtureRequest) -> Iterator[Swarm]:
+def swarm(request):
     with contract_swarm.open_swarm(request.param) as opened:
         yield opened
 
 
 @pytest.fixture(autouse=True)
-def _clean(swarm: Swarm) -> Iterator[None]:
+def _clean(swarm):
     yield
     for kind in ("services", "configs", "secrets"):
         for item in swarm.request("GET", f"/{kind}"):
             swarm.request("DELETE", f"/{kind}/{item['ID']}")
-    wait_for(swarm, lambda: not [task for task in swarm.request("GET", "/tasks") if runs(task)])
+    wait_for(
+        swarm,
+        lambda: not [task for task in swarm.request("GET", "/tasks") if runs(task)],
+    )
 
 
-def _wait_for_task(swarm: Swarm, service: str) -> str:
+def _wait_for_task(swarm, service):
     """Return the id of the only running task, as soon as no other one runs."""
 
-    def find() -> str:
+    def find():
         running = [task for task in list_tasks(swarm, service) if runs(task)]
-        return str(running[0]["ID"]) if [task["DesiredState"] for task in running] == ["running"] else ""
+        return (
+            str(running[0]["ID"])
+            if [task["DesiredState"] for task in running] == ["running"]
+            else ""
+        )
 
     return str(wait_for(swarm, find))
 
 
-def _set_availability(swarm: Swarm, availability: str) -> None:
+def _set_availability(swarm, availability):
     (node,) = swarm.request("GET", "/nodes")
-    update(swarm, f"/nodes/{node['ID']}", lambda spec: spec.update(Availability=availability))
+    update(
+        swarm,
+        f"/nodes/{node['ID']}",
+        lambda spec: spec.update(Availability=availability),
+    )
     assert swarm.request("GET", "/nodes")[0]["UpdatedAt"] != node["UpdatedAt"]
 
 
-def _read_status(swarm: Swarm, service: str) -> str:
+def _read_status(swarm, service):
     status = swarm.request("GET", f"/services/{service}").get("UpdateStatus") or {}
     return str(status.get("State", ""))
 
 
-def _set_port(port: int) -> Change:
-    return lambda spec: spec["EndpointSpec"].update(Ports=make_spec("any", port)["EndpointSpec"]["Ports"])
+def _set_port(port):
+    return lambda spec: spec["EndpointSpec"].update(
+        Ports=make_spec("any", port)["EndpointSpec"]["Ports"]
+    )
 
 
-def test_a_published_port_belongs_to_one_service(swarm: Swarm) -> None:
-    first, second = create(swarm, make_spec("first", 8080)), create(swarm, make_spec("second", 8081))
-    taken = f"port '8080' is already in use by service 'first' ({first}) as an ingress port"
+def test_a_published_port_belongs_to_one_service(swarm):
+    first = create(swarm, make_spec("first", 8080))
+    second = create(swarm, make_spec("second", 8081))
+    taken = (
+        f"port '8080' is already in use by service 'first' ({first}) as an ingress port"
+    )
 
-    with pytest.raises(EngineError, match="rpc error: code = InvalidArgument") as created:
+    with pytest.raises(
+        EngineError, match="rpc error: code = InvalidArgument"
+    ) as created:
         create(swarm, make_spec("third", 8080))
     with pytest.raises(EngineError) as updated:
         update(swarm, f"/services/{second}", _set_port(8080))
 
-    assert str(created.value).partition(" desc = ")[2] == str(updated.value).partition(" desc = ")[2] == taken
+    assert (
+        str(created.value).partition(" desc = ")[2]
+        == str(updated.value).partition(" desc = ")[2]
+        == taken
+    )
     assert created.value.status == updated.value.status == 400
 
 
-def test_the_engine_stores_its_defaults(swarm: Swarm) -> None:
-    service = create(swarm, make_spec("web") | {"Mode": {"Replicated": {}}, "EndpointSpec": {}})
+def test_the_engine_stores_its_defaults(swarm):
+    service = create(
+        swarm, make_spec("web") | {"Mode": {"Replicated": {}}, "EndpointSpec": {}}
+    )
 
     stored = swarm.request("GET", f"/services/{service}")["Spec"]
 
@@ -81,23 +113,45 @@ def test_the_engine_stores_its_defaults(swarm: Swarm) -> None:
     ("change", "restarts"),
     [
         pytest.param(_set_port(8085), True, id="published port"),
-        pytest.param(lambda spec: spec.update(EndpointSpec={"Mode": "dnsrr"}), True, id="endpoint mode"),
-        pytest.param(lambda spec: spec["TaskTemplate"].update(ForceUpdate=1), True, id="forced update"),
         pytest.param(
-            lambda spec: spec["TaskTemplate"]["ContainerSpec"].update(Labels={"a": "b"}), True, id="container label"
+            lambda spec: spec.update(EndpointSpec={"Mode": "dnsrr"}),
+            True,
+            id="endpoint mode",
         ),
-        pytest.param(lambda spec: spec.update(Labels={"a": "b"}), False, id="service label"),
         pytest.param(
-            lambda spec: spec["TaskTemplate"].update(Placement={"Constraints": ["node.role==manager"]}),
+            lambda spec: spec["TaskTemplate"].update(ForceUpdate=1),
+            True,
+            id="forced update",
+        ),
+        pytest.param(
+            lambda spec: spec["TaskTemplate"]["ContainerSpec"].update(
+                Labels={"a": "b"}
+            ),
+            True,
+            id="container label",
+        ),
+        pytest.param(
+            lambda spec: spec.update(Labels={"a": "b"}), False, id="service label"
+        ),
+        pytest.param(
+            lambda spec: spec["TaskTemplate"].update(
+                Placement={"Constraints": ["node.role==manager"]}
+            ),
             False,
             id="constraint that the node satisfies",
         ),
         pytest.param(
-            lambda spec: spec["TaskTemplate"].update(Placement={"Constraints": ["NODE.ID!=x"]}), False, id="in capitals"
+            lambda spec: spec["TaskTemplate"].update(
+                Placement={"Constraints": ["NODE.ID!=x"]}
+            ),
+            False,
+            id="in capitals",
         ),
         pytest.param(
             lambda spec: (
-                spec["TaskTemplate"].update(Placement={"Constraints": ["node.role==manager"]}),
+                spec["TaskTemplate"].update(
+                    Placement={"Constraints": ["node.role==manager"]}
+                ),
                 _set_port(8085)(spec),
             ),
             False,
@@ -105,7 +159,7 @@ def test_the_engine_stores_its_defaults(swarm: Swarm) -> None:
         ),
     ],
 )
-def test_some_changes_restart_the_tasks(swarm: Swarm, change: Change, restarts: bool) -> None:
+def test_some_changes_restart_the_tasks(swarm, change, restarts):
     service = create(swarm, make_spec("web", 8080))
     before = _wait_for_task(swarm, service)
 
@@ -120,21 +174,37 @@ def test_some_changes_restart_the_tasks(swarm: Swarm, change: Change, restarts: 
     assert (_wait_for_task(swarm, service) != before) is restarts
 
 
-def test_a_new_registry_account_restarts_tasks_only_if_their_placement_has_changed(swarm: Swarm) -> None:
-    old, new = ({"username": "u", "password": password, "serveraddress": "r"} for password in ("1", "2"))
-    service = swarm.request("POST", "/services/create", make_spec("web", Placement={}), old)["ID"]
+def test_a_new_registry_account_restarts_tasks_only_if_their_placement_has_changed(
+    swarm,
+):
+    old, new = (
+        {"username": "u", "password": password, "serveraddress": "r"}
+        for password in ("1", "2")
+    )
+    service = swarm.request(
+        "POST", "/services/create", make_spec("web", Placement={}), old
+    )["ID"]
 
-    def restarts(constraints: list[str], account: dict[str, str] | None = None) -> bool:
-        """Write the service; return whether that replaced its task, for which swarm has two seconds."""
+    def restarts(constraints, account=None):
+        """Write the service; return whether that replaced its task, for which swarm has
+        two seconds.
+        """
         before = _wait_for_task(swarm, service)
         placement = {"Constraints": constraints}
-        update(swarm, f"/services/{service}", lambda spec: spec["TaskTemplate"].update(Placement=placement), account)
+        update(
+            swarm,
+            f"/services/{service}",
+            lambda spec: spec["TaskTemplate"].update(Placement=placement),
+            account,
+        )
         for _ in range(20):
             # The swarm in memory moves on with each request.
             swarm.request("GET", "/tasks")
             swarm.sleep(0.1)
         # An update has begun by now, but a busy machine may need longer to complete it.
-        return bool(_read_status(swarm, service)) and wait_for(swarm, lambda: _wait_for_task(swarm, service) != before)
+        return bool(_read_status(swarm, service)) and wait_for(
+            swarm, lambda: _wait_for_task(swarm, service) != before
+        )
 
     assert not restarts([], new)
     assert restarts(["node.id!=gone"])
@@ -142,32 +212,48 @@ def test_a_new_registry_account_restarts_tasks_only_if_their_placement_has_chang
     assert restarts([], old)
 
 
-def test_a_write_clears_the_status_of_the_last_update(swarm: Swarm) -> None:
+def test_a_write_clears_the_status_of_the_last_update(swarm):
     service = create(swarm, make_spec("web"))
     _wait_for_task(swarm, service)
-    update(swarm, f"/services/{service}", lambda spec: spec["TaskTemplate"].update(ForceUpdate=1))
+    update(
+        swarm,
+        f"/services/{service}",
+        lambda spec: spec["TaskTemplate"].update(ForceUpdate=1),
+    )
     wait_for(swarm, lambda: _read_status(swarm, service) == "completed")
 
-    update(swarm, f"/services/{service}", lambda spec: spec["TaskTemplate"].update(ForceUpdate=2))
+    update(
+        swarm,
+        f"/services/{service}",
+        lambda spec: spec["TaskTemplate"].update(ForceUpdate=2),
+    )
 
     assert _read_status(swarm, service) in ("", "updating")
 
 
-def test_a_task_that_fails_pauses_the_update(swarm: Swarm) -> None:
+def test_a_task_that_fails_pauses_the_update(swarm):
     service = create(swarm, make_spec("web"))
     _wait_for_task(swarm, service)
 
-    update(swarm, f"/services/{service}", lambda spec: spec["TaskTemplate"]["ContainerSpec"].update(Image="broken:1"))
+    update(
+        swarm,
+        f"/services/{service}",
+        lambda spec: spec["TaskTemplate"]["ContainerSpec"].update(Image="broken:1"),
+    )
 
     wait_for(swarm, lambda: _read_status(swarm, service) == "paused")
 
 
-def test_a_global_service_is_not_updated_on_a_paused_node(swarm: Swarm) -> None:
+def test_a_global_service_is_not_updated_on_a_paused_node(swarm):
     service = create(swarm, {**make_spec("web"), "Mode": {"Global": {}}})
     before = _wait_for_task(swarm, service)
     _set_availability(swarm, "pause")
 
-    update(swarm, f"/services/{service}", lambda spec: spec["TaskTemplate"].update(ForceUpdate=1))
+    update(
+        swarm,
+        f"/services/{service}",
+        lambda spec: spec["TaskTemplate"].update(ForceUpdate=1),
+    )
     swarm.sleep(1)
 
     assert _wait_for_task(swarm, service) == before
@@ -176,23 +262,34 @@ def test_a_global_service_is_not_updated_on_a_paused_node(swarm: Swarm) -> None:
     wait_for(swarm, lambda: _wait_for_task(swarm, service) != before)
 
 
-def test_a_global_service_leaves_a_paused_node_that_its_constraints_exclude(swarm: Swarm) -> None:
+def test_a_global_service_leaves_a_paused_node_that_its_constraints_exclude(swarm):
     service = create(swarm, {**make_spec("web"), "Mode": {"Global": {}}})
     _wait_for_task(swarm, service)
     _set_availability(swarm, "pause")
 
     placement = {"Constraints": ["node.role==worker"]}
-    update(swarm, f"/services/{service}", lambda spec: spec["TaskTemplate"].update(Placement=placement))
+    update(
+        swarm,
+        f"/services/{service}",
+        lambda spec: spec["TaskTemplate"].update(Placement=placement),
+    )
 
     wait_for(swarm, lambda: not any(map(runs, list_tasks(swarm, service))))
     _set_availability(swarm, "active")
 
 
-def test_a_task_without_a_node_says_so(swarm: Swarm) -> None:
-    service = create(swarm, make_spec("web", Placement={"Constraints": ["node.labels.disk==ssd"]}))
+def test_a_task_without_a_node_says_so(swarm):
+    service = create(
+        swarm, make_spec("web", Placement={"Constraints": ["node.labels.disk==ssd"]})
+    )
 
     statuses = wait_for(
-        swarm, lambda: [task["Status"] for task in list_tasks(swarm, service) if task["Status"].get("Err")]
+        swarm,
+        lambda: [
+            task["Status"]
+            for task in list_tasks(swarm, service)
+            if task["Status"].get("Err")
+        ],
     )
 
     assert [(status["State"], status["Err"]) for status in statuses] == [
@@ -203,32 +300,49 @@ def test_a_task_without_a_node_says_so(swarm: Swarm) -> None:
 @pytest.mark.parametrize(
     ("command", "policy", "states"),
     [
-        pytest.param("exit 0", {"Condition": "none"}, ["complete"], id="never restarts, exit 0"),
-        pytest.param("exit 1", {"Condition": "none"}, ["failed"], id="never restarts, exit 1"),
-        pytest.param("exit 0", {"Condition": "on-failure"}, ["complete"], id="restarts on failure, exit 0"),
+        pytest.param(
+            "exit 0", {"Condition": "none"}, ["complete"], id="never restarts, exit 0"
+        ),
+        pytest.param(
+            "exit 1", {"Condition": "none"}, ["failed"], id="never restarts, exit 1"
+        ),
+        pytest.param(
+            "exit 0",
+            {"Condition": "on-failure"},
+            ["complete"],
+            id="restarts on failure, exit 0",
+        ),
         pytest.param(
             "exit 1",
             {"Condition": "on-failure", "MaxAttempts": 2, "Delay": 1},
             ["failed"] * 3,
             id="restarts on failure twice, exit 1",
         ),
-        pytest.param("exit 0", {"MaxAttempts": 1, "Delay": 1}, ["complete"] * 2, id="restarts once, exit 0"),
+        pytest.param(
+            "exit 0",
+            {"MaxAttempts": 1, "Delay": 1},
+            ["complete"] * 2,
+            id="restarts once, exit 0",
+        ),
     ],
 )
 def test_the_restart_policy_decides_how_often_a_task_runs(
-    swarm: Swarm, command: str, policy: dict[str, Any], states: list[str]
-) -> None:
+    swarm, command, policy, states
+):
     service = create(swarm, make_spec("once", command=command, RestartPolicy=policy))
 
-    def read() -> list[tuple[str, str]]:
-        return [(task["Status"]["State"], task["DesiredState"]) for task in list_tasks(swarm, service)]
+    def read():
+        return [
+            (task["Status"]["State"], task["DesiredState"])
+            for task in list_tasks(swarm, service)
+        ]
 
     wait_for(swarm, lambda: read() == [(state, "shutdown") for state in states])
     swarm.sleep(1)
     assert read() == [(state, "shutdown") for state in states]
 
 
-def test_neither_the_mode_nor_the_name_of_a_service_can_change(swarm: Swarm) -> None:
+def test_neither_the_mode_nor_the_name_of_a_service_can_change(swarm):
     path = f"/services/{create(swarm, make_spec('web'))}"
 
     with pytest.raises(EngineError, match="service mode change is not allowed"):
@@ -238,23 +352,32 @@ def test_neither_the_mode_nor_the_name_of_a_service_can_change(swarm: Swarm) -> 
 
 
 @pytest.mark.parametrize("kind", ["config", "secret"])
-def test_what_a_service_uses_cannot_be_deleted(swarm: Swarm, kind: str) -> None:
-    used = swarm.request("POST", f"/{kind}s/create", {"Name": "used", "Data": "eA=="})["ID"]
+def test_what_a_service_uses_cannot_be_deleted(swarm, kind):
+    used = swarm.request("POST", f"/{kind}s/create", {"Name": "used", "Data": "eA=="})[
+        "ID"
+    ]
     spec = make_spec("web")
     reference = {f"{kind.title()}ID": used, f"{kind.title()}Name": "used"}
     file = {"Name": "x", "UID": "0", "GID": "0", "Mode": 0o444}
-    spec["TaskTemplate"]["ContainerSpec"][f"{kind.title()}s"] = [{**reference, "File": file}]
+    spec["TaskTemplate"]["ContainerSpec"][f"{kind.title()}s"] = [
+        {**reference, "File": file}
+    ]
     create(swarm, spec)
 
-    with pytest.raises(EngineError, match=f"{kind} 'used' is in use by the following service: web"):
+    with pytest.raises(
+        EngineError, match=f"{kind} 'used' is in use by the following service: web"
+    ):
         swarm.request("DELETE", f"/{kind}s/{used}")
 
 
-def test_a_registry_says_which_digest_a_tag_means_now(swarm: Swarm) -> None:
+def test_a_registry_says_which_digest_a_tag_means_now(swarm):
     tags = [f"{contract_swarm.REGISTRY}/box:{number}" for number in (1, 2)]
 
-    def read() -> list[str]:
-        return [swarm.request("GET", f"/distribution/{tag}/json")["Descriptor"]["digest"] for tag in tags]
+    def read():
+        return [
+            swarm.request("GET", f"/distribution/{tag}/json")["Descriptor"]["digest"]
+            for tag in tags
+        ]
 
     before = read()
     swarm.push(*tags)
@@ -265,32 +388,56 @@ def test_a_registry_says_which_digest_a_tag_means_now(swarm: Swarm) -> None:
 
 @pytest.mark.parametrize(
     ("image", "status", "reason"),
-    [(f"{contract_swarm.REGISTRY}/box:3", 404, "manifest unknown"), ("127.0.0.1:9/box:1", 500, "connection refused")],
+    [
+        (f"{contract_swarm.REGISTRY}/box:3", 404, "manifest unknown"),
+        ("127.0.0.1:9/box:1", 500, "connection refused"),
+    ],
 )
-def test_a_registry_without_an_answer_is_an_error(swarm: Swarm, image: str, status: int, reason: str) -> None:
+def test_a_registry_without_an_answer_is_an_error(swarm, image, status, reason):
     with pytest.raises(EngineError, match=reason) as caught:
         swarm.request("GET", f"/distribution/{image}/json")
 
     assert caught.value.status == status
 
 
-def test_a_swarm_keeps_the_networks_and_the_port_that_it_started_with(swarm: Swarm) -> None:
-    default = {"DefaultAddrPool": ["10.0.0.0/8"], "SubnetSize": 24, "DataPathPort": 4789}
-    wanted = {"DefaultAddrPool": ["10.77.0.0/16"], "SubnetSize": 26, "DataPathPort": 7777}
+def test_a_swarm_keeps_the_networks_and_the_port_that_it_started_with(swarm):
+    default = {
+        "DefaultAddrPool": ["10.0.0.0/8"],
+        "SubnetSize": 24,
+        "DataPathPort": 4789,
+    }
+    wanted = {
+        "DefaultAddrPool": ["10.77.0.0/16"],
+        "SubnetSize": 26,
+        "DataPathPort": 7777,
+    }
 
     for start in (wanted, {}):
         swarm.request("POST", "/swarm/leave?force=true")
         addresses = {"ListenAddr": "0.0.0.0:2377", "AdvertiseAddr": "127.0.0.1"}
         swarm.request("POST", "/swarm/init", {**addresses, "Spec": {}, **start})
-        update(swarm, "/swarm", lambda spec: spec.setdefault("Orchestration", {}).update(TaskHistoryRetentionLimit=2))
+        update(
+            swarm,
+            "/swarm",
+            lambda spec: spec.setdefault("Orchestration", {}).update(
+                TaskHistoryRetentionLimit=2
+            ),
+        )
 
         started = swarm.request("GET", "/swarm")
         assert {key: started[key] for key in default} == default | start
 
 
-def test_the_network_for_published_ports_can_be_exchanged(swarm: Swarm) -> None:
-    def find() -> dict[str, Any]:
-        return next((network for network in swarm.request("GET", "/networks") if network.get("Ingress")), {})
+def test_the_network_for_published_ports_can_be_exchanged(swarm):
+    def find():
+        return next(
+            (
+                network
+                for network in swarm.request("GET", "/networks")
+                if network.get("Ingress")
+            ),
+            {},
+        )
 
     old = find()["Id"]
     spec = {
@@ -312,20 +459,36 @@ def test_the_network_for_published_ports_can_be_exchanged(swarm: Swarm) -> None:
     assert options["com.docker.network.driver.mtu"] == "1400"
 
 
-@pytest.mark.parametrize(("mode", "error"), [({"Global": {}}, "%s"), ({"Replicated": {}}, "no suitable node (%s)")])
-def test_a_port_of_a_node_belongs_to_one_task(swarm: Swarm, mode: dict[str, Any], error: str) -> None:
-    first, second = ({**make_spec(name, 8080), "Mode": mode} for name in ("first", "second"))
+@pytest.mark.parametrize(
+    ("mode", "error"),
+    [({"Global": {}}, "%s"), ({"Replicated": {}}, "no suitable node (%s)")],
+)
+def test_a_port_of_a_node_belongs_to_one_task(swarm, mode, error):
+    first, second = (
+        {**make_spec(name, 8080), "Mode": mode} for name in ("first", "second")
+    )
     for spec in (first, second):
         spec["EndpointSpec"]["Ports"][0]["PublishMode"] = "host"
     holder = create(swarm, first)
-    node = wait_for(swarm, lambda: [task for task in list_tasks(swarm, holder) if runs(task)])[0]["NodeID"]
+    node = wait_for(
+        swarm, lambda: [task for task in list_tasks(swarm, holder) if runs(task)]
+    )[0]["NodeID"]
     follower = create(swarm, second)
 
     statuses = wait_for(
-        swarm, lambda: [task["Status"] for task in list_tasks(swarm, follower) if task["Status"].get("Err")]
+        swarm,
+        lambda: [
+            task["Status"]
+            for task in list_tasks(swarm, follower)
+            if task["Status"].get("Err")
+        ],
     )
     placement = {"Constraints": [f"node.id!={node}"]}
-    update(swarm, f"/services/{holder}", lambda spec: spec["TaskTemplate"].update(Placement=placement))
+    update(
+        swarm,
+        f"/services/{holder}",
+        lambda spec: spec["TaskTemplate"].update(Placement=placement),
+    )
 
     wanted = ("pending", error % "host-mode port already in use on 1 node")
     assert [(status["State"], status["Err"]) for status in statuses] == [wanted]
@@ -333,35 +496,47 @@ def test_a_port_of_a_node_belongs_to_one_task(swarm: Swarm, mode: dict[str, Any]
     assert not any(runs(task) for task in list_tasks(swarm, holder))
 
 
-def _set_autolock(swarm: Swarm, wanted: bool, query: str = "") -> str:
+def _set_autolock(swarm, wanted, query=""):
     """Switch autolock on or off, and return the unlock key."""
     existing = swarm.request("GET", "/swarm")
     spec = {**existing["Spec"], "EncryptionConfig": {"AutoLockManagers": wanted}}
-    swarm.request("POST", f"/swarm/update?version={existing['Version']['Index']}{query}", spec)
+    swarm.request(
+        "POST", f"/swarm/update?version={existing['Version']['Index']}{query}", spec
+    )
     return str(swarm.request("GET", "/swarm/unlockkey")["UnlockKey"])
 
 
-def _unlock(swarm: Swarm, key: str) -> None:
+def _unlock(swarm, key):
     swarm.request("POST", "/swarm/unlock", {"UnlockKey": key})
 
 
-def test_an_engine_that_restarts_is_the_same_node_and_the_tasks_that_it_ended_pause_no_update(swarm: Swarm) -> None:
+def test_an_engine_that_restarts_is_the_same_node_and_the_tasks_that_it_ended_pause_no_update(
+    swarm,
+):
     service = create(swarm, make_spec("web", RestartPolicy={"Delay": SECOND}))
-    before, node = _wait_for_task(swarm, service), swarm.request("GET", "/info")["Swarm"]["NodeID"]
+    before = _wait_for_task(swarm, service)
+    node = swarm.request("GET", "/info")["Swarm"]["NodeID"]
 
     swarm.restart()
-    wait_for(swarm, lambda: swarm.request("GET", "/info")["Swarm"]["LocalNodeState"] == "active")
+    wait_for(
+        swarm,
+        lambda: swarm.request("GET", "/info")["Swarm"]["LocalNodeState"] == "active",
+    )
     # Until the engine reports to its manager, that still lists the ended task as running.
     wait_for(swarm, lambda: _wait_for_task(swarm, service) != before)
     after = _wait_for_task(swarm, service)
-    update(swarm, f"/services/{service}", lambda spec: spec["TaskTemplate"].update(ForceUpdate=1))
+    update(
+        swarm,
+        f"/services/{service}",
+        lambda spec: spec["TaskTemplate"].update(ForceUpdate=1),
+    )
 
     wait_for(swarm, lambda: _read_status(swarm, service) == "completed")
     assert _wait_for_task(swarm, service) not in (before, after)
     assert swarm.request("GET", "/info")["Swarm"]["NodeID"] == node
 
 
-def test_a_manager_needs_the_unlock_key_after_a_restart(swarm: Swarm) -> None:
+def test_a_manager_needs_the_unlock_key_after_a_restart(swarm):
     first = _set_autolock(swarm, True)
     assert _set_autolock(swarm, True) == first
     key = _set_autolock(swarm, True, "&rotateManagerUnlockKey=true")
@@ -370,19 +545,28 @@ def test_a_manager_needs_the_unlock_key_after_a_restart(swarm: Swarm) -> None:
     swarm.restart_locked()
 
     info = wait_for(swarm, lambda: swarm.request("GET", "/info")["Swarm"])
-    with pytest.raises(EngineError, match="Swarm is encrypted and needs to be unlocked") as locked:
+    with pytest.raises(
+        EngineError, match="Swarm is encrypted and needs to be unlocked"
+    ) as locked:
         swarm.request("GET", "/nodes")
     with pytest.raises(EngineError, match="invalid key provided") as refused:
         _unlock(swarm, first)
     _unlock(swarm, key)
 
     assert nodes.read_info(info) == nodes.EngineInfo(nodes.LocalState.LOCKED)
-    assert [error.value.status for error in (unlocked, locked, refused)] == [409, 503, 401]
-    assert nodes.read_info(swarm.request("GET", "/info")["Swarm"]).state is nodes.LocalState.ACTIVE
+    assert [error.value.status for error in (unlocked, locked, refused)] == [
+        409,
+        503,
+        401,
+    ]
+    assert (
+        nodes.read_info(swarm.request("GET", "/info")["Swarm"]).state
+        is nodes.LocalState.ACTIVE
+    )
     assert _set_autolock(swarm, False, "&rotateManagerUnlockKey=true") == ""
 
 
-def test_a_new_leader_does_not_know_at_first_which_nodes_are_alive(swarm: Swarm) -> None:
+def test_a_new_leader_does_not_know_at_first_which_nodes_are_alive(swarm):
     # Before the election, managers answer with what the old leader knew.
     states = itertools.dropwhile(lambda state: state == "ready", swarm.watch_election())
 

@@ -3,7 +3,6 @@
 import asyncio
 import os
 import pathlib
-from collections.abc import Awaitable, Callable, Iterator
 from typing import TypeVar
 
 import pytest
@@ -20,46 +19,68 @@ _T = TypeVar("_T")
 NAME = f"azure-swarm-test-failing-{os.getpid()}"
 
 
-def call(method: Callable[[LocalEngine], Awaitable[_T]]) -> _T:
+def call(method):
     """Call a method of the sandbox's engine client."""
 
-    async def run() -> _T:
-        return await method(LocalEngine(home.find_home(os.environ, pathlib.Path()).docker_socket))
+    async def run():
+        return await method(
+            LocalEngine(home.find_home(os.environ, pathlib.Path()).docker_socket)
+        )
 
     return virtual_time.run_in_real_time(run())
 
 
 @pytest.fixture(autouse=True)
-def clean() -> Iterator[None]:
+def clean():
     docker.run("rm", "--force", NAME)
     yield
     docker.run("rm", "--force", NAME)
 
 
-def start(*arguments: str, script: str) -> None:
-    docker.check_output("run", "--detach", "--name", NAME, *arguments, names.services_image(), "sh", "-c", script)
+def start(*arguments, script):
+    docker.check_output(
+        "run",
+        "--detach",
+        "--name",
+        NAME,
+        *arguments,
+        names.services_image(),
+        "sh",
+        "-c",
+        script,
+    )
 
 
-def test_the_error_about_a_failing_container_has_its_last_lines() -> None:
+def test_the_error_about_a_failing_container_has_its_last_lines():
     start("--restart", "on-failure", script="echo no room; exit 1")
-    wait_for(lambda: docker.inspect(NAME)[0]["RestartCount"] > 3, 60, "it keeps failing")
+    wait_for(
+        lambda: docker.inspect(NAME)[0]["RestartCount"] > 3, 60, "it keeps failing"
+    )
 
-    with pytest.raises(LocalEngineError, match=r"does not keep running; its last lines: (no room\s?)+$"):
+    with pytest.raises(
+        LocalEngineError, match=r"does not keep running; its last lines: (no room\s?)+$"
+    ):
         call(lambda engine: engine.execute(NAME, "true"))
 
 
-def test_a_container_that_keeps_failing_is_not_running() -> None:
+def test_a_container_that_keeps_failing_is_not_running():
     start("--restart", "on-failure", script="exit 1")
-    wait_for(lambda: docker.inspect(NAME)[0]["RestartCount"] > 5, 60, "it keeps failing")
+    wait_for(
+        lambda: docker.inspect(NAME)[0]["RestartCount"] > 5, 60, "it keeps failing"
+    )
 
     assert call(lambda engine: engine.find_running(NAME)) is None
 
 
-def test_a_machine_that_reboots_itself_counts_as_running() -> None:
-    start("--restart", "on-failure", script="echo >>/boots; test $(wc -l </boots) -gt 3 && exec sleep 30; exit 1")
+def test_a_machine_that_reboots_itself_counts_as_running():
+    start(
+        "--restart",
+        "on-failure",
+        script="echo >>/boots; test $(wc -l </boots) -gt 3 && exec sleep 30; exit 1",
+    )
     running = []
 
-    def has_restarted() -> bool:
+    def has_restarted():
         running.append(call(lambda engine: engine.find_running(NAME)) is not None)
         return int(docker.inspect(NAME)[0]["RestartCount"]) == 3
 
@@ -67,28 +88,32 @@ def test_a_machine_that_reboots_itself_counts_as_running() -> None:
     assert all(running)
 
 
-def test_the_error_about_a_container_that_ends_during_a_step_has_its_last_lines() -> None:
+def test_the_error_about_a_container_that_ends_during_a_step_has_its_last_lines():
     start(script="sleep 1; echo no room; exit 1")
 
-    with pytest.raises(LocalEngineError, match=r"does not keep running; its last lines: no room$"):
+    with pytest.raises(
+        LocalEngineError, match=r"does not keep running; its last lines: no room$"
+    ):
         call(lambda engine: engine.execute(NAME, "sleep 30"))
 
 
-def test_the_error_about_a_failed_step_has_its_output() -> None:
+def test_the_error_about_a_failed_step_has_its_output():
     start(script="sleep 30")
 
     with pytest.raises(LocalEngineError, match=r"failed with status 3: not here\.$"):
         call(lambda engine: engine.execute(NAME, "echo not here; exit 3"))
 
 
-def test_steps_in_a_container_that_is_being_removed_say_that_it_ended() -> None:
-    async def run_steps(engine: LocalEngine) -> None:
+def test_steps_in_a_container_that_is_being_removed_say_that_it_ended():
+    async def run_steps(engine):
         while True:
             await engine.execute(NAME, "true")
 
-    async def remove(engine: LocalEngine) -> None:
+    async def remove(engine):
         removal, *ends = await asyncio.gather(
-            engine.remove_container(NAME), *(run_steps(engine) for _ in range(4)), return_exceptions=True
+            engine.remove_container(NAME),
+            *(run_steps(engine) for _ in range(4)),
+            return_exceptions=True,
         )
         assert removal is None
         assert [type(end) for end in ends] == [ContainerEnded] * 4
@@ -99,10 +124,10 @@ def test_steps_in_a_container_that_is_being_removed_say_that_it_ended() -> None:
         call(remove)
 
 
-def test_a_container_that_is_being_removed_is_gone_after_the_second_removal() -> None:
+def test_a_container_that_is_being_removed_is_gone_after_the_second_removal():
     start(script="sleep 30")
 
-    async def remove(engine: LocalEngine) -> None:
+    async def remove(engine):
         await asyncio.gather(*(engine.remove_container(NAME) for _ in range(3)))
         assert await engine.find(f"/containers/{NAME}/json") is None
 

@@ -1,14 +1,15 @@
 """What an update does after a resource has failed, with Pulumi's engine."""
 
 import json
-import pathlib
 
 import pytest
 
 from tests.sandbox import pulumi_project
 
 
-def test_an_update_continues_after_a_failure_and_deletes_nothing_until_all_succeeds(tmp_path: pathlib.Path) -> None:
+def test_an_update_continues_after_a_failure_and_deletes_nothing_until_all_succeeds(
+    tmp_path,
+):
     project = pulumi_project.Project(tmp_path, "failing_program.py", {})
     project.run("config", "set", "name", "old")
     project.up()
@@ -22,7 +23,9 @@ def test_an_update_continues_after_a_failure_and_deletes_nothing_until_all_succe
     assert "unhandled" not in failed.stdout
     assert {"old", "new"} <= set(project.outputs())
     assert "dependent" not in project.outputs()
-    assert json.loads(project.run("stack", "output", "--json").stdout) == {"name": "old"}
+    assert json.loads(project.run("stack", "output", "--json").stdout) == {
+        "name": "old"
+    }
 
     project.run("config", "rm", "fails")
     project.up("--continue-on-error")
@@ -31,7 +34,7 @@ def test_an_update_continues_after_a_failure_and_deletes_nothing_until_all_succe
 
 
 @pytest.mark.parametrize("command", [("preview",), ("up", "--yes", "--skip-preview")])
-def test_a_refusal_comes_before_anything_changes(tmp_path: pathlib.Path, command: tuple[str, ...]) -> None:
+def test_a_refusal_comes_before_anything_changes(tmp_path, command):
     """Also that of a component which the program declares after others."""
     project = pulumi_project.Project(tmp_path, "failing_program.py", {})
     project.run("config", "set", "name", "old")
@@ -44,10 +47,12 @@ def test_a_refusal_comes_before_anything_changes(tmp_path: pathlib.Path, command
     assert "error: The last component refuses its inputs." in refused.stdout
     assert "RandomToken" not in refused.stdout
     assert {"old", "new"} & set(project.outputs()) == {"old"}
-    assert json.loads(project.run("stack", "output", "--json").stdout) == {"name": "old"}
+    assert json.loads(project.run("stack", "output", "--json").stdout) == {
+        "name": "old"
+    }
 
 
-def test_an_update_that_would_delete_a_protected_resource_changes_nothing(tmp_path: pathlib.Path) -> None:
+def test_an_update_that_would_delete_a_protected_resource_changes_nothing(tmp_path):
     project = pulumi_project.Project(tmp_path, "failing_program.py", {})
     project.run("config", "set", "name", "old")
     project.run("config", "set", "protect", "true")

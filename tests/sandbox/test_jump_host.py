@@ -10,19 +10,19 @@ from azure_swarm import boot, ssh
 from azure_swarm.providers.swarm.transport import ssh_hosts
 from tests.doubles import host_keys, virtual_time
 from tests.sandbox import docker
-from tests.sandbox.azure import USER, Azure, Machine, make_rule
+from tests.sandbox.azure import USER, make_rule
 
 OUTSIDE = "198.51.100.7"
 Run = Callable[[str, str], str]
 
 
 @pytest.fixture(scope="module")
-def authority() -> asyncssh.SSHKey:
+def authority():
     return asyncssh.generate_private_key("ssh-ed25519")
 
 
 @pytest.fixture(scope="module")
-def machines(azure: Azure, authority: asyncssh.SSHKey) -> tuple[Machine, Machine]:
+def machines(azure, authority):
     """A jump host, and a host behind it."""
     azure.create_group()
     azure.create_security_group(make_rule(100, "Internet", ssh.PORT))
@@ -31,18 +31,20 @@ def machines(azure: Azure, authority: asyncssh.SSHKey) -> tuple[Machine, Machine
     jump_data = boot.make_jump_host(host_keys.make_keys("jump", authority), USER)
     host_data = boot.make_container_host(host_keys.make_keys("host", authority), USER)
     key = authority.export_public_key().decode()
-    jump = azure.create_machine("jump", jump_data, public=azure.create_address("jump"), key=key)
+    jump = azure.create_machine(
+        "jump", jump_data, public=azure.create_address("jump"), key=key
+    )
     host = azure.create_machine("host", host_data, key=key)
     return jump.wait_until_booted(), host.wait_until_booted()
 
 
 @pytest.fixture(scope="module")
-def jump(machines: tuple[Machine, Machine]) -> Machine:
+def jump(machines):
     return machines[0]
 
 
 @pytest.fixture(scope="module")
-def run(machines: tuple[Machine, Machine], authority: asyncssh.SSHKey) -> Run:
+def run(machines, authority):
     """A function that runs a command on a machine as an operator, through the jump host."""
     jump, host = machines
     access = ssh.SshAccess(
@@ -54,37 +56,46 @@ def run(machines: tuple[Machine, Machine], authority: asyncssh.SSHKey) -> Run:
         addresses={"host": host.address},
     )
 
-    async def run_command(name: str, command: str) -> str:
+    async def run_command(name, command):
         hosts = ssh_hosts.SshHosts(access)
         try:
             return await hosts.run(name, command)
         finally:
             await hosts.close()
 
-    return lambda name, command: virtual_time.run_in_real_time(run_command(name, command))
+    return lambda name, command: virtual_time.run_in_real_time(
+        run_command(name, command)
+    )
 
 
-def test_operators_reach_the_hosts_behind_it(run: Run) -> None:
+def test_operators_reach_the_hosts_behind_it(run):
     assert run("host", "hostname; sudo id -un").split() == ["host", "root"]
 
 
-def test_it_answers_every_command_with_the_status_of_its_installation(run: Run) -> None:
+def test_it_answers_every_command_with_the_status_of_its_installation(run):
     assert json.loads(run("jump", "hostname"))["status"] == "done"
 
 
-def test_its_user_has_no_rights(jump: Machine) -> None:
+def test_its_user_has_no_rights(jump):
     assert jump.run(f"id -nG {USER}") == USER
     assert "is not allowed to run sudo" in jump.run(f"sudo -l -U {USER}")
 
 
-def test_it_reaches_port_22_in_its_subnet_only(machines: tuple[Machine, Machine]) -> None:
+def test_it_reaches_port_22_in_its_subnet_only(machines):
     jump, host = machines
     docker.check_output("restart", jump.container)
     jump.wait_until_booted()
 
     routes = {
-        (address, port): jump.succeeds(f"ip route get {address} ipproto tcp dport {port}")
+        (address, port): jump.succeeds(
+            f"ip route get {address} ipproto tcp dport {port}"
+        )
         for address in (host.address, OUTSIDE)
         for port in (22, 443)
     }
-    assert routes == {(host.address, 22): True, (host.address, 443): True, (OUTSIDE, 22): False, (OUTSIDE, 443): True}
+    assert routes == {
+        (host.address, 22): True,
+        (host.address, 443): True,
+        (OUTSIDE, 22): False,
+        (OUTSIDE, 443): True,
+    }

@@ -1,26 +1,29 @@
 """A refresh finds what Azure added since, and the next preview shows no change."""
 
-import pathlib
-
-import pytest
-
 from tests.sandbox import pulumi_project
 from tools.operate import commands
 from tools.operate.stack import pulumi_cli
 
 
-def test_the_first_preview_after_a_refresh_is_clean(tmp_path: pathlib.Path, monkeypatch: pytest.MonkeyPatch) -> None:
+def test_the_first_preview_after_a_refresh_is_clean(tmp_path, monkeypatch):
     project = pulumi_project.deploy_on_paper(tmp_path)
     monkeypatch.chdir(tmp_path)
     for key, value in project.make_environment().items():
         monkeypatch.setenv(key, value)
 
     assert project.run("refresh", "--yes", "--skip-preview").returncode == 0
-    assert project.run("preview", "--expect-no-changes").returncode != 0, "Pulumi's own refresh is enough"
+    assert project.run("preview", "--expect-no-changes").returncode != 0, (
+        "Pulumi's own refresh is enough"
+    )
     # The command sets it for this process, and so for later tests.
     monkeypatch.setenv("AZURE_SWARM_FORCE", "")
 
-    assert commands.refresh(pulumi_cli.Cli("test"), commands.Cloud.SANDBOX, force=True) == 0
+    assert (
+        commands.refresh(pulumi_cli.Cli("test"), commands.Cloud.SANDBOX, force=True)
+        == 0
+    )
 
     project.preview("--expect-no-changes")
-    assert project.run("refresh", "--preview-only", "--expect-no-changes").returncode == 0
+    assert (
+        project.run("refresh", "--preview-only", "--expect-no-changes").returncode == 0
+    )

@@ -1,7 +1,5 @@
 """A `destroy` that Azure or Pulumi refuses leaves a state from which the next command continues."""
 
-import pathlib
-
 import pytest
 
 from sandbox import arm, store
@@ -10,22 +8,27 @@ from tests.sandbox import pulumi_project
 AZURE = "azure-native:"
 
 
-def lock(project: pulumi_project.Project, name: str) -> store.Record:
+def lock(project, name):
     """Return somebody else's lock on a resource of the project."""
     scope = project.outputs()[name]["id"]
     lock_id = f"{scope}/providers/Microsoft.Authorization/locks/theirs"
     return store.Record(lock_id, arm.LOCK_TOKEN, arm.group_of(scope), {"scope": scope})
 
 
-def list_ids(project: pulumi_project.Project) -> set[str]:
+def list_ids(project):
     """Return the ids of the Azure resources in the state."""
-    return {item["id"] for item in project.outputs().values() if item["type"].startswith(AZURE)}
+    return {
+        item["id"]
+        for item in project.outputs().values()
+        if item["type"].startswith(AZURE)
+    }
 
 
 @pytest.mark.parametrize("name", ["net-group", "net-hosts"])
-def test_a_destroy_that_a_lock_stops_is_continued(tmp_path: pathlib.Path, name: str) -> None:
+def test_a_destroy_that_a_lock_stops_is_continued(tmp_path, name):
     project = pulumi_project.deploy_on_paper(tmp_path)
-    azure, theirs = store.Store(tmp_path / "sandbox/resources.json"), lock(project, name)
+    azure = store.Store(tmp_path / "sandbox/resources.json")
+    theirs = lock(project, name)
     authority = project.outputs()["net-authority"]["id"]
     azure.put(theirs)
 
@@ -40,7 +43,7 @@ def test_a_destroy_that_a_lock_stops_is_continued(tmp_path: pathlib.Path, name: 
     assert azure.list_all() == []
 
 
-def test_a_destroy_of_a_protected_stack_changes_nothing(tmp_path: pathlib.Path) -> None:
+def test_a_destroy_of_a_protected_stack_changes_nothing(tmp_path):
     project = pulumi_project.deploy_on_paper(tmp_path)
     azure = store.Store(tmp_path / "sandbox/resources.json")
     project.run("config", "set", "protect", "true")

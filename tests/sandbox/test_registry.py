@@ -2,12 +2,10 @@
 
 import io
 import json
-import pathlib
 import socket
 import ssl
 import subprocess
 import tarfile
-from collections.abc import Iterator
 
 import pytest
 
@@ -16,25 +14,35 @@ from sandbox import certificates
 from sandbox.home import CLIENT_ADDRESS
 from sandbox.images import names
 from tests.sandbox import docker, web
-from tests.sandbox.azure import Azure, Machine, Resource
 from tests.waiting import wait_for
 
 NAME = "images"
-WRITER, READER = "writer", "reader"
+WRITER = "writer"
+READER = "reader"
 CONTENT = "an image of ours"
 
 
 @pytest.fixture(scope="module")
-def firewall(azure: Azure) -> Iterator[None]:
+def firewall(azure):
     """Drop new connections from hosts, as firewalls of laptops do."""
-    rule = ("INPUT", "-s", azure.prefix, "-m", "conntrack", "--ctstate", "NEW", "-j", "DROP")
+    rule = (
+        "INPUT",
+        "-s",
+        azure.prefix,
+        "-m",
+        "conntrack",
+        "--ctstate",
+        "NEW",
+        "-j",
+        "DROP",
+    )
     docker.run_on_this_machine(names.services_image(), "iptables", "-w", "-A", *rule)
     yield
     docker.run_on_this_machine(names.services_image(), "iptables", "-w", "-D", *rule)
 
 
 @pytest.fixture(scope="module")
-def machine(azure: Azure, firewall: None) -> Machine:
+def machine(azure, firewall):
     """A machine with access to the internet. It boots while the first tests run."""
     azure.create_group()
     azure.create_network()
@@ -44,46 +52,61 @@ def machine(azure: Azure, firewall: None) -> Machine:
 
 
 @pytest.fixture(scope="module")
-def registry(azure: Azure, machine: Machine) -> Resource:
+def registry(azure, machine):
     registry = azure.create("Registry", azure.registry_inputs(NAME))
     assert web.accepts_connections(str(registry.state["loginServer"]), 443)
     return registry
 
 
 @pytest.fixture(scope="module")
-def server(registry: Resource) -> str:
+def server(registry):
     return str(registry.state["loginServer"])
 
 
 @pytest.fixture(scope="module")
-def password(azure: Azure, registry: Resource) -> str:
+def password(azure, registry):
     """The password of an account that may push."""
-    return azure.create_account(registry, WRITER, "content/read", "content/write", "content/delete")
+    return azure.create_account(
+        registry, WRITER, "content/read", "content/write", "content/delete"
+    )
 
 
 @pytest.fixture(scope="module")
-def reading_password(azure: Azure, registry: Resource) -> str:
+def reading_password(azure, registry):
     return azure.create_account(registry, READER, "content/read")
 
 
 @pytest.fixture(scope="module")
-def operator(tmp_path_factory: pytest.TempPathFactory, server: str, password: str) -> pathlib.Path:
+def operator(tmp_path_factory, server, password):
     """The folder with the credentials of a logged-in operator."""
     config = tmp_path_factory.mktemp("operator")
-    docker.check_output("login", "--username", WRITER, "--password-stdin", server, data=password, config=config)
+    docker.check_output(
+        "login",
+        "--username",
+        WRITER,
+        "--password-stdin",
+        server,
+        data=password,
+        config=config,
+    )
     return config
 
 
 @pytest.fixture(scope="module")
-def reference(server: str) -> Iterator[str]:
+def reference(server):
     """A tiny image on this machine."""
     name = f"{server}/tests/tiny:1"
-    subprocess.run(["docker", "import", "-", name], input=make_layer(), stdout=subprocess.DEVNULL, check=True)
+    subprocess.run(
+        ["docker", "import", "-", name],
+        input=make_layer(),
+        stdout=subprocess.DEVNULL,
+        check=True,
+    )
     yield name
     docker.check_output("rmi", "-f", name)
 
 
-def make_layer() -> bytes:
+def make_layer():
     """Return the layer of an image with one file."""
     packed = io.BytesIO()
     with tarfile.open(fileobj=packed, mode="w") as archive:
@@ -93,28 +116,46 @@ def make_layer() -> bytes:
     return packed.getvalue()
 
 
-def digest_of(description: str) -> str:
+def digest_of(description):
     """Return the digest in the output of `docker inspect`."""
     return str(json.loads(description)[0]["RepoDigests"][0]).partition("@")[2]
 
 
-def log_in_on(machine: Machine, server: str, password: str) -> bool:
-    """Log in on a machine with the account that only pulls. True if the registry accepts the password."""
-    command = ("exec", "-i", machine.container, "docker", "login", "--username", READER, "--password-stdin", server)
+def log_in_on(machine, server, password):
+    """Log in on a machine with the account that only pulls.
+
+    True if the registry accepts the password.
+    """
+    command = (
+        "exec",
+        "-i",
+        machine.container,
+        "docker",
+        "login",
+        "--username",
+        READER,
+        "--password-stdin",
+        server,
+    )
     return docker.run(*command, data=password).returncode == 0
 
 
-def test_a_wrong_password_is_refused(server: str, tmp_path: pathlib.Path) -> None:
+def test_a_wrong_password_is_refused(server, tmp_path):
     login = ("login", "--username", WRITER, "--password-stdin", server)
 
-    assert "401 Unauthorized" in docker.run(*login, data="guessed", config=tmp_path).stderr
+    assert (
+        "401 Unauthorized" in docker.run(*login, data="guessed", config=tmp_path).stderr
+    )
 
 
-def test_a_push_needs_an_account(reference: str, tmp_path: pathlib.Path) -> None:
-    assert "no basic auth credentials" in docker.run("push", reference, config=tmp_path).stderr
+def test_a_push_needs_an_account(reference, tmp_path):
+    assert (
+        "no basic auth credentials"
+        in docker.run("push", reference, config=tmp_path).stderr
+    )
 
 
-def test_only_the_bundle_verifies_the_registrys_certificate(azure: Azure, server: str) -> None:
+def test_only_the_bundle_verifies_the_registrys_certificate(azure, server):
     bundle = certificates.ensure_bundle(azure.home.folder / "ca")
 
     with socket.create_connection((server, 443), timeout=5) as connection:
@@ -127,24 +168,31 @@ def test_only_the_bundle_verifies_the_registrys_certificate(azure: Azure, server
 
 
 def test_a_machine_pulls_what_the_operator_pushed_by_the_same_reference(
-    server: str, reference: str, reading_password: str, operator: pathlib.Path, machine: Machine
-) -> None:
+    server, reference, reading_password, operator, machine
+):
     docker.check_output("push", reference, config=operator)
     machine.wait_until_booted()
-    wait_for(lambda: machine.succeeds("docker info"), 60, "the engine in the machine answers")
+    wait_for(
+        lambda: machine.succeeds("docker info"), 60, "the engine in the machine answers"
+    )
 
     assert not machine.succeeds(f"docker pull {reference}")
     assert not log_in_on(machine, server, "guessed")
     assert log_in_on(machine, server, reading_password)
     machine.run(f"docker pull {reference}")
 
-    assert digest_of(machine.run(f"docker inspect {reference}")) == digest_of(docker.check_output("inspect", reference))
-    assert machine.run(f"id=$(docker create {reference} x); docker cp $id:/content - | tar -xO") == CONTENT
+    assert digest_of(machine.run(f"docker inspect {reference}")) == digest_of(
+        docker.check_output("inspect", reference)
+    )
+    assert (
+        machine.run(
+            f"id=$(docker create {reference} x); docker cp $id:/content - | tar -xO"
+        )
+        == CONTENT
+    )
 
 
-def test_images_outlive_an_update_of_the_registry(
-    azure: Azure, registry: Resource, reference: str, operator: pathlib.Path
-) -> None:
+def test_images_outlive_an_update_of_the_registry(azure, registry, reference, operator):
     docker.check_output("push", reference, config=operator)
 
     azure.update(registry, sku={"name": "Premium"})
@@ -152,12 +200,18 @@ def test_images_outlive_an_update_of_the_registry(
     docker.check_output("pull", reference, config=operator)
 
 
-def test_a_new_rule_of_the_firewall_needs_a_while(azure: Azure, registry: Resource, server: str, password: str) -> None:
+def test_a_new_rule_of_the_firewall_needs_a_while(azure, registry, server, password):
     authority = (azure.home.folder / "ca/ca.pem").read_text()
-    writer = image_registry.Repository(server, "none", {"username": WRITER, "password": password}, [authority])
+    writer = image_registry.Repository(
+        server, "none", {"username": WRITER, "password": password}, [authority]
+    )
     rule = {"action": "Allow", "iPAddressOrRange": f"{CLIENT_ADDRESS}/32"}
 
-    azure.update(registry, sku={"name": "Premium"}, networkRuleSet={"defaultAction": "Deny", "ipRules": [rule]})
+    azure.update(
+        registry,
+        sku={"name": "Premium"},
+        networkRuleSet={"defaultAction": "Deny", "ipRules": [rule]},
+    )
 
     with pytest.raises(image_registry.RegistryError) as refused:
         writer.find_digest("1")
@@ -165,7 +219,7 @@ def test_a_new_rule_of_the_firewall_needs_a_while(azure: Azure, registry: Resour
     wait_for(lambda: has_access(writer), 30, "the rule takes effect")
 
 
-def has_access(repository: image_registry.Repository) -> bool:
+def has_access(repository):
     """True unless the registry refuses the request."""
     try:
         return repository.find_digest("1") == ""
@@ -174,10 +228,16 @@ def has_access(repository: image_registry.Repository) -> bool:
 
 
 def test_an_account_that_may_only_pull_cannot_push(
-    server: str, reference: str, reading_password: str, tmp_path: pathlib.Path
-) -> None:
+    server, reference, reading_password, tmp_path
+):
     docker.check_output(
-        "login", "--username", READER, "--password-stdin", server, data=reading_password, config=tmp_path
+        "login",
+        "--username",
+        READER,
+        "--password-stdin",
+        server,
+        data=reading_password,
+        config=tmp_path,
     )
 
     other = reference.replace("tiny", "other")
@@ -189,12 +249,14 @@ def test_an_account_that_may_only_pull_cannot_push(
 
 
 def test_an_image_is_deleted_only_by_an_account_with_that_right(
-    azure: Azure, server: str, reference: str, operator: pathlib.Path, password: str, reading_password: str
-) -> None:
+    azure, server, reference, operator, password, reading_password
+):
     docker.check_output("push", reference, config=operator)
     authority = (azure.home.folder / "ca/ca.pem").read_text()
     reader, writer = (
-        image_registry.Repository(server, "tests/tiny", {"username": name, "password": value}, [authority])
+        image_registry.Repository(
+            server, "tests/tiny", {"username": name, "password": value}, [authority]
+        )
         for name, value in ((READER, reading_password), (WRITER, password))
     )
     digest = writer.find_digest("1")
@@ -207,13 +269,20 @@ def test_an_image_is_deleted_only_by_an_account_with_that_right(
     assert writer.list_images() == []
 
 
-def test_the_password_is_in_no_file_and_not_in_dockers_descriptions(azure: Azure, password: str) -> None:
+def test_the_password_is_in_no_file_and_not_in_dockers_descriptions(azure, password):
     container = f"{azure.home.prefix}-{NAME}"
-    containers = docker.check_output("ps", "-aq", "--filter", f"label={azure.label}").split()
+    containers = docker.check_output(
+        "ps", "-aq", "--filter", f"label={azure.label}"
+    ).split()
     files = [path for path in azure.home.folder.rglob("*") if path.is_file()]
     with_password = [path for path in files if password.encode() in path.read_bytes()]
 
     assert with_password == []
-    assert docker.check_output("exec", container, "find", "/run/sandbox", "-type", "f", "-perm", "/077") == ""
+    assert (
+        docker.check_output(
+            "exec", container, "find", "/run/sandbox", "-type", "f", "-perm", "/077"
+        )
+        == ""
+    )
     assert password not in str(docker.inspect(*containers))
     assert password not in docker.check_output("top", container, "-eo", "pid,args")

@@ -1,7 +1,5 @@
 """haproxy takes every change of its configuration, however fast they follow each other."""
 
-from collections.abc import Iterator
-
 import pytest
 
 from sandbox import balancers
@@ -11,23 +9,39 @@ from tests.sandbox import docker
 
 
 @pytest.fixture
-def haproxy() -> Iterator[str]:
+def haproxy():
     """Yield a container that runs haproxy as the edge of a sandbox does."""
     start = f"printf '%s' \"$1\" > {balancers.CONFIG}; exec haproxy -W -db -f {balancers.CONFIG}"
-    options = ["--detach", "--rm", "--entrypoint=sh", names.services_image(), "-euc", start, "sh"]
+    options = [
+        "--detach",
+        "--rm",
+        "--entrypoint=sh",
+        names.services_image(),
+        "-euc",
+        start,
+        "sh",
+    ]
     container = docker.check_output("run", *options, balancers.render_haproxy([]))
     try:
         probe = ("exec", container, "sh", "-c", balancers.ANSWERS)
-        waiting.wait_for(lambda: docker.run(*probe).returncode == 0, 60, "haproxy answers")
+        waiting.wait_for(
+            lambda: docker.run(*probe).returncode == 0, 60, "haproxy answers"
+        )
         yield container
     finally:
         docker.run("rm", "--force", container)
 
 
-def test_no_change_is_missed(haproxy: str) -> None:
+def test_no_change_is_missed(haproxy):
     for port in range(80, 90):
-        forward = balancers.Forward(f"web-{port}", "127.70.1.5", port, [("worker-0", "10.80.1.5")], port)
-        docker.check_output("exec", haproxy, "sh", "-euc", balancers.render_reload([forward]))
+        forward = balancers.Forward(
+            f"web-{port}", "127.70.1.5", port, [("worker-0", "10.80.1.5")], port
+        )
+        docker.check_output(
+            "exec", haproxy, "sh", "-euc", balancers.render_reload([forward])
+        )
 
-        used = docker.check_output("exec", haproxy, "sh", "-c", "echo 'show stat' | socat - /run/haproxy.sock")
+        used = docker.check_output(
+            "exec", haproxy, "sh", "-c", "echo 'show stat' | socat - /run/haproxy.sock"
+        )
         assert f"web-{port},worker-0," in used

@@ -1,4 +1,6 @@
-"""Changes for which azure-native would delete first, as it does with every resource whose name the program chose."""
+"""Changes for which azure-native would delete first, as it does with every resource
+whose name the program chose.
+"""
 
 import re
 
@@ -8,21 +10,23 @@ from tests.sandbox import pulumi_project
 
 
 @pytest.fixture(scope="module")
-def project(tmp_path_factory: pytest.TempPathFactory) -> pulumi_project.Project:
+def project(tmp_path_factory):
     return pulumi_project.deploy_on_paper(tmp_path_factory.mktemp("named"))
 
 
-def list_steps(output: str) -> list[str]:
+def list_steps(output):
     """List what was created and deleted on Azure, in order."""
     return re.findall(r"azure-native:\S+ (\S+ (?:created|deleted)) ", output)
 
 
-def list_ids(project: pulumi_project.Project) -> dict[str, str]:
+def list_ids(project):
     """Return the ids of the resources in the state by name."""
-    return {name: resource.get("id", "") for name, resource in project.outputs().items()}
+    return {
+        name: resource.get("id", "") for name, resource in project.outputs().items()
+    }
 
 
-def test_a_renamed_stack_does_not_change(project: pulumi_project.Project) -> None:
+def test_a_renamed_stack_does_not_change(project):
     project.run("stack", "rename", "renamed")
 
     renamed = project.run("preview", "--expect-no-changes")
@@ -31,10 +35,12 @@ def test_a_renamed_stack_does_not_change(project: pulumi_project.Project) -> Non
     assert renamed.returncode == 0, renamed.stdout
 
 
-@pytest.mark.parametrize(("setting", "name"), [("registryName", "registry"), ("keyVaultName", "vault")])
+@pytest.mark.parametrize(
+    ("setting", "name"), [("registryName", "registry"), ("keyVaultName", "vault")]
+)
 def test_a_renamed_resource_is_created_before_the_old_one_is_deleted(
-    project: pulumi_project.Project, setting: str, name: str
-) -> None:
+    project, setting, name
+):
     project.run("config", "set", setting, "second")
 
     steps = list_steps(project.up())
@@ -51,19 +57,21 @@ def test_a_renamed_resource_is_created_before_the_old_one_is_deleted(
         (
             "location",
             "northeurope",
-            "location must be 'westeurope', where this stack is (another region needs a stack of its own)",
+            "location must be 'westeurope', where this stack is (another region needs "
+            "a stack of its own)",
         ),
         (
             "addressSpace",
             "10.90.0.0/16",
-            "address_space must be '10.125.0.0/16', where this stack is (another address space needs a stack of its "
+            "address_space must be '10.125.0.0/16', "
+            "where this stack is (another address space needs a stack of its "
             "own)",
         ),
     ],
 )
 def test_what_azure_cannot_change_is_refused_before_anything_changes(
-    project: pulumi_project.Project, command: tuple[str, ...], setting: str, value: str, refusal: str
-) -> None:
+    project, command, setting, value, refusal
+):
     before = list_ids(project)
     project.run("config", "set", setting, value)
 

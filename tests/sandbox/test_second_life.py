@@ -1,6 +1,6 @@
-"""An environment that was destroyed can be created again, although Azure keeps some of its names."""
-
-import pathlib
+"""An environment that was destroyed can be created again, although Azure keeps some of
+its names.
+"""
 
 import pytest
 
@@ -8,7 +8,7 @@ from tests.sandbox import pulumi_project
 
 
 @pytest.mark.parametrize("location", ["westeurope", "northeurope"])
-def test_a_destroyed_environment_can_be_created_again(location: str, tmp_path: pathlib.Path) -> None:
+def test_a_destroyed_environment_can_be_created_again(location, tmp_path):
     project = pulumi_project.deploy_on_paper(tmp_path)
     destroyed = project.run("destroy", "--yes", "--skip-preview")
     assert destroyed.returncode == 0, destroyed.stdout

@@ -1,7 +1,6 @@
 """Two sandboxes on one machine, and a sweep of one of them."""
 
 import os
-import pathlib
 import subprocess
 import sys
 
@@ -12,30 +11,48 @@ from tests.waiting import wait_for
 PORT = 8080
 
 
-def fill(azure: azures.Azure) -> tuple[azures.Machine, azures.Resource]:
+def fill(azure):
     """Create a machine and a registry, with the same names in every sandbox."""
     azure.create_group()
     azure.create_network()
     azure.create_security_group(azures.make_rule(100, "Internet", PORT))
     azure.create_subnet()
-    machine = azure.create_machine("vm", web.make_user_data(PORT), public=azure.create_address("front"))
+    machine = azure.create_machine(
+        "vm", web.make_user_data(PORT), public=azure.create_address("front")
+    )
     return machine, azure.create("Registry", azure.registry_inputs("images"))
 
 
-def test_two_sandboxes_share_nothing_and_a_sweep_removes_one(azure: azures.Azure, tmp_path: pathlib.Path) -> None:
+def test_two_sandboxes_share_nothing_and_a_sweep_removes_one(azure, tmp_path):
     with azures.run_sandbox("other", tmp_path) as other:
-        # As in a second clone. The first range is the wider one, so only Docker notices the overlap.
-        other.prefix, azure.prefix = azure.prefix, azure.prefix.replace("/25", "/24")
+        # As in a second clone. The first range is the wider one, so only Docker notices
+        # the overlap.
+        other.prefix = azure.prefix
+        azure.prefix = azure.prefix.replace("/25", "/24")
         machine, registry = fill(azure)
         other_machine, other_registry = fill(other)
         assert machine.resource.id == other_machine.resource.id
         assert machine.public != other_machine.public
-        wait_for(lambda: web.fetch(other_machine.public, PORT), azures.BOOT_SECONDS, "the second one's machine answers")
-        wait_for(lambda: web.fetch(machine.public, PORT), azures.BOOT_SECONDS, "the first one's machine answers")
+        wait_for(
+            lambda: web.fetch(other_machine.public, PORT),
+            azures.BOOT_SECONDS,
+            "the second one's machine answers",
+        )
+        wait_for(
+            lambda: web.fetch(machine.public, PORT),
+            azures.BOOT_SECONDS,
+            "the first one's machine answers",
+        )
         assert registry.state["loginServer"] != other_registry.state["loginServer"]
 
         left = docker.list_labelled(azure.label)
-        removed = azures.sweep({**os.environ, "SANDBOX_HOME": str(tmp_path), "SANDBOX_PREFIX": other.home.prefix})
+        removed = azures.sweep(
+            {
+                **os.environ,
+                "SANDBOX_HOME": str(tmp_path),
+                "SANDBOX_PREFIX": other.home.prefix,
+            }
+        )
 
         assert f"container {other_machine.container}" in removed
         assert f"volume {other_machine.container}-docker" in removed
@@ -46,25 +63,44 @@ def test_two_sandboxes_share_nothing_and_a_sweep_removes_one(azure: azures.Azure
         assert azure.read(registry) == registry.state
 
 
-def test_a_sweep_without_a_sandbox_removes_nothing(tmp_path: pathlib.Path) -> None:
-    environment = {**os.environ, "SANDBOX_HOME": str(tmp_path), "SANDBOX_PREFIX": "test-nothing"}
+def test_a_sweep_without_a_sandbox_removes_nothing(tmp_path):
+    environment = {
+        **os.environ,
+        "SANDBOX_HOME": str(tmp_path),
+        "SANDBOX_PREFIX": "test-nothing",
+    }
 
     assert azures.sweep(environment) == []
 
 
-def test_a_sweep_explains_itself() -> None:
+def test_a_sweep_explains_itself():
     command = [sys.executable, "-m", "sandbox.sweep", "--help"]
 
-    text = subprocess.run(command, cwd=azures.CHECKOUT, capture_output=True, text=True, check=True).stdout
+    text = subprocess.run(
+        command, cwd=azures.CHECKOUT, capture_output=True, text=True, check=True
+    ).stdout
 
     assert "Remove everything that a sandbox has on this machine" in text
 
 
-def test_a_sweep_without_an_engine_reports_it(tmp_path: pathlib.Path) -> None:
-    environment = {**os.environ, "SANDBOX_HOME": str(tmp_path), "DOCKER_HOST": f"unix://{tmp_path}/none.sock"}
+def test_a_sweep_without_an_engine_reports_it(tmp_path):
+    environment = {
+        **os.environ,
+        "SANDBOX_HOME": str(tmp_path),
+        "DOCKER_HOST": f"unix://{tmp_path}/none.sock",
+    }
     command = [sys.executable, "-m", "sandbox.sweep"]
 
-    done = subprocess.run(command, cwd=azures.CHECKOUT, env=environment, capture_output=True, text=True, check=False)
+    done = subprocess.run(
+        command,
+        cwd=azures.CHECKOUT,
+        env=environment,
+        capture_output=True,
+        text=True,
+        check=False,
+    )
 
     assert (done.returncode, done.stdout) == (1, "")
-    assert done.stderr.startswith(f"Docker's engine at {tmp_path}/none.sock does not answer: ")
+    assert done.stderr.startswith(
+        f"Docker's engine at {tmp_path}/none.sock does not answer: "
+    )

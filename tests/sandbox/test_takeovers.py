@@ -1,7 +1,8 @@
-"""What `make up` takes over if Azure has it already, with Pulumi's engine, and what it leaves to its owner."""
+"""What `make up` takes over if Azure has it already, with Pulumi's engine, and what it
+leaves to its owner.
+"""
 
 import json
-import pathlib
 import sys
 
 import pytest
@@ -14,7 +15,7 @@ from tools.operate.stack import pulumi_cli, takeover
 
 
 @pytest.fixture
-def project(tmp_path: pathlib.Path, monkeypatch: pytest.MonkeyPatch) -> pulumi_project.Project:
+def project(tmp_path, monkeypatch):
     """Return a deployed project, in whose folder and with whose variables `make up` runs."""
     project = pulumi_project.deploy_on_paper(tmp_path)
     monkeypatch.chdir(tmp_path)
@@ -25,43 +26,51 @@ def project(tmp_path: pathlib.Path, monkeypatch: pytest.MonkeyPatch) -> pulumi_p
     return project
 
 
-def make_up() -> pulumi_cli.Report:
+def make_up():
     """Do what `make up` does after its checks."""
     return commands._update(pulumi_cli.Cli("test"), commands.Cloud.SANDBOX)
 
 
-def list_ids(project: pulumi_project.Project) -> dict[str, str]:
+def list_ids(project):
     """Return the ids of the resources in the state by name."""
-    return {name: resource.get("id", "") for name, resource in project.outputs().items()}
+    return {
+        name: resource.get("id", "") for name, resource in project.outputs().items()
+    }
 
 
-def read_azure(project: pulumi_project.Project) -> list[store.Record]:
+def read_azure(project):
     """Return what Azure has."""
     return store.Store(project.folder / "sandbox/resources.json").list_all()
 
 
-def resolve_interruption() -> int:
+def resolve_interruption():
     """Do what `make up` does before its update."""
     pulumi = pulumi_cli.Cli("test")
-    return commands._resolve_interruption(pulumi, commands.Cloud.SANDBOX, pulumi.read("stack", "export"))
+    return commands._resolve_interruption(
+        pulumi, commands.Cloud.SANDBOX, pulumi.read("stack", "export")
+    )
 
 
-def kill_creation(project: pulumi_project.Project, kind: str) -> None:
+def kill_creation(project, kind):
     """Leave the state of a run that was killed while it created the last resource of a type."""
     file = project.folder / "state/.pulumi/stacks/test/test.json"
     state = json.loads(file.read_text())
     latest = state["checkpoint"]["latest"]
-    created = next(resource for resource in reversed(latest["resources"]) if resource["type"] == kind)
+    created = next(
+        resource
+        for resource in reversed(latest["resources"])
+        if resource["type"] == kind
+    )
     latest["resources"].remove(created)
-    pending = {key: value for key, value in created.items() if key not in ("id", "outputs")}
+    pending = {
+        key: value for key, value in created.items() if key not in ("id", "outputs")
+    }
     latest["pending_operations"] = [{"type": "creating", "resource": pending}]
     file.write_text(json.dumps(state))
 
 
 @pytest.mark.long
-def test_an_older_state_takes_over_what_was_created_since(
-    project: pulumi_project.Project, capsys: pytest.CaptureFixture[str]
-) -> None:
+def test_an_older_state_takes_over_what_was_created_since(project, capsys):
     older = project.folder / "older.json"
     project.run("stack", "export", "--file", str(older))
     for setting in ("registryName", "keyVaultName"):
@@ -74,25 +83,36 @@ def test_an_older_state_takes_over_what_was_created_since(
     report = make_up()
 
     assert (report.code, report.errors) == (0, [])
-    assert "The state is older than the environment, and lacks 2 resources" in capsys.readouterr().err
+    assert (
+        "The state is older than the environment, and lacks 2 resources"
+        in capsys.readouterr().err
+    )
     # Azure shows a password once, so there are new ones.
-    changed = {name for name, resource_id in list_ids(project).items() if resource_id != latest[name]}
+    changed = {
+        name
+        for name, resource_id in list_ids(project).items()
+        if resource_id != latest[name]
+    }
     assert changed == {"registry-pull-password", "registry-push-password"}
     unchanged = project.run("preview", "--expect-no-changes")
     assert unchanged.returncode == 0, unchanged.stdout
 
 
-def test_what_has_moved_into_a_component_stays_until_it_has_an_alias(project: pulumi_project.Project) -> None:
-    azure, ids = read_azure(project), list_ids(project)
+def test_what_has_moved_into_a_component_stays_until_it_has_an_alias(project):
+    azure = read_azure(project)
+    ids = list_ids(project)
     old = "urn:pulumi:test::test::azure-swarm:components:ClusterNetwork::net"
-    new = "urn:pulumi:test::test::my:Platform$azure-swarm:components:ClusterNetwork::net"
+    new = (
+        "urn:pulumi:test::test::my:Platform$azure-swarm:components:ClusterNetwork::net"
+    )
     project.run("config", "set", "wrapped", "true")
 
     with pytest.raises(tools.ToolError) as refused:
         make_up()
 
     assert str(refused.value) == (
-        f"The program has moved {old}: add aliases=['{old}'] to the resource options of {new}, and it stays."
+        f"The program has moved {old}: add aliases=['{old}'] to the resource options "
+        f"of {new}, and it stays."
     )
     assert read_azure(project) == azure
 
@@ -102,7 +122,7 @@ def test_what_has_moved_into_a_component_stays_until_it_has_an_alias(project: pu
     assert ids.items() <= list_ids(project).items()
 
 
-def test_the_environment_of_a_colleague_with_the_same_stack_stays(project: pulumi_project.Project) -> None:
+def test_the_environment_of_a_colleague_with_the_same_stack_stays(project):
     azure = read_azure(project)
     project.run("stack", "rm", "--force", "--yes", "--preserve-config")
     project.run("stack", "init", "test")
@@ -112,15 +132,16 @@ def test_the_environment_of_a_colleague_with_the_same_stack_stays(project: pulum
     project.run("destroy", "--yes", "--skip-preview")
 
     assert str(refused.value) == (
-        "Azure has the resource group test-test-net already, which this state does not know: choose another stack "
+        "Azure has the resource group test-test-net already, "
+        "which this state does not know: choose another stack "
         "name, or restore the state."
     )
     assert read_azure(project) == azure
 
 
 def test_an_interrupted_check_of_an_interrupted_run_loses_no_input(
-    project: pulumi_project.Project, monkeypatch: pytest.MonkeyPatch
-) -> None:
+    project, monkeypatch
+):
     kill_creation(project, "azure-native:compute:VirtualMachine")
     with monkeypatch.context() as killed:
         killed.setattr(takeover, "restore_inputs", lambda _export: sys.exit(1))

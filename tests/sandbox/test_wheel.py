@@ -2,13 +2,11 @@
 
 import json
 import os
-import pathlib
 import shutil
 import subprocess
 import sys
 import urllib.request
 import zipfile
-from collections.abc import Iterator
 
 import pytest
 
@@ -17,23 +15,32 @@ from tests import checkout, waiting
 _EXAMPLE = checkout.ROOT / "examples/smallest"
 
 
-def _run(*command: str | pathlib.Path, fails: bool = False, **variables: str) -> str:
-    done = subprocess.run(command, env={**os.environ, **variables}, capture_output=True, text=True, check=False)
+def _run(*command, fails=False, **variables):
+    done = subprocess.run(
+        command,
+        env={**os.environ, **variables},
+        capture_output=True,
+        text=True,
+        check=False,
+    )
     assert (done.returncode != 0) is fails, done.stdout + done.stderr
     return done.stdout + (done.stderr if fails else "")
 
 
 @pytest.fixture(scope="module")
-def wheel(tmp_path_factory: pytest.TempPathFactory) -> pathlib.Path:
+def wheel(tmp_path_factory):
     """Build the wheel from a copy, since setuptools writes beside the sources."""
-    sources, made = tmp_path_factory.mktemp("sources"), tmp_path_factory.mktemp("made")
+    sources = tmp_path_factory.mktemp("sources")
+    made = tmp_path_factory.mktemp("made")
     checkout.copy(sources)
-    _run(sys.executable, "-m", "pip", "wheel", "--no-deps", "--wheel-dir", made, sources)
+    _run(
+        sys.executable, "-m", "pip", "wheel", "--no-deps", "--wheel-dir", made, sources
+    )
     return next(made.iterdir())
 
 
 @pytest.fixture
-def project(wheel: pathlib.Path, tmp_path: pathlib.Path) -> Iterator[pathlib.Path]:
+def project(wheel, tmp_path):
     """Copy the smallest example, and install the wheel in its new virtual environment."""
     folder = tmp_path / "program"
     shutil.copytree(_EXAMPLE, folder)
@@ -43,15 +50,27 @@ def project(wheel: pathlib.Path, tmp_path: pathlib.Path) -> Iterator[pathlib.Pat
     _pulumi(folder, "destroy", "--yes", "--skip-preview")
 
 
-def _pulumi(project: pathlib.Path, *arguments: str, fails: bool = False) -> str:
+def _pulumi(project, *arguments, fails=False):
     # Everything that Pulumi keeps is in the project, so that no other program finds this provider.
     home = project / ".sandbox"
     (home / "pulumi/plugins").mkdir(parents=True, exist_ok=True)
-    command = [str(checkout.ROOT / "sandbox/run"), "pulumi", *arguments, "--stack", "dev", "--non-interactive"]
-    return _run(*command, fails=fails, SANDBOX_PROJECT=str(project), SANDBOX_PREFIX=f"azsw-wheel-{os.getpid()}")
+    command = [
+        str(checkout.ROOT / "sandbox/run"),
+        "pulumi",
+        *arguments,
+        "--stack",
+        "dev",
+        "--non-interactive",
+    ]
+    return _run(
+        *command,
+        fails=fails,
+        SANDBOX_PROJECT=str(project),
+        SANDBOX_PREFIX=f"azsw-wheel-{os.getpid()}",
+    )
 
 
-def _read(url: str) -> bytes:
+def _read(url):
     """Return what a URL answers, or nothing while the load balancer does not know the host."""
     try:
         answer: bytes = urllib.request.urlopen(url, timeout=10).read()
@@ -60,15 +79,20 @@ def _read(url: str) -> bytes:
         return b""
 
 
-def test_the_wheel_has_one_package(wheel: pathlib.Path) -> None:
+def test_the_wheel_has_one_package(wheel):
     names = zipfile.ZipFile(wheel).namelist()
 
-    assert {name.partition("/")[0] for name in names if ".dist-info/" not in name} == {"azure_swarm"}
-    assert {"azure_swarm/components/cluster.py", "azure_swarm/boot/files/hardening/harden.sh"} <= set(names)
+    assert {name.partition("/")[0] for name in names if ".dist-info/" not in name} == {
+        "azure_swarm"
+    }
+    assert {
+        "azure_swarm/components/cluster.py",
+        "azure_swarm/boot/files/hardening/harden.sh",
+    } <= set(names)
 
 
 @pytest.mark.long
-def test_a_program_elsewhere_deploys_the_smallest_cluster(project: pathlib.Path) -> None:
+def test_a_program_elsewhere_deploys_the_smallest_cluster(project):
     _pulumi(project, "stack", "init")
     services = project / "compose.yaml"
     right = services.read_text()
@@ -76,7 +100,10 @@ def test_a_program_elsewhere_deploys_the_smallest_cluster(project: pathlib.Path)
 
     refusal = _pulumi(project, "preview", fails=True)
 
-    assert "services.page.ports must be a port from 1 to 65535 that hosts do not need" in refusal
+    assert (
+        "services.page.ports must be a port from 1 to 65535 that hosts do not need"
+        in refusal
+    )
     assert "unhandled" not in refusal
     services.write_text(right)
 

@@ -12,8 +12,9 @@ from typing import Any
 import yaml
 
 _SECONDS = 1.5
-# It answers with its own name and the client's address, and keeps connections. /ready fails while /run/leaving exists,
-# once for each /run/failing, and is late once for each /run/late. /run/probes lists its answers.
+# It answers with its own name and the client's address, and keeps connections. /ready
+# fails while /run/leaving exists, once for each /run/failing, and is late once for each
+# /run/late. /run/probes lists its answers.
 _SERVER = """\
 import http.server, json, os, socket, sys, time
 def take(path):
@@ -41,7 +42,9 @@ Server(("0.0.0.0", int(sys.argv[1])), Answer).serve_forever()
 
 
 def make_user_data(*ports: int, ready: bool = True, note: str = "") -> str:
-    """Return the user-data of a machine that serves HTTP on ports and has `note` in the file /etc/note."""
+    """Return the user-data of a machine that serves HTTP on ports and has `note` in the
+    file /etc/note.
+    """
     document = {
         # The image has no locales package.
         "locale": False,
@@ -63,9 +66,13 @@ def start_command(port: int) -> str:
     return f"systemd-run --quiet --unit serve-{port} python3 /opt/serve.py {port}"
 
 
-def connect(address: str, port: int, *, source: str = "", seconds: float = _SECONDS) -> http.client.HTTPConnection:
+def connect(
+    address: str, port: int, *, source: str = "", seconds: float = _SECONDS
+) -> http.client.HTTPConnection:
     """Prepare a connection, from an address of this machine if `source` is given."""
-    return http.client.HTTPConnection(address, port, timeout=seconds, source_address=(source, 0) if source else None)
+    return http.client.HTTPConnection(
+        address, port, timeout=seconds, source_address=(source, 0) if source else None
+    )
 
 
 def get(connection: http.client.HTTPConnection) -> dict[str, Any]:
@@ -98,7 +105,8 @@ class Load(threading.Thread):
 
     def __init__(self, address: str, port: int) -> None:
         super().__init__(daemon=True)
-        self._address, self._port = address, port
+        self._address = address
+        self._port = port
         self._ended = threading.Event()
         self.sent = 0
         self.errors: list[str] = []
@@ -106,7 +114,9 @@ class Load(threading.Thread):
     def run(self) -> None:
         while not self._ended.is_set():
             self.sent += 1
-            with contextlib.closing(connect(self._address, self._port, seconds=5)) as connection:
+            with contextlib.closing(
+                connect(self._address, self._port, seconds=5)
+            ) as connection:
                 try:
                     get(connection)
                 except (OSError, http.client.HTTPException) as error:

@@ -1,4 +1,6 @@
-"""Plays scenarios until it is stopped, and prints each fault with its seed and the fewest events."""
+"""Plays scenarios until it is stopped, and prints each fault with its seed and the
+fewest events.
+"""
 
 import argparse
 import collections
@@ -16,23 +18,40 @@ from tests.simulation import scenarios
 def main() -> int:
     """Play scenarios, and return 1 if one has broken something."""
     parser = argparse.ArgumentParser(prog="make simulate", description=__doc__)
-    parser.add_argument("--seed", type=int, default=random.randrange(10**6), help="the first scenario")
-    parser.add_argument("--count", type=int, default=sys.maxsize, help="how many; by default until Ctrl-C")
+    parser.add_argument(
+        "--seed", type=int, default=random.randrange(10**6), help="the first scenario"
+    )
+    parser.add_argument(
+        "--count",
+        type=int,
+        default=sys.maxsize,
+        help="how many; by default until Ctrl-C",
+    )
     arguments = parser.parse_args()
     # A command that was killed leaves tasks whose errors nobody has read.
     logging.getLogger("asyncio").setLevel(logging.CRITICAL)
-    # Copies of whole environments come and go: by default, a quarter of the time goes into looking for garbage.
+    # Copies of whole environments come and go: by default, a quarter of the time goes
+    # into looking for garbage.
     gc.set_threshold(100_000, 50, 50)
-    happened, faults, started = collections.Counter[str](), collections.Counter[str](), time.monotonic()
+    happened = collections.Counter[str]()
+    faults = collections.Counter[str]()
+    started = time.monotonic()
     with contextlib.suppress(KeyboardInterrupt):
         for seed in itertools.islice(itertools.count(arguments.seed), arguments.count):
             fault = scenarios.find_fault(seed)
-            happened.update(event.kind for event in scenarios.generate(seed).events if event.kind in scenarios.KINDS)
+            happened.update(
+                event.kind
+                for event in scenarios.generate(seed).events
+                if event.kind in scenarios.KINDS
+            )
             if fault is not None:
                 faults[fault.fault] += 1
                 if faults[fault.fault] == 1:
                     print(f"SEED={seed} {fault}\n", flush=True)
-    print(f"{happened.total()} events in {time.monotonic() - started:.0f} s: {dict(happened.most_common())}")
+    print(
+        f"{happened.total()} events in {time.monotonic() - started:.0f} s: "
+        f"{dict(happened.most_common())}"
+    )
     for fault, count in faults.most_common():
         print(f"{count} times: {fault}")
     return 1 if faults else 0

@@ -60,12 +60,14 @@ class Environment:
         self.world.unsettled |= self.plan != self.deployed
         code = self._run("up", commands.up)
         if code == 0:
-            self.deployed, self.world.unsettled = self.plan, False
+            self.deployed = self.plan
+            self.world.unsettled = False
         return code
 
     def refresh(self) -> int:
         """Run `make refresh`."""
-        damaged, self.world.damaged = self.world.damaged, False
+        damaged = self.world.damaged
+        self.world.damaged = False
         code = self._run("refresh", commands.refresh)
         self.world.damaged |= damaged and code != 0
         return code
@@ -76,7 +78,8 @@ class Environment:
 
     def deploy_beside(self) -> None:
         """Let a colleague deploy and destroy a stack with the same names and a state of its own."""
-        own, self.pulumi = self.pulumi, type(self.pulumi)(self.world, self.plan)
+        own = self.pulumi
+        self.pulumi = type(self.pulumi)(self.world, self.plan)
         self._run("up by a colleague", commands.up)
         self._run("down by a colleague", commands.down)
         self.pulumi = own
@@ -86,9 +89,17 @@ class Environment:
         code = KILLED
         self.world.begin(self.kill_at)
         with tempfile.TemporaryFile("w+") as output:
-            with _replace_outside(self.pulumi), contextlib.redirect_stdout(output), contextlib.redirect_stderr(output):
+            with (
+                _replace_outside(self.pulumi),
+                contextlib.redirect_stdout(output),
+                contextlib.redirect_stderr(output),
+            ):
                 try:
-                    with _count_lines(self.world) if self.kill_at else contextlib.nullcontext():
+                    with (
+                        _count_lines(self.world)
+                        if self.kill_at
+                        else contextlib.nullcontext()
+                    ):
                         code = command(self.pulumi, commands.Cloud.SANDBOX)
                 except (tools.ToolError, kit.KitError) as error:
                     print(error)
@@ -106,7 +117,9 @@ class Environment:
 
 @contextlib.contextmanager
 def _replace_outside(pulumi: model.Model) -> Iterator[None]:
-    """Let commands and providers find the world in place of real hosts, and no files of the user."""
+    """Let commands and providers find the world in place of real hosts, and no files of
+    the user.
+    """
     machines = pulumi.machines
     variables = {"HOME": "/nonexistent", "PATH": os.environ["PATH"], **pulumi.variables}
     with (
@@ -149,7 +162,10 @@ def deploy(plan: program.Plan, engine: type[model.Model]) -> Environment:
 
 @contextlib.contextmanager
 def fork(environment: Environment) -> Iterator[Environment]:
-    """Yield a copy. What happens to it meanwhile changes nothing in this one, and takes it no time."""
+    """Yield a copy.
+
+    What happens to it meanwhile changes nothing in this one, and takes it no time.
+    """
     now = virtual_time.get_time()
     yield copy.deepcopy(environment)
     virtual_time.set_time(now)

@@ -1,4 +1,7 @@
-"""What happens to an environment, as data: a kind, and the seed of its details. The same event does the same again."""
+"""What happens to an environment, as data: a kind, and the seed of its details.
+
+The same event does the same again.
+"""
 
 import dataclasses
 import random
@@ -32,16 +35,22 @@ def _choose_step(pick: random.Random) -> int:
 def _restart_machine(environment: Environment, pick: random.Random) -> None:
     step = _choose_step(pick)
     for _ in range(pick.randint(1, 3)):
-        environment.world.arm(step, "restart_machine", pick.random(), pick.randint(10, 90))
+        environment.world.arm(
+            step, "restart_machine", pick.random(), pick.randint(10, 90)
+        )
 
 
 def _restart_engine(environment: Environment, pick: random.Random) -> None:
-    environment.world.arm(_choose_step(pick), "restart_engine", pick.random(), pick.randint(3, 20))
+    environment.world.arm(
+        _choose_step(pick), "restart_engine", pick.random(), pick.randint(3, 20)
+    )
 
 
 def _cut(shortest: int, longest: int) -> Callable[[Environment, random.Random], None]:
     def cut(environment: Environment, pick: random.Random) -> None:
-        environment.world.arm(_choose_step(pick), "cut", pick.randint(shortest, longest))
+        environment.world.arm(
+            _choose_step(pick), "cut", pick.randint(shortest, longest)
+        )
 
     return cut
 
@@ -53,7 +62,12 @@ def _lose_host(environment: Environment, pick: random.Random) -> None:
 
 
 def _delay_answers(environment: Environment, pick: random.Random) -> None:
-    environment.world.arm(_choose_step(pick), "delay", pick.choice((0.5, 3.0, 10.0)), pick.randint(30, 600))
+    environment.world.arm(
+        _choose_step(pick),
+        "delay",
+        pick.choice((0.5, 3.0, 10.0)),
+        pick.randint(30, 600),
+    )
 
 
 def _refuse_creation(environment: Environment, pick: random.Random) -> None:
@@ -96,7 +110,9 @@ def _rename(environment: Environment, _pick: random.Random) -> None:
 
 
 def _move(environment: Environment, pick: random.Random) -> None:
-    moved = pick.choice([moved for moved in ("", "swarm", "all") if moved != environment.plan.moved])
+    moved = pick.choice(
+        [moved for moved in ("", "swarm", "all") if moved != environment.plan.moved]
+    )
     environment.plan = dataclasses.replace(environment.plan, moved=moved)
 
 
@@ -112,12 +128,20 @@ def _wake(environment: Environment, pick: random.Random) -> None:
     """Stop some machines, as a schedule does, and wake them; Azure may have no capacity for one."""
     machines = environment.world
     running = [name for name, machine in machines.all.items() if machine.up]
-    machines.sleep(pick.sample(running, pick.choice((min(1, len(running)), len(running)))))
+    machines.sleep(
+        pick.sample(running, pick.choice((min(1, len(running)), len(running))))
+    )
     machines.refusals = refused = pick.randint(0, 1)
     code = environment.wake()
     machines.refusals = 0
-    if code != KILLED and len(machines.asleep) > refused and environment.plan.managers > 1:
-        environment.problems.append(f"`make wake` leaves {len(machines.asleep)} machines asleep")
+    if (
+        code != KILLED
+        and len(machines.asleep) > refused
+        and environment.plan.managers > 1
+    ):
+        environment.problems.append(
+            f"`make wake` leaves {len(machines.asleep)} machines asleep"
+        )
 
 
 def _kill(environment: Environment, pick: random.Random) -> None:
@@ -127,7 +151,8 @@ def _kill(environment: Environment, pick: random.Random) -> None:
 def _work_beside(environment: Environment, pick: random.Random) -> None:
     """Let a colleague deploy an older program, or a stack with the same names."""
     if pick.random() < 0.5:
-        plan, environment.plan = environment.plan, _replace_hosts(environment.deployed, pick)
+        plan = environment.plan
+        environment.plan = _replace_hosts(environment.deployed, pick)
         environment.up()
         environment.plan = plan
     else:

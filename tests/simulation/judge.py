@@ -1,4 +1,7 @@
-"""What must hold after every event. What the event itself destroys, such as a lost host, is nobody's fault."""
+"""What must hold after every event.
+
+What the event itself destroys, such as a lost host, is nobody's fault.
+"""
 
 import collections
 from collections.abc import Iterator
@@ -52,19 +55,28 @@ def _deploy_again(environment: Environment) -> Iterator[str]:
         yield f"one more `up` fails: {environment.log[-1]}"
         return
     if environment.pulumi.changes and (environment.up() or environment.pulumi.changes):
-        changes = [f"{change.verb} {change.urn.rpartition('::')[2]}" for change in environment.pulumi.changes]
+        changes = [
+            f"{change.verb} {change.urn.rpartition('::')[2]}"
+            for change in environment.pulumi.changes
+        ]
         yield f"one more `up` leaves changes: {', '.join(changes) or environment.log[-1]}"
     yield from _compare(environment)
 
 
 def _may_be_refused(environment: Environment) -> bool:
-    """True if a plan takes the data from its service, moves what exists on Azure, or leaves no way to the old swarm."""
-    plan, deployed = environment.plan, environment.deployed
+    """True if a plan takes the data from its service, moves what exists on Azure, or
+    leaves no way to the old swarm.
+    """
+    plan = environment.plan
+    deployed = environment.deployed
     takes_data = plan.disk != deployed.disk
     moves = plan.moved != deployed.moved and "all" in (plan.moved, deployed.moved)
     is_new = (plan.swarm, plan.moved) != (deployed.swarm, deployed.moved)
-    # An update that was refused may have started a second swarm. Then it must be taken back as a whole.
-    replaces = plan.manager_size != deployed.manager_size or len(environment.world.swarms) > 1
+    # An update that was refused may have started a second swarm. Then it must be taken
+    # back as a whole.
+    replaces = (
+        plan.manager_size != deployed.manager_size or len(environment.world.swarms) > 1
+    )
     return takes_data or moves or (is_new and replaces)
 
 
@@ -82,8 +94,14 @@ def _check_laws(environment: Environment) -> Iterator[str]:
     # An edit that is refused may have started another one, on new hosts.
     elif environment.plan == environment.deployed and any(map(_has_machines, others)):
         yield f"there are {len(machines.swarms)} swarms"
-    ids = [entry["id"] for entry in environment.pulumi.resources if entry["type"].startswith("azure-native:")]
-    if doubled := [azure_id for azure_id, count in collections.Counter(ids).items() if count > 1]:
+    ids = [
+        entry["id"]
+        for entry in environment.pulumi.resources
+        if entry["type"].startswith("azure-native:")
+    ]
+    if doubled := [
+        azure_id for azure_id, count in collections.Counter(ids).items() if count > 1
+    ]:
         yield f"the state has {doubled[0]} twice"
 
 
@@ -93,7 +111,8 @@ def _has_machines(swarm: memory_swarm.Swarm) -> bool:
 
 def _compare(environment: Environment) -> Iterator[str]:
     """Compare the swarm with the plan."""
-    machines, plan = environment.world, environment.plan
+    machines = environment.world
+    plan = environment.plan
     machines.pass_time(30)
     if len(machines.swarms) != 1:
         return
@@ -102,13 +121,23 @@ def _compare(environment: Environment) -> Iterator[str]:
         yield "the swarm has lost its quorum"
     wanted = [f"manager-{number}" for number in range(plan.managers)]
     wanted += [f"worker-{number}" for number in range(plan.workers)]
-    nodes = [node["Description"]["Hostname"] for node in swarm.nodes.values() if node["Status"]["State"] == "ready"]
-    if sorted(map(host_names.strip_generation, nodes)) != wanted or len(nodes) != len(swarm.nodes):
-        yield f"the swarm has the nodes {', '.join(sorted(nodes))} and {len(swarm.nodes) - len(nodes)} that are down"
+    nodes = [
+        node["Description"]["Hostname"]
+        for node in swarm.nodes.values()
+        if node["Status"]["State"] == "ready"
+    ]
+    if sorted(map(host_names.strip_generation, nodes)) != wanted or len(nodes) != len(
+        swarm.nodes
+    ):
+        yield (
+            f"the swarm has the nodes {', '.join(sorted(nodes))} and "
+            f"{len(swarm.nodes) - len(nodes)} that are down"
+        )
     running = {
         swarm.objects.stored["services"][task["ServiceID"]]["Spec"]["Name"]
         for task in swarm.objects.tasks.values()
-        if task["Status"]["State"] == "running" and task["ServiceID"] in swarm.objects.stored["services"]
+        if task["Status"]["State"] == "running"
+        and task["ServiceID"] in swarm.objects.stored["services"]
     }
     if running != {"shop_web", "shop_store"}:
         yield f"only {', '.join(sorted(running)) or 'no service'} runs"
@@ -116,6 +145,9 @@ def _compare(environment: Environment) -> Iterator[str]:
     if sorted(map(host_names.strip_generation, hosts)) != wanted:
         yield f"there are the machines {', '.join(sorted(hosts))}"
     for name, machine in sorted(hosts.items()):
-        drained = plan.drained and host_names.strip_generation(name) == f"worker-{plan.workers - 1}"
+        drained = (
+            plan.drained
+            and host_names.strip_generation(name) == f"worker-{plan.workers - 1}"
+        )
         if drained is not (machine.leaving_since is not None):
             yield f"{name} gets {'' if drained else 'no '}traffic"

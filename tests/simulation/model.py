@@ -1,10 +1,14 @@
-"""A small model of Pulumi's engine: what it does with a state, the program's resources and the providers.
+"""A small model of Pulumi's engine: what it does with a state, the program's resources
+and the providers.
 
-It follows the engine's source (pkg/resource/deploy): resources are created and updated after those that they depend on,
-all others in parallel; replacements come first, deletions last, in the reverse order; what fails leaves the state as it
-was. Each provider in the state has a process of its own in each run. `test_model.py` holds it to the real engine.
+It follows the engine's source (pkg/resource/deploy): resources are created and updated
+after those that they depend on, all others in parallel; replacements come first,
+deletions last, in the reverse order; what fails leaves the state as it was. Each
+provider in the state has a process of its own in each run. `test_model.py` holds it to
+the real engine.
 
-What it leaves out: previews of single values, secrets, protection, and programs that react to a failed resource.
+What it leaves out: previews of single values, secrets, protection, and programs that
+react to a failed resource.
 """
 
 import asyncio
@@ -30,7 +34,11 @@ from tools.operate.stack import pulumi_cli
 
 Entry = dict[str, Any]
 # Their outputs are the mocks', since the inputs of other resources contain them.
-_KEYS = ("swarm:index:SshAuthority", "swarm:index:HostIdentity", "swarm:index:RandomToken")
+_KEYS = (
+    "swarm:index:SshAuthority",
+    "swarm:index:HostIdentity",
+    "swarm:index:RandomToken",
+)
 _PROVIDERS = "pulumi:providers:"
 _EMPTY = {"outputs": {}, "parent": "", "provider": "", "dependencies": ()}
 
@@ -43,7 +51,8 @@ class Model:
     """What the commands need in their environment."""
 
     def __init__(self, machines: world.World, plan: program.Plan) -> None:
-        self.machines, self.plan = machines, plan
+        self.machines = machines
+        self.plan = plan
         self.resources: list[Entry] = []
         self.pending: list[Entry] = []
         self.errors: list[pulumi_cli.Error] = []
@@ -51,17 +60,25 @@ class Model:
 
     def run(self, *command: str) -> int:
         """See `pulumi_cli.Pulumi`."""
-        self.errors, self.changes = [], []
+        self.errors = []
+        self.changes = []
         if command[0] == "stack":
             return 0
-        targets = {word.removeprefix("--target=") for word in command if word.startswith("--target=")}
+        targets = {
+            word.removeprefix("--target=")
+            for word in command
+            if word.startswith("--target=")
+        }
         run = _Run(self)
         if command[0] == "refresh":
             work = run.refresh(targets)
         else:
             work = run.update(_record(self.plan) if command[0] == "up" else [])
         # The processes of one run share files there.
-        with tempfile.TemporaryDirectory() as home, mock.patch.dict(os.environ, PULUMI_HOME=home):
+        with (
+            tempfile.TemporaryDirectory() as home,
+            mock.patch.dict(os.environ, PULUMI_HOME=home),
+        ):
             virtual_time.run(work)
         return 1 if self.errors else 0
 
@@ -80,8 +97,19 @@ class Model:
         """See `pulumi_cli.Pulumi`."""
         plans = {}
         for item in _record(self.plan):
-            goal = {"type": item.token, "custom": item.custom, "parent": item.parent, "provider": item.provider}
-            plans[item.urn] = {"goal": {**goal, "dependencies": item.dependencies, "inputDiff": {"adds": item.inputs}}}
+            goal = {
+                "type": item.token,
+                "custom": item.custom,
+                "parent": item.parent,
+                "provider": item.provider,
+            }
+            plans[item.urn] = {
+                "goal": {
+                    **goal,
+                    "dependencies": item.dependencies,
+                    "inputDiff": {"adds": item.inputs},
+                }
+            }
         return {"resourcePlans": copy.deepcopy(plans)}
 
     def write(self, data: Any, *command: str) -> None:
@@ -110,44 +138,75 @@ class _Run:
         """By output of the mocks, the real one."""
 
     async def update(self, program: Sequence[Registration]) -> None:
-        """Create and update what the program registers, then delete the rest unless something has failed."""
+        """Create and update what the program registers, then delete the rest unless
+        something has failed.
+        """
         for item in program:
             self._steps[item.urn] = asyncio.ensure_future(self._register(item))
         await asyncio.gather(*self._steps.values())
         if not self._failed:
             await self._delete_all(
-                [entry for entry in self._model.resources if entry.get("delete") or entry["urn"] not in self._steps]
+                [
+                    entry
+                    for entry in self._model.resources
+                    if entry.get("delete") or entry["urn"] not in self._steps
+                ]
             )
 
     async def _delete_all(self, condemned: list[Entry]) -> None:
         """Delete resources, each after those that need it (step_generator.go: ScheduleDeletes)."""
-        urns, chains = {entry["urn"] for entry in condemned}, list[list[Entry]]()
+        urns = {entry["urn"] for entry in condemned}
+        chains = list[list[Entry]]()
         while condemned:
             rest = {entry["urn"] for entry in condemned}
-            free = [entry for entry in condemned if not _list_needed(entry) & rest - {entry["urn"]}]
+            free = [
+                entry
+                for entry in condemned
+                if not _list_needed(entry) & rest - {entry["urn"]}
+            ]
             chains.append(free or condemned)
             condemned = [entry for entry in condemned if entry not in chains[-1]]
         for chain in reversed(chains):
             needed = self._find_needed(self._failed)
-            await asyncio.gather(*(self._delete(entry, urns) for entry in chain if entry["urn"] not in needed))
+            await asyncio.gather(
+                *(
+                    self._delete(entry, urns)
+                    for entry in chain
+                    if entry["urn"] not in needed
+                )
+            )
 
     def _find_needed(self, urns: set[str]) -> set[str]:
         """Return resources with all that they depend on."""
-        found, more = set[str](), urns
+        found = set[str]()
+        more = urns
         while more:
             found |= more
-            more = {urn for entry in self._model.resources if entry["urn"] in more for urn in _list_needed(entry)}
+            more = {
+                urn
+                for entry in self._model.resources
+                if entry["urn"] in more
+                for urn in _list_needed(entry)
+            }
             more -= found
         return found
 
     async def refresh(self, targets: set[str]) -> None:
         """Read resources, all or those that are targets, in no particular order."""
-        entries = [entry for entry in self._model.resources if not targets or entry["urn"] in targets]
+        entries = [
+            entry
+            for entry in self._model.resources
+            if not targets or entry["urn"] in targets
+        ]
         entries.sort(key=lambda entry: zlib.crc32(entry["urn"].encode()))
-        await asyncio.gather(*(self._read(entry) for entry in entries if entry["custom"]))
+        await asyncio.gather(
+            *(self._read(entry) for entry in entries if entry["custom"])
+        )
         known = {entry["urn"] for entry in self._model.resources}
         for entry in self._model.resources:
-            entry["dependencies"] = [urn for urn in entry["dependencies"] if urn in known]
+            entry["dependencies"] = [
+                urn for urn in entry["dependencies"] if urn in known
+            ]
 
     async def _register(self, item: Registration) -> None:
         needed = [urn for urn in (*item.dependencies, item.provider) if urn]
@@ -171,20 +230,34 @@ class _Run:
         self._learn(item)
 
     def _find(self, item: Registration) -> Entry | None:
-        """Return the resource in the state. One with an alias gets the new URN, also where others refer to it."""
-        known = {entry["urn"]: entry for entry in self._model.resources if not entry.get("delete")}
+        """Return the resource in the state.
+
+        One with an alias gets the new URN, also where others refer to it.
+        """
+        known = {
+            entry["urn"]: entry
+            for entry in self._model.resources
+            if not entry.get("delete")
+        }
         urn = next((urn for urn in (item.urn, *item.aliases) if urn in known), None)
         if urn is not None and urn != item.urn:
             for entry in self._model.resources:
                 for key in ("urn", "provider", "parent"):
                     entry[key] = item.urn if entry.get(key) == urn else entry.get(key)
-                entry["dependencies"] = [item.urn if other == urn else other for other in entry["dependencies"]]
+                entry["dependencies"] = [
+                    item.urn if other == urn else other
+                    for other in entry["dependencies"]
+                ]
         return known.get(urn or "")
 
-    async def _apply(self, item: Registration, entry: Entry | None, wanted: Entry) -> None:
+    async def _apply(
+        self, item: Registration, entry: Entry | None, wanted: Entry
+    ) -> None:
         process = self._start(item.provider, item.token)
         old = wire.to_wire_map(entry["inputs"]) if entry else {}
-        check = experimental.CheckRequest(item.urn, old, wire.to_wire_map(wanted["inputs"]), b"")
+        check = experimental.CheckRequest(
+            item.urn, old, wire.to_wire_map(wanted["inputs"]), b""
+        )
         checked = await process.check(check)
         if checked.failures:
             raise kit.ResourceError(f"{item.urn}: {checked.failures[0].reason}")
@@ -196,10 +269,20 @@ class _Run:
             await process.diff(self._compare_providers(entry, wanted))
         for key in item.ignored:
             wanted["inputs"][key] = entry["inputs"].get(key)
-        state = wire.to_wire_map(entry["outputs"]) | {wire.OLD_INPUTS: wire.to_wire(entry["inputs"])}
+        state = wire.to_wire_map(entry["outputs"]) | {
+            wire.OLD_INPUTS: wire.to_wire(entry["inputs"])
+        }
         inputs = wire.to_wire_map(wanted["inputs"])
-        diff = await process.diff(experimental.DiffRequest(item.urn, entry["id"], state, inputs, list(item.ignored)))
-        first = diff.delete_before_replace if item.deletes_first is None else item.deletes_first
+        diff = await process.diff(
+            experimental.DiffRequest(
+                item.urn, entry["id"], state, inputs, list(item.ignored)
+            )
+        )
+        first = (
+            diff.delete_before_replace
+            if item.deletes_first is None
+            else item.deletes_first
+        )
         if diff.replaces and first:
             await self._delete(entry, set())
             if item.urn not in self._failed:
@@ -213,35 +296,68 @@ class _Run:
             self._replace(entry, wanted)
 
     async def _check_provider(self, entry: Entry | None, wanted: Entry) -> None:
-        process, inputs = self._start(wanted["urn"], "swarm:"), wire.to_wire_map(wanted["inputs"])
+        process = self._start(wanted["urn"], "swarm:")
+        inputs = wire.to_wire_map(wanted["inputs"])
         old = wire.to_wire_map(entry["inputs"]) if entry else {}
-        await process.check_config(experimental.CheckRequest(wanted["urn"], old, inputs, b""))
+        await process.check_config(
+            experimental.CheckRequest(wanted["urn"], old, inputs, b"")
+        )
         if entry:
-            await process.diff(experimental.DiffRequest(wanted["urn"], "id", old, inputs, []))
+            await process.diff(
+                experimental.DiffRequest(wanted["urn"], "id", old, inputs, [])
+            )
 
-    def _compare_providers(self, entry: Entry, wanted: Entry) -> experimental.DiffRequest:
-        """Ask the new provider of a resource how its configuration differs (step_generator.go: providerChanged)."""
+    def _compare_providers(
+        self, entry: Entry, wanted: Entry
+    ) -> experimental.DiffRequest:
+        """Ask the new provider of a resource how its configuration differs
+        (step_generator.go: providerChanged).
+        """
         urns = [item["provider"].rpartition("::")[0] for item in (entry, wanted)]
-        old, new = [next(item["inputs"] for item in self._model.resources if item["urn"] == urn) for urn in urns]
-        return experimental.DiffRequest(urns[1], "id", wire.to_wire_map(old), wire.to_wire_map(new), [])
+        old, new = [
+            next(item["inputs"] for item in self._model.resources if item["urn"] == urn)
+            for urn in urns
+        ]
+        return experimental.DiffRequest(
+            urns[1], "id", wire.to_wire_map(old), wire.to_wire_map(new), []
+        )
 
-    async def _create(self, process: experimental.Provider, wanted: Entry, replaced: Entry | None = None) -> None:
-        request = experimental.CreateRequest(wanted["urn"], wire.to_wire_map(wanted["inputs"]), 0, False)
+    async def _create(
+        self,
+        process: experimental.Provider,
+        wanted: Entry,
+        replaced: Entry | None = None,
+    ) -> None:
+        request = experimental.CreateRequest(
+            wanted["urn"], wire.to_wire_map(wanted["inputs"]), 0, False
+        )
         try:
             created = await self._change("creating", wanted, process.create(request))
         except kit.InitializationFailed as error:
-            wanted |= {"id": error.resource_id, "outputs": error.outputs, "initErrors": [str(error)]}
+            wanted |= {
+                "id": error.resource_id,
+                "outputs": error.outputs,
+                "initErrors": [str(error)],
+            }
             self._fail(wanted["urn"], error)
         else:
-            wanted |= {"id": created.resource_id, "outputs": wire.to_plain_map(created.properties)}
+            wanted |= {
+                "id": created.resource_id,
+                "outputs": wire.to_plain_map(created.properties),
+            }
         self._replace(None, wanted)
         if replaced is not None:
             replaced["delete"] = True
         self._note("create", wanted)
 
-    async def _update(self, process: experimental.Provider, entry: Entry, wanted: Entry, old: Any) -> None:
-        outputs, inputs = wire.to_wire_map(entry["outputs"]), wire.to_wire_map(wanted["inputs"])
-        request = experimental.UpdateRequest(wanted["urn"], entry["id"], outputs, inputs, 0, [], False)
+    async def _update(
+        self, process: experimental.Provider, entry: Entry, wanted: Entry, old: Any
+    ) -> None:
+        outputs = wire.to_wire_map(entry["outputs"])
+        inputs = wire.to_wire_map(wanted["inputs"])
+        request = experimental.UpdateRequest(
+            wanted["urn"], entry["id"], outputs, inputs, 0, [], False
+        )
         wanted["id"] = entry["id"]
         try:
             updated = await self._change("updating", wanted, process.update(request))
@@ -255,9 +371,18 @@ class _Run:
 
     async def _delete(self, entry: Entry, others: set[str]) -> None:
         """Delete a resource, unless the deletion of another one deletes it."""
-        if entry["custom"] and entry.get("deletedWith") not in others and not _has_no_process(entry):
-            process = self._start(entry.get("provider", "").rpartition("::")[0], recording.get_token(entry["urn"]))
-            request = experimental.DeleteRequest(entry["urn"], entry["id"], wire.to_wire_map(entry["outputs"]), 0)
+        if (
+            entry["custom"]
+            and entry.get("deletedWith") not in others
+            and not _has_no_process(entry)
+        ):
+            process = self._start(
+                entry.get("provider", "").rpartition("::")[0],
+                recording.get_token(entry["urn"]),
+            )
+            request = experimental.DeleteRequest(
+                entry["urn"], entry["id"], wire.to_wire_map(entry["outputs"]), 0
+            )
             try:
                 await self._change("deleting", entry, process.delete(request))
             except kit.KitError as error:
@@ -269,19 +394,32 @@ class _Run:
     async def _read(self, entry: Entry) -> None:
         if _has_no_process(entry):
             return
-        process = self._start(entry.get("provider", "").rpartition("::")[0], recording.get_token(entry["urn"]))
-        inputs, outputs = wire.to_wire_map(entry["inputs"]), wire.to_wire_map(entry["outputs"])
+        process = self._start(
+            entry.get("provider", "").rpartition("::")[0],
+            recording.get_token(entry["urn"]),
+        )
+        inputs = wire.to_wire_map(entry["inputs"])
+        outputs = wire.to_wire_map(entry["outputs"])
         present = {**entry, "initErrors": []}
         try:
-            found = await process.read(experimental.ReadRequest(entry["urn"], entry["id"], outputs, inputs))
+            found = await process.read(
+                experimental.ReadRequest(entry["urn"], entry["id"], outputs, inputs)
+            )
         except kit.InitializationFailed as error:
-            present |= {"id": error.resource_id, "outputs": error.outputs, "inputs": error.inputs}
+            present |= {
+                "id": error.resource_id,
+                "outputs": error.outputs,
+                "inputs": error.inputs,
+            }
             present["initErrors"] = [str(error)]
         except kit.KitError as error:
             self._fail(entry["urn"], error)
             return
         else:
-            present |= {"id": found.resource_id, "outputs": wire.to_plain_map(found.properties)}
+            present |= {
+                "id": found.resource_id,
+                "outputs": wire.to_plain_map(found.properties),
+            }
             present["inputs"] = wire.to_plain_map(found.inputs)
         self._replace(entry, present if present["id"] else None)
 
@@ -301,7 +439,11 @@ class _Run:
             made = world.make_azure(self._model.machines)
             if not token.startswith("azure-native:"):
                 made = plugin.make_plugin()
-                config = next(entry["inputs"] for entry in self._model.resources if entry["urn"] == urn)
+                config = next(
+                    entry["inputs"]
+                    for entry in self._model.resources
+                    if entry["urn"] == urn
+                )
                 made.configure(config)
             self._processes[urn] = server._Servicer(made, "")._provider
         return self._processes[urn]
@@ -315,11 +457,19 @@ class _Run:
         return self._known.get(value, value) if isinstance(value, str) else value
 
     def _learn(self, item: Registration) -> None:
-        entries = [entry for entry in self._model.resources if entry["urn"] == item.urn and not entry.get("delete")]
+        entries = [
+            entry
+            for entry in self._model.resources
+            if entry["urn"] == item.urn and not entry.get("delete")
+        ]
         if entries and item.token.startswith("swarm:"):
             names = item.outputs.keys() - item.inputs.keys() - {"id", "name"}
             outputs = entries[0]["outputs"]
-            self._known |= {item.outputs[name]: outputs.get(name) for name in names if _is_text(item.outputs[name])}
+            self._known |= {
+                item.outputs[name]: outputs.get(name)
+                for name in names
+                if _is_text(item.outputs[name])
+            }
 
     def _replace(self, entry: Entry | None, wanted: Entry | None) -> None:
         """Write the state. An engine that was killed learns of no result."""
@@ -328,7 +478,9 @@ class _Run:
         resources = self._model.resources
         place = len(resources)
         if entry is not None:
-            place = next(index for index, other in enumerate(resources) if other is entry)
+            place = next(
+                index for index, other in enumerate(resources) if other is entry
+            )
         resources[place : place + 1] = [] if wanted is None else [wanted]
 
     def _fail(self, urn: str, error: Exception) -> None:
@@ -355,7 +507,11 @@ def _make_entry(item: Registration, inputs: Any) -> Entry:
 
 
 def _list_needed(entry: Entry) -> set[str]:
-    return {entry["parent"], entry["provider"].rpartition("::")[0], *entry["dependencies"]}
+    return {
+        entry["parent"],
+        entry["provider"].rpartition("::")[0],
+        *entry["dependencies"],
+    }
 
 
 def _has_no_process(entry: Entry) -> bool:

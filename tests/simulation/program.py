@@ -1,4 +1,6 @@
-"""The Pulumi program of the simulation: a cluster on Azure with two services, of which one has data."""
+"""The Pulumi program of the simulation: a cluster on Azure with two services, of which
+one has data.
+"""
 
 import dataclasses
 import json
@@ -14,7 +16,9 @@ from azure_swarm.components.swarm import compose_stack, swarm_cluster
 
 VOLUME = "shop_data"
 _SIZES = ("Standard_B2als_v2", "Standard_B2as_v2")
-_ACCESS = options.AccessOptions(operator_networks=("198.51.100.0/24",), access="private")
+_ACCESS = options.AccessOptions(
+    operator_networks=("198.51.100.0/24",), access="private"
+)
 
 
 @dataclasses.dataclass(frozen=True)
@@ -52,20 +56,31 @@ def declare(plan: Plan, folder: pathlib.Path) -> None:
     net = network.ClusterNetwork("net", {"access_options": _ACCESS}, others)
     host_options = options.HostOptions(host_disk_gib=plan.disk)
     sizes = {f"manager-{number}": plan.manager_size for number in range(plan.managers)}
-    sizes |= {f"worker-{number}": plan.worker_size if number else 0 for number in range(plan.workers)}
+    sizes |= {
+        f"worker-{number}": plan.worker_size if number else 0
+        for number in range(plan.workers)
+    }
     hosts = {
         name: container_host.ContainerHost(
-            name, {"network": net, "size": _SIZES[size], "host_options": host_options}, others
+            name,
+            {"network": net, "size": _SIZES[size], "host_options": host_options},
+            others,
         )
         for name, size in sizes.items()
     }
     cluster = swarm_cluster.SwarmCluster(
         plan.swarm,
         {
-            "managers": [host for name, host in hosts.items() if name.startswith("manager")],
-            "workers": [host for name, host in hosts.items() if name.startswith("worker")],
+            "managers": [
+                host for name, host in hosts.items() if name.startswith("manager")
+            ],
+            "workers": [
+                host for name, host in hosts.items() if name.startswith("worker")
+            ],
             "labels": {hosts["worker-0"].host_name: {"storage": "true"}},
-            "drained": [hosts[f"worker-{plan.workers - 1}"].host_name] if plan.drained else [],
+            "drained": [hosts[f"worker-{plan.workers - 1}"].host_name]
+            if plan.drained
+            else [],
             "autolock": plan.autolock,
             "drain_seconds": 15,
             "ready_seconds": 15,
@@ -73,7 +88,9 @@ def declare(plan: Plan, folder: pathlib.Path) -> None:
         outer,
     )
     read = compose_stack.read_compose_files("shop", [_write_compose_file(plan, folder)])
-    compose_stack.ComposeStack("shop", {"cluster": cluster, "model": read.model}, others)
+    compose_stack.ComposeStack(
+        "shop", {"cluster": cluster, "model": read.model}, others
+    )
     pulumi.export("nodes", cluster.members)
 
 
@@ -81,7 +98,11 @@ def _write_compose_file(plan: Plan, folder: pathlib.Path) -> str:
     update = {"update_config": {"monitor": "1s", "order": "start-first"}, "replicas": 2}
     storage = {"placement": {"constraints": ["node.labels.storage == true"]}}
     services = {
-        "web": {"image": f"box:{plan.image}", "stop_grace_period": "1s", "deploy": update},
+        "web": {
+            "image": f"box:{plan.image}",
+            "stop_grace_period": "1s",
+            "deploy": update,
+        },
         "store": {"image": "box:1", "volumes": ["data:/data"], "deploy": storage},
     }
     path = folder / "compose.yaml"

@@ -29,7 +29,8 @@ from tools.operate.stack import pulumi_cli
 
 # The engine takes real time between two requests, in which others must not reach their deadline.
 _PACE = 0.001
-# The commands run the `pulumi` on PATH. This one runs the program in the test's process, and can be killed.
+# The commands run the `pulumi` on PATH. This one runs the program in the test's
+# process, and can be killed.
 _WRAPPER = r"""#!/bin/sh
 cd '{folder}'
 echo $$ >pid
@@ -47,24 +48,36 @@ class Engine(pulumi_cli.Cli):
 
     def __init__(self, machines: world.World, plan: program.Plan) -> None:
         super().__init__(recording.STACK)
-        self.machines, self.plan = machines, plan
+        self.machines = machines
+        self.plan = plan
         self.errors: list[pulumi_cli.Error] = []
         self.changes: list[pulumi_cli.Change] = []
-        self._temporary = tempfile.TemporaryDirectory(prefix="simulation-", ignore_cleanup_errors=True)
+        self._temporary = tempfile.TemporaryDirectory(
+            prefix="simulation-", ignore_cleanup_errors=True
+        )
         self._folder = pathlib.Path(self._temporary.name)
         (self._folder / "state").mkdir()
-        (self._folder / "Pulumi.yaml").write_text(json.dumps({"name": recording.PROJECT, "runtime": "python"}))
+        (self._folder / "Pulumi.yaml").write_text(
+            json.dumps({"name": recording.PROJECT, "runtime": "python"})
+        )
         options = f"--client=127.0.0.1:{_serve().language_port} --exec-kind=auto.inline"
         wrapper = self._folder / "pulumi"
         flags = " ".join(pulumi_project.FLAGS)
         wrapper.write_text(
-            _WRAPPER.format(folder=self._folder, pulumi=pulumi_project.PULUMI, options=options, flags=flags)
+            _WRAPPER.format(
+                folder=self._folder,
+                pulumi=pulumi_project.PULUMI,
+                options=options,
+                flags=flags,
+            )
         )
         wrapper.chmod(0o755)
 
     def __deepcopy__(self, known: dict[int, Any]) -> "Engine":
         copied = Engine(copy.deepcopy(self.machines, known), self.plan)
-        shutil.copytree(self._folder / "state", copied._folder / "state", dirs_exist_ok=True)
+        shutil.copytree(
+            self._folder / "state", copied._folder / "state", dirs_exist_ok=True
+        )
         return copied
 
     @property
@@ -74,7 +87,9 @@ class Engine(pulumi_cli.Cli):
         return {
             **pulumi_project.make_environment(self._folder),
             "PATH": f"{self._folder}:{pulumi_project.PATH}",
-            "PULUMI_DEBUG_PROVIDERS": ",".join(f"{name}:{port}" for name, port in ports.items()),
+            "PULUMI_DEBUG_PROVIDERS": ",".join(
+                f"{name}:{port}" for name, port in ports.items()
+            ),
             # A run is too short for garbage collection.
             "GOGC": "off",
         }
@@ -82,7 +97,9 @@ class Engine(pulumi_cli.Cli):
     @property
     def resources(self) -> list[dict[str, Any]]:
         """The resources in the state."""
-        state = json.loads(next((self._folder / "state/.pulumi/stacks").glob("*/*.json")).read_text())
+        state = json.loads(
+            next((self._folder / "state/.pulumi/stacks").glob("*/*.json")).read_text()
+        )
         return list((state["checkpoint"]["latest"] or {}).get("resources") or [])
 
     def run(self, *arguments: str) -> int:
@@ -91,14 +108,19 @@ class Engine(pulumi_cli.Cli):
             code = super().run(*arguments)
         if code:
             lines = (self._folder / "output").read_text().splitlines()
-            self.errors = [pulumi_cli.Error("", line.strip()) for line in lines if "error: " in line]
+            self.errors = [
+                pulumi_cli.Error("", line.strip())
+                for line in lines
+                if "error: " in line
+            ]
         return code
 
     def run_with_report(self, *arguments: str) -> pulumi_cli.Report:
         """Run a command; see `pulumi_cli.Cli`."""
         with self._attach():
             report = super().run_with_report(*arguments)
-        self.errors, self.changes = list(report.errors), list(report.changes)
+        self.errors = list(report.errors)
+        self.changes = list(report.changes)
         return report
 
     def read_plan(self) -> Any:
@@ -109,7 +131,8 @@ class Engine(pulumi_cli.Cli):
     @contextlib.contextmanager
     def _attach(self) -> Any:
         """Be the program and the providers of a command. End with it if it was killed."""
-        self.errors, self.changes = [], []
+        self.errors = []
+        self.changes = []
         (self._folder / "output").write_text("")
         served = _serve()
         served.engine = self
@@ -138,14 +161,21 @@ class _Server:
         self._running: list[Any] = []
         self._language = grpc.server(concurrent.futures.ThreadPoolExecutor(2))
         language = memory_project._Program(lambda: self._require().declare())
-        language_pb2_grpc.add_LanguageRuntimeServicer_to_server(language, self._language)
+        language_pb2_grpc.add_LanguageRuntimeServicer_to_server(
+            language, self._language
+        )
         self.language_port = self._language.add_insecure_port("127.0.0.1:0")
         self._language.start()
         self._loop = virtual_time.make_loop(_PACE)
         threading.Thread(target=self._loop.run_forever, daemon=True).start()
-        makers = {"swarm": plugin.make_plugin, "azure-native": lambda: world.make_azure(self._require().machines)}
+        makers = {
+            "swarm": plugin.make_plugin,
+            "azure-native": lambda: world.make_azure(self._require().machines),
+        }
         self.provider_ports = {
-            name: asyncio.run_coroutine_threadsafe(self._start(make), self._loop).result()
+            name: asyncio.run_coroutine_threadsafe(
+                self._start(make), self._loop
+            ).result()
             for name, make in makers.items()
         }
 
@@ -155,19 +185,32 @@ class _Server:
 
     async def _start(self, make: Callable[[], provider.Plugin]) -> int:
         running = grpc.aio.server()
-        provider_pb2_grpc.add_ResourceProviderServicer_to_server(_Processes(self, make), running)
+        provider_pb2_grpc.add_ResourceProviderServicer_to_server(
+            _Processes(self, make), running
+        )
         port = running.add_insecure_port("127.0.0.1:0")
         await running.start()
         # It would stop if nobody knew it.
         self._running.append(running)
         return port
 
-    async def answer(self, make: Callable[[], provider.Plugin], method: str, request: Any, context: Any) -> Any:
-        """Let the process that an engine has connected to answer. Each connection stands for a process of its own."""
+    async def answer(
+        self,
+        make: Callable[[], provider.Plugin],
+        method: str,
+        request: Any,
+        context: Any,
+    ) -> Any:
+        """Let the process that an engine has connected to answer.
+
+        Each connection stands for a process of its own.
+        """
         if context.peer() not in self.processes:
             self.processes[context.peer()] = server._Servicer(make(), "")
         try:
-            return await getattr(self.processes[context.peer()], method)(request, context)
+            return await getattr(self.processes[context.peer()], method)(
+                request, context
+            )
         finally:
             if self._require().machines.dead:
                 self._require().kill()
@@ -177,7 +220,8 @@ class _Processes:
     """A gRPC servicer for all processes of one plugin."""
 
     def __init__(self, served: _Server, make: Callable[[], provider.Plugin]) -> None:
-        self._served, self._make = served, make
+        self._served = served
+        self._make = make
 
     def __getattr__(self, method: str) -> Any:
         async def answer(request: Any, context: Any) -> Any:

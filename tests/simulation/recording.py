@@ -1,4 +1,6 @@
-"""What a program asks of Pulumi's engine: its resources with their options, recorded without an engine."""
+"""What a program asks of Pulumi's engine: its resources with their options, recorded
+without an engine.
+"""
 
 import asyncio
 import contextvars
@@ -10,13 +12,17 @@ from pulumi.runtime import mocks, rpc
 
 from azure_swarm import testing
 
-PROJECT, STACK = "azure-swarm", "dev"
+PROJECT = "azure-swarm"
+STACK = "dev"
 ROOT = f"urn:pulumi:{STACK}::{PROJECT}::pulumi:pulumi:Stack::{PROJECT}-{STACK}"
 
 
 @dataclasses.dataclass(frozen=True)
 class Registration:
-    """A resource as the program registers it. Inputs may contain outputs of others, which are those of the mocks."""
+    """A resource as the program registers it.
+
+    Inputs may contain outputs of others, which are those of the mocks.
+    """
 
     urn: str
     custom: bool
@@ -85,9 +91,14 @@ class _Monitor(mocks.MockMonitor):
             parent=request.parent or ROOT,
             provider=request.provider.rpartition("::")[0],
             dependencies=sorted(request.dependencies),
-            aliases=[alias.urn or _read_alias(request, alias.spec) for alias in request.aliases],
+            aliases=[
+                alias.urn or _read_alias(request, alias.spec)
+                for alias in request.aliases
+            ],
             deleted_with=request.deletedWith,
-            deletes_first=request.deleteBeforeReplace if request.deleteBeforeReplaceDefined else None,
+            deletes_first=request.deleteBeforeReplace
+            if request.deleteBeforeReplaceDefined
+            else None,
             ignored=list(request.ignoreChanges),
         )
         self.registered.append(registration)

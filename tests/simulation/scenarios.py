@@ -1,4 +1,7 @@
-"""Scenarios: an environment and a few events. A seed makes one, and a failure is reduced to its fewest events."""
+"""Scenarios: an environment and a few events.
+
+A seed makes one, and a failure is reduced to its fewest events.
+"""
 
 import dataclasses
 import functools
@@ -14,7 +17,10 @@ KINDS = [kind for kind in events.KINDS if kind not in events.ORDINARY]
 REAL_EVERY = 16
 """One scenario in so many runs on Pulumi's real engine, the others on the model of it."""
 _START = 1_000_000.0
-"""When a scenario starts, long after its environment was deployed. The same event then has the same effect."""
+"""When a scenario starts, long after its environment was deployed.
+
+The same event then has the same effect.
+"""
 _DETAIL = re.compile(r"[\w-]*\d[\w-]*")
 
 
@@ -57,10 +63,18 @@ class Failure:
 
 
 def generate(seed: int) -> Scenario:
-    """Return a scenario with two events. As many scenarios as there are pairs of kinds have each pair once."""
-    pick, count = random.Random(seed), len(KINDS)
+    """Return a scenario with two events.
+
+    As many scenarios as there are pairs of kinds have each pair once.
+    """
+    pick = random.Random(seed)
+    count = len(KINDS)
     kinds = KINDS[seed % count], KINDS[(seed + seed // count) % count]
-    start = program.Plan(managers=pick.choice((1, 3, 5)), workers=pick.choice((2, 3)), autolock=seed % 4 == 0)
+    start = program.Plan(
+        managers=pick.choice((1, 3, 5)),
+        workers=pick.choice((2, 3)),
+        autolock=seed % 4 == 0,
+    )
     happened = list[str]()
     for kind in kinds:
         happened += ["edit"] * (pick.random() < 0.7)
@@ -68,7 +82,11 @@ def generate(seed: int) -> Scenario:
         happened += ["up"] * (kind not in events.COMMANDS and pick.random() < 0.7)
     happened += ["edit"] * (pick.random() < 0.5)
     engine = real.Engine if seed % REAL_EVERY == REAL_EVERY - 1 else model.Model
-    return Scenario(engine, start, [events.Event(kind, pick.randrange(1000)) for kind in [*happened, "up"]])
+    return Scenario(
+        engine,
+        start,
+        [events.Event(kind, pick.randrange(1000)) for kind in [*happened, "up"]],
+    )
 
 
 def find_fault(seed: int) -> Failure | None:
@@ -84,7 +102,9 @@ def play(scenario: Scenario) -> Failure | None:
     with environment.fork(deployed) as stage:
         for event in scenario.events:
             event.happen(stage)
-            if event.kind in (*events.COMMANDS, "up") and (problems := judge.find_problems(stage)):
+            if event.kind in (*events.COMMANDS, "up") and (
+                problems := judge.find_problems(stage)
+            ):
                 return Failure(scenario, problems, stage.log)
     return None
 
@@ -98,7 +118,11 @@ def _deploy(plan: program.Plan, engine: type[model.Model]) -> environment.Enviro
 def reduce(failure: Failure) -> Failure:
     """Return the same failure with the fewest events."""
     for index in range(len(failure.scenario.events)):
-        fewer = [event for number, event in enumerate(failure.scenario.events) if number != index]
+        fewer = [
+            event
+            for number, event in enumerate(failure.scenario.events)
+            if number != index
+        ]
         found = play(dataclasses.replace(failure.scenario, events=fewer))
         if found is not None and found.kind == failure.kind:
             return reduce(found)

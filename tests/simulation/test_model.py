@@ -14,15 +14,18 @@ _EDITS: list[dict[str, Any]] = [
 ]
 
 
-def _list_changes(engine: type[model.Model]) -> list[list[str]]:
+def _list_changes(engine):
     """Deploy each edit, and list what it changed."""
-    deployed, changes = environment.deploy(program.Plan(managers=1), engine), list[list[str]]()
+    deployed = environment.deploy(program.Plan(managers=1), engine)
+    changes = list[list[str]]()
     for edit in _EDITS:
         deployed.plan = dataclasses.replace(deployed.plan, **edit)
         assert deployed.up() == 0
-        changes.append(sorted(f"{change.verb} {change.urn}" for change in deployed.pulumi.changes))
+        changes.append(
+            sorted(f"{change.verb} {change.urn}" for change in deployed.pulumi.changes)
+        )
     return changes
 
 
-def test_each_edit_changes_the_same_resources_as_with_the_real_engine() -> None:
+def test_each_edit_changes_the_same_resources_as_with_the_real_engine():
     assert _list_changes(model.Model) == _list_changes(real.Engine)

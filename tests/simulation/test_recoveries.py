@@ -6,12 +6,14 @@ from tests.doubles import virtual_time
 from tests.simulation import environment, judge, model, program
 
 
-def _deploy(managers: int) -> environment.Environment:
+def _deploy(managers):
     virtual_time.set_time(0)
-    return environment.deploy(program.Plan(managers=managers, autolock=True), model.Model)
+    return environment.deploy(
+        program.Plan(managers=managers, autolock=True), model.Model
+    )
 
 
-def _restart(deployed: environment.Environment, *names: str) -> None:
+def _restart(deployed, *names):
     machines = deployed.world
     for name in [name for name in machines.all if name.startswith(names)]:
         machines.stop(name)
@@ -19,10 +21,11 @@ def _restart(deployed: environment.Environment, *names: str) -> None:
     machines.pass_time(20)
 
 
-def test_an_up_goes_on_that_was_killed_while_managers_were_locked() -> None:
+def test_an_up_goes_on_that_was_killed_while_managers_were_locked():
     deployed = _deploy(3)
     _restart(deployed, "manager-0", "manager-1")
-    deployed.plan, deployed.kill_at = dataclasses.replace(deployed.plan, image=2), 120
+    deployed.plan = dataclasses.replace(deployed.plan, image=2)
+    deployed.kill_at = 120
 
     assert deployed.up() == environment.KILLED
     _restart(deployed, "manager-0", "manager-1")
@@ -30,10 +33,14 @@ def test_an_up_goes_on_that_was_killed_while_managers_were_locked() -> None:
     assert (deployed.up(), judge.find_problems(deployed)) == (0, [])
 
 
-def test_lost_workers_are_replaced_while_the_only_manager_is_locked() -> None:
+def test_lost_workers_are_replaced_while_the_only_manager_is_locked():
     deployed = _deploy(1)
     for name in [name for name in deployed.world.all if name.startswith("worker")]:
         deployed.world.lose(name)
     _restart(deployed, "manager")
 
-    assert (deployed.refresh(), deployed.up(), judge.find_problems(deployed)) == (0, 0, [])
+    assert (deployed.refresh(), deployed.up(), judge.find_problems(deployed)) == (
+        0,
+        0,
+        [],
+    )

@@ -6,5 +6,5 @@ from tests.simulation import scenarios
 
 
 @pytest.mark.parametrize("seed", range(scenarios.REAL_EVERY))
-def test_an_environment_survives(seed: int) -> None:
+def test_an_environment_survives(seed):
     assert str(scenarios.find_fault(seed) or "") == ""

@@ -15,7 +15,8 @@ from sandbox import driver, home, store, types
 from tests.doubles import memory_swarm, virtual_time
 
 MACHINE = "azure-native:compute:VirtualMachine"
-_BOOT_SECONDS, _CREATE_SECONDS = 30, 10
+_BOOT_SECONDS = 30
+_CREATE_SECONDS = 10
 _LAST_STEP = 10**9
 # A swarm needs so many steps to notice what has happened.
 _MOST_MISSED = 15
@@ -89,14 +90,19 @@ class World(memory_swarm.Machines):
                 machine = swarm.machine_of(node_id)
                 if machine is None or node["Spec"]["Availability"] != "active":
                     continue
-                if self.members.get(machine.name, node_id) != node_id and not self.unsettled:
+                if (
+                    self.members.get(machine.name, node_id) != node_id
+                    and not self.unsettled
+                ):
                     self.rejoined.add(machine.name)
                 self.members[machine.name] = node_id
             for task in swarm.objects.tasks.values():
                 machine = swarm.machine_of(task["NodeID"])
                 if machine is not None and task["Status"]["State"] == "running":
                     mounts = task["Spec"]["ContainerSpec"].get("Mounts") or []
-                    self.volumes.setdefault(machine.name, set()).update(mount["Source"] for mount in mounts)
+                    self.volumes.setdefault(machine.name, set()).update(
+                        mount["Source"] for mount in mounts
+                    )
 
     def _do(self, plans: list[Due], now: float) -> None:
         while plans and min(plans).when <= now:
@@ -105,7 +111,9 @@ class World(memory_swarm.Machines):
             getattr(self, due.method)(*due.arguments)
 
     def tick(self) -> None:
-        """Count a step of the command that runs, and kill it if it is its last: then it does nothing more."""
+        """Count a step of the command that runs, and kill it if it is its last: then it
+        does nothing more.
+        """
         self.steps += 1
         self.dead = self.dead or self.steps == self.kill_at
         if self.dead:
@@ -115,16 +123,21 @@ class World(memory_swarm.Machines):
         """Wait for the answer of a host."""
         self._do(self.timers, virtual_time.get_time())
         # No two hosts answer at the same moment, so a scenario always has the same course.
-        await asyncio.sleep(self.latency + (1 + zlib.crc32(host.encode()) % 1000) / 10**5)
+        await asyncio.sleep(
+            self.latency + (1 + zlib.crc32(host.encode()) % 1000) / 10**5
+        )
         await super().connect(host)
 
     def begin(self, kill_at: int | None = None) -> None:
         """Begin a command, which is killed at a step if one is given."""
-        self.steps, self.kill_at, self.dead = 0, kill_at, False
+        self.steps = 0
+        self.kill_at = kill_at
+        self.dead = False
 
     def end(self) -> None:
         """End a command. What it was too short for happens now."""
-        self.kill_at, self.dead = None, False
+        self.kill_at = None
+        self.dead = False
         self.steps = _LAST_STEP
         self.pass_time(1)
 
@@ -156,7 +169,11 @@ class World(memory_swarm.Machines):
         self.gone.add(name)
         self.volumes.pop(name, None)
         self.members.pop(name, None)
-        for record in [record for record in self.records.values() if (record.token, record.name) == (MACHINE, name)]:
+        for record in [
+            record
+            for record in self.records.values()
+            if (record.token, record.name) == (MACHINE, name)
+        ]:
             del self.records[record.id.lower()]
 
     def delete(self, name: str) -> None:
@@ -205,7 +222,9 @@ class World(memory_swarm.Machines):
             self.damaged = True
 
     def expire_one(self, choice: float) -> None:
-        """Let a host come back after its certificates have expired, but never the majority of the managers."""
+        """Let a host come back after its certificates have expired, but never the
+        majority of the managers.
+        """
         for name in self._choose(choice, spare_quorum=True):
             self.stop(name)
             self.start(name)
@@ -221,11 +240,17 @@ class World(memory_swarm.Machines):
 
     def heal(self) -> None:
         """End what disturbs the commands."""
-        self.latency, self.cut_until, self.refusals = 0.0, 0.0, 0
+        self.latency = 0.0
+        self.cut_until = 0.0
+        self.refusals = 0
 
     def _choose(self, choice: float, *, spare_quorum: bool = False) -> list[str]:
         """Return one of the running hosts in the swarm, or none."""
-        names = [name for name, machine in self.all.items() if machine.up and machine.engine_up and machine.swarm]
+        names = [
+            name
+            for name, machine in self.all.items()
+            if machine.up and machine.engine_up and machine.swarm
+        ]
         if spare_quorum:
             names = [name for name in names if self._is_spare(self.all[name])]
         return names[int(choice * len(names)) :][:1]
@@ -235,7 +260,11 @@ class World(memory_swarm.Machines):
         swarm = machine.swarm
         assert swarm is not None
         managers = swarm.managers()
-        living = [node for node in managers if swarm.machine_of(node) and node != machine.node_id]
+        living = [
+            node
+            for node in managers
+            if swarm.machine_of(node) and node != machine.node_id
+        ]
         return machine.node_id not in managers or len(living) > len(managers) // 2
 
 
@@ -247,7 +276,11 @@ class Switch:
 
     async def list_stopped(self, ids: Sequence[str]) -> list[str]:
         """List the machines that are shut down."""
-        return [machine_id for machine_id in ids if machine_id.rpartition("/")[2] in self._machines.asleep]
+        return [
+            machine_id
+            for machine_id in ids
+            if machine_id.rpartition("/")[2] in self._machines.asleep
+        ]
 
     async def start(self, ids: Sequence[str]) -> None:
         """Start machines. If Azure has no capacity for one, the others start."""
@@ -260,7 +293,9 @@ class Switch:
                 self._machines.asleep.remove(name)
                 self._machines.after(_BOOT_SECONDS, "return_machine", name)
         if refused:
-            raise tools.ToolError(f"'az vm start' failed: no capacity for {', '.join(refused)}")
+            raise tools.ToolError(
+                f"'az vm start' failed: no capacity for {', '.join(refused)}"
+            )
 
     async def stop(self, ids: Sequence[str]) -> None:
         """Shut machines down."""
@@ -288,7 +323,9 @@ class _Driver(driver.NullDriver):
     def __init__(self, world: World) -> None:
         self._world = world
 
-    async def create_machine(self, record: store.Record, inputs: kit.Plain, interface: store.Record) -> None:
+    async def create_machine(
+        self, record: store.Record, inputs: kit.Plain, interface: store.Record
+    ) -> None:
         self._world.step()
         if self._world.refusals:
             self._world.refusals -= 1
@@ -302,7 +339,10 @@ class _Driver(driver.NullDriver):
 
     async def remove(self, record: store.Record) -> None:
         self._world.step()
-        if record.token == MACHINE and record.name in self._world.all.keys() - self._world.gone:
+        if (
+            record.token == MACHINE
+            and record.name in self._world.all.keys() - self._world.gone
+        ):
             self._world.delete(record.name)
 
 

@@ -13,17 +13,21 @@ _KINDS = {
 }
 
 
-def _urn(kind: str, name: str) -> str:
+def _urn(kind, name):
     return f"urn:pulumi:dev::azure-swarm::azure-swarm:components:Parent${_KINDS[kind]}::{name}"
 
 
-def _step(event: str, time: int, operation: str, kind: str, name: str) -> str:
+def _step(event, time, operation, kind, name):
     step = {"op": operation, "urn": _urn(kind, name), "type": _KINDS[kind]}
     return json.dumps({"timestamp": time, event: {"metadata": step}})
 
 
-def _message(time: int, name: str, message: str) -> str:
-    event = {"urn": _urn("SwarmNode", name), "message": f"{message}\n", "severity": "info"}
+def _message(time, name, message):
+    event = {
+        "urn": _urn("SwarmNode", name),
+        "message": f"{message}\n",
+        "severity": "info",
+    }
     return json.dumps({"timestamp": time, "diagnosticEvent": event})
 
 
@@ -48,7 +52,7 @@ _LEAVES = [
 ]
 
 
-def test_boots_and_leaves_are_listed_by_host() -> None:
+def test_boots_and_leaves_are_listed_by_host():
     result = replacement.read([*_BOOTS, *_LEAVES])
 
     assert result.boots == {"worker-0-aaaaaa": 8, "worker-1-aaaaaa": 12}
@@ -56,13 +60,18 @@ def test_boots_and_leaves_are_listed_by_host() -> None:
     assert result.waits == {"worker-0-bbbbbb": 5, "worker-1-bbbbbb": 20}
 
 
-def test_the_slowest_host_has_the_slowest_boot_and_the_slowest_leave() -> None:
+def test_the_slowest_host_has_the_slowest_boot_and_the_slowest_leave():
     result = replacement.read([*_BOOTS, *_LEAVES])
 
     assert result.slowest_host == 72
-    assert result.describe() == "boot 12 s, leave 60 s, including 20 s until the replacements serve"
+    assert (
+        result.describe()
+        == "boot 12 s, leave 60 s, including 20 s until the replacements serve"
+    )
 
 
-def test_a_log_without_a_replacement_is_refused() -> None:
-    with pytest.raises(ValueError, match="got \\['worker-0-aaaaaa', 'worker-1-aaaaaa'\\] and \\[\\]"):
+def test_a_log_without_a_replacement_is_refused():
+    with pytest.raises(
+        ValueError, match="got \\['worker-0-aaaaaa', 'worker-1-aaaaaa'\\] and \\[\\]"
+    ):
         replacement.read(_BOOTS)

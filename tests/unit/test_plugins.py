@@ -1,4 +1,6 @@
-"""How Pulumi finds the swarm provider, and how plugins start while the program is still being loaded."""
+"""How Pulumi finds the swarm provider, and how plugins start while the program is still
+being loaded.
+"""
 
 import json
 import pathlib
@@ -6,7 +8,6 @@ import pwd
 import queue
 import subprocess
 import types
-from typing import Any
 
 import grpc
 import pytest
@@ -19,15 +20,15 @@ from azure_swarm import plugins
 class RefusingMonitor:
     """Knows no function, as the engine does, and notes what it was asked for."""
 
-    def __init__(self) -> None:
+    def __init__(self):
         self.asked: queue.Queue[tuple[str, str]] = queue.Queue()
 
-    def Invoke(self, request: Any) -> None:
+    def Invoke(self, request):
         self.asked.put((request.tok, request.version))
         raise grpc.RpcError("unknown function")
 
 
-def test_each_provider_is_asked_for_although_the_one_before_it_refuses(monkeypatch: pytest.MonkeyPatch) -> None:
+def test_each_provider_is_asked_for_although_the_one_before_it_refuses(monkeypatch):
     monitor = RefusingMonitor()
     monkeypatch.setattr(settings, "get_monitor", lambda: monitor)
     plugins.start(azure_native="3.29.0", swarm="")
@@ -36,33 +37,40 @@ def test_each_provider_is_asked_for_although_the_one_before_it_refuses(monkeypat
 
 
 @pytest.fixture
-def home(tmp_path: pathlib.Path, monkeypatch: pytest.MonkeyPatch) -> pathlib.Path:
+def home(tmp_path, monkeypatch):
     """Return Pulumi's own folder, while azure-swarm is installed as from its wheel."""
     monkeypatch.setenv("PULUMI_HOME", str(tmp_path))
     monkeypatch.setattr(plugins, "_PACKAGE", tmp_path)
     return tmp_path
 
 
-def test_pulumi_finds_the_provider_of_a_program_that_it_runs(
-    home: pathlib.Path, monkeypatch: pytest.MonkeyPatch
-) -> None:
+def test_pulumi_finds_the_provider_of_a_program_that_it_runs(home, monkeypatch):
     with grpc.insecure_channel("127.0.0.1:1") as channel:
-        monkeypatch.setattr(settings, "get_monitor", lambda: resource_pb2_grpc.ResourceMonitorStub(channel))
+        monkeypatch.setattr(
+            settings,
+            "get_monitor",
+            lambda: resource_pb2_grpc.ResourceMonitorStub(channel),
+        )
         plugins.provide.__wrapped__()
 
     script = home / "plugins/resource-swarm-v0.0.0/pulumi-resource-swarm"
-    environment = {"PYTHONPATH": str(pathlib.Path(__file__).parents[2]), "PATH": "/usr/bin:/bin"}
-    schema = subprocess.run([script, "--schema"], env=environment, cwd=home, capture_output=True, check=True).stdout
+    environment = {
+        "PYTHONPATH": str(pathlib.Path(__file__).parents[2]),
+        "PATH": "/usr/bin:/bin",
+    }
+    schema = subprocess.run(
+        [script, "--schema"], env=environment, cwd=home, capture_output=True, check=True
+    ).stdout
     assert json.loads(schema)["name"] == "swarm"
 
 
-def test_a_program_that_runs_with_mocks_installs_nothing(home: pathlib.Path) -> None:
+def test_a_program_that_runs_with_mocks_installs_nothing(home):
     plugins.provide.__wrapped__()
 
     assert list(home.iterdir()) == []
 
 
-def test_the_home_of_pulumi_is_not_that_of_the_shell(tmp_path: pathlib.Path, monkeypatch: pytest.MonkeyPatch) -> None:
+def test_the_home_of_pulumi_is_not_that_of_the_shell(tmp_path, monkeypatch):
     monkeypatch.delenv("PULUMI_HOME", raising=False)
     monkeypatch.setenv("HOME", "/github/home")
     user = types.SimpleNamespace(pw_dir=str(tmp_path))
@@ -70,4 +78,6 @@ def test_the_home_of_pulumi_is_not_that_of_the_shell(tmp_path: pathlib.Path, mon
 
     plugins.install()
 
-    assert (tmp_path / ".pulumi/plugins/resource-swarm-v0.0.0/pulumi-resource-swarm").exists()
+    assert (
+        tmp_path / ".pulumi/plugins/resource-swarm-v0.0.0/pulumi-resource-swarm"
+    ).exists()

@@ -13,23 +13,51 @@ _ROOT = pathlib.Path(__file__).parents[2]
 HEADINGS = {"README.md": "## Your own program", "docs/programs.md": "## Test it"}
 
 
-def write_program(root: pathlib.Path, document: str, folder: pathlib.Path) -> None:
-    """Write the code blocks of a document's section into the files that its text names, in this order."""
-    section = (root / document).read_text().partition(HEADINGS[document])[2].partition("\n## ")[0]
-    blocks = re.findall(r"^```(?:python|yaml)\n(.*?)^```", section, re.MULTILINE | re.DOTALL)
-    names = dict.fromkeys(re.findall(r"`(__main__\.py|compose\.yaml|Pulumi\.yaml|test_program\.py)`", section))
+def write_program(root, document, folder):
+    """Write the code blocks of a document's section into the files that its text names,
+    in this order.
+    """
+    section = (
+        (root / document)
+        .read_text()
+        .partition(HEADINGS[document])[2]
+        .partition("\n## ")[0]
+    )
+    blocks = re.findall(
+        r"^```(?:python|yaml)\n(.*?)^```", section, re.MULTILINE | re.DOTALL
+    )
+    names = dict.fromkeys(
+        re.findall(
+            r"`(__main__\.py|compose\.yaml|Pulumi\.yaml|test_program\.py)`", section
+        )
+    )
     for name, block in zip(names, blocks, strict=True):
         (folder / name).write_text(block)
 
 
-def run_tests(folder: pathlib.Path) -> subprocess.CompletedProcess[str]:
+def run_tests(folder):
     """Run the tests in a folder, as somebody does who has installed azure-swarm."""
-    command = [sys.executable, "-m", "pytest", "-q", "-p", "no:cacheprovider", "--import-mode=importlib", str(folder)]
-    return subprocess.run(command, cwd=folder, env={"PYTHONPATH": str(_ROOT)}, capture_output=True, text=True)
+    command = [
+        sys.executable,
+        "-m",
+        "pytest",
+        "-q",
+        "-p",
+        "no:cacheprovider",
+        "--import-mode=importlib",
+        str(folder),
+    ]
+    return subprocess.run(
+        command,
+        cwd=folder,
+        env={"PYTHONPATH": str(_ROOT)},
+        capture_output=True,
+        text=True,
+    )
 
 
 @pytest.mark.parametrize("document", HEADINGS)
-def test_a_documented_program_passes_its_tests(document: str, tmp_path: pathlib.Path) -> None:
+def test_a_documented_program_passes_its_tests(document, tmp_path):
     write_program(_ROOT, document, tmp_path)
 
     done = run_tests(tmp_path)
@@ -38,11 +66,15 @@ def test_a_documented_program_passes_its_tests(document: str, tmp_path: pathlib.
 
 
 @pytest.mark.parametrize(
-    "program", sorted((_ROOT / "examples").glob("*/__main__.py")), ids=lambda path: path.parent.name
+    "program",
+    sorted((_ROOT / "examples").glob("*/__main__.py")),
+    ids=lambda path: path.parent.name,
 )
-def test_an_example_is_short(program: pathlib.Path) -> None:
+def test_an_example_is_short(program):
     assert len(program.read_text().splitlines()) < 40
 
 
-def test_the_page_of_the_components_is_current() -> None:
-    assert goldens.PAGE.read_text() == components_page.write_page(), "`make goldens` writes it."
+def test_the_page_of_the_components_is_current():
+    assert goldens.PAGE.read_text() == components_page.write_page(), (
+        "`make goldens` writes it."
+    )

@@ -1,4 +1,6 @@
-"""Tests run every code block and command of the runbooks, most of them in `make test-day-two`, or say why not."""
+"""Tests run every code block and command of the runbooks, most of them in `make
+test-day-two`, or say why not.
+"""
 
 import ast
 import pathlib
@@ -25,21 +27,36 @@ NOT_RUN: Mapping[str, str] = {
 }
 
 
-def list_texts() -> set[str]:
+def list_texts():
     """List the strings in the scenarios, which name the headings and commands that they run."""
-    nodes = [node for file in SCENARIOS for node in ast.walk(ast.parse(file.read_text()))]
-    return {node.value for node in nodes if isinstance(node, ast.Constant) and isinstance(node.value, str)}
+    nodes = [
+        node for file in SCENARIOS for node in ast.walk(ast.parse(file.read_text()))
+    ]
+    return {
+        node.value
+        for node in nodes
+        if isinstance(node, ast.Constant) and isinstance(node.value, str)
+    }
 
 
-def test_a_scenario_runs_every_command_or_there_is_a_reason() -> None:
-    texts, blocks = list_texts(), runbooks.read_blocks()
+def test_a_scenario_runs_every_command_or_there_is_a_reason():
+    texts = list_texts()
+    blocks = runbooks.read_blocks()
     printed = "\n".join(blocks.values())
-    commands = [command for command in runbooks.list_commands() if command not in printed]
+    commands = [
+        command for command in runbooks.list_commands() if command not in printed
+    ]
 
     assert sorted({*blocks, *commands} - texts) == sorted(NOT_RUN)
 
 
-def test_a_block_is_split_into_its_commands() -> None:
-    block = "# 1. The host's files.\nmake ssh CMD='a b' \\\n  | cat\n# 2. Two lines.\neval \"x\n  'y'\" # why\n"
+def test_a_block_is_split_into_its_commands():
+    block = (
+        "# 1. The host's files.\nmake ssh CMD='a b' \\\n  | cat\n# 2. Two lines.\n"
+        "eval \"x\n  'y'\" # why\n"
+    )
 
-    assert list(runbooks.split(block)) == [(1, "make ssh CMD='a b' \\\n  | cat"), (2, "eval \"x\n  'y'\" # why")]
+    assert list(runbooks.split(block)) == [
+        (1, "make ssh CMD='a b' \\\n  | cat"),
+        (2, "eval \"x\n  'y'\" # why"),
+    ]

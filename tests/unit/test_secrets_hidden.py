@@ -15,7 +15,9 @@ _SPECS = {"password": {"Data": _SECRET}}
     "value",
     [
         ssh.SshAccess(operator_private_key=_SECRET, ca_public_key="ssh-ed25519 AAAA"),
-        boot.HostKeys("web-0", _SECRET, "ssh-ed25519 AAAA", "certificate", "ssh-ed25519 OPERATOR"),
+        boot.HostKeys(
+            "web-0", _SECRET, "ssh-ed25519 AAAA", "certificate", "ssh-ed25519 OPERATOR"
+        ),
         kit.CheckResult({"data": _SECRET}),
         kit.CreateResult("it", {"value": _SECRET}),
         kit.ReadResult("it", {"value": _SECRET}, {"data": _SECRET}),
@@ -26,5 +28,5 @@ _SPECS = {"password": {"Data": _SECRET}}
     ],
     ids=lambda value: type(value).__name__,
 )
-def test_the_repr_has_no_secret(value: object) -> None:
+def test_the_repr_has_no_secret(value):
     assert _SECRET not in repr(value)

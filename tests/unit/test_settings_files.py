@@ -1,6 +1,5 @@
 """How the settings files are read, and which mistakes in them are refused before anything runs."""
 
-import pathlib
 import subprocess
 
 import pytest
@@ -13,19 +12,21 @@ SECTIONS = "config, encryptedkey, encryptionsalt, environment or secretsprovider
 NAMESPACES = "azure-swarm, azure-native, docker, pulumi or swarm"
 
 
-def write(folder: pathlib.Path, text: str) -> pathlib.Path:
-    (folder / "Pulumi.yaml").write_text((settings_files.ROOT / "Pulumi.yaml").read_text())
+def write(folder, text):
+    (folder / "Pulumi.yaml").write_text(
+        (settings_files.ROOT / "Pulumi.yaml").read_text()
+    )
     (folder / "Pulumi.dev.yaml").write_bytes(text.encode("latin-1"))
     return folder
 
 
-def refusal(folder: pathlib.Path, text: str) -> str:
+def refusal(folder, text):
     with pytest.raises(tools.ToolError) as caught:
         settings_files.read("dev", write(folder, text))
     return str(caught.value)
 
 
-def find_operator_refusal(cloud: str, folder: pathlib.Path) -> str:
+def find_operator_refusal(cloud, folder):
     try:
         settings_files.require_operator("dev", cloud, folder)
     except tools.ToolError as error:
@@ -34,17 +35,22 @@ def find_operator_refusal(cloud: str, folder: pathlib.Path) -> str:
 
 
 @pytest.mark.parametrize("stack", ["dev", "test", "prod"])
-def test_the_repositorys_files_are_valid(stack: str) -> None:
+def test_the_repositorys_files_are_valid(stack):
     assert "managers" in settings_files.read(stack)
 
 
-@pytest.mark.parametrize("text", ["", "# Nothing.\n", "config:\n", "config: {}\n", "encryptionsalt: v1:x\n"])
-def test_a_file_without_settings_has_none(text: str, tmp_path: pathlib.Path) -> None:
+@pytest.mark.parametrize(
+    "text", ["", "# Nothing.\n", "config:\n", "config: {}\n", "encryptionsalt: v1:x\n"]
+)
+def test_a_file_without_settings_has_none(text, tmp_path):
     assert settings_files.read("dev", write(tmp_path, text)) == {}
 
 
-def test_only_keys_of_other_namespaces_keep_theirs(tmp_path: pathlib.Path) -> None:
-    text = "config: {azure-swarm:workers: 2, managers: 1, azuread:tenantId: ours, azure-swarm:config:tags: {}}\n"
+def test_only_keys_of_other_namespaces_keep_theirs(tmp_path):
+    text = (
+        "config: {azure-swarm:workers: 2, managers: 1, azuread:tenantId: ours, "
+        "azure-swarm:config:tags: {}}\n"
+    )
 
     assert settings_files.read("dev", write(tmp_path, text)) == {
         "workers": 2,
@@ -54,27 +60,38 @@ def test_only_keys_of_other_namespaces_keep_theirs(tmp_path: pathlib.Path) -> No
     }
 
 
-@pytest.mark.parametrize("accounts", ["team:pass-word", "{r.example.org: 'team:pass-word'}"])
-def test_an_account_in_clear_text_is_refused(accounts: str, tmp_path: pathlib.Path) -> None:
-    assert refusal(tmp_path, f"config:\n  azure-swarm:registryAccounts: {accounts}\n") == (
+@pytest.mark.parametrize(
+    "accounts", ["team:pass-word", "{r.example.org: 'team:pass-word'}"]
+)
+def test_an_account_in_clear_text_is_refused(accounts, tmp_path):
+    assert refusal(
+        tmp_path, f"config:\n  azure-swarm:registryAccounts: {accounts}\n"
+    ) == (
         "Pulumi.dev.yaml: azure-swarm:registryAccounts must be encrypted; set each account with "
         "pulumi config set --secret --path 'registryAccounts[\"SERVER\"]'."
     )
 
 
-def test_a_dry_run_has_a_sample_in_place_of_an_encrypted_account(tmp_path: pathlib.Path) -> None:
-    text = "config:\n  azure-swarm:registryAccounts:\n    r.example.org: {secure: v1:abc}\n  azure-swarm:workers: 2\n"
+def test_a_dry_run_has_a_sample_in_place_of_an_encrypted_account(tmp_path):
+    text = (
+        "config:\n  azure-swarm:registryAccounts:\n    r.example.org: {secure: "
+        "v1:abc}\n  azure-swarm:workers: 2\n"
+    )
 
-    assert settings_files.decrypt(settings_files.read("dev", write(tmp_path, text))) == {
+    assert settings_files.decrypt(
+        settings_files.read("dev", write(tmp_path, text))
+    ) == {
         "registryAccounts": {"r.example.org": "user:password"},
         "workers": 2,
     }
 
 
-def test_a_date_is_a_string_as_in_pulumi(tmp_path: pathlib.Path) -> None:
+def test_a_date_is_a_string_as_in_pulumi(tmp_path):
     text = "config:\n  azure-swarm:secretExpiry: 2027-11-30\n"
 
-    assert settings_files.read("dev", write(tmp_path, text)) == {"secretExpiry": "2027-11-30"}
+    assert settings_files.read("dev", write(tmp_path, text)) == {
+        "secretExpiry": "2027-11-30"
+    }
 
 
 @pytest.mark.parametrize(
@@ -84,52 +101,73 @@ def test_a_date_is_a_string_as_in_pulumi(tmp_path: pathlib.Path) -> None:
         ("stuff: 1\n", f"stuff must be {SECTIONS}."),
         (
             "config:\n  azure-swam:workers: 1\n",
-            f"azure-swam:workers must be in the namespace {NAMESPACES}; did you mean azure-swarm:workers?",
+            f"azure-swam:workers must be in the namespace {NAMESPACES}; "
+            "did you mean azure-swarm:workers?",
         ),
         (
             "config:\n  azure-swarm:worker: 1\n",
             "azure-swarm:worker is not declared in Pulumi.yaml; did you mean workers?",
         ),
-        ("config:\n  azure-swarm:qqq: 1\n", "azure-swarm:qqq is not declared in Pulumi.yaml."),
-        ("config:\n  azure-swarm:workers: two\n", "azure-swarm:workers must be a whole number; got 'two'."),
-        ("config:\n  azure-swarm:workers: true\n", "azure-swarm:workers must be a whole number; got 'true'."),
-        ("config:\n  azure-swarm:lock: 'True'\n", "azure-swarm:lock must be true or false; got 'True'."),
+        (
+            "config:\n  azure-swarm:qqq: 1\n",
+            "azure-swarm:qqq is not declared in Pulumi.yaml.",
+        ),
+        (
+            "config:\n  azure-swarm:workers: two\n",
+            "azure-swarm:workers must be a whole number; got 'two'.",
+        ),
+        (
+            "config:\n  azure-swarm:workers: true\n",
+            "azure-swarm:workers must be a whole number; got 'true'.",
+        ),
+        (
+            "config:\n  azure-swarm:lock: 'True'\n",
+            "azure-swarm:lock must be true or false; got 'True'.",
+        ),
         ("config: []\n", "config must be a map of settings; got a list."),
         ("- a\n", "the file must be a map with the section config; got a list."),
         ("config: x\n", "config must be a map of settings; got a string."),
     ],
 )
-def test_a_file_is_refused_in_one_sentence(text: str, sentence: str, tmp_path: pathlib.Path) -> None:
+def test_a_file_is_refused_in_one_sentence(text, sentence, tmp_path):
     assert refusal(tmp_path, text) == f"Pulumi.dev.yaml: {sentence}"
 
 
 @pytest.mark.parametrize(
     ("text", "sentence"),
     [
-        ("config:\n\tazure-swarm:workers: 1\n", "2: not YAML: found character that cannot start any token."),
+        (
+            "config:\n\tazure-swarm:workers: 1\n",
+            "2: not YAML: found character that cannot start any token.",
+        ),
         ("config: [\n", "2: not YAML: did not find expected node content."),
         ("config: \xff\n", "1: the file must be UTF-8 text."),
-        ("config:\n  azure-swarm:tags: &a [*a]\n", "2: the anchor 'a' contains itself."),
+        (
+            "config:\n  azure-swarm:tags: &a [*a]\n",
+            "2: the anchor 'a' contains itself.",
+        ),
     ],
 )
-def test_what_is_not_valid_yaml_is_refused_with_its_line(text: str, sentence: str, tmp_path: pathlib.Path) -> None:
+def test_what_is_not_valid_yaml_is_refused_with_its_line(text, sentence, tmp_path):
     assert refusal(tmp_path, text) == f"Pulumi.dev.yaml:{sentence}"
 
 
 @pytest.mark.parametrize("value", ["2", "'2'", "2.0", "{secure: v1:abc}"])
-def test_a_number_is_written_as_pulumi_accepts_it(value: str, tmp_path: pathlib.Path) -> None:
-    assert "workers" in settings_files.read("dev", write(tmp_path, f"config: {{azure-swarm:workers: {value}}}\n"))
+def test_a_number_is_written_as_pulumi_accepts_it(value, tmp_path):
+    assert "workers" in settings_files.read(
+        "dev", write(tmp_path, f"config: {{azure-swarm:workers: {value}}}\n")
+    )
 
 
 @pytest.fixture
-def pulumi(tmp_path: pathlib.Path, monkeypatch: pytest.MonkeyPatch) -> pathlib.Path:
+def pulumi(tmp_path, monkeypatch):
     """Return the first `pulumi` on the PATH, which a test writes."""
     (tmp_path / "bin").mkdir()
     monkeypatch.setenv("PATH", str(tmp_path / "bin"), prepend=":")
     return tmp_path / "bin/pulumi"
 
 
-def answer(pulumi: pathlib.Path, body: str) -> None:
+def answer(pulumi, body):
     pulumi.write_text(f"#!/bin/sh\n{body}\n")
     pulumi.chmod(0o755)
 
@@ -144,8 +182,10 @@ OPENED = """cat <<'JSON'
 JSON"""
 
 
-@pytest.mark.parametrize("text", ["environment: [azure-swarm/prod]\n", None], ids=["ESC", "Pulumi Cloud"])
-def test_settings_may_be_elsewhere(pulumi: pathlib.Path, text: str | None, tmp_path: pathlib.Path) -> None:
+@pytest.mark.parametrize(
+    "text", ["environment: [azure-swarm/prod]\n", None], ids=["ESC", "Pulumi Cloud"]
+)
+def test_settings_may_be_elsewhere(pulumi, text, tmp_path):
     write(tmp_path, text or "")
     if text is None:
         (tmp_path / "Pulumi.dev.yaml").unlink()
@@ -158,26 +198,28 @@ def test_settings_may_be_elsewhere(pulumi: pathlib.Path, text: str | None, tmp_p
     }
 
 
-def test_an_environment_that_cannot_be_opened_is_refused(pulumi: pathlib.Path, tmp_path: pathlib.Path) -> None:
+def test_an_environment_that_cannot_be_opened_is_refused(pulumi, tmp_path):
     answer(pulumi, "echo 'error: environment azure-swarm/prod not found' >&2; exit 1")
 
     assert refusal(tmp_path, "environment: [azure-swarm/prod]\n") == (
-        "Pulumi.dev.yaml: environment must be one that Pulumi can open; environment azure-swarm/prod not found."
+        "Pulumi.dev.yaml: environment must be one that Pulumi can open; "
+        "environment azure-swarm/prod not found."
     )
 
 
-def test_a_missing_file_is_named(pulumi: pathlib.Path, tmp_path: pathlib.Path) -> None:
+def test_a_missing_file_is_named(pulumi, tmp_path):
     answer(pulumi, "echo \"error: no stack named 'qa' found\" >&2; exit 6")
 
     with pytest.raises(tools.ToolError) as caught:
         settings_files.read("qa", write(tmp_path, ""))
 
     assert str(caught.value) == (
-        "Pulumi.qa.yaml: the file must exist, unless Pulumi Cloud has the settings; no stack named 'qa' found."
+        "Pulumi.qa.yaml: the file must exist, unless Pulumi Cloud has the settings; "
+        "no stack named 'qa' found."
     )
 
 
-def test_pulumis_defaults_are_no_settings(tmp_path: pathlib.Path, monkeypatch: pytest.MonkeyPatch) -> None:
+def test_pulumis_defaults_are_no_settings(tmp_path, monkeypatch):
     """An `up` with a lost file would turn the environment into the default one."""
     for name, value in pulumi_project.make_environment(tmp_path).items():
         monkeypatch.setenv(name, value)
@@ -186,16 +228,19 @@ def test_pulumis_defaults_are_no_settings(tmp_path: pathlib.Path, monkeypatch: p
     subprocess.run(["pulumi", "stack", "init", "dev"], cwd=tmp_path, check=True)
     (tmp_path / "Pulumi.dev.yaml").unlink()
 
-    with pytest.raises(tools.ToolError, match="unless Pulumi Cloud has the settings; it has none"):
+    with pytest.raises(
+        tools.ToolError, match="unless Pulumi Cloud has the settings; it has none"
+    ):
         settings_files.read("dev", tmp_path)
 
 
 OWN = "config:\n  azure-swarm:operatorNetworks: [198.51.100.7/32]\n"
 
 
-def test_a_sandbox_must_admit_its_operator(tmp_path: pathlib.Path) -> None:
+def test_a_sandbox_must_admit_its_operator(tmp_path):
     assert find_operator_refusal("sandbox", write(tmp_path, OWN)) == (
-        "Pulumi.dev.yaml: azure-swarm:operatorNetworks must contain 203.0.113.10, the operator's address in the "
+        "Pulumi.dev.yaml: azure-swarm:operatorNetworks must contain 203.0.113.10, "
+        "the operator's address in the "
         "sandbox; got ['198.51.100.7/32']: add 203.0.113.0/24, which is harmless on Azure."
     )
 
@@ -208,21 +253,28 @@ def test_a_sandbox_must_admit_its_operator(tmp_path: pathlib.Path) -> None:
         "config: {azure-swarm:operatorNetworks: [192.168.1.7/32]}\n",
     ],
 )
-def test_on_azure_somebody_must_reach_the_hosts(text: str, tmp_path: pathlib.Path) -> None:
+def test_on_azure_somebody_must_reach_the_hosts(text, tmp_path):
     refusal = find_operator_refusal("azure", write(tmp_path, text))
 
-    assert "operatorNetworks must be a list with the public network that you connect from" in refusal
+    assert (
+        "operatorNetworks must be a list with the public network that you connect from"
+        in refusal
+    )
     assert refusal.endswith(
-        "run: pulumi config set --path 'operatorNetworks[0]' \"$(curl -4s https://ifconfig.me)/32\" -s dev"
+        "run: pulumi config set --path 'operatorNetworks[0]' \"$(curl -4s "
+        'https://ifconfig.me)/32" -s dev'
     )
 
 
-@pytest.mark.parametrize("network", ["2001:db8::1/32", "20.1.2.3/24", "20.1.2.3", "nonsense"])
-def test_a_network_that_azure_would_refuse_is_named(network: str, tmp_path: pathlib.Path) -> None:
+@pytest.mark.parametrize(
+    "network", ["2001:db8::1/32", "20.1.2.3/24", "20.1.2.3", "nonsense"]
+)
+def test_a_network_that_azure_would_refuse_is_named(network, tmp_path):
     text = f"config: {{azure-swarm:operatorNetworks: ['{network}']}}\n"
 
     assert find_operator_refusal("azure", write(tmp_path, text)) == (
-        "Pulumi.dev.yaml: azure-swarm:operatorNetworks[0] must be an IPv4 network such as '10.80.0.0/16'; "
+        "Pulumi.dev.yaml: azure-swarm:operatorNetworks[0] must be an IPv4 network "
+        "such as '10.80.0.0/16'; "
         f"got '{network}'."
     )
 
@@ -231,14 +283,17 @@ def test_a_network_that_azure_would_refuse_is_named(network: str, tmp_path: path
     ("cloud", "text"),
     [
         ("sandbox", ""),
-        ("sandbox", "config: {azure-swarm:operatorNetworks: [198.51.100.7/32, 203.0.113.0/24]}\n"),
+        (
+            "sandbox",
+            "config: {azure-swarm:operatorNetworks: [198.51.100.7/32, 203.0.113.0/24]}\n",
+        ),
         ("sandbox", "config: {azure-swarm:operatorNetworks: 7}\n"),
         ("azure", OWN),
         ("azure", "config: {azure-swarm:access: private}\n"),
         ("azure", "config: {azure-swarm:proxyCommand: ssh -W %h gate}\n"),
     ],
 )
-def test_other_networks_are_accepted(cloud: str, text: str, tmp_path: pathlib.Path) -> None:
+def test_other_networks_are_accepted(cloud, text, tmp_path):
     assert find_operator_refusal(cloud, write(tmp_path, text)) == ""
 
 
@@ -253,5 +308,5 @@ def test_other_networks_are_accepted(cloud: str, text: str, tmp_path: pathlib.Pa
         ("config: [", {}),
     ],
 )
-def test_compose_files_are_listed_by_application(text: str, files: dict[str, str], tmp_path: pathlib.Path) -> None:
+def test_compose_files_are_listed_by_application(text, files, tmp_path):
     assert settings_files.list_applications("dev", write(tmp_path, text)) == files

@@ -1,10 +1,11 @@
-"""What `make smoke` asks before it spends money, and what it does after a failure. The sandbox runs its steps."""
+"""What `make smoke` asks before it spends money, and what it does after a failure.
+
+The sandbox runs its steps.
+"""
 
 import json
-import pathlib
 import subprocess
 import tempfile
-from typing import Any
 
 import pytest
 
@@ -17,9 +18,12 @@ GROUP = "/subscriptions/sub/resourceGroups/rg-smoke"
 
 
 class Azure:
-    """Answers the commands of a run, and logs them. `failing` is a command that fails, with `error`."""
+    """Answers the commands of a run, and logs them.
 
-    def __init__(self) -> None:
+    `failing` is a command that fails, with `error`.
+    """
+
+    def __init__(self):
         self.log: list[str] = []
         self.failing = ""
         self.error = ""
@@ -27,12 +31,16 @@ class Azure:
         self.quota = 10
         self.costs = [{"item": "Standard_B2als_v2", "month": 60}]
 
-    def run(self, command: list[str], **_options: Any) -> "subprocess.CompletedProcess[str]":
+    def run(self, command, **_options):
         words = " ".join(command[:4])
         if words.startswith("az rest"):
-            family = azure_cli.make_usage("standardBASv2Family", "Standard BASv2 Family vCPUs", self.quota)
+            family = azure_cli.make_usage(
+                "standardBASv2Family", "Standard BASv2 Family vCPUs", self.quota
+            )
             items = [family] if "/usages" in words else azure_cli.SKUS
-            return subprocess.CompletedProcess(command, 0, json.dumps({"value": items}), "")
+            return subprocess.CompletedProcess(
+                command, 0, json.dumps({"value": items}), ""
+            )
         self.log.append(words)
         price = json.dumps({"month": 60, "costs": self.costs})
         answer = {"az": self.left, "git": "abc1234\n"}.get(command[0], price)
@@ -41,16 +49,24 @@ class Azure:
 
 
 @pytest.fixture
-def azure(tmp_path: pathlib.Path, monkeypatch: pytest.MonkeyPatch) -> Azure:
+def azure(tmp_path, monkeypatch):
     """Azure, and a stack that the operator has set up for it."""
     answers = Azure()
 
-    def copy(folder: pathlib.Path) -> pathlib.Path:
-        (folder / "Pulumi.yaml").write_text((environment.CHECKOUT / "Pulumi.yaml").read_text())
+    def copy(folder):
+        (folder / "Pulumi.yaml").write_text(
+            (environment.CHECKOUT / "Pulumi.yaml").read_text()
+        )
         return folder
 
-    def read(_env: environment.Environment, *_arguments: str) -> Any:
-        return {"deployment": {"resources": [{"type": "azure-native:resources:ResourceGroup", "id": GROUP}]}}
+    def read(_env, *_arguments):
+        return {
+            "deployment": {
+                "resources": [
+                    {"type": "azure-native:resources:ResourceGroup", "id": GROUP}
+                ]
+            }
+        }
 
     monkeypatch.setattr(subprocess, "run", answers.run)
     monkeypatch.setattr(environment, "copy_checkout", copy)
@@ -72,7 +88,7 @@ def azure(tmp_path: pathlib.Path, monkeypatch: pytest.MonkeyPatch) -> Azure:
     return answers
 
 
-def test_the_environment_is_small_and_has_the_users_region_and_sizes(azure: Azure, tmp_path: pathlib.Path) -> None:
+def test_the_environment_is_small_and_has_the_users_region_and_sizes(azure, tmp_path):
     env = smoke.prepare(tmp_path, "dev", "azure")
 
     written = (tmp_path / f"Pulumi.{env.stack}.yaml").read_text()
@@ -89,10 +105,10 @@ def test_the_environment_is_small_and_has_the_users_region_and_sizes(azure: Azur
     ]
 
 
-def test_nothing_is_deployed_without_a_yes(azure: Azure, monkeypatch: pytest.MonkeyPatch) -> None:
+def test_nothing_is_deployed_without_a_yes(azure, monkeypatch):
     questions: list[str] = []
 
-    def refuse(question: str) -> str:
+    def refuse(question):
         questions.append(question)
         return "no"
 
@@ -106,30 +122,37 @@ def test_nothing_is_deployed_without_a_yes(azure: Azure, monkeypatch: pytest.Mon
     assert azure.log == [".venv/bin/python -m tools.record cost"]
 
 
-def test_what_azure_will_refuse_is_said_before_the_question(azure: Azure, capsys: pytest.CaptureFixture[str]) -> None:
+def test_what_azure_will_refuse_is_said_before_the_question(azure, capsys):
     azure.quota = 0
     azure.failing = "make --no-print-directory up"
 
     smoke.main(["--cloud", "azure"])
 
     assert capsys.readouterr().err.startswith(
-        "Your quota 'Standard BASv2 Family vCPUs' has 0 free in northeurope, but the jump host, the manager, the "
+        "Your quota 'Standard BASv2 Family vCPUs' has 0 free in northeurope, "
+        "but the jump host, the manager, the "
         "second worker need 6: "
     )
 
 
-def test_a_price_may_be_unknown(azure: Azure, monkeypatch: pytest.MonkeyPatch) -> None:
+def test_a_price_may_be_unknown(azure, monkeypatch):
     azure.costs.append({"item": "Standard_D2s_v7", "month": None})
     monkeypatch.setattr(smoke.Smoke, "change", lambda _run: None)
 
     assert smoke.main(["--cloud", "azure"]) == 0
 
-    assert "at [list prices](prices.yaml), without Standard_D2s_v7, whose price is unknown." in smoke.RECORD.read_text()
+    assert (
+        "at [list prices](prices.yaml), without Standard_D2s_v7, whose price is unknown."
+        in smoke.RECORD.read_text()
+    )
 
 
-def test_refused_settings_are_explained_in_one_sentence(azure: Azure, capsys: pytest.CaptureFixture[str]) -> None:
+def test_refused_settings_are_explained_in_one_sentence(azure, capsys):
     azure.failing = "tools.record cost"
-    azure.error = "azure-swarm: operatorNetworks[0] must be an IPv4 network; got '2001:db8::1/32'.\n"
+    azure.error = (
+        "azure-swarm: operatorNetworks[0] must be an IPv4 network; "
+        "got '2001:db8::1/32'.\n"
+    )
 
     assert smoke.main(["--cloud", "azure"]) == 1
 
@@ -144,13 +167,13 @@ def test_refused_settings_are_explained_in_one_sentence(azure: Azure, capsys: py
         ("Standard_D2ps_v6", "Standard_D2ps_v6", "Standard_D4ps_v6"),
     ],
 )
-def test_the_second_worker_has_another_size(manager: str, worker: str, other: str) -> None:
-    assert smoke.choose_other_size({"managerSize": manager, "workerSize": worker}) == other
+def test_the_second_worker_has_another_size(manager, worker, other):
+    assert (
+        smoke.choose_other_size({"managerSize": manager, "workerSize": worker}) == other
+    )
 
 
-def test_any_failure_is_followed_by_the_destruction(
-    azure: Azure, monkeypatch: pytest.MonkeyPatch, capsys: pytest.CaptureFixture[str]
-) -> None:
+def test_any_failure_is_followed_by_the_destruction(azure, monkeypatch, capsys):
     monkeypatch.setattr(smoke.Smoke, "change", lambda _run: {}["ingress"])
 
     assert smoke.main(["--cloud", "azure"]) == 1
@@ -159,7 +182,7 @@ def test_any_failure_is_followed_by_the_destruction(
     assert capsys.readouterr().err.endswith("The run failed: KeyError('ingress')\n")
 
 
-def test_a_failed_run_is_destroyed_and_leaves_no_record(azure: Azure, capsys: pytest.CaptureFixture[str]) -> None:
+def test_a_failed_run_is_destroyed_and_leaves_no_record(azure, capsys):
     azure.failing = "make --no-print-directory up"
 
     assert smoke.main(["--cloud", "azure"]) == 1
@@ -169,17 +192,18 @@ def test_a_failed_run_is_destroyed_and_leaves_no_record(azure: Azure, capsys: py
     assert "continues" in capsys.readouterr().out
 
 
-def test_a_resource_group_that_is_left_is_named(
-    azure: Azure, monkeypatch: pytest.MonkeyPatch, capsys: pytest.CaptureFixture[str]
-) -> None:
+def test_a_resource_group_that_is_left_is_named(azure, monkeypatch, capsys):
     monkeypatch.setattr(smoke.Smoke, "change", lambda _run: None)
     azure.left = "true\n"
 
     assert smoke.main(["--cloud", "azure"]) == 1
-    assert "Left behind: resource group rg-smoke, which 'az group delete --name rg-smoke'" in capsys.readouterr().err
+    assert (
+        "Left behind: resource group rg-smoke, which 'az group delete --name rg-smoke'"
+        in capsys.readouterr().err
+    )
 
 
-def test_a_complete_run_writes_a_record(azure: Azure, monkeypatch: pytest.MonkeyPatch) -> None:
+def test_a_complete_run_writes_a_record(azure, monkeypatch):
     steps = [smoke.Step("deploy", 1800.4, 0, 0, ["SkuNotAvailable"])]
     monkeypatch.setattr(smoke.Smoke, "change", lambda run: run.steps.extend(steps))
 
@@ -191,7 +215,10 @@ def test_a_complete_run_writes_a_record(azure: Azure, monkeypatch: pytest.Monkey
     assert "It took 30 minutes, which costs 0.04 USD" in record
 
 
-def test_the_codes_of_azures_errors_are_found_in_both_forms() -> None:
-    output = 'Status=409 Code="InUse" Message="no"\nRESPONSE 403\nERROR CODE: AuthorizationFailed\n{"code": "Conflict"}'
+def test_the_codes_of_azures_errors_are_found_in_both_forms():
+    output = (
+        'Status=409 Code="InUse" Message="no"\nRESPONSE 403\nERROR CODE: '
+        'AuthorizationFailed\n{"code": "Conflict"}'
+    )
 
     assert smoke.CODE.findall(output) == ["InUse", "AuthorizationFailed", "Conflict"]

@@ -1,7 +1,8 @@
-"""`azure_swarm.testing.deploy` runs a program without Pulumi, and returns its resources and outputs."""
+"""`azure_swarm.testing.deploy` runs a program without Pulumi, and returns its resources
+and outputs.
+"""
 
 import asyncio
-import pathlib
 from typing import Any
 
 import pulumi
@@ -14,13 +15,15 @@ from azure_swarm.arm import catalogue
 from azure_swarm.providers.swarm import sdk
 
 
-def _declare_group() -> None:
-    group = azure_resources.ResourceGroup("net", resource_group_name="ours", location="westeurope")
+def _declare_group():
+    group = azure_resources.ResourceGroup(
+        "net", resource_group_name="ours", location="westeurope"
+    )
     pulumi.export("name", group.name)
     pulumi.export("id", pulumi.Output.secret(group.id))
 
 
-def test_a_resource_has_its_inputs_id_and_outputs() -> None:
+def test_a_resource_has_its_inputs_id_and_outputs():
     (group,) = testing.deploy(_declare_group).resources
 
     assert group.inputs == {"resourceGroupName": "ours", "location": "westeurope"}
@@ -28,50 +31,60 @@ def test_a_resource_has_its_inputs_id_and_outputs() -> None:
     assert group.outputs == {**group.inputs, "name": "ours"}
 
 
-def test_a_deployment_has_the_programs_outputs() -> None:
+def test_a_deployment_has_the_programs_outputs():
     deployment = testing.deploy(_declare_group)
 
     assert deployment.outputs == {"name": "ours", "id": catalogue.make_group_id("ours")}
     assert deployment.secret_outputs == {"id"}
 
 
-def test_a_preview_does_not_know_what_azure_computes() -> None:
+def test_a_preview_does_not_know_what_azure_computes():
     deployment = testing.deploy(_declare_group, preview=True)
 
     assert deployment.resources[0].id == ""
     assert deployment.outputs == {"name": None, "id": None}
 
 
-def test_a_test_can_answer_for_types_and_functions_that_the_mocks_do_not_know() -> None:
+def test_a_test_can_answer_for_types_and_functions_that_the_mocks_do_not_know():
     token = "azure-native:storage:listStorageAccountKeys"
 
-    def program() -> None:
-        account = storage.StorageAccount("data", resource_group_name="ours", kind="StorageV2", sku={"name": "a"})
-        keys = storage.list_storage_account_keys_output(account_name=account.name, resource_group_name="ours")
+    def program():
+        account = storage.StorageAccount(
+            "data", resource_group_name="ours", kind="StorageV2", sku={"name": "a"}
+        )
+        keys = storage.list_storage_account_keys_output(
+            account_name=account.name, resource_group_name="ours"
+        )
         pulumi.export("key", keys.keys[0].value)
         pulumi.export("location", account.location)
 
-    answers: dict[str, dict[str, Any]] = {"data": {"location": "here"}, token: {"keys": [{"value": "k"}]}}
+    answers: dict[str, dict[str, Any]] = {
+        "data": {"location": "here"},
+        token: {"keys": [{"value": "k"}]},
+    }
 
-    assert testing.deploy(program, answers=answers).outputs == {"key": "k", "location": "here"}
+    assert testing.deploy(program, answers=answers).outputs == {
+        "key": "k",
+        "location": "here",
+    }
 
 
-def test_an_exception_in_the_program_reaches_the_caller() -> None:
-    def fail() -> None:
+def test_an_exception_in_the_program_reaches_the_caller():
+    def fail():
         raise LookupError("no such host")
 
     with pytest.raises(LookupError, match="no such host"):
         testing.deploy(fail)
 
 
-def test_a_program_can_be_tested_after_asyncio_run() -> None:
+def test_a_program_can_be_tested_after_asyncio_run():
     asyncio.run(asyncio.sleep(0))
 
     assert testing.deploy(lambda: pulumi.export("a", 1)).outputs == {"a": 1}
 
 
 @pytest.fixture
-def project(tmp_path: pathlib.Path) -> pathlib.Path:
+def project(tmp_path):
     """Return a project whose resources are in modules of its own."""
     (tmp_path / "parts").mkdir()
     (tmp_path / "parts/group.py").write_text(
@@ -86,13 +99,16 @@ def project(tmp_path: pathlib.Path) -> pathlib.Path:
     return tmp_path
 
 
-def test_each_run_imports_the_modules_of_a_program(project: pathlib.Path) -> None:
-    runs = [testing.deploy(project).names("azure-native:resources:ResourceGroup") for _ in range(3)]
+def test_each_run_imports_the_modules_of_a_program(project):
+    runs = [
+        testing.deploy(project).names("azure-native:resources:ResourceGroup")
+        for _ in range(3)
+    ]
 
     assert runs == [["ours"]] * 3
 
 
-def test_the_modules_of_two_projects_may_have_one_name(project: pathlib.Path, tmp_path_factory: Any) -> None:
+def test_the_modules_of_two_projects_may_have_one_name(project, tmp_path_factory):
     other = tmp_path_factory.mktemp("other")
     (other / "Pulumi.yaml").write_text("name: other\nruntime: python\n")
     (other / "__main__.py").write_text("import infra\n")
@@ -103,7 +119,7 @@ def test_the_modules_of_two_projects_may_have_one_name(project: pathlib.Path, tm
     assert testing.deploy(other).outputs == {"it": "other"}
 
 
-def test_a_program_has_the_values_in_its_project_file(project: pathlib.Path) -> None:
+def test_a_program_has_the_values_in_its_project_file(project):
     (project / "__main__.py").write_text(
         "import pulumi\npulumi.export('it', pulumi.Config('azure-native').get('location'))"
     )
@@ -111,8 +127,8 @@ def test_a_program_has_the_values_in_its_project_file(project: pathlib.Path) -> 
     assert testing.deploy(project).outputs == {"it": "northeurope"}
 
 
-def test_what_a_provider_marks_as_secret_is_secret() -> None:
-    def program() -> None:
+def test_what_a_provider_marks_as_secret_is_secret():
+    def program():
         authority = sdk.SshAuthority("it", {"comment": "it"})
         pulumi.export("private", authority.operator_private_key)
         pulumi.export("public", authority.operator_public_key)

@@ -1,4 +1,6 @@
-"""Every resource that supports tags has those of the environment, and none has aliases of other API versions."""
+"""Every resource that supports tags has those of the environment, and none has aliases
+of other API versions.
+"""
 
 from typing import Any
 
@@ -18,13 +20,19 @@ _TAGGED = {token for token, type_ in catalogue.TYPES.items() if type_.takes_tags
 
 
 @pytest.mark.parametrize("stack", stacks.STACKS)
-def test_every_resource_that_supports_tags_has_project_and_environment(stack: str) -> None:
+def test_every_resource_that_supports_tags_has_project_and_environment(stack):
     resources = arm.list_azure(environments.deploy_environment(stack).resources)
 
-    tags = [resource.inputs.get("tags") for resource in resources if resource.token in _TAGGED]
+    tags = [
+        resource.inputs.get("tags")
+        for resource in resources
+        if resource.token in _TAGGED
+    ]
     assert tags == [{"project": "azure-swarm", "environment": stack}] * len(tags) != []
     assert [
-        resource.name for resource in resources if resource.token not in _TAGGED and "tags" in resource.inputs
+        resource.name
+        for resource in resources
+        if resource.token not in _TAGGED and "tags" in resource.inputs
     ] == []
 
 
@@ -35,52 +43,87 @@ def test_every_resource_that_supports_tags_has_project_and_environment(stack: st
             {"costCentre": "42", "environment": "staging"},
             {"costCentre": "42", "environment": "staging", "project": "azure-swarm"},
         ),
-        ({"Project": "shop", "ENVIRONMENT": "x"}, {"Project": "shop", "ENVIRONMENT": "x"}),
+        (
+            {"Project": "shop", "ENVIRONMENT": "x"},
+            {"Project": "shop", "ENVIRONMENT": "x"},
+        ),
     ],
 )
-def test_tags_in_the_settings_replace_the_defaults_in_any_case(
-    custom_tags: dict[str, str], expected: dict[str, str]
-) -> None:
+def test_tags_in_the_settings_replace_the_defaults_in_any_case(custom_tags, expected):
     deployment = environments.deploy_changed("dev", tags=custom_tags, applications=[])
 
-    tags = [resource.inputs["tags"] for resource in deployment.resources if resource.token in _TAGGED]
+    tags = [
+        resource.inputs["tags"]
+        for resource in deployment.resources
+        if resource.token in _TAGGED
+    ]
     assert tags == [expected] * len(tags) != []
 
 
-def test_a_resource_that_supports_fewer_tags_has_none() -> None:
+def test_a_resource_that_supports_fewer_tags_has_none():
     many_tags = {f"tag{index}": "x" for index in range(48)}
-    deployment = environments.deploy_changed("dev", tags=many_tags, secretExpiry="2099-11-30", applications=[])
+    deployment = environments.deploy_changed(
+        "dev", tags=many_tags, secretExpiry="2099-11-30", applications=[]
+    )
 
     # Azure's limit is 50, and 15 for a secret of a key vault.
-    assert [secret.name for secret in deployment.all("azure-native:keyvault:Secret") if "tags" in secret.inputs] == []
-    assert {len(resource.inputs["tags"]) for resource in deployment.resources if resource.token in _TAGGED} == {50}
+    assert [
+        secret.name
+        for secret in deployment.all("azure-native:keyvault:Secret")
+        if "tags" in secret.inputs
+    ] == []
+    assert {
+        len(resource.inputs["tags"])
+        for resource in deployment.resources
+        if resource.token in _TAGGED
+    } == {50}
 
 
-def test_a_resource_keeps_its_own_tags_and_gets_the_others_also_if_the_catalogue_lacks_its_type() -> None:
-    def program() -> None:
+def test_a_resource_keeps_its_own_tags_and_gets_the_others_also_if_the_catalogue_lacks_its_type():
+    def program():
         transformations.add_tags({"team": "platform"})
-        dns.Zone("zone", resource_group_name="ours", zone_name="example.org", tags={"Team": "shop", "a": "b"})
-        names = dict.fromkeys(("resource_group_name", "workspace_name", "category", "display_name", "query"), "it")
+        dns.Zone(
+            "zone",
+            resource_group_name="ours",
+            zone_name="example.org",
+            tags={"Team": "shop", "a": "b"},
+        )
+        names = dict.fromkeys(
+            (
+                "resource_group_name",
+                "workspace_name",
+                "category",
+                "display_name",
+                "query",
+            ),
+            "it",
+        )
         operationalinsights.SavedSearch("search", **names)
 
     deployed = testing.deploy(program)
 
     tags = {"Team": "shop", "a": "b", "project": "azure-swarm", "environment": "dev"}
-    assert {resource.name: resource.inputs.get("tags") for resource in deployed.resources} == {
+    assert {
+        resource.name: resource.inputs.get("tags") for resource in deployed.resources
+    } == {
         "zone": tags,
         "search": None,
     }
 
 
-def _drop_version_aliases(*aliases: Any) -> pulumi.ResourceTransformationResult | None:
+def _drop_version_aliases(*aliases):
     options = pulumi.ResourceOptions(aliases=list(aliases), protect=True)
     resource: Any = None
-    args = pulumi.ResourceTransformationArgs(resource, catalogue.MACHINE, "web", {"a": 1}, options)
+    args = pulumi.ResourceTransformationArgs(
+        resource, catalogue.MACHINE, "web", {"a": 1}, options
+    )
     return transformations.without_version_aliases(args)
 
 
-def test_the_aliases_of_api_versions_are_dropped_and_nothing_else_changes() -> None:
-    result = _drop_version_aliases(_VERSION_ALIAS, _NAME_ALIAS, "urn:pulumi:dev::p::t::n")
+def test_the_aliases_of_api_versions_are_dropped_and_nothing_else_changes():
+    result = _drop_version_aliases(
+        _VERSION_ALIAS, _NAME_ALIAS, "urn:pulumi:dev::p::t::n"
+    )
 
     assert result is not None
     assert result.opts.aliases == [_NAME_ALIAS, "urn:pulumi:dev::p::t::n"]
@@ -89,5 +132,5 @@ def test_the_aliases_of_api_versions_are_dropped_and_nothing_else_changes() -> N
 
 
 @pytest.mark.parametrize("aliases", [[], [_NAME_ALIAS]])
-def test_a_resource_without_such_aliases_does_not_change(aliases: list[Any]) -> None:
+def test_a_resource_without_such_aliases_does_not_change(aliases):
     assert _drop_version_aliases(*aliases) is None

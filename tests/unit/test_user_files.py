@@ -1,12 +1,12 @@
-"""Files that users name: one that would block or never end is refused in one sentence, wherever it is named."""
+"""Files that users name: one that would block or never end is refused in one sentence,
+wherever it is named.
+"""
 
 import os
-import pathlib
 import resource
 import stat
 import subprocess
 import sys
-from collections.abc import Iterator
 
 import pytest
 
@@ -19,13 +19,13 @@ ROOT = settings_files.ROOT
 
 
 @pytest.fixture(autouse=True)
-def _bounds() -> Iterator[None]:
+def _bounds():
     with limits.bounded():
         yield
 
 
 @pytest.fixture
-def pipe(tmp_path: pathlib.Path) -> pathlib.Path:
+def pipe(tmp_path):
     os.mkfifo(tmp_path / "pipe")
     return tmp_path / "pipe"
 
@@ -33,12 +33,18 @@ def pipe(tmp_path: pathlib.Path) -> pathlib.Path:
 @pytest.mark.parametrize(
     ("text", "refusal"),
     [
-        ("configs: {c: {file: FILE}}", "compose.yaml:1: configs.c.file must be a readable file; got "),
-        ("secrets: {c: {file: FILE}}", "compose.yaml:1: secrets.c.file must be a readable file; got "),
+        (
+            "configs: {c: {file: FILE}}",
+            "compose.yaml:1: configs.c.file must be a readable file; got ",
+        ),
+        (
+            "secrets: {c: {file: FILE}}",
+            "compose.yaml:1: secrets.c.file must be a readable file; got ",
+        ),
     ],
 )
 @pytest.mark.parametrize("file", ["pipe", "/dev/zero"])
-def test_a_pipe_or_device_in_a_compose_file_is_refused(pipe: pathlib.Path, text: str, refusal: str, file: str) -> None:
+def test_a_pipe_or_device_in_a_compose_file_is_refused(pipe, text, refusal, file):
     path = pipe.parent / "compose.yaml"
     path.write_text(text.replace("FILE", file))
 
@@ -49,19 +55,23 @@ def test_a_pipe_or_device_in_a_compose_file_is_refused(pipe: pathlib.Path, text:
     assert str(refused.value).endswith(f"{pipe.parent / file}: Is a pipe or a device.")
 
 
-def test_a_compose_file_that_is_a_pipe_is_refused(pipe: pathlib.Path) -> None:
-    with pytest.raises(compose.FileError, match="pipe: the file cannot be read: Is a pipe or a device"):
+def test_a_compose_file_that_is_a_pipe_is_refused(pipe):
+    with pytest.raises(
+        compose.FileError, match="pipe: the file cannot be read: Is a pipe or a device"
+    ):
         compose.load([pipe], "st", environment={})
 
 
-def test_settings_in_a_pipe_are_refused(tmp_path: pathlib.Path) -> None:
+def test_settings_in_a_pipe_are_refused(tmp_path):
     os.mkfifo(tmp_path / "Pulumi.dev.yaml")
 
-    with pytest.raises(tools.ToolError, match=r"^Pulumi\.dev\.yaml: .* is a pipe or a device\.$"):
+    with pytest.raises(
+        tools.ToolError, match=r"^Pulumi\.dev\.yaml: .* is a pipe or a device\.$"
+    ):
         settings_files.read("dev", tmp_path)
 
 
-def test_a_large_file_is_refused_without_reading_it_all(tmp_path: pathlib.Path) -> None:
+def test_a_large_file_is_refused_without_reading_it_all(tmp_path):
     with (tmp_path / "large").open("wb") as file:
         file.truncate(2**40)
 
@@ -69,15 +79,20 @@ def test_a_large_file_is_refused_without_reading_it_all(tmp_path: pathlib.Path) 
         user_files.read(tmp_path / "large")
 
 
-def test_the_output_of_a_command_can_stand_for_a_file() -> None:
-    command = f"{sys.executable} -m azure_swarm.compose check --dialect spec <(echo 'services: {{a: {{image: x}}}}')"
+def test_the_output_of_a_command_can_stand_for_a_file():
+    command = (
+        f"{sys.executable} -m azure_swarm.compose check --dialect spec <(echo "
+        f"'services: {{a: {{image: x}}}}')"
+    )
 
-    done = subprocess.run(["bash", "-c", command], cwd=ROOT, capture_output=True, text=True, check=False)
+    done = subprocess.run(
+        ["bash", "-c", command], cwd=ROOT, capture_output=True, text=True, check=False
+    )
 
     assert (done.returncode, done.stdout, done.stderr) == (0, "", "")
 
 
-def test_a_file_is_replaced_whole_and_keeps_its_link_and_mode(tmp_path: pathlib.Path) -> None:
+def test_a_file_is_replaced_whole_and_keeps_its_link_and_mode(tmp_path):
     (tmp_path / "repository").write_bytes("Büro\n".encode("latin-1"))
     (tmp_path / "repository").chmod(0o640)
     (tmp_path / "link").symlink_to("repository")
@@ -92,11 +107,11 @@ def test_a_file_is_replaced_whole_and_keeps_its_link_and_mode(tmp_path: pathlib.
     assert sorted(file.name for file in tmp_path.iterdir()) == ["link", "repository"]
 
 
-def test_a_newer_edit_is_never_lost(tmp_path: pathlib.Path) -> None:
+def test_a_newer_edit_is_never_lost(tmp_path):
     file = tmp_path / "config"
     edits = iter([b"first", b"second"])
 
-    def change(content: bytes) -> bytes:
+    def change(content):
         file.write_bytes(next(edits, content))
         return content + b", changed"
 
@@ -105,7 +120,7 @@ def test_a_newer_edit_is_never_lost(tmp_path: pathlib.Path) -> None:
     assert file.read_bytes() == b"second, changed"
 
 
-def test_a_full_disk_leaves_the_old_file(tmp_path: pathlib.Path) -> None:
+def test_a_full_disk_leaves_the_old_file(tmp_path):
     (tmp_path / "config").write_text("mine")
 
     before = resource.getrlimit(resource.RLIMIT_FSIZE)
@@ -114,13 +129,15 @@ def test_a_full_disk_leaves_the_old_file(tmp_path: pathlib.Path) -> None:
         user_files.edit(tmp_path / "config", lambda content: content + b" and more")
     resource.setrlimit(resource.RLIMIT_FSIZE, before)
 
-    assert {file.name: file.read_text() for file in tmp_path.iterdir()} == {"config": "mine"}
+    assert {file.name: file.read_text() for file in tmp_path.iterdir()} == {
+        "config": "mine"
+    }
 
 
-def test_a_colleagues_file_stays_with_the_group(tmp_path: pathlib.Path, monkeypatch: pytest.MonkeyPatch) -> None:
+def test_a_colleagues_file_stays_with_the_group(tmp_path, monkeypatch):
     groups = []
 
-    def give(_descriptor: int, user: int, group: int) -> None:
+    def give(_descriptor, user, group):
         if user != -1:
             raise PermissionError
         groups.append(group)

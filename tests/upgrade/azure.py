@@ -1,6 +1,7 @@
 """Azure as the sandbox's plugin records it.
 
-Nothing runs, so it accepts what the sandbox could not run: Flatcar, and Azure Bastion with its rules and its subnet.
+Nothing runs, so it accepts what the sandbox could not run: Flatcar, and Azure Bastion
+with its rules and its subnet.
 """
 
 import runpy
@@ -14,7 +15,9 @@ def _accept(rule: packet_filter.Rule) -> None:
     """Accept a security rule that no packet filter of the sandbox covers."""
 
 
-def _check(_type: arm.ArmType, inputs: kit.Plain, _old_inputs: kit.Plain) -> kit.CheckResult:
+def _check(
+    _type: arm.ArmType, inputs: kit.Plain, _old_inputs: kit.Plain
+) -> kit.CheckResult:
     """Accept a resource."""
     return kit.CheckResult(inputs)
 

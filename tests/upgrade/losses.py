@@ -1,4 +1,6 @@
-"""What an update would take from a running environment: resources that go or are replaced, and restarts."""
+"""What an update would take from a running environment: resources that go or are
+replaced, and restarts.
+"""
 
 import fnmatch
 import pathlib
@@ -18,7 +20,9 @@ _RESTARTS = {
     "azure-native:compute:VirtualMachine": re.compile(r"(?!tags)"),
 }
 # A host boots with secrets, so only its new name shows that something else there has changed, too.
-_HIDDEN = {"azure-native:compute:VirtualMachine": ["osProfile.customData (azure_swarm/boot)"]}
+_HIDDEN = {
+    "azure-native:compute:VirtualMachine": ["osProfile.customData (azure_swarm/boot)"]
+}
 _GENERATION = re.compile(r"-[0-9a-f]{6}(?![0-9a-f])")
 # What the engine writes for a value that a preview does not know, and the mark of a secret.
 _UNKNOWN = re.compile(r"[0-9a-f]{8}(-[0-9a-f]{4}){3}-[0-9a-f]{12}")
@@ -32,7 +36,9 @@ Loss = tuple[str, str]
 
 def list_losses(steps: Sequence[Step], state: Iterable[Resource]) -> Iterator[Loss]:
     """Yield each resource that the steps of a preview take or restart, and what happens to it."""
-    successors = {_make_key(step): step["new"] for step in steps if step["op"] == "create"}
+    successors = {
+        _make_key(step): step["new"] for step in steps if step["op"] == "create"
+    }
     for resource in state:
         own = {step["op"]: step for step in steps if step["urn"] == resource["urn"]}
         fate = _describe(resource, own, successors.get(_make_key(resource)))
@@ -41,14 +47,18 @@ def list_losses(steps: Sequence[Step], state: Iterable[Resource]) -> Iterator[Lo
             yield f"{resource['type']} {_get_name(resource['urn'])}", fate
 
 
-def compare_tasks(before: Mapping[str, set[str]], after: Mapping[str, set[str]]) -> Iterator[Loss]:
+def compare_tasks(
+    before: Mapping[str, set[str]], after: Mapping[str, set[str]]
+) -> Iterator[Loss]:
     """Yield the services whose running tasks are others after an update."""
     for service, tasks in before.items():
         if after.get(service) != tasks:
             yield f"swarm:index:Service {service}", "gets other tasks"
 
 
-def _describe(resource: Resource, steps: Mapping[str, Step], successor: Resource | None) -> str:
+def _describe(
+    resource: Resource, steps: Mapping[str, Step], successor: Resource | None
+) -> str:
     """Return what its steps, by operation, do to a resource; nothing if that is harmless."""
     if "replace" in steps:
         return f"is replaced{_explain(steps['replace']['keys'])}"
@@ -61,8 +71,12 @@ def _describe(resource: Resource, steps: Mapping[str, Step], successor: Resource
     # A preview that fails shows new resources, but no deletion.
     if successor is not None and steps.keys() <= {"delete"}:
         if _drop_generation(resource["urn"]) != _drop_generation(successor["urn"]):
-            return "is deleted and created again, since it has another parent and no alias"
-        changes = [*_list_changes(resource["inputs"], successor["inputs"])] or _HIDDEN.get(resource["type"], [])
+            return (
+                "is deleted and created again, since it has another parent and no alias"
+            )
+        changes = [
+            *_list_changes(resource["inputs"], successor["inputs"])
+        ] or _HIDDEN.get(resource["type"], [])
         return f"is replaced by {_get_name(successor['urn'])}{_explain(changes)}"
     return "is deleted" if "delete" in steps else ""
 
@@ -72,7 +86,9 @@ def _explain(changes: Sequence[str]) -> str:
 
 
 def _make_key(resource: Resource) -> tuple[str, str]:
-    """Return what a resource has in common with its successor: type and name, without the generation of a host."""
+    """Return what a resource has in common with its successor: type and name, without
+    the generation of a host.
+    """
     return resource["type"], _drop_generation(_get_name(resource["urn"]))
 
 
@@ -90,12 +106,16 @@ def _list_changes(old: Any, new: Any, path: str = "") -> Iterator[str]:
         if _SECRET in new:
             return
         for key in sorted(old.keys() | new.keys()):
-            yield from _list_changes(old.get(key), new.get(key), values.join_path(path, key))
+            yield from _list_changes(
+                old.get(key), new.get(key), values.join_path(path, key)
+            )
     elif isinstance(old, list) and isinstance(new, list) and len(old) == len(new):
         for index, items in enumerate(zip(old, new, strict=True)):
             yield from _list_changes(*items, values.join_path(path, index))
     elif isinstance(old, str) and isinstance(new, str):
-        if not _UNKNOWN.fullmatch(new) and _drop_generation(old) != _drop_generation(new):
+        if not _UNKNOWN.fullmatch(new) and _drop_generation(old) != _drop_generation(
+            new
+        ):
             yield path
     elif old != new:
         yield path
@@ -104,9 +124,15 @@ def _list_changes(old: Any, new: Any, path: str = "") -> Iterator[str]:
 def drop_stated(environment: str, losses: Iterable[Loss]) -> list[str]:
     """Return sentences about the losses for which `reasons.yaml` states no reason."""
     reasons = yaml.safe_load(REASONS.read_text()) or []
-    stated = [reason["resource"] for reason in reasons if fnmatch.fnmatch(environment, reason["environment"])]
+    stated = [
+        reason["resource"]
+        for reason in reasons
+        if fnmatch.fnmatch(environment, reason["environment"])
+    ]
     return [
-        f"{name} {fate}." for name, fate in losses if not any(fnmatch.fnmatchcase(name, pattern) for pattern in stated)
+        f"{name} {fate}."
+        for name, fate in losses
+        if not any(fnmatch.fnmatchcase(name, pattern) for pattern in stated)
     ]
 
 
@@ -116,7 +142,13 @@ def explain(environment: str, sentences: Sequence[str]) -> str:
         [
             f"This program would take something from {environment}, which runs already:",
             # What has a cause comes first; the rest follows from it.
-            *(f"- {sentence}" for sentence in sorted(sentences, key=lambda text: " since " not in text)),
-            f"Keep it as it is. If it must change, state the reason in {REASONS.relative_to(REASONS.parents[2])}.",
+            *(
+                f"- {sentence}"
+                for sentence in sorted(
+                    sentences, key=lambda text: " since " not in text
+                )
+            ),
+            "Keep it as it is. If it must change, "
+            f"state the reason in {REASONS.relative_to(REASONS.parents[2])}.",
         ]
     )

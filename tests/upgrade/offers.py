@@ -1,4 +1,6 @@
-"""What a release offers, read from its documents: settings, commands with their variables and options, and classes."""
+"""What a release offers, read from its documents: settings, commands with their
+variables and options, and classes.
+"""
 
 import ast
 import contextlib
@@ -16,7 +18,13 @@ from unittest import mock
 
 import yaml
 
-_PROGRAMS = ("azure_swarm.compose", "azure_swarm.compose.reference", "sandbox.sweep", "tools.operate", "tools.record")
+_PROGRAMS = (
+    "azure_swarm.compose",
+    "azure_swarm.compose.reference",
+    "sandbox.sweep",
+    "tools.operate",
+    "tools.record",
+)
 """The programs whose `--help` people read."""
 _VARIABLE = re.compile(r"\b([A-Z]+)=")
 _MAKE = re.compile(r"(?:^|`)make ([a-z-]+)([^`#\n]*)", re.MULTILINE)
@@ -27,14 +35,20 @@ Fields = Mapping[str, bool]
 
 def read_settings(text: str) -> dict[str, str]:
     """Return the types of the settings in a Pulumi.yaml."""
-    return {key: setting["type"] for key, setting in yaml.safe_load(text)["config"].items()}
+    return {
+        key: setting["type"] for key, setting in yaml.safe_load(text)["config"].items()
+    }
 
 
 def read_make_targets(makefile: str, documents: Iterable[str]) -> dict[str, set[str]]:
-    """Return the targets that `make help` lists, each with the variables that it or a document names."""
+    """Return the targets that `make help` lists, each with the variables that it or a
+    document names.
+    """
     described = re.findall(r"^([a-z-]+):.*?## (.*)$", makefile, re.MULTILINE)
     targets = {target: set(_VARIABLE.findall(text)) for target, text in described}
-    for target, words in (command for text in documents for command in _MAKE.findall(text)):
+    for target, words in (
+        command for text in documents for command in _MAKE.findall(text)
+    ):
         if target in targets:
             targets[target] |= {*_VARIABLE.findall(words)}
     return targets
@@ -42,22 +56,33 @@ def read_make_targets(makefile: str, documents: Iterable[str]) -> dict[str, set[
 
 def read_recipes(makefile: str) -> dict[str, str]:
     """Return the recipes of a Makefile by target."""
-    return dict(re.findall(r"^([a-z-]+):.*## .*\n((?:\t.*\n)*)", makefile, re.MULTILINE))
+    return dict(
+        re.findall(r"^([a-z-]+):.*## .*\n((?:\t.*\n)*)", makefile, re.MULTILINE)
+    )
 
 
 def list_compose_keys(text: str) -> set[str]:
-    """List the keys of compose files that have an effect, from the table that docs/compose.md has."""
+    """List the keys of compose files that have an effect, from the table that
+    docs/compose.md has.
+    """
     return set(re.findall(r"^\| `([^`]+)` \| honoured", text, re.MULTILINE))
 
 
 def read_options() -> dict[str, list[str]]:
     """Return the options and subcommands in the `--help` of every command."""
-    return {" ".join(words): offered for program in _PROGRAMS for words, offered in _read_help(program)}
+    return {
+        " ".join(words): offered
+        for program in _PROGRAMS
+        for words, offered in _read_help(program)
+    }
 
 
 def _read_help(*words: str) -> Iterator[tuple[tuple[str, ...], list[str]]]:
     output = io.StringIO()
-    with mock.patch.object(sys, "argv", [*words, "--help"]), contextlib.redirect_stdout(output):
+    with (
+        mock.patch.object(sys, "argv", [*words, "--help"]),
+        contextlib.redirect_stdout(output),
+    ):
         # Python warns of modules that are imported already.
         with contextlib.suppress(SystemExit), warnings.catch_warnings(action="ignore"):
             runpy.run_module(words[0], run_name="__main__")
@@ -70,11 +95,17 @@ def _read_help(*words: str) -> Iterator[tuple[tuple[str, ...], list[str]]]:
 
 
 def read_page(text: str) -> dict[str, Fields]:
-    """Return the classes in docs/components.md by their full names; inputs are fields of a class `…Args`."""
+    """Return the classes in docs/components.md by their full names; inputs are fields
+    of a class `…Args`.
+    """
     found: dict[str, Fields] = {}
     for section in re.split(r"^## ", text, flags=re.MULTILINE)[1:]:
         name = re.findall(r"^`([\w.]+)`:", section, re.MULTILINE)[0]
-        tables = re.findall(r"^\| (input|option|output) \|.*\n\|[-|]+\n((?:\|.*\n?)+)", section, re.MULTILINE)
+        tables = re.findall(
+            r"^\| (input|option|output) \|.*\n\|[-|]+\n((?:\|.*\n?)+)",
+            section,
+            re.MULTILINE,
+        )
         for kind, table in tables:
             rows = re.findall(r"^\| `(\w+)`( \(required\))? ", table, re.MULTILINE)
             fields = {field: bool(required) for field, required in rows}
@@ -84,29 +115,54 @@ def read_page(text: str) -> dict[str, Fields]:
 
 def read_source(text: str, module: str) -> dict[str, Fields]:
     """Return the public classes and functions in a Python file by their full names."""
-    nodes = [node for node in ast.parse(text).body if isinstance(node, ast.ClassDef | ast.FunctionDef)]
-    return {f"{module}.{node.name}": dict(_list_fields(node)) for node in nodes if node.name[0] != "_"}
+    nodes = [
+        node
+        for node in ast.parse(text).body
+        if isinstance(node, ast.ClassDef | ast.FunctionDef)
+    ]
+    return {
+        f"{module}.{node.name}": dict(_list_fields(node))
+        for node in nodes
+        if node.name[0] != "_"
+    }
 
 
 def _list_fields(node: ast.ClassDef | ast.FunctionDef) -> Iterator[tuple[str, bool]]:
     """Yield the attributes of a class, or the parameters of a function."""
     if isinstance(node, ast.FunctionDef):
-        yield from ((parameter.arg, True) for parameter in (*node.args.args, *node.args.kwonlyargs))
+        yield from (
+            (parameter.arg, True)
+            for parameter in (*node.args.args, *node.args.kwonlyargs)
+        )
         return
     for field in node.body:
         if isinstance(field, ast.FunctionDef) and field.name[0] != "_":
             yield field.name, False
         elif isinstance(field, ast.AnnAssign) and isinstance(field.target, ast.Name):
-            yield field.target.id, node.name.endswith("Args") and "NotRequired" not in ast.unparse(field.annotation)
+            yield (
+                field.target.id,
+                node.name.endswith("Args")
+                and "NotRequired" not in ast.unparse(field.annotation),
+            )
 
 
 def list_broken(offered: Mapping[str, Fields]) -> Iterator[str]:
-    """Yield the fields that are gone, also with their class or function, and those that are required now."""
+    """Yield the fields that are gone, also with their class or function, and those that
+    are required now.
+    """
     for name, fields in offered.items():
         module, _, class_name = name.rpartition(".")
-        found = _find_fields(getattr(importlib.import_module(module), class_name, object))
-        yield from (f"{name} has no {field} any more." for field in fields if field not in found)
-        required = [field for field, is_required in found.items() if is_required and not fields.get(field)]
+        found = _find_fields(
+            getattr(importlib.import_module(module), class_name, object)
+        )
+        yield from (
+            f"{name} has no {field} any more." for field in fields if field not in found
+        )
+        required = [
+            field
+            for field, is_required in found.items()
+            if is_required and not fields.get(field)
+        ]
         yield from (f"{name} needs {field} now." for field in required)
 
 
@@ -114,10 +170,22 @@ def _find_fields(found: Any) -> Fields:
     """Return the attributes of a class, or the parameters of a function."""
     if inspect.isfunction(found):
         parameters = inspect.signature(found).parameters
-        return {name: parameter.default is parameter.empty for name, parameter in parameters.items()}
+        return {
+            name: parameter.default is parameter.empty
+            for name, parameter in parameters.items()
+        }
     required = set(getattr(found, "__required_keys__", ()))
     if dataclasses.is_dataclass(found):
-        defaults = {field.name: (field.default, field.default_factory) for field in dataclasses.fields(found)}
-        required = {name for name, default in defaults.items() if default == (dataclasses.MISSING, dataclasses.MISSING)}
-    annotations = [name for base in found.__mro__ for name in getattr(base, "__annotations__", {})]
+        defaults = {
+            field.name: (field.default, field.default_factory)
+            for field in dataclasses.fields(found)
+        }
+        required = {
+            name
+            for name, default in defaults.items()
+            if default == (dataclasses.MISSING, dataclasses.MISSING)
+        }
+    annotations = [
+        name for base in found.__mro__ for name in getattr(base, "__annotations__", {})
+    ]
     return {name: name in required for name in [*dir(found), *annotations]}

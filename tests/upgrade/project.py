@@ -1,4 +1,7 @@
-"""A stack in a folder of its own. Pulumi's real engine runs the program of this checkout; Azure is only recorded."""
+"""A stack in a folder of its own.
+
+Pulumi's real engine runs the program of this checkout; Azure is only recorded.
+"""
 
 import contextlib
 import dataclasses
@@ -25,8 +28,15 @@ _ITS_OWN = ("Pulumi.*.yaml", "examples", ".git", ".sandbox", ".dockerfiles")
 class Project:
     """A stack of the program in `folder`. Pulumi gets the `variables`, too."""
 
-    def __init__(self, folder: pathlib.Path, stack: str, variables: Mapping[str, str] | None = None) -> None:
-        self._folder, self._stack, self._own = folder, stack, variables or {}
+    def __init__(
+        self,
+        folder: pathlib.Path,
+        stack: str,
+        variables: Mapping[str, str] | None = None,
+    ) -> None:
+        self._folder = folder
+        self._stack = stack
+        self._own = variables or {}
         self._settings = folder / f"Pulumi.{stack}.yaml"
         sandbox = folder.parent / "sandbox"
         certificates.ensure_bundle(sandbox / "ca")
@@ -41,7 +51,10 @@ class Project:
     def open(self) -> Iterator["Project"]:
         """Let commands reach the hosts and Azure."""
         # The swarm provider runs in this process, and sends a few requests to Azure itself.
-        with mock.patch.dict(os.environ, self._azure), world.World(self.machines) as opened:
+        with (
+            mock.patch.dict(os.environ, self._azure),
+            world.World(self.machines) as opened,
+        ):
             self._world = opened
             self._variables = opened.variables
             self._run("stack", "init", self._stack)
@@ -55,7 +68,11 @@ class Project:
 
     def add_source(self, release: str) -> None:
         """Add the state of the stack whose images this one runs, if there is one."""
-        source = yaml.safe_load(self._settings.read_text()).get("config", {}).get("azure-swarm:imagesFrom")
+        source = (
+            yaml.safe_load(self._settings.read_text())
+            .get("config", {})
+            .get("azure-swarm:imagesFrom")
+        )
         if source:
             state = releases.read(f"{release}/{source}").state
             self._run("stack", "init", source, "--no-select")
@@ -67,7 +84,9 @@ class Project:
 
     def fill_secrets(self) -> None:
         """Set the settings that must be encrypted."""
-        declared = json.loads((self._folder / "Pulumi.yaml").read_text()).get("config", {})
+        declared = json.loads((self._folder / "Pulumi.yaml").read_text()).get(
+            "config", {}
+        )
         for key in [key for key, setting in declared.items() if setting.get("secret")]:
             self._run("config", "set", "--secret", key, "throw-away")
 
@@ -83,9 +102,13 @@ class Project:
     def list_tasks(self) -> dict[str, set[str]]:
         """Return the ids of the running tasks by service."""
         objects = self.machines.swarm.objects
-        tasks = [task for task in objects.tasks.values() if task["DesiredState"] == "running"]
+        tasks = [
+            task for task in objects.tasks.values() if task["DesiredState"] == "running"
+        ]
         return {
-            service["Spec"]["Name"]: {task["ID"] for task in tasks if task["ServiceID"] == service["ID"]}
+            service["Spec"]["Name"]: {
+                task["ID"] for task in tasks if task["ServiceID"] == service["ID"]
+            }
             for service in objects.stored["services"].values()
         }
 
@@ -107,21 +130,40 @@ class Project:
         done = self._run(*command, f"--event-log={log}", check=False)
         assert log.exists(), done.stdout + done.stderr
         events = [json.loads(line) for line in log.read_text().splitlines()]
-        steps = [event["resourcePreEvent"]["metadata"] for event in events if "resourcePreEvent" in event]
+        steps = [
+            event["resourcePreEvent"]["metadata"]
+            for event in events
+            if "resourcePreEvent" in event
+        ]
         return Result("" if done.returncode == 0 else done.stdout + done.stderr, steps)
 
     def type(self, command: str) -> None:
         """Run a command that a document or a message has."""
         self._start("sh", "-c", command)
 
-    def _run(self, *command: str, data: str = "", check: bool = True) -> "subprocess.CompletedProcess[str]":
-        return self._start(str(pulumi_project.PULUMI), *command, *pulumi_project.FLAGS, data=data, check=check)
+    def _run(
+        self, *command: str, data: str = "", check: bool = True
+    ) -> "subprocess.CompletedProcess[str]":
+        return self._start(
+            str(pulumi_project.PULUMI),
+            *command,
+            *pulumi_project.FLAGS,
+            data=data,
+            check=check,
+        )
 
-    def _start(self, *command: str, data: str = "", check: bool = True) -> "subprocess.CompletedProcess[str]":
+    def _start(
+        self, *command: str, data: str = "", check: bool = True
+    ) -> "subprocess.CompletedProcess[str]":
         done = subprocess.run(
             command,
             cwd=self._folder,
-            env={**pulumi_project.make_environment(self._folder.parent), **self._azure, **self._variables, **self._own},
+            env={
+                **pulumi_project.make_environment(self._folder.parent),
+                **self._azure,
+                **self._variables,
+                **self._own,
+            },
             input=data,
             capture_output=True,
             text=True,
@@ -143,11 +185,16 @@ class Result:
     @property
     def changes(self) -> list[str]:
         """List the resources that it has changed."""
-        return [step["urn"] for step in self.steps if step["op"] not in ("same", "read", "refresh")]
+        return [
+            step["urn"]
+            for step in self.steps
+            if step["op"] not in ("same", "read", "refresh")
+        ]
 
 
 def lay_out(folder: pathlib.Path, files: pathlib.Path, stack: str) -> None:
-    """Put the program of a stack into a folder, with the applications of a release, whose examples are in `files`.
+    """Put the program of a stack into a folder, with the applications of a release,
+    whose examples are in `files`.
 
     It is the example of the stack's name, or else the program of this checkout.
     """

@@ -1,7 +1,8 @@
 """Records the environments of a release: `python -m tests.upgrade.record COMMIT`.
 
-The program of that commit deploys them with Pulumi's real engine. Azure is only recorded, and the hosts are in memory.
-The keys and passwords that it generates protect nothing.
+The program of that commit deploys them with Pulumi's real engine. Azure is only
+recorded, and the hosts are in memory. The keys and passwords that it generates protect
+nothing.
 """
 
 import argparse
@@ -42,7 +43,9 @@ _FILES = (
 
 def main() -> int:
     """Record a release, or with --here the environments of this checkout."""
-    parser = argparse.ArgumentParser(prog="python -m tests.upgrade.record", description=__doc__)
+    parser = argparse.ArgumentParser(
+        prog="python -m tests.upgrade.record", description=__doc__
+    )
     parser.add_argument("commit", metavar="COMMIT", help="the release")
     parser.add_argument("--here", type=pathlib.Path, help=argparse.SUPPRESS)
     arguments = parser.parse_args()
@@ -58,23 +61,46 @@ def _record_release(commit: str) -> None:
     name = _run("git", "rev-parse", "--short=7", commit).decode().strip()
     folder = releases.FOLDER / name
     folder.mkdir(parents=True, exist_ok=True)
-    (folder / "files.tar.xz").write_bytes(lzma.compress(_run("git", "archive", name, *_FILES), preset=9))
+    (folder / "files.tar.xz").write_bytes(
+        lzma.compress(_run("git", "archive", name, *_FILES), preset=9)
+    )
     with tempfile.TemporaryDirectory(prefix="release-") as temporary:
         checkout = pathlib.Path(temporary)
-        subprocess.run(["tar", "-x", "-C", checkout], input=_run("git", "archive", name), check=True)
+        subprocess.run(
+            ["tar", "-x", "-C", checkout],
+            input=_run("git", "archive", name),
+            check=True,
+        )
         (checkout / ".venv").symlink_to(project.ROOT / ".venv")
-        shutil.copytree(pathlib.Path(__file__).parent, checkout / "tests/upgrade", dirs_exist_ok=True)
-        command = [str(checkout / ".venv/bin/python"), "-m", "tests.upgrade.record", name, "--here", str(folder)]
+        shutil.copytree(
+            pathlib.Path(__file__).parent,
+            checkout / "tests/upgrade",
+            dirs_exist_ok=True,
+        )
+        command = [
+            str(checkout / ".venv/bin/python"),
+            "-m",
+            "tests.upgrade.record",
+            name,
+            "--here",
+            str(folder),
+        ]
         subprocess.run(command, cwd=checkout, check=True)
 
 
 def _run(*command: str) -> bytes:
-    return subprocess.run(command, cwd=project.ROOT, stdout=subprocess.PIPE, check=True).stdout
+    return subprocess.run(
+        command, cwd=project.ROOT, stdout=subprocess.PIPE, check=True
+    ).stdout
 
 
 def _record_environments(folder: pathlib.Path) -> None:
-    (folder / "options.json").write_text(json.dumps(offers.read_options(), indent=1) + "\n")
-    for settings in sorted([*project.ROOT.glob("Pulumi.*.yaml"), *_STACKS.glob("Pulumi.*.yaml")]):
+    (folder / "options.json").write_text(
+        json.dumps(offers.read_options(), indent=1) + "\n"
+    )
+    for settings in sorted(
+        [*project.ROOT.glob("Pulumi.*.yaml"), *_STACKS.glob("Pulumi.*.yaml")]
+    ):
         stack = settings.name.split(".")[1]
         print(f"Recording {stack}", flush=True)
         with tempfile.TemporaryDirectory(prefix="stack-") as temporary:

@@ -34,7 +34,11 @@ class Environment:
     @property
     def outputs(self) -> Any:
         """The outputs of the stack."""
-        return next(resource for resource in self.resources if resource["type"] == "pulumi:pulumi:Stack")["outputs"]
+        return next(
+            resource
+            for resource in self.resources
+            if resource["type"] == "pulumi:pulumi:Stack"
+        )["outputs"]
 
 
 def list_releases() -> list[str]:

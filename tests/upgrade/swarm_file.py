@@ -1,4 +1,6 @@
-"""The swarm in memory as plain data, in the words of Docker's Engine API: it outlives changes of the doubles."""
+"""The swarm in memory as plain data, in the words of Docker's Engine API: it outlives
+changes of the doubles.
+"""
 
 import base64
 import itertools
@@ -14,10 +16,15 @@ _KINDS = ("networks", "configs", "secrets", "services")
 
 def dump(machines: memory_swarm.Machines) -> dict[str, Any]:
     """Return the hosts by name, and the swarm that they form."""
-    swarm, objects = machines.swarm, machines.swarm.objects
+    swarm = machines.swarm
+    objects = machines.swarm.objects
     return {
         "hosts": {
-            name: {"Address": host.address, "NodeID": host.node_id, "Containers": host.containers}
+            name: {
+                "Address": host.address,
+                "NodeID": host.node_id,
+                "Containers": host.containers,
+            }
             for name, host in machines.all.items()
         },
         "swarm": {
@@ -32,7 +39,11 @@ def dump(machines: memory_swarm.Machines) -> dict[str, Any]:
         **{kind: [*objects.stored[kind].values()] for kind in _KINDS},
         "tasks": [*objects.tasks.values()],
         # What the engine never shows, and a host has in a file.
-        "data": {key: base64.b64encode(content).decode() for key, content in objects.contents.items() if content},
+        "data": {
+            key: base64.b64encode(content).decode()
+            for key, content in objects.contents.items()
+            if content
+        },
     }
 
 
@@ -41,30 +52,48 @@ async def load(machines: memory_swarm.Machines, data: Mapping[str, Any]) -> None
     machines._ids = itertools.count(_FIRST_ID)
     for name, host in data["hosts"].items():
         machine = machines.boot(name)
-        machine.address, machine.containers = host["Address"], dict(host["Containers"])
+        machine.address = host["Address"]
+        machine.containers = dict(host["Containers"])
     swarm = memory_swarm.Swarm(machines)
     machines.swarms.append(swarm)
     known = data["swarm"]
-    swarm.id, swarm.spec, swarm.tokens = known["ID"], known["Spec"], known["JoinTokens"]
-    swarm.unlock_key, swarm.start, swarm.version = known["UnlockKey"], known["Start"], known["Version"]["Index"]
+    swarm.id = known["ID"]
+    swarm.spec = known["Spec"]
+    swarm.tokens = known["JoinTokens"]
+    swarm.unlock_key = known["UnlockKey"]
+    swarm.start = known["Start"]
+    swarm.version = known["Version"]["Index"]
     for node in data["nodes"]:
-        host = next(name for name, host in data["hosts"].items() if host["NodeID"] == node["ID"])
+        host = next(
+            name for name, host in data["hosts"].items() if host["NodeID"] == node["ID"]
+        )
         # The double has its own id, and what the API does not show.
-        swarm.add(machines.all[host], node["Spec"]["Role"], node["Spec"]["Availability"])
+        swarm.add(
+            machines.all[host], node["Spec"]["Role"], node["Spec"]["Availability"]
+        )
         if node["Spec"]["Availability"] == "drain":
             # A drained host has a file that keeps its traffic away.
             machines.all[host].leaving_since = 0
         hidden = swarm.nodes.pop(machines.all[host].node_id)
         machines.all[host].node_id = node["ID"]
-        swarm.nodes[node["ID"]] = hidden | {key: value for key, value in node.items() if key != "ManagerStatus"}
+        swarm.nodes[node["ID"]] = hidden | {
+            key: value for key, value in node.items() if key != "ManagerStatus"
+        }
         if node.get("ManagerStatus", {}).get("Leader"):
             swarm.leader = node["ID"]
     objects = swarm.objects
     for kind in _KINDS:
-        objects.stored[kind] = {item.get("Id") or item["ID"]: item for item in data[kind]}
+        objects.stored[kind] = {
+            item.get("Id") or item["ID"]: item for item in data[kind]
+        }
     objects.tasks = {task["ID"]: task for task in data["tasks"]}
     # The tasks run what their services say.
     objects.orchestrator._endpoints = {
-        task["ID"]: objects.stored["services"][task["ServiceID"]]["Spec"]["EndpointSpec"] for task in data["tasks"]
+        task["ID"]: objects.stored["services"][task["ServiceID"]]["Spec"][
+            "EndpointSpec"
+        ]
+        for task in data["tasks"]
     }
-    objects.contents = {key: base64.b64decode(content) for key, content in data["data"].items()}
+    objects.contents = {
+        key: base64.b64decode(content) for key, content in data["data"].items()
+    }

@@ -3,9 +3,6 @@
 To test one environment: `.venv/bin/python -m pytest tests/upgrade -k prod`.
 """
 
-import pathlib
-from collections.abc import Iterable, Iterator
-
 import pytest
 
 from azure_swarm import values
@@ -15,20 +12,23 @@ ENVIRONMENTS = releases.list_environments()
 # An update takes longer than a preview. Together, these have most kinds of resources.
 UPDATED = [name for name in ENVIRONMENTS if name.endswith(("/dev", "/private"))]
 # Other tests create environments with the repository's own settings.
-CREATED = [name for name in ENVIRONMENTS if name.endswith(("/bastion", "/private", "/uat"))]
+CREATED = [
+    name for name in ENVIRONMENTS if name.endswith(("/bastion", "/private", "/uat"))
+]
 
 
 @pytest.fixture
-def recorded(environment: str) -> releases.Environment:
+def recorded(environment):
     """What a release has deployed."""
     return releases.read(environment)
 
 
 @pytest.fixture
-def empty(environment: str, recorded: releases.Environment, tmp_path: pathlib.Path) -> Iterator[project.Project]:
+def empty(environment, recorded, tmp_path):
     """Today's program with the settings and applications of a release, before the first `up`."""
     release, _, stack = environment.partition("/")
-    files, program = tmp_path / "files", tmp_path / "program"
+    files = tmp_path / "files"
+    program = tmp_path / "program"
     releases.unpack_files(release, files)
     project.lay_out(program, files, stack)
     (program / f"Pulumi.{stack}.yaml").write_text(recorded.settings)
@@ -38,22 +38,20 @@ def empty(environment: str, recorded: releases.Environment, tmp_path: pathlib.Pa
 
 
 @pytest.fixture
-def deployed(recorded: releases.Environment, empty: project.Project) -> project.Project:
+def deployed(recorded, empty):
     """Today's program in an environment that a release has deployed."""
     empty.restore(recorded)
     return empty
 
 
-def refuse(environment: str, lost: Iterable[losses.Loss]) -> None:
+def refuse(environment, lost):
     """Fail if something is lost without a reason."""
     if unstated := losses.drop_stated(environment, lost):
         pytest.fail(losses.explain(environment, unstated), pytrace=False)
 
 
 @pytest.mark.parametrize("environment", ENVIRONMENTS)
-def test_a_preview_takes_nothing_away(
-    environment: str, recorded: releases.Environment, deployed: project.Project
-) -> None:
+def test_a_preview_takes_nothing_away(environment, recorded, deployed):
     preview = deployed.preview()
 
     refuse(environment, losses.list_losses(preview.steps, recorded.resources))
@@ -62,8 +60,8 @@ def test_a_preview_takes_nothing_away(
 
 @pytest.mark.parametrize("environment", UPDATED)
 def test_an_update_restarts_nothing_and_leaves_nothing_to_do(
-    environment: str, recorded: releases.Environment, deployed: project.Project
-) -> None:
+    environment, recorded, deployed
+):
     before = deployed.list_tasks()
 
     update = deployed.up()
@@ -71,13 +69,20 @@ def test_an_update_restarts_nothing_and_leaves_nothing_to_do(
     assert not update.error, update.error
     refuse(environment, losses.compare_tasks(before, deployed.list_tasks()))
     assert deployed.preview().changes == []
-    refuse(environment, losses.list_losses(deployed.preview("--refresh").steps, recorded.resources))
+    refuse(
+        environment,
+        losses.list_losses(deployed.preview("--refresh").steps, recorded.resources),
+    )
     outputs = values.changed_paths(recorded.outputs, deployed.save().outputs)
-    assert [path for path, change in outputs.items() if change.kind is not values.ChangeKind.ADD] == []
+    assert [
+        path
+        for path, change in outputs.items()
+        if change.kind is not values.ChangeKind.ADD
+    ] == []
 
 
 @pytest.mark.parametrize("environment", CREATED)
-def test_the_settings_of_a_release_make_a_new_environment(empty: project.Project) -> None:
+def test_the_settings_of_a_release_make_a_new_environment(empty):
     preview = empty.preview()
 
     assert not preview.error, preview.error

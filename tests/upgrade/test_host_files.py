@@ -1,8 +1,6 @@
 """What hosts boot with may change in every release: running hosts get it in place."""
 
-import pathlib
 import shutil
-from collections.abc import Iterator
 
 import pytest
 
@@ -12,9 +10,10 @@ _FIREWALL = "azure_swarm/boot/files/hardening/container-firewall.sh"
 
 
 @pytest.fixture
-def program(tmp_path: pathlib.Path) -> pathlib.Path:
+def program(tmp_path):
     """A release whose hosts have another firewall."""
-    files, folder = tmp_path / "files", tmp_path / "program"
+    files = tmp_path / "files"
+    folder = tmp_path / "program"
     releases.unpack_files("6c9ab74", files)
     project.lay_out(folder, files, "dev")
     (folder / "azure_swarm").unlink()
@@ -25,7 +24,7 @@ def program(tmp_path: pathlib.Path) -> pathlib.Path:
 
 
 @pytest.fixture
-def dev(program: pathlib.Path) -> Iterator[project.Project]:
+def dev(program):
     """An environment of the first release."""
     recorded = releases.read("6c9ab74/dev")
     (program / "Pulumi.dev.yaml").write_text(recorded.settings)
@@ -34,13 +33,19 @@ def dev(program: pathlib.Path) -> Iterator[project.Project]:
         yield opened
 
 
-def test_a_changed_file_replaces_no_host(dev: project.Project) -> None:
+def test_a_changed_file_replaces_no_host(dev):
     before = dev.list_tasks()
 
     update = dev.up()
 
     assert not update.error, update.error
-    assert [urn for urn in update.changes if "VirtualMachine" in urn and "jump" not in urn] == []
+    assert [
+        urn for urn in update.changes if "VirtualMachine" in urn and "jump" not in urn
+    ] == []
     # The store's volume has moved to a disk.
-    assert {service for service, tasks in dev.list_tasks().items() if tasks != before[service]} == {"shop_store"}
+    assert {
+        service
+        for service, tasks in dev.list_tasks().items()
+        if tasks != before[service]
+    } == {"shop_store"}
     assert dev.preview().changes == []

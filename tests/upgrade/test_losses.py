@@ -1,8 +1,5 @@
 """Which steps of a preview would take something away, and how a reason allows it."""
 
-import pathlib
-from typing import Any
-
 import pytest
 
 from tests.upgrade import losses
@@ -11,32 +8,51 @@ HOST = "azure-native:compute:VirtualMachine"
 SERVICE = "swarm:index:Service"
 
 
-def make_resource(kind: str, name: str, **inputs: Any) -> dict[str, Any]:
+def make_resource(kind, name, **inputs):
     """Return a resource as Pulumi's state has it."""
-    return {"urn": f"urn:pulumi:dev::shop::{kind}::{name}", "type": kind, "inputs": inputs}
+    return {
+        "urn": f"urn:pulumi:dev::shop::{kind}::{name}",
+        "type": kind,
+        "inputs": inputs,
+    }
 
 
-def make_step(operation: str, resource: dict[str, Any], **details: Any) -> dict[str, Any]:
+def make_step(operation, resource, **details):
     """Return a step as Pulumi's event log has it."""
-    return {"op": operation, "urn": resource["urn"], "type": resource["type"], "new": resource, **details}
+    return {
+        "op": operation,
+        "urn": resource["urn"],
+        "type": resource["type"],
+        "new": resource,
+        **details,
+    }
 
 
-def test_a_host_of_another_generation_replaces_the_old_one() -> None:
+def test_a_host_of_another_generation_replaces_the_old_one():
     old, new = (
-        make_resource(HOST, f"worker-0-{digits}", vmSize=size) for digits, size in (("0a1b2c", 1), ("3d4e5f", 2))
+        make_resource(HOST, f"worker-0-{digits}", vmSize=size)
+        for digits, size in (("0a1b2c", 1), ("3d4e5f", 2))
     )
 
     assert list(losses.list_losses([make_step("create", new)], [old])) == [
-        (f"{HOST} worker-0-0a1b2c", "is replaced by worker-0-3d4e5f, since vmSize changed")
+        (
+            f"{HOST} worker-0-0a1b2c",
+            "is replaced by worker-0-3d4e5f, since vmSize changed",
+        )
     ]
 
 
-def test_a_resource_with_another_parent_needs_an_alias() -> None:
+def test_a_resource_with_another_parent_needs_an_alias():
     old = make_resource(SERVICE, "shop_web")
     new = {**old, "urn": old["urn"].replace(SERVICE, f"team:index:Shop${SERVICE}")}
 
-    assert list(losses.list_losses([make_step("delete", old), make_step("create", new)], [old])) == [
-        (f"{SERVICE} shop_web", "is deleted and created again, since it has another parent and no alias")
+    assert list(
+        losses.list_losses([make_step("delete", old), make_step("create", new)], [old])
+    ) == [
+        (
+            f"{SERVICE} shop_web",
+            "is deleted and created again, since it has another parent and no alias",
+        )
     ]
 
 
@@ -51,22 +67,35 @@ def test_a_resource_with_another_parent_needs_an_alias() -> None:
         ),
     ],
 )
-def test_a_service_goes_or_restarts(step: dict[str, Any], fate: str) -> None:
+def test_a_service_goes_or_restarts(step, fate):
     service = make_resource(SERVICE, "shop_web")
 
-    assert list(losses.list_losses([make_step(resource=service, **step)], [service])) == [(f"{SERVICE} shop_web", fate)]
+    assert list(
+        losses.list_losses([make_step(resource=service, **step)], [service])
+    ) == [(f"{SERVICE} shop_web", fate)]
 
 
-def test_other_updates_and_new_resources_are_harmless() -> None:
-    service, other = make_resource(SERVICE, "shop_web"), make_resource(SERVICE, "shop_api")
-    steps = [make_step("update", service, detailedDiff={"spec.Labels.a": {}}), make_step("create", other)]
+def test_other_updates_and_new_resources_are_harmless():
+    service = make_resource(SERVICE, "shop_web")
+    other = make_resource(SERVICE, "shop_api")
+    steps = [
+        make_step("update", service, detailedDiff={"spec.Labels.a": {}}),
+        make_step("create", other),
+    ]
 
     assert list(losses.list_losses(steps, [service])) == []
 
 
-def test_a_stated_reason_allows_a_loss(tmp_path: pathlib.Path, monkeypatch: pytest.MonkeyPatch) -> None:
+def test_a_stated_reason_allows_a_loss(tmp_path, monkeypatch):
     monkeypatch.setattr(losses, "REASONS", tmp_path / "reasons.yaml")
-    losses.REASONS.write_text(f"[{{environment: 1234567/*, resource: '{SERVICE} *_web', reason: It had a hole.}}]")
-    lost = [(f"{SERVICE} shop_web", "is deleted"), (f"{SERVICE} shop_api", "is deleted")]
+    losses.REASONS.write_text(
+        f"[{{environment: 1234567/*, resource: '{SERVICE} *_web', reason: It had a hole.}}]"
+    )
+    lost = [
+        (f"{SERVICE} shop_web", "is deleted"),
+        (f"{SERVICE} shop_api", "is deleted"),
+    ]
 
-    assert losses.drop_stated("1234567/dev", lost) == [f"{SERVICE} shop_api is deleted."]
+    assert losses.drop_stated("1234567/dev", lost) == [
+        f"{SERVICE} shop_api is deleted."
+    ]

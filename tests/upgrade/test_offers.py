@@ -16,20 +16,20 @@ MODULES = ("azure_swarm/testing.py", "azure_swarm/providers/swarm/sdk.py")
 
 
 @pytest.fixture(scope="module", params=releases.list_releases())
-def release(request: pytest.FixtureRequest) -> str:
+def release(request):
     """The name of a release."""
     return str(request.param)
 
 
 @pytest.fixture(scope="module")
-def files(release: str, tmp_path_factory: pytest.TempPathFactory) -> pathlib.Path:
+def files(release, tmp_path_factory):
     """The documents and examples of a release."""
     folder: pathlib.Path = tmp_path_factory.mktemp("files")
     releases.unpack_files(release, folder)
     return folder
 
 
-def test_examples_and_documented_programs_pass_their_tests(files: pathlib.Path) -> None:
+def test_examples_and_documented_programs_pass_their_tests(files):
     for document in test_programs.HEADINGS:
         folder = files / "examples" / pathlib.Path(document).stem
         folder.mkdir()
@@ -40,40 +40,54 @@ def test_examples_and_documented_programs_pass_their_tests(files: pathlib.Path) 
     assert done.returncode == 0, done.stdout + done.stderr
 
 
-def test_make_has_its_targets_and_their_variables(files: pathlib.Path) -> None:
-    documents = [file.read_text() for file in (files / "README.md", *files.glob("docs/*.md"))]
+def test_make_has_its_targets_and_their_variables(files):
+    documents = [
+        file.read_text() for file in (files / "README.md", *files.glob("docs/*.md"))
+    ]
     offered = offers.read_make_targets((files / "Makefile").read_text(), documents)
     found = offers.read_recipes((project.ROOT / "Makefile").read_text())
 
     assert offered.keys() - found.keys() == set()
     used = {target: offered[target] - {*GENERAL} for target in offered}
-    assert [(target, name) for target in used for name in used[target] if name not in found[target]] == []
+    assert [
+        (target, name)
+        for target in used
+        for name in used[target]
+        if name not in found[target]
+    ] == []
 
 
-def test_settings_keep_their_types(files: pathlib.Path) -> None:
-    offered, found = (offers.read_settings((root / "Pulumi.yaml").read_text()) for root in (files, project.ROOT))
+def test_settings_keep_their_types(files):
+    offered, found = (
+        offers.read_settings((root / "Pulumi.yaml").read_text())
+        for root in (files, project.ROOT)
+    )
 
     assert offered.items() <= found.items()
 
 
-def test_compose_keys_have_an_effect(files: pathlib.Path) -> None:
+def test_compose_keys_have_an_effect(files):
     offered = offers.list_compose_keys((files / "docs/compose.md").read_text())
 
     assert offered - offers.list_compose_keys(reference.make_markdown()) == set()
 
 
-def test_commands_have_their_options(release: str) -> None:
+def test_commands_have_their_options(release):
     offered = json.loads((releases.FOLDER / release / "options.json").read_text())
     found = offers.read_options()
 
     assert [
-        f"{command} {option}" for command in offered for option in set(offered[command]) - set(found.get(command, ()))
+        f"{command} {option}"
+        for command in offered
+        for option in set(offered[command]) - set(found.get(command, ()))
     ] == []
 
 
-def test_components_and_resources_have_their_fields(files: pathlib.Path) -> None:
+def test_components_and_resources_have_their_fields(files):
     offered = offers.read_page((files / "docs/components.md").read_text())
     for file in MODULES:
-        offered |= offers.read_source((files / file).read_text(), file.removesuffix(".py").replace("/", "."))
+        offered |= offers.read_source(
+            (files / file).read_text(), file.removesuffix(".py").replace("/", ".")
+        )
 
     assert "\n".join(offers.list_broken(offered)) == ""

@@ -1,8 +1,9 @@
-"""On Azure itself, hosts that nobody reaches are refused before anything exists. What runs already goes on."""
+"""On Azure itself, hosts that nobody reaches are refused before anything exists.
 
-import pathlib
+What runs already goes on.
+"""
+
 import re
-from collections.abc import Iterator
 
 import pytest
 
@@ -10,11 +11,14 @@ from tests.sandbox import pulumi_project
 from tests.upgrade import project, releases
 
 README = project.ROOT / "README.md"
-COMMAND = "pulumi config set --path 'operatorNetworks[0]' \"$(curl -4s https://ifconfig.me)/32\" -s dev"
+COMMAND = (
+    "pulumi config set --path 'operatorNetworks[0]' \"$(curl -4s "
+    'https://ifconfig.me)/32" -s dev'
+)
 
 
 @pytest.fixture
-def azure(tmp_path: pathlib.Path) -> Iterator[project.Project]:
+def azure(tmp_path):
     """The stack dev with this repository's settings, before the first `up`."""
     program = tmp_path / "program"
     project.lay_out(program, project.ROOT, "dev")
@@ -23,7 +27,8 @@ def azure(tmp_path: pathlib.Path) -> Iterator[project.Project]:
     curl = tmp_path / "curl"
     curl.write_text("#!/bin/sh\necho 20.1.2.3\n")
     curl.chmod(0o755)
-    # The program believes that it is on Azure. The provider, in this process, still sends its requests to the sandbox.
+    # The program believes that it is on Azure. The provider, in this process, still
+    # sends its requests to the sandbox.
     variables = {
         "ARM_METADATA_HOSTNAME": "",
         "PATH": f"{tmp_path}:{pulumi_project.PATH}",
@@ -33,21 +38,28 @@ def azure(tmp_path: pathlib.Path) -> Iterator[project.Project]:
         yield opened
 
 
-def test_a_new_environment_needs_the_operators_own_network(azure: project.Project) -> None:
+def test_a_new_environment_needs_the_operators_own_network(azure):
     refused = azure.up()
 
-    assert "operator_networks must be a list with the public network that you connect from" in refused.error
+    assert (
+        "operator_networks must be a list with the public network that you connect from"
+        in refused.error
+    )
     assert COMMAND in refused.error
     assert [urn for urn in refused.changes if "::azure-native:" in urn] == []
 
 
-def test_the_readmes_commands_deploy_prod(azure: project.Project) -> None:
-    (block,) = re.findall(r"^```sh\n(pulumi stack init prod\n.*?)^```", README.read_text(), re.MULTILINE | re.DOTALL)
+def test_the_readmes_commands_deploy_prod(azure):
+    (block,) = re.findall(
+        r"^```sh\n(pulumi stack init prod\n.*?)^```",
+        README.read_text(),
+        re.MULTILINE | re.DOTALL,
+    )
 
     azure.type(block)
 
 
-def test_an_environment_of_an_older_release_goes_on_with_a_warning(azure: project.Project) -> None:
+def test_an_environment_of_an_older_release_goes_on_with_a_warning(azure):
     azure.restore(releases.read("6c9ab74/dev"))
 
     assert azure.preview().error == ""

@@ -1,4 +1,5 @@
-"""What a program talks to besides Azure, all in memory: the hosts with their swarm, and registries with images.
+"""What a program talks to besides Azure, all in memory: the hosts with their swarm, and
+registries with images.
 
 Azure is the sandbox's plugin, which only records. A machine that it has recorded is a host here.
 """
@@ -20,7 +21,12 @@ from pulumi.runtime.proto import provider_pb2_grpc
 from azure_swarm.providers import kit
 from azure_swarm.providers.kit import provider
 from azure_swarm.providers.swarm import plugin
-from azure_swarm.providers.swarm.transport import hosts, image_registry, resource_manager, ssh_hosts
+from azure_swarm.providers.swarm.transport import (
+    hosts,
+    image_registry,
+    resource_manager,
+    ssh_hosts,
+)
 from tests.doubles import memory_engine, memory_swarm, provider_process, virtual_time
 
 _MACHINE = "azure-native:compute:VirtualMachine"
@@ -43,13 +49,21 @@ class Machines(memory_swarm.Machines):
 
     def find_address(self, host: str) -> str:
         """Return the address that Azure gave a machine; empty if it has none."""
-        interfaces = _read_records(self._records, "azure-native:network:NetworkInterface")
-        found = [record["facts"]["address"] for record in interfaces if record["id"].endswith(f"/{host}-nic")]
+        interfaces = _read_records(
+            self._records, "azure-native:network:NetworkInterface"
+        )
+        found = [
+            record["facts"]["address"]
+            for record in interfaces
+            if record["id"].endswith(f"/{host}-nic")
+        ]
         return next(iter(found), "")
 
     def _reach(self, host: str) -> memory_swarm.Machine:
         machines = _read_records(self._records, _MACHINE)
-        exists = host.startswith(_EXISTING) or any(machine["id"].endswith(f"/{host}") for machine in machines)
+        exists = host.startswith(_EXISTING) or any(
+            machine["id"].endswith(f"/{host}") for machine in machines
+        )
         if exists and host not in self.all:
             self.boot(host)
         elif host in self.all:
@@ -64,7 +78,8 @@ class _Engine(memory_engine.Engine):
         """Answer like the Engine API."""
         if not path.startswith("/containers/"):
             return await super().request(method, path, **options)
-        containers, name = self._machine.containers, path.split("/")[2]
+        containers = self._machine.containers
+        name = path.split("/")[2]
         if name == "create":
             name = options["query"]["name"]
             containers[name] = {"Id": name}
@@ -91,7 +106,11 @@ class _Repository:
 
     def find_digest(self, reference: str) -> str:
         """Return the digest that a tag means."""
-        return reference if ":" in reference else _find_digest(f"{self._image}:{reference}")
+        return (
+            reference
+            if ":" in reference
+            else _find_digest(f"{self._image}:{reference}")
+        )
 
     find_manifest = find_digest
 
@@ -105,23 +124,38 @@ class _Copier:
 
 
 class _Image(kit.ResourceType):
-    """An image of pulumi-docker, which is built or pushed at once. Nearly every change replaces it."""
+    """An image of pulumi-docker, which is built or pushed at once.
+
+    Nearly every change replaces it.
+    """
 
     description = "Documented by pulumi-docker."
 
     async def create(self, context: kit.Context, inputs: kit.Plain) -> kit.CreateResult:
-        digest = _find_digest(json.dumps([inputs["name"], inputs["triggers"]], sort_keys=True))
+        digest = _find_digest(
+            json.dumps([inputs["name"], inputs["triggers"]], sort_keys=True)
+        )
         return kit.CreateResult(digest, dict.fromkeys(self.outputs, digest))
 
-    async def read(self, context: kit.Context, resource_id: str, state: kit.Plain) -> kit.ReadResult | None:
-        return kit.ReadResult(resource_id, state, {key: state[key] for key in self.inputs if key in state})
+    async def read(
+        self, context: kit.Context, resource_id: str, state: kit.Plain
+    ) -> kit.ReadResult | None:
+        return kit.ReadResult(
+            resource_id, state, {key: state[key] for key in self.inputs if key in state}
+        )
 
 
 class _RemoteImage(_Image):
     token = "docker:index/remoteImage:RemoteImage"
     inputs = {
-        **{key: kit.Property("any", "", replaces=True) for key in ("name", "build", "triggers", "platform")},
-        **{key: kit.Property("any", "") for key in ("forceRemove", "keepLocally", "pullTriggers")},
+        **{
+            key: kit.Property("any", "", replaces=True)
+            for key in ("name", "build", "triggers", "platform")
+        },
+        **{
+            key: kit.Property("any", "")
+            for key in ("forceRemove", "keepLocally", "pullTriggers")
+        },
     }
     outputs = {"imageId": kit.Property("string", "")}
 
@@ -130,7 +164,10 @@ class _RegistryImage(_Image):
     token = "docker:index/registryImage:RegistryImage"
     inputs = {
         **{key: kit.Property("any", "", replaces=True) for key in ("name", "triggers")},
-        **{key: kit.Property("any", "") for key in ("authConfig", "insecureSkipVerify", "keepRemotely")},
+        **{
+            key: kit.Property("any", "")
+            for key in ("authConfig", "insecureSkipVerify", "keepRemotely")
+        },
     }
     outputs = {"sha256Digest": kit.Property("string", "")}
 
@@ -154,8 +191,15 @@ class World:
             setattr(module, name, double)
         threading.Thread(target=self._loop.run_forever, daemon=True).start()
         self._closing.callback(self._loop.call_soon_threadsafe, self._loop.stop)
-        ports = {"swarm": self._serve(_make_swarm_plugin), "docker": self._serve(_make_docker_plugin)}
-        self.variables = {"PULUMI_DEBUG_PROVIDERS": ",".join(f"{name}:{port}" for name, port in ports.items())}
+        ports = {
+            "swarm": self._serve(_make_swarm_plugin),
+            "docker": self._serve(_make_docker_plugin),
+        }
+        self.variables = {
+            "PULUMI_DEBUG_PROVIDERS": ",".join(
+                f"{name}:{port}" for name, port in ports.items()
+            )
+        }
         return self
 
     def __exit__(self, *_error: object) -> None:
@@ -163,7 +207,9 @@ class World:
 
     def run(self, coroutine: Any) -> Any:
         """Run a coroutine in the time of the hosts."""
-        future: concurrent.futures.Future[Any] = asyncio.run_coroutine_threadsafe(coroutine, self._loop)
+        future: concurrent.futures.Future[Any] = asyncio.run_coroutine_threadsafe(
+            coroutine, self._loop
+        )
         return future.result()
 
     def _serve(self, make: Callable[[], provider.Plugin]) -> int:
@@ -187,11 +233,15 @@ def _make_swarm_plugin() -> provider.Plugin:
 
     def configure(config: Mapping[str, Any]) -> None:
         # Nobody pushes through a host in memory.
-        made.configure({key: value for key, value in config.items() if key != "forwards"})
+        made.configure(
+            {key: value for key, value in config.items() if key != "forwards"}
+        )
 
     return dataclasses.replace(made, configure=configure)
 
 
 def _make_docker_plugin() -> provider.Plugin:
     config = {"registryAuth": kit.Property("any", "")}
-    return provider.Plugin("docker", "5.2.0", [_RemoteImage(), _RegistryImage()], config)
+    return provider.Plugin(
+        "docker", "5.2.0", [_RemoteImage(), _RegistryImage()], config
+    )

@@ -35,16 +35,25 @@ def back_up(pulumi: pulumi_cli.Pulumi, cloud: str, keep: str, as_json: bool) -> 
 
     async def run() -> snapshots.Snapshot:
         async with azure_requests.open_manager(cloud) as azure:
-            return await snapshots.back_up(azure, disk_id, pulumi.stack, int(keep) if keep else None)
+            return await snapshots.back_up(
+                azure, disk_id, pulumi.stack, int(keep) if keep else None
+            )
 
     _print([tools.run(run())], as_json)
     return 0
 
 
 def print_backups(pulumi: pulumi_cli.Pulumi, cloud: str, as_json: bool) -> int:
-    """List the snapshots of the volumes, the newest first. This works after the loss of the stack, too."""
+    """List the snapshots of the volumes, the newest first.
+
+    This works after the loss of the stack, too.
+    """
     place = state.find_disk(pulumi.read("stack", "export"))
-    group_id = snapshots.get_group(place["diskId"]) if place else _derive_group(pulumi.stack, cloud)
+    group_id = (
+        snapshots.get_group(place["diskId"])
+        if place
+        else _derive_group(pulumi.stack, cloud)
+    )
 
     async def run() -> list[snapshots.Snapshot]:
         async with azure_requests.open_manager(cloud) as azure:
@@ -53,7 +62,10 @@ def print_backups(pulumi: pulumi_cli.Pulumi, cloud: str, as_json: bool) -> int:
     found = tools.run(run())
     _print(found, as_json)
     if found and place is None and not as_json:
-        print(f"\nA new environment begins with the newest one if it has this setting:\nstorageSource: {found[0].id}")
+        print(
+            "\nA new environment begins with the newest one if it has this setting:\n"
+            f"storageSource: {found[0].id}"
+        )
     return 0
 
 
@@ -65,10 +77,14 @@ def find_last(desired: state.DesiredSwarm, cloud: str) -> LastBackup | None:
 
     async def run() -> LastBackup:
         async with azure_requests.open_manager(cloud) as azure:
-            found = await snapshots.list_snapshots(azure, snapshots.make_backup_group(snapshots.get_group(disk_id)))
+            found = await snapshots.list_snapshots(
+                azure, snapshots.make_backup_group(snapshots.get_group(disk_id))
+            )
             if found:
                 return LastBackup(found[0].name, _measure_age(found[0].created))
-            created = (await ManagedDisk(azure, disk_id).read())["properties"]["timeCreated"]
+            created = (await ManagedDisk(azure, disk_id).read())["properties"][
+                "timeCreated"
+            ]
             return LastBackup("", _measure_age(created))
 
     try:
@@ -84,27 +100,47 @@ def restore(
     source: str,
     connect: connections.Connect = connections.connect,
 ) -> int:
-    """Bring one volume back from a snapshot. The present one stays on the disk, under another name."""
+    """Bring one volume back from a snapshot.
+
+    The present one stays on the disk, under another name.
+    """
     place = _require_disk(pulumi)
-    users = [service for service, volumes in place["services"].items() if volume in volumes]
+    users = [
+        service for service, volumes in place["services"].items() if volume in volumes
+    ]
     if not users:
         known = sorted(disk.collect_volumes(place["services"]))
-        raise tools.ToolError(f"VOLUME must be one of {', '.join(known)}; got '{volume}'.")
+        raise tools.ToolError(
+            f"VOLUME must be one of {', '.join(known)}; got '{volume}'."
+        )
     export = pulumi.read("stack", "export", "--show-secrets")
 
     async def run(hosts: Hosts) -> int:
         async with azure_requests.open_manager(cloud) as azure:
-            backup = _choose(await _list_all(azure, snapshots.get_group(place["diskId"])), source)
-            if (await ManagedDisk(azure, place["diskId"]).find_machine()).lower() != place["machineId"].lower():
+            backup = _choose(
+                await _list_all(azure, snapshots.get_group(place["diskId"])), source
+            )
+            if (
+                await ManagedDisk(azure, place["diskId"]).find_machine()
+            ).lower() != place["machineId"].lower():
                 up = messages.MakeCommands(pulumi.stack, cloud).make("up")
-                raise tools.ToolError(f"The disk with the volumes is not on {place['host']}: run '{up}' first.")
-            print(f"{volume} gets the data of {backup.name}. {', '.join(users)} will stop for a moment.", flush=True)
+                raise tools.ToolError(
+                    f"The disk with the volumes is not on {place['host']}: run '{up}' first."
+                )
+            print(
+                f"{volume} gets the data of {backup.name}. "
+                f"{', '.join(users)} will stop for a moment.",
+                flush=True,
+            )
             if cloud == "azure" and not messages.confirm("Go on?"):
                 return 1
             client = SwarmClient(hosts, state.read_swarm(export).managers)
             await _fetch(azure, HostDisk(client, place["host"]), place, volume, backup)
             kept = await _swap(client, place["host"], volume, users)
-            print(f"Restored {volume}." + (f" What it had is in {disk.FOLDER}/{kept}." if kept else ""))
+            print(
+                f"Restored {volume}."
+                + (f" What it had is in {disk.FOLDER}/{kept}." if kept else "")
+            )
             return 0
 
     code: int = connect(state.make_access(pulumi_cli.read_outputs(pulumi), export), run)
@@ -141,10 +177,19 @@ async def _fetch(
         await discard()
 
 
-async def _swap(client: SwarmClient, host: str, volume: str, users: Sequence[str]) -> str:
-    """Let the services of a volume go on with its copy. Return the name under which the volume stays."""
+async def _swap(
+    client: SwarmClient, host: str, volume: str, users: Sequence[str]
+) -> str:
+    """Let the services of a volume go on with its copy.
+
+    Return the name under which the volume stays.
+    """
     context = kit.Context("restore", "", 0, _log, _log, _log)
-    services = [service for service in await client.request("GET", "/services") if service["Spec"]["Name"] in users]
+    services = [
+        service
+        for service in await client.request("GET", "/services")
+        if service["Spec"]["Name"] in users
+    ]
     try:
         await disk_services.stop(client, context, services)
         return await HostDisk(client, host).swap(volume)
@@ -170,7 +215,9 @@ def _require_disk(pulumi: pulumi_cli.Pulumi) -> dict[str, Any]:
     if place is None:
         if not state.list_hosts(export):
             raise tools.ToolError(state.explain_absence(pulumi.stack, None, export))
-        raise tools.ToolError(f"Stack {pulumi.stack} has no disk for volumes: no service can have one there.")
+        raise tools.ToolError(
+            f"Stack {pulumi.stack} has no disk for volumes: no service can have one there."
+        )
     return place
 
 
@@ -181,14 +228,20 @@ def _derive_group(stack: str, cloud: str) -> str:
 
     subscription = azure_requests.find_subscription(stack, cloud)
     if subscription is None:
-        raise tools.ToolError(f"Stack {stack} has no disk, and its subscription is unknown: run 'az login'.")
+        raise tools.ToolError(
+            f"Stack {stack} has no disk, and its subscription is unknown: run 'az login'."
+        )
     group = names.derive_group_name(settings_files.PROJECT, stack, "net")
     return f"/subscriptions/{subscription}/resourceGroups/{group}"
 
 
-async def _list_all(azure: resource_manager.ResourceManager, group_id: str) -> list[snapshots.Snapshot]:
+async def _list_all(
+    azure: resource_manager.ResourceManager, group_id: str
+) -> list[snapshots.Snapshot]:
     """List the backups of an environment, and the snapshots that its updates have taken."""
-    return await snapshots.list_snapshots(azure, snapshots.make_backup_group(group_id), group_id)
+    return await snapshots.list_snapshots(
+        azure, snapshots.make_backup_group(group_id), group_id
+    )
 
 
 def _measure_age(time: str) -> datetime.timedelta:
@@ -200,7 +253,10 @@ def _print(backups: Sequence[snapshots.Snapshot], as_json: bool) -> None:
         print(json.dumps([dataclasses.asdict(backup) for backup in backups], indent=2))
         return
     rows = [[backup.name, backup.created[:19].replace("T", " ")] for backup in backups]
-    print(messages.make_table(["BACKUP", "TAKEN (UTC)"], rows) or "There is no backup yet: 'make backup' takes one.")
+    print(
+        messages.make_table(["BACKUP", "TAKEN (UTC)"], rows)
+        or "There is no backup yet: 'make backup' takes one."
+    )
 
 
 def _log(sentence: str) -> None:

@@ -29,7 +29,9 @@ class MakeCommands:
     def make(self, target: str, **variables: str) -> str:
         """Return the command for a target. Defaults are left out."""
         words = [f"{key}={_quote(value)}" for key, value in variables.items()]
-        words += [f"STACK={self.stack}"] * (self.stack != "dev") + [f"CLOUD={self.cloud}"] * (self.cloud != "sandbox")
+        words += [f"STACK={self.stack}"] * (self.stack != "dev") + [
+            f"CLOUD={self.cloud}"
+        ] * (self.cloud != "sandbox")
         return " ".join(["make", target, *words])
 
     def configure(self, key: str, value: str) -> str:
@@ -48,13 +50,17 @@ class MakeCommands:
 
 
 def _quote(value: str) -> str:
-    # Inside single quotes a shell leaves everything else alone, and the Makefile takes CMD as it is.
+    # Inside single quotes a shell leaves everything else alone, and the Makefile takes
+    # CMD as it is.
     plain = all(letter.isalnum() or letter in "-_./" for letter in value)
     return value if plain else "'" + value.replace("'", "'\\''") + "'"
 
 
 def confirm(question: str) -> bool:
-    """Ask a question and return whether the answer is yes. Raise a `ToolError` if nobody can answer."""
+    """Ask a question and return whether the answer is yes.
+
+    Raise a `ToolError` if nobody can answer.
+    """
     # Pulumi's own variable for runs without a terminal.
     if os.environ.get("PULUMI_SKIP_CONFIRMATIONS") in ("true", "1"):
         return True
@@ -78,4 +84,6 @@ def make_table(heads: Sequence[str], rows: Sequence[Sequence[str]]) -> str:
     lines = [heads, *rows]
     widths = [max(len(line[index]) for line in lines) for index in range(len(heads))]
     padded = (zip(line, widths, strict=True) for line in lines)
-    return "\n".join("  ".join(cell.ljust(width) for cell, width in line).rstrip() for line in padded)
+    return "\n".join(
+        "  ".join(cell.ljust(width) for cell, width in line).rstrip() for line in padded
+    )

@@ -18,7 +18,10 @@ __all__ = ["audit_hosts", "restart_hosts", "restart_service", "unlock_managers"]
 
 
 def audit_hosts(
-    pulumi: pulumi_cli.Pulumi, cloud: str, as_json: bool, connect: connections.Connect = connections.connect
+    pulumi: pulumi_cli.Pulumi,
+    cloud: str,
+    as_json: bool,
+    connect: connections.Connect = connections.connect,
 ) -> int:
     """Check every host against the rules of docker-bench-security, and show what fails and why."""
     desired, access, _ = _require_swarm(pulumi)
@@ -34,35 +37,54 @@ def audit_hosts(
     return 1 if audit.list_findings(rows) else 0
 
 
-def restart_hosts(pulumi: pulumi_cli.Pulumi, host: str, connect: connections.Connect = connections.connect) -> int:
+def restart_hosts(
+    pulumi: pulumi_cli.Pulumi,
+    host: str,
+    connect: connections.Connect = connections.connect,
+) -> int:
     """Restart the named host, or all hosts that need it, one at a time and drained."""
     desired, access, _ = _require_swarm(pulumi)
     only = state.require_host(host, desired.nodes) if host else ""
 
     async def restart(hosts: Hosts) -> Sequence[str]:
-        return await restarts.restart_hosts(hosts, desired, only, lambda line: print(line, flush=True))
+        return await restarts.restart_hosts(
+            hosts, desired, only, lambda line: print(line, flush=True)
+        )
 
     try:
         restarted: Sequence[str] = connect(access, restart)
     except KeyboardInterrupt:
         print("Interrupted: the same command continues from here.", file=sys.stderr)
         return 130
-    print(f"Restarted {', '.join(restarted)}." if restarted else "No host needs a restart.")
+    print(
+        f"Restarted {', '.join(restarted)}."
+        if restarted
+        else "No host needs a restart."
+    )
     return 0
 
 
 def restart_service(
-    pulumi: pulumi_cli.Pulumi, cloud: str, service: str, connect: connections.Connect = connections.connect
+    pulumi: pulumi_cli.Pulumi,
+    cloud: str,
+    service: str,
+    connect: connections.Connect = connections.connect,
 ) -> int:
     """Replace the tasks of a service by new ones, in the order of its updates."""
     desired, access, _ = _require_swarm(pulumi)
     name = state.require_service(service, desired.services)
 
     async def plan(hosts: Hosts) -> str:
-        return await restarts.plan_service(SwarmClient(hosts, desired.managers), desired, name)
+        return await restarts.plan_service(
+            SwarmClient(hosts, desired.managers), desired, name
+        )
 
     async def restart(hosts: Hosts) -> None:
-        await restarts.restart_service(SwarmClient(hosts, desired.managers), name, lambda line: print(line, flush=True))
+        await restarts.restart_service(
+            SwarmClient(hosts, desired.managers),
+            name,
+            lambda line: print(line, flush=True),
+        )
 
     print(connect(access, plan), flush=True)
     if cloud == "azure" and not messages.confirm(f"Restart {name}?"):
@@ -70,7 +92,10 @@ def restart_service(
     try:
         connect(access, restart)
     except KeyboardInterrupt:
-        print("Interrupted: the swarm restarts the other tasks by itself.", file=sys.stderr)
+        print(
+            "Interrupted: the swarm restarts the other tasks by itself.",
+            file=sys.stderr,
+        )
         return 130
     print(f"Restarted {name}.")
     return 0
@@ -81,12 +106,17 @@ def unlock_managers(
     connect: connections.Connect = connections.connect,
     ask: Callable[[str], str] = getpass.getpass,
 ) -> int:
-    """Unlock the managers that have restarted. Ask for the key if neither the state nor another manager has it."""
+    """Unlock the managers that have restarted.
+
+    Ask for the key if neither the state nor another manager has it.
+    """
     desired, access, recorded = _require_swarm(pulumi)
 
     def unlock(key: str) -> list[str]:
         async def send(hosts: Hosts) -> list[str]:
-            return await unlocking.unlock_all(SwarmClient(hosts, desired.managers), desired.managers, key)
+            return await unlocking.unlock_all(
+                SwarmClient(hosts, desired.managers), desired.managers, key
+            )
 
         unlocked: list[str] = connect(access, send)
         return unlocked
@@ -99,11 +129,20 @@ def unlock_managers(
     return 0
 
 
-def _require_swarm(pulumi: pulumi_cli.Pulumi) -> tuple[state.DesiredSwarm, ssh.SshAccess[str], str]:
-    """Return the swarm in the state, how to reach it, and its unlock key. Raise a `ToolError` if there is none."""
+def _require_swarm(
+    pulumi: pulumi_cli.Pulumi,
+) -> tuple[state.DesiredSwarm, ssh.SshAccess[str], str]:
+    """Return the swarm in the state, how to reach it, and its unlock key.
+
+    Raise a `ToolError` if there is none.
+    """
     export = pulumi.read("stack", "export", "--show-secrets")
     outputs = pulumi_cli.read_outputs(pulumi)
     desired = state.read_swarm(export)
     if not desired.nodes or not outputs:
         raise tools.ToolError(state.explain_absence(pulumi.stack, outputs, export))
-    return desired, state.make_access(outputs, export), state.find_unlock_key(outputs, export)
+    return (
+        desired,
+        state.make_access(outputs, export),
+        state.find_unlock_key(outputs, export),
+    )

@@ -1,4 +1,7 @@
-"""The rules that every stack keeps. They also form the CrossGuard pack of `pulumi up --policy-pack tools/policy`."""
+"""The rules that every stack keeps.
+
+They also form the CrossGuard pack of `pulumi up --policy-pack tools/policy`.
+"""
 
 from collections.abc import Sequence
 
@@ -6,13 +9,31 @@ from azure_swarm import arm
 from tools.policy import machines, network, services
 from tools.policy.rule import Breach, Rule, StackRule
 
-__all__ = ["ADVISORY_STACKS", "RULES", "STACK_RULES", "Breach", "Rule", "StackRule", "find_breaches"]
+__all__ = [
+    "ADVISORY_STACKS",
+    "RULES",
+    "STACK_RULES",
+    "Breach",
+    "Rule",
+    "StackRule",
+    "find_breaches",
+]
 
 # In these stacks a breach is reported but does not fail.
 ADVISORY_STACKS = ("dev",)
 _MODULES = (network, machines, services)
-RULES = [value for module in _MODULES for value in vars(module).values() if isinstance(value, Rule)]
-STACK_RULES = [value for module in _MODULES for value in vars(module).values() if isinstance(value, StackRule)]
+RULES = [
+    value
+    for module in _MODULES
+    for value in vars(module).values()
+    if isinstance(value, Rule)
+]
+STACK_RULES = [
+    value
+    for module in _MODULES
+    for value in vars(module).values()
+    if isinstance(value, StackRule)
+]
 
 
 def find_breaches(resources: Sequence[arm.Resource]) -> list[Breach]:
@@ -25,4 +46,8 @@ def find_breaches(resources: Sequence[arm.Resource]) -> list[Breach]:
         if resource.token in rule.tokens
         for sentence in rule.find(resource.inputs)
     ]
-    return breaches + [Breach(rule.name, "", sentence) for rule in STACK_RULES for sentence in rule.find(ordered)]
+    return breaches + [
+        Breach(rule.name, "", sentence)
+        for rule in STACK_RULES
+        for sentence in rule.find(ordered)
+    ]

@@ -1,4 +1,6 @@
-"""The CrossGuard pack, as `pulumi up --policy-pack tools/policy` starts it. It needs the package pulumi-policy.
+"""The CrossGuard pack, as `pulumi up --policy-pack tools/policy` starts it.
+
+It needs the package pulumi-policy.
 
 Its rules are mandatory, except in the advisory stacks; a `--policy-pack-config` changes that.
 """
@@ -31,7 +33,8 @@ def _make_policy(rule: policy.Rule) -> pulumi_policy.ResourceValidationPolicy:
 def _make_stack_policy(rule: policy.StackRule) -> pulumi_policy.StackValidationPolicy:
     def validate(args: pulumi_policy.StackValidationArgs, report: _Report) -> None:
         resources = [
-            arm.Resource(token=item.resource_type, name=item.name, inputs=item.props) for item in args.resources
+            arm.Resource(token=item.resource_type, name=item.name, inputs=item.props)
+            for item in args.resources
         ]
         for sentence in rule.find(resources):
             report(sentence)
@@ -46,5 +49,8 @@ _IS_ADVISORY = os.environ.get("PULUMI_STACK") in policy.ADVISORY_STACKS
 pulumi_policy.PolicyPack(
     name="azure-swarm",
     enforcement_level=_LEVELS.ADVISORY if _IS_ADVISORY else _LEVELS.MANDATORY,
-    policies=[*map(_make_policy, policy.RULES), *map(_make_stack_policy, policy.STACK_RULES)],
+    policies=[
+        *map(_make_policy, policy.RULES),
+        *map(_make_stack_policy, policy.STACK_RULES),
+    ],
 )

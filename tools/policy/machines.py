@@ -33,7 +33,10 @@ def trusted_launch(inputs: rule.Inputs) -> Iterator[str]:
         return
     profile = rule.look_up(inputs, "securityProfile")
     switches = ("uefiSettings.secureBootEnabled", "uefiSettings.vTpmEnabled")
-    is_trusted = rule.look_up(profile, "securityType") in ("TrustedLaunch", "ConfidentialVM")
+    is_trusted = rule.look_up(profile, "securityType") in (
+        "TrustedLaunch",
+        "ConfidentialVM",
+    )
     if not is_trusted or not all(rule.look_up(profile, path) for path in switches):
         yield "Set securityType to TrustedLaunch, with secureBootEnabled and vTpmEnabled."
 
@@ -43,10 +46,15 @@ def _is_flatcar(inputs: rule.Inputs) -> bool:
 
     Flatcar's images have no signed boot chain: https://github.com/flatcar/Flatcar/issues/1249.
     """
-    if str(rule.look_up(inputs, "storageProfile.imageReference.publisher")).lower() == "kinvolk":
+    if (
+        str(rule.look_up(inputs, "storageProfile.imageReference.publisher")).lower()
+        == "kinvolk"
+    ):
         return True
     try:
-        config = json.loads(base64.b64decode(rule.look_up(inputs, "osProfile.customData") or ""))
+        config = json.loads(
+            base64.b64decode(rule.look_up(inputs, "osProfile.customData") or "")
+        )
     except ValueError:
         return False
     return isinstance(config, dict) and "ignition" in config
@@ -89,4 +97,7 @@ def encryption_at_host(inputs: rule.Inputs) -> Iterator[str]:
 def no_extensions(inputs: rule.Inputs) -> Iterator[str]:
     """Hosts have no extensions."""
     name = inputs.get("type") or "run command"
-    yield f"Use user-data instead of the extension '{name}', which changes a host without changing its generation."
+    yield (
+        f"Use user-data instead of the extension '{name}', "
+        "which changes a host without changing its generation."
+    )

@@ -1,7 +1,7 @@
 """Rules about the network: who may connect, and how hosts reach the internet.
 
-Azure ignores the case of the words in a security rule. A value that cannot be parsed counts as open, so that somebody
-checks it.
+Azure ignores the case of the words in a security rule. A value that cannot be parsed
+counts as open, so that somebody checks it.
 """
 
 import ipaddress
@@ -16,14 +16,15 @@ _SECURITY_GROUP = f"{_NETWORK}NetworkSecurityGroup"
 _INTERFACE = f"{_NETWORK}NetworkInterface"
 _SUBNET = f"{_NETWORK}Subnet"
 _LOAD_BALANCER = f"{_NETWORK}LoadBalancer"
-# Next to a resource that lists the same parts inline, each update of one deletes the parts of the other.
+# Next to a resource that lists the same parts inline, each update of one deletes the
+# parts of the other.
 _STANDALONE = {
     f"{_NETWORK}SecurityRule": "Write the rule into the security group's securityRules.",
     f"{_NETWORK}LoadBalancerBackendAddressPool": "Write the pool into the load balancer's backendAddressPools.",
     f"{_NETWORK}InboundNatRule": "Write the rule into the load balancer's inboundNatRules.",
 }
-# The only service tags that exclude strangers. AzureCloud, and the tags of services that run their customers' code,
-# include anyone who rents a machine.
+# The only service tags that exclude strangers. AzureCloud, and the tags of services
+# that run their customers' code, include anyone who rents a machine.
 _INTERNAL_TAGS = ("azureloadbalancer", "gatewaymanager", "virtualnetwork")
 # A network with a shorter prefix has many owners.
 _SHORTEST_PREFIX = {4: 8, 6: 32}
@@ -53,10 +54,18 @@ def no_udp_from_the_internet(inputs: rule.Inputs) -> Iterator[str]:
 @rule.for_types(_SECURITY_GROUP)
 def closed_by_default(inputs: rule.Inputs) -> Iterator[str]:
     """The last inbound rule denies everything: Azure's own default lets the whole virtual network in."""
-    inbound = [entry for entry in rule.list_of(inputs, "securityRules") if _has_word(entry, "direction", "Inbound")]
-    last: rule.Inputs = max(inbound, key=lambda entry: entry.get("priority", 0), default={})
+    inbound = [
+        entry
+        for entry in rule.list_of(inputs, "securityRules")
+        if _has_word(entry, "direction", "Inbound")
+    ]
+    last: rule.Inputs = max(
+        inbound, key=lambda entry: entry.get("priority", 0), default={}
+    )
     keys = ("protocol", "sourceAddressPrefix", "destinationPortRange")
-    if not _has_word(last, "access", "Deny") or not all(_has_word(last, key, "*", "any") for key in keys):
+    if not _has_word(last, "access", "Deny") or not all(
+        _has_word(last, key, "*", "any") for key in keys
+    ):
         yield "End the inbound rules with one that denies everything."
 
 
@@ -84,7 +93,10 @@ def subnets_of_their_own(inputs: rule.Inputs) -> Iterator[str]:
 @rule.for_types(f"{_NETWORK}PublicIPAddress")
 def standard_addresses(inputs: rule.Inputs) -> Iterator[str]:
     """Public addresses are Standard and static; Azure has retired Basic ones."""
-    if rule.look_up(inputs, "sku.name") != "Standard" or inputs.get("publicIPAllocationMethod") != "Static":
+    if (
+        rule.look_up(inputs, "sku.name") != "Standard"
+        or inputs.get("publicIPAllocationMethod") != "Static"
+    ):
         yield "Make the address Standard and Static: Azure retired the others in September 2025."
 
 
@@ -103,7 +115,10 @@ def rules_with_probes(inputs: rule.Inputs) -> Iterator[str]:
         if not rule.look_up(entry, "probe.id"):
             yield f"Give load balancing rule '{name}' a probe."
         if entry.get("disableOutboundSnat") is not True:
-            yield f"Set disableOutboundSnat of load balancing rule '{name}': hosts use the NAT gateway."
+            yield (
+                f"Set disableOutboundSnat of load balancing rule '{name}': "
+                "hosts use the NAT gateway."
+            )
 
 
 @rule.for_types(_INTERFACE)
@@ -120,24 +135,44 @@ def one_way_in(resources: Sequence[arm.Resource]) -> Iterator[str]:
         resource.name
         for resource in resources
         if resource.token == _INTERFACE
-        and any("publicIPAddress" in entry for entry in rule.list_of(resource.inputs, "ipConfigurations"))
+        and any(
+            "publicIPAddress" in entry
+            for entry in rule.list_of(resource.inputs, "ipConfigurations")
+        )
     )
     if len(public) > 1:
-        yield f"Keep one public address, the jump host's; the interfaces with one are {', '.join(public)}."
+        yield (
+            "Keep one public address, the jump host's; "
+            f"the interfaces with one are {', '.join(public)}."
+        )
 
 
 @rule.for_stack
-def interfaces_behind_a_security_group(resources: Sequence[arm.Resource]) -> Iterator[str]:
+def interfaces_behind_a_security_group(
+    resources: Sequence[arm.Resource],
+) -> Iterator[str]:
     """Every interface has a security group, its own or that of a subnet in the stack (MCSB NS-1)."""
     subnets = [resource.inputs for resource in resources if resource.token == _SUBNET]
-    guarded = {subnet.get("subnetName") for subnet in subnets if rule.look_up(subnet, "networkSecurityGroup.id")}
+    guarded = {
+        subnet.get("subnetName")
+        for subnet in subnets
+        if rule.look_up(subnet, "networkSecurityGroup.id")
+    }
     for resource in resources:
-        if resource.token != _INTERFACE or rule.look_up(resource.inputs, "networkSecurityGroup.id"):
+        if resource.token != _INTERFACE or rule.look_up(
+            resource.inputs, "networkSecurityGroup.id"
+        ):
             continue
-        ids = [str(rule.look_up(entry, "subnet.id")) for entry in rule.list_of(resource.inputs, "ipConfigurations")]
+        ids = [
+            str(rule.look_up(entry, "subnet.id"))
+            for entry in rule.list_of(resource.inputs, "ipConfigurations")
+        ]
         # In a preview, an unknown id does not begin with a slash.
         if {id_.rpartition("/")[2] for id_ in ids if id_.startswith("/")} - guarded:
-            yield f"Give interface '{resource.name}' a networkSecurityGroup: this stack declares none for its subnet."
+            yield (
+                f"Give interface '{resource.name}' a networkSecurityGroup: "
+                "this stack declares none for its subnet."
+            )
 
 
 @rule.for_stack
@@ -148,15 +183,21 @@ def parts_in_their_whole(resources: Sequence[arm.Resource]) -> Iterator[str]:
             yield f"{_STANDALONE[resource.token]} '{resource.name}' is a separate resource."
 
 
-def _list_public(inputs: rule.Inputs, protocol: str, port: int | None = None) -> Iterator[tuple[str, str]]:
+def _list_public(
+    inputs: rule.Inputs, protocol: str, port: int | None = None
+) -> Iterator[tuple[str, str]]:
     """List the inbound rules, with their sources, that admit strangers to a port, or to any."""
     for entry in rule.list_of(inputs, "securityRules"):
-        is_open = _has_word(entry, "direction", "Inbound") and _has_word(entry, "access", "Allow")
+        is_open = _has_word(entry, "direction", "Inbound") and _has_word(
+            entry, "access", "Allow"
+        )
         if not is_open or not _has_word(entry, "protocol", protocol, "*", "any"):
             continue
         ports = _list_words(entry, "destinationPortRange", "destinationPortRanges")
         if port is None or any(_includes(range_, port) for range_ in ports):
-            for source in _list_words(entry, "sourceAddressPrefix", "sourceAddressPrefixes"):
+            for source in _list_words(
+                entry, "sourceAddressPrefix", "sourceAddressPrefixes"
+            ):
                 if _is_public(source):
                     yield entry.get("name"), source
 

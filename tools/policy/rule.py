@@ -11,7 +11,10 @@ Inputs = Mapping[str, Any]
 
 @dataclasses.dataclass(frozen=True)
 class Rule:
-    """A rule about each resource of some types. `find` returns a sentence for each breach: what to change."""
+    """A rule about each resource of some types.
+
+    `find` returns a sentence for each breach: what to change.
+    """
 
     name: str
     description: str

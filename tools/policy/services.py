@@ -31,7 +31,9 @@ def no_registry_admin(inputs: rule.Inputs) -> Iterator[str]:
 def closed_registries(inputs: rule.Inputs) -> Iterator[str]:
     """Premium registries let in named networks only; other tiers have no network rules."""
     is_private = inputs.get("publicNetworkAccess") == "Disabled"
-    is_closed = is_private or rule.look_up(inputs, "networkRuleSet.defaultAction") == "Deny"
+    is_closed = (
+        is_private or rule.look_up(inputs, "networkRuleSet.defaultAction") == "Deny"
+    )
     if rule.look_up(inputs, "sku.name") == "Premium" and not is_closed:
         yield "Set networkRuleSet.defaultAction to Deny, and list the networks that may connect."
 
@@ -97,7 +99,10 @@ def images_with_digest(inputs: rule.Inputs) -> Iterator[str]:
 def memory_limits(inputs: rule.Inputs) -> Iterator[str]:
     """Every service has a memory limit (CIS Docker 5.10)."""
     if not rule.look_up(inputs, "spec.TaskTemplate.Resources.Limits.MemoryBytes"):
-        yield "Set deploy.resources.limits.memory: without it, one task can use all of the host's memory."
+        yield (
+            "Set deploy.resources.limits.memory: without it, "
+            "one task can use all of the host's memory."
+        )
 
 
 @rule.for_types(_VAULT)
@@ -113,7 +118,10 @@ def nothing_is_purged(inputs: rule.Inputs) -> Iterator[str]:
 def vaults_are_closed(inputs: rule.Inputs) -> Iterator[str]:
     """Key vaults let in named networks only (CKV_AZURE_109, 189)."""
     is_private = rule.look_up(inputs, "properties.publicNetworkAccess") == "Disabled"
-    if not is_private and rule.look_up(inputs, "properties.networkAcls.defaultAction") != "Deny":
+    if (
+        not is_private
+        and rule.look_up(inputs, "properties.networkAcls.defaultAction") != "Deny"
+    ):
         yield "Set networkAcls.defaultAction to Deny, and list the networks that may connect."
 
 

@@ -9,13 +9,23 @@ from azure_swarm.components import inputs
 from stacks import platform, settings
 from tools import settings_files
 
-__all__ = ["PROJECT", "ROOT", "STACKS", "StackError", "dry_run", "list_stacks", "load_settings", "make_config"]
+__all__ = [
+    "PROJECT",
+    "ROOT",
+    "STACKS",
+    "StackError",
+    "dry_run",
+    "list_stacks",
+    "load_settings",
+    "make_config",
+]
 
 ROOT = settings_files.ROOT
 PROJECT = settings_files.PROJECT
 # This repository's own environments, which have golden files. A team may add others.
 STACKS = ("dev", "test", "prod")
-# Only Pulumi can read another stack. Images that are built here differ in nothing else that is recorded.
+# Only Pulumi can read another stack. Images that are built here differ in nothing else
+# that is recorded.
 _BUILDS = {"imagesFrom": "", "imageDigests": {}}
 
 
@@ -24,12 +34,17 @@ class StackError(inputs.ComponentError):
 
     def __init__(self, stack: str) -> None:
         known = ", ".join(list_stacks())
-        super().__init__(f"STACK must be one of {known}, which have a Pulumi.<stack>.yaml; got '{stack}'.")
+        super().__init__(
+            f"STACK must be one of {known}, which have a Pulumi.<stack>.yaml; got '{stack}'."
+        )
 
 
 def list_stacks() -> list[str]:
     """List the environments. Each has a file Pulumi.<stack>.yaml."""
-    return sorted(file.name.removeprefix("Pulumi.").removesuffix(".yaml") for file in ROOT.glob("Pulumi.*.yaml"))
+    return sorted(
+        file.name.removeprefix("Pulumi.").removesuffix(".yaml")
+        for file in ROOT.glob("Pulumi.*.yaml")
+    )
 
 
 def make_config(stack: str, changes: Mapping[str, Any] | None = None) -> dict[str, str]:
@@ -39,19 +54,41 @@ def make_config(stack: str, changes: Mapping[str, Any] | None = None) -> dict[st
     """
     if stack not in list_stacks():
         raise StackError(stack)
-    config = {**settings_files.decrypt(settings_files.read_all(stack, ROOT)), **_BUILDS, **(changes or {})}
-    return {key: value if isinstance(value, str) else json.dumps(value) for key, value in config.items()}
+    config = {
+        **settings_files.decrypt(settings_files.read_all(stack, ROOT)),
+        **_BUILDS,
+        **(changes or {}),
+    }
+    return {
+        key: value if isinstance(value, str) else json.dumps(value)
+        for key, value in config.items()
+    }
 
 
 def dry_run(stack: str, changes: Mapping[str, Any] | None = None) -> testing.Deployment:
-    """Run the program of a stack. The working directory must be the project's, as compose files are relative to it."""
+    """Run the program of a stack.
+
+    The working directory must be the project's, as compose files are relative to it.
+    """
     config = make_config(stack, changes)
-    return testing.deploy(lambda: platform.deploy(settings.load()), project=PROJECT, stack=stack, settings=config)
+    return testing.deploy(
+        lambda: platform.deploy(settings.load()),
+        project=PROJECT,
+        stack=stack,
+        settings=config,
+    )
 
 
-def load_settings(stack: str, changes: Mapping[str, Any] | None = None) -> settings.Settings:
+def load_settings(
+    stack: str, changes: Mapping[str, Any] | None = None
+) -> settings.Settings:
     """Read the settings of a stack. Raise a `SettingError`."""
     loaded: list[settings.Settings] = []
     config = make_config(stack, changes)
-    testing.deploy(lambda: loaded.append(settings.load()), project=PROJECT, stack=stack, settings=config)
+    testing.deploy(
+        lambda: loaded.append(settings.load()),
+        project=PROJECT,
+        stack=stack,
+        settings=config,
+    )
     return loaded[0]

@@ -1,6 +1,7 @@
 """Print a sentence about the first variable that looks like a setting of the Makefile and is none.
 
-`python3 tools/setup/misspelt.py NAME... -- SETTING...` prints nothing for other names. They may be meant for a program.
+`python3 tools/setup/misspelt.py NAME... -- SETTING...` prints nothing for other names.
+They may be meant for a program.
 """
 
 import sys
@@ -27,7 +28,9 @@ def looks_like(name: str, setting: str) -> bool:
 def find_setting(name: str, settings: list[str]) -> str:
     """Return the setting that is probably meant, or an empty string."""
     word = name.upper()
-    return _SYNONYMS.get(word) or next((setting for setting in settings if looks_like(word, setting)), "")
+    return _SYNONYMS.get(word) or next(
+        (setting for setting in settings if looks_like(word, setting)), ""
+    )
 
 
 def main(arguments: list[str]) -> None:

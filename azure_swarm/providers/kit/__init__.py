@@ -1,10 +1,12 @@
 """A small kit for Pulumi providers in Python: resource types that work on plain values, served over gRPC.
 
-A provider is a `provider.Plugin` with `ResourceType`s, for `server.serve`. A type never sees protobuf, wrapped secrets
-or URNs. The kit also makes up for what Pulumi's own `pulumi.provider.experimental` lacks: unknown values, whole
-numbers, errors without a traceback, partial failures, progress and cancellation.
+A provider is a `provider.Plugin` with `ResourceType`s, for `server.serve`. A type never
+sees protobuf, wrapped secrets or URNs. The kit also makes up for what Pulumi's own
+`pulumi.provider.experimental` lacks: unknown values, whole numbers, errors without a
+traceback, partial failures, progress and cancellation.
 
-Import `provider` and `server` yourself: they load Pulumi, which the tools that use the rest do not need.
+Import `provider` and `server` yourself: they load Pulumi, which the tools that use the
+rest do not need.
 """
 
 from azure_swarm.providers.kit.http_client import HttpClient, read_message
@@ -23,7 +25,15 @@ from azure_swarm.providers.kit.resource import (
     ResourceError,
     ResourceType,
 )
-from azure_swarm.values import UNKNOWN, Change, ChangeKind, Unknown, changed_paths, contains_unknown, join_path
+from azure_swarm.values import (
+    UNKNOWN,
+    Change,
+    ChangeKind,
+    Unknown,
+    changed_paths,
+    contains_unknown,
+    join_path,
+)
 
 __all__ = [
     "FORCE",

@@ -1,8 +1,9 @@
 """What the resources of a program still have when a run ends.
 
-If a component gets another name or parent, its new resources take over what the old ones have, and Pulumi deletes the
-old ones last. Then what they had must stay. Pulumi starts a process for each provider resource, and any of them may
-have taken something over, so they share their claims: each claim is an empty file.
+If a component gets another name or parent, its new resources take over what the old
+ones have, and Pulumi deletes the old ones last. Then what they had must stay. Pulumi
+starts a process for each provider resource, and any of them may have taken something
+over, so they share their claims: each claim is an empty file.
 """
 
 import hashlib
@@ -15,7 +16,9 @@ class Claims:
     """The claims of all provider processes that serve the same run of the engine."""
 
     def __init__(self, engine_address: str) -> None:
-        home = pathlib.Path(os.environ.get("PULUMI_HOME") or pathlib.Path.home() / ".pulumi")
+        home = pathlib.Path(
+            os.environ.get("PULUMI_HOME") or pathlib.Path.home() / ".pulumi"
+        )
         self._folder = home / "azure-swarm/claims"
         self.connect(engine_address)
 
@@ -27,7 +30,9 @@ class Claims:
     def add(self, token: str, resource_id: str) -> None:
         """Note that a resource of the program has this when the run ends."""
         self._folder.mkdir(parents=True, exist_ok=True)
-        (self._folder / f"{self._run}.{os.getpid()}.{_hash(token, resource_id)}").touch()
+        (
+            self._folder / f"{self._run}.{os.getpid()}.{_hash(token, resource_id)}"
+        ).touch()
 
     def has(self, token: str, resource_id: str) -> bool:
         """True if any process has noted it."""

@@ -24,7 +24,10 @@ class _Step:
 
 
 class EngineLog:
-    """Sends log lines to the engine, in order and bound to a resource. A failure to do so never fails an operation."""
+    """Sends log lines to the engine, in order and bound to a resource.
+
+    A failure to do so never fails an operation.
+    """
 
     def __init__(self, address: str) -> None:
         self._address = address
@@ -49,7 +52,10 @@ class EngineLog:
 
     @contextlib.asynccontextmanager
     async def follow(self, urn: str) -> AsyncIterator[None]:
-        """While an operation runs, show every ten seconds what it waits for, and since when. Wait for the last line."""
+        """While an operation runs, show every ten seconds what it waits for, and since when.
+
+        Wait for the last line.
+        """
         repeating = asyncio.ensure_future(self._repeat(urn))
         try:
             yield
@@ -63,9 +69,17 @@ class EngineLog:
         while True:
             await asyncio.sleep(_REPEAT_SECONDS)
             if step := self._steps.get(urn):
-                age, longest = asyncio.get_running_loop().time() - step.since, self._longest.get(step.text)
-                others = "" if longest is None else f", others took up to {longest:.0f} s"
-                self._send(urn, f"{step.text}, {age:.0f} s{others}", engine_pb2.INFO, ephemeral=True)
+                age = asyncio.get_running_loop().time() - step.since
+                longest = self._longest.get(step.text)
+                others = (
+                    "" if longest is None else f", others took up to {longest:.0f} s"
+                )
+                self._send(
+                    urn,
+                    f"{step.text}, {age:.0f} s{others}",
+                    engine_pb2.INFO,
+                    ephemeral=True,
+                )
 
     def _finish_step(self, urn: str) -> None:
         if step := self._steps.pop(urn, None):
@@ -83,7 +97,9 @@ class EngineLog:
     def _send(self, urn: str, message: str, severity: Any, *, ephemeral: bool) -> None:
         if not self._address:
             return
-        request = engine_pb2.LogRequest(severity=severity, message=message, urn=urn, ephemeral=ephemeral)
+        request = engine_pb2.LogRequest(
+            severity=severity, message=message, urn=urn, ephemeral=ephemeral
+        )
         self._last = asyncio.ensure_future(self._deliver(request, self._last))
 
     async def flush(self) -> None:
@@ -95,7 +111,9 @@ class EngineLog:
         if previous is not None:
             await asyncio.wait([previous])
         if self._stub is None:
-            self._stub = engine_pb2_grpc.EngineStub(grpc.aio.insecure_channel(self._address))
+            self._stub = engine_pb2_grpc.EngineStub(
+                grpc.aio.insecure_channel(self._address)
+            )
         try:
             await self._stub.Log(request)
         except grpc.aio.AioRpcError:

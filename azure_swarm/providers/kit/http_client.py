@@ -1,4 +1,7 @@
-"""An HTTP client for a Docker engine, local or behind SSH. Each request has a connection of its own."""
+"""An HTTP client for a Docker engine, local or behind SSH.
+
+Each request has a connection of its own.
+"""
 
 import asyncio
 import contextlib
@@ -18,7 +21,8 @@ _MOST_BYTES = 65_536
 class HttpClient:
     """Sends requests over connections that `connect` opens.
 
-    Raises an `OSError` when a connection fails or takes longer than `seconds`, and what `connect` raises.
+    Raises an `OSError` when a connection fails or takes longer than `seconds`, and what
+    `connect` raises.
     """
 
     def __init__(self, connect: Connect, *, seconds: float) -> None:
@@ -37,8 +41,11 @@ class HttpClient:
     ) -> tuple[int, bytes]:
         """Send a request, with `body` as JSON or `content` as it is; return the status and the bytes of the answer."""
         if body is not None:
-            headers, content = {**(headers or {}), "Content-Type": "application/json"}, json.dumps(body).encode()
-        request = _make_head(method, path, query or {}, headers or {}, len(content)) + content
+            headers = {**(headers or {}), "Content-Type": "application/json"}
+            content = json.dumps(body).encode()
+        request = (
+            _make_head(method, path, query or {}, headers or {}, len(content)) + content
+        )
         async with asyncio.timeout(self._seconds):
             reader, writer = await self._connect()
             try:
@@ -51,8 +58,8 @@ class HttpClient:
 async def _receive(reader: Any) -> bytes:
     """Return all that arrives until the connection ends.
 
-    An engine may answer before it has read the whole request, such as the padding of an archive. Then the connection
-    ends with a reset.
+    An engine may answer before it has read the whole request, such as the padding of an
+    archive. Then the connection ends with a reset.
     """
     data = bytearray()
     with contextlib.suppress(ConnectionResetError):
@@ -61,11 +68,26 @@ async def _receive(reader: Any) -> bytes:
     return bytes(data)
 
 
-def _make_head(method: str, path: str, query: Mapping[str, str], headers: Mapping[str, str], length: int) -> bytes:
+def _make_head(
+    method: str,
+    path: str,
+    query: Mapping[str, str],
+    headers: Mapping[str, str],
+    length: int,
+) -> bytes:
     # What the caller has quoted stays as it is.
-    target = urllib.parse.quote(path, safe="/:@%") + (f"?{urllib.parse.urlencode(query)}" if query else "")
-    fields = {"Host": "docker", "Connection": "close", "Content-Length": str(length), **headers}
-    return "\r\n".join([f"{method} {target} HTTP/1.1", *map(": ".join, fields.items()), "", ""]).encode("ascii")
+    target = urllib.parse.quote(path, safe="/:@%") + (
+        f"?{urllib.parse.urlencode(query)}" if query else ""
+    )
+    fields = {
+        "Host": "docker",
+        "Connection": "close",
+        "Content-Length": str(length),
+        **headers,
+    }
+    return "\r\n".join(
+        [f"{method} {target} HTTP/1.1", *map(": ".join, fields.items()), "", ""]
+    ).encode("ascii")
 
 
 class _Received:

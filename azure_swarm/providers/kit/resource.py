@@ -1,7 +1,8 @@
 """The contract of a resource type: what its author writes, and the errors it may raise.
 
-Types work on plain values: dict, list, str, int, float, bool and None, in previews also `UNKNOWN`. The **state** of a
-resource is one flat dict with its outputs and its inputs as last applied or, after a read, as found.
+Types work on plain values: dict, list, str, int, float, bool and None, in previews also
+`UNKNOWN`. The **state** of a resource is one flat dict with its outputs and its inputs
+as last applied or, after a read, as found.
 
 KitError
 ├── ResourceError          the operation failed, and the state stays as it was
@@ -49,8 +50,9 @@ class NoAnswer(ResourceError):
 class InitializationFailed(KitError):
     """The resource exists but is incomplete.
 
-    The engine keeps `resource_id` and `outputs` in the state, and updates the resource at the next `up`. A read also
-    passes the `inputs` it found: the refresh goes on, and the engine warns that the resource is unhealthy.
+    The engine keeps `resource_id` and `outputs` in the state, and updates the resource
+    at the next `up`. A read also passes the `inputs` it found: the refresh goes on, and
+    the engine warns that the resource is unhealthy.
     """
 
     def __init__(
@@ -74,8 +76,8 @@ class InitializationFailed(KitError):
 class Property:
     """An input or output of a resource type; schema, checks and the default diff derive from it.
 
-    `kind` is a JSON type name ("string", "integer", "number", "boolean", "object", "array") or "any". `choices` are all
-    values that a string may have.
+    `kind` is a JSON type name ("string", "integer", "number", "boolean", "object",
+    "array") or "any". `choices` are all values that a string may have.
     """
 
     kind: str
@@ -128,10 +130,12 @@ class ReadResult:
 class Context:
     """The resource's identity, the timeout and the log of an operation.
 
-    `progress` shows a line beside the resource while the operation runs. `warn` leaves a warning in the output, `info`
-    a plain line. `timeout` is the user's customTimeouts in seconds, 0 if there is none. `inputs` are those in the
-    state; only a read has them. `is_claimed` returns whether a resource of this type keeps an id: what it names must
-    not be deleted. `former_configs` has the configurations of other providers that resources of this one come from.
+    `progress` shows a line beside the resource while the operation runs. `warn` leaves
+    a warning in the output, `info` a plain line. `timeout` is the user's customTimeouts
+    in seconds, 0 if there is none. `inputs` are those in the state; only a read has
+    them. `is_claimed` returns whether a resource of this type keeps an id: what it
+    names must not be deleted. `former_configs` has the configurations of other
+    providers that resources of this one come from.
     """
 
     name: str
@@ -163,7 +167,9 @@ class ResourceType(abc.ABC):
         """Return the changes from the state to the wanted inputs, by property path."""
         changes: dict[str, Change] = {}
         for key, prop in self.inputs.items():
-            for path, change in changed_paths(state.get(key), inputs.get(key), key).items():
+            for path, change in changed_paths(
+                state.get(key), inputs.get(key), key
+            ).items():
                 changes[path] = dataclasses.replace(change, replace=prop.replaces)
         return changes
 
@@ -171,10 +177,13 @@ class ResourceType(abc.ABC):
         """True if the old resource must be deleted before its replacement is created, since both have the same name."""
         return False
 
-    async def find_drift(self, context: Context, resource_id: str, state: Plain, inputs: Plain) -> dict[str, Change]:
+    async def find_drift(
+        self, context: Context, resource_id: str, state: Plain, inputs: Plain
+    ) -> dict[str, Change]:
         """Return what the next `up` must repair although the program has not changed, by property path.
 
-        Every preview and `up` calls this for every resource, so it must be fast. It is no error if nobody answers.
+        Every preview and `up` calls this for every resource, so it must be fast. It is
+        no error if nobody answers.
         """
         return {}
 
@@ -187,46 +196,74 @@ class ResourceType(abc.ABC):
         return {key: state.get(key) for key in self.outputs}
 
     async def preview_create(self, context: Context, inputs: Plain) -> Plain:
-        """Return, in a preview, the outputs of a create. May send requests that change nothing, and raise `KitError`s.
+        """Return, in a preview, the outputs of a create.
+
+        May send requests that change nothing, and raise `KitError`s.
 
         It must not wait, and it is no error if nobody answers.
         """
         return self.predict_create(inputs)
 
-    async def preview_update(self, context: Context, state: Plain, inputs: Plain) -> Plain:
+    async def preview_update(
+        self, context: Context, state: Plain, inputs: Plain
+    ) -> Plain:
         """Return, in a preview, the outputs of an update; see `preview_create`."""
         return self.predict_update(state, inputs)
 
     @abc.abstractmethod
     async def create(self, context: Context, inputs: Plain) -> CreateResult:
-        """Create the resource, or adopt the one that an interrupted run left. Raises `KitError`s."""
+        """Create the resource, or adopt the one that an interrupted run left.
+
+        Raises `KitError`s.
+        """
 
     @abc.abstractmethod
-    async def read(self, context: Context, resource_id: str, state: Plain) -> ReadResult | None:
-        """Return the resource as it is, or None if it is certainly gone. `state` is empty in an import.
+    async def read(
+        self, context: Context, resource_id: str, state: Plain
+    ) -> ReadResult | None:
+        """Return the resource as it is, or None if it is certainly gone.
+
+        `state` is empty in an import.
 
         Raises `NoAnswer` if nobody answers.
         """
 
-    async def update(self, context: Context, resource_id: str, state: Plain, inputs: Plain) -> Plain:
+    async def update(
+        self, context: Context, resource_id: str, state: Plain, inputs: Plain
+    ) -> Plain:
         """Change the resource in place and return its outputs; by default, only its inputs in the state change."""
         return self.predict_update(state, inputs)
 
     async def delete(self, context: Context, resource_id: str, state: Plain) -> None:  # noqa: B027
-        """Delete the resource; it is no error if it is gone already. By default, there is nothing to delete."""
+        """Delete the resource; it is no error if it is gone already.
+
+        By default, there is nothing to delete.
+        """
 
 
 def check_table(table: Mapping[str, Property], inputs: Plain) -> CheckResult:
     """Fill in the defaults of a table of properties, and find unknown keys, missing ones and wrong values."""
-    defaults = {key: prop.default for key, prop in table.items() if prop.default is not None}
-    filled = defaults | {key: value for key, value in inputs.items() if value is not None}
+    defaults = {
+        key: prop.default for key, prop in table.items() if prop.default is not None
+    }
+    filled = defaults | {
+        key: value for key, value in inputs.items() if value is not None
+    }
     unknown = [
-        CheckFailure(key, f"expected one of {', '.join(table)}; got '{key}'") for key in filled if key not in table
+        CheckFailure(key, f"expected one of {', '.join(table)}; got '{key}'")
+        for key in filled
+        if key not in table
     ]
     missing = [
-        CheckFailure(key, f"'{key}' is required") for key, prop in table.items() if prop.required and key not in filled
+        CheckFailure(key, f"'{key}' is required")
+        for key, prop in table.items()
+        if prop.required and key not in filled
     ]
-    wrong = [_find_wrong_value(key, table[key], value) for key, value in filled.items() if key in table]
+    wrong = [
+        _find_wrong_value(key, table[key], value)
+        for key, value in filled.items()
+        if key in table
+    ]
     return CheckResult(filled, (*unknown, *missing, *filter(None, wrong)))
 
 
@@ -235,7 +272,9 @@ def _find_wrong_value(key: str, prop: Property, value: Any) -> CheckFailure | No
         shown = "a secret of another type" if prop.secret else repr(value)
         return CheckFailure(key, f"'{key}' must be of type {prop.kind}; got {shown}")
     if prop.choices and value is not UNKNOWN and value not in prop.choices:
-        return CheckFailure(key, f"'{key}' must be one of {', '.join(prop.choices)}; got {value!r}")
+        return CheckFailure(
+            key, f"'{key}' must be one of {', '.join(prop.choices)}; got {value!r}"
+        )
     return None
 
 
@@ -243,4 +282,8 @@ def _has_type(kind: str, value: Any) -> bool:
     if value is UNKNOWN or kind == "any":
         return True
     # To Python, a bool is an int.
-    return kind == "boolean" if isinstance(value, bool) else isinstance(value, _PYTHON_TYPES[kind])
+    return (
+        kind == "boolean"
+        if isinstance(value, bool)
+        else isinstance(value, _PYTHON_TYPES[kind])
+    )

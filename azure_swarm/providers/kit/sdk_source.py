@@ -47,44 +47,72 @@ def make_python_name(name: str) -> str:
 def _write_args(kind: str, shape: Mapping[str, Any]) -> str:
     lines = [f"class {kind}Args(TypedDict):", *_quote(f"Arguments of `{kind}`."), ""]
     # Required ones first.
-    for name, prop in sorted(shape["inputProperties"].items(), key=lambda item: item[0] not in shape["requiredInputs"]):
+    for name, prop in sorted(
+        shape["inputProperties"].items(),
+        key=lambda item: item[0] not in shape["requiredInputs"],
+    ):
         required = name in shape["requiredInputs"]
         type_ = (
-            f"pulumi.Input[{_get_type(prop)}]" if required else f"NotRequired[pulumi.Input[{_get_type(prop)} | None]]"
+            f"pulumi.Input[{_get_type(prop)}]"
+            if required
+            else f"NotRequired[pulumi.Input[{_get_type(prop)} | None]]"
         )
-        lines += [f"    {make_python_name(name)}: {type_}", *_quote(_describe_input(prop, required=required))]
+        lines += [
+            f"    {make_python_name(name)}: {type_}",
+            *_quote(_describe_input(prop, required=required)),
+        ]
     return "\n".join(lines) + "\n"
 
 
 def _write_provider(schema: Mapping[str, Any]) -> str:
-    lines = ["class Provider(base.Provider):", *_quote("The connection to what the resources are in."), ""]
+    lines = [
+        "class Provider(base.Provider):",
+        *_quote("The connection to what the resources are in."),
+        "",
+    ]
     lines += _write_facts(schema["name"], schema["provider"]["inputProperties"], {})
     return "\n".join([*lines, *_write_constructor("Provider")]) + "\n"
 
 
 def _write_resource(token: str, kind: str, shape: Mapping[str, Any]) -> str:
-    outputs = {name: prop for name, prop in shape["properties"].items() if name not in shape["inputProperties"]}
+    outputs = {
+        name: prop
+        for name, prop in shape["properties"].items()
+        if name not in shape["inputProperties"]
+    }
     lines = [f"class {kind}(base.Resource):", *_quote(shape["description"]), ""]
     lines += _write_facts(token, shape["inputProperties"], outputs)
     for name, prop in outputs.items():
-        lines += [f"    {make_python_name(name)}: pulumi.Output[{_get_type(prop)}]", *_quote(_end(prop["description"]))]
+        lines += [
+            f"    {make_python_name(name)}: pulumi.Output[{_get_type(prop)}]",
+            *_quote(_end(prop["description"])),
+        ]
     if outputs:
         lines.append("")
     return "\n".join([*lines, *_write_constructor(kind)]) + "\n"
 
 
-def _write_facts(token: str, inputs: Mapping[str, Any], outputs: Mapping[str, Any]) -> Iterator[str]:
+def _write_facts(
+    token: str, inputs: Mapping[str, Any], outputs: Mapping[str, Any]
+) -> Iterator[str]:
     """Write the class attributes that `azure_swarm/providers/base.py` reads."""
     yield f'    token = "{token}"'
     for which, properties in (("inputs", inputs), ("outputs", outputs)):
-        secrets = [f'"{make_python_name(name)}"' for name, prop in properties.items() if prop.get("secret")]
+        secrets = [
+            f'"{make_python_name(name)}"'
+            for name, prop in properties.items()
+            if prop.get("secret")
+        ]
         if secrets:
             yield f"    secret_{which} = [{', '.join(secrets)}]"
     yield ""
 
 
 def _write_constructor(kind: str) -> Iterator[str]:
-    yield f"    def __init__(self, name: str, args: {kind}Args, opts: pulumi.ResourceOptions | None = None) -> None:"
+    yield (
+        f"    def __init__(self, name: str, args: {kind}Args, opts: "
+        "pulumi.ResourceOptions | None = None) -> None:"
+    )
     yield "        super().__init__(name, args, opts)"
 
 
@@ -111,4 +139,6 @@ def _end(sentence: str) -> str:
 
 def _quote(text: str) -> list[str]:
     """Return a docstring, indented and wrapped."""
-    return textwrap.wrap(f'"""{text}"""', _WIDTH, initial_indent="    ", subsequent_indent="    ")
+    return textwrap.wrap(
+        f'"""{text}"""', _WIDTH, initial_indent="    ", subsequent_indent="    "
+    )

@@ -1,7 +1,8 @@
 """The gRPC server between the engine and a plugin.
 
-`pulumi.provider.experimental.server` does most of it. This adds what users need: errors without a Python traceback, the
-state of a resource that exists but failed to initialize, progress beside the resource, cancellation on Ctrl-C, and
+`pulumi.provider.experimental.server` does most of it. This adds what users need: errors
+without a Python traceback, the state of a resource that exists but failed to
+initialize, progress beside the resource, cancellation on Ctrl-C, and
 `PULUMI_DEBUG_PROVIDERS`.
 """
 
@@ -25,7 +26,17 @@ from azure_swarm.providers.kit.engine_log import EngineLog
 from azure_swarm.providers.kit.provider import Plugin, Provider
 from azure_swarm.providers.kit.resource import InitializationFailed, KitError
 
-_GUARDED = ("CheckConfig", "Configure", "Invoke", "Check", "Diff", "Create", "Read", "Update", "Delete")
+_GUARDED = (
+    "CheckConfig",
+    "Configure",
+    "Invoke",
+    "Check",
+    "Diff",
+    "Create",
+    "Read",
+    "Update",
+    "Delete",
+)
 
 
 class _Servicer(experimental_server.ProviderServicer):
@@ -35,7 +46,12 @@ class _Servicer(experimental_server.ProviderServicer):
         self._log = EngineLog(engine_address)
         self._claims = Claims(engine_address)
         self._plugin = plugin
-        super().__init__([], plugin.version, Provider(plugin, self._log, self._claims), engine_address)
+        super().__init__(
+            [],
+            plugin.version,
+            Provider(plugin, self._log, self._claims),
+            engine_address,
+        )
         self._running: set[asyncio.Task[Any]] = set()
 
     async def Attach(self, request: Any, context: Any) -> Any:
@@ -56,7 +72,9 @@ class _Servicer(experimental_server.ProviderServicer):
         self._claims.close()
         await self._plugin.close()
 
-    async def _run(self, call: Callable[[Any, Any], Awaitable[Any]], request: Any, context: Any) -> Any:
+    async def _run(
+        self, call: Callable[[Any, Any], Awaitable[Any]], request: Any, context: Any
+    ) -> Any:
         """Run a call so that it can be cancelled, and show its lines before it ends."""
         task = asyncio.ensure_future(call(request, context))
         self._running.add(task)
@@ -67,14 +85,19 @@ class _Servicer(experimental_server.ProviderServicer):
         finally:
             self._running.discard(task)
 
-    async def _guard(self, call: Callable[[Any, Any], Awaitable[Any]], request: Any, context: Any) -> Any:
+    async def _guard(
+        self, call: Callable[[Any, Any], Awaitable[Any]], request: Any, context: Any
+    ) -> Any:
         """Run a call and answer with its errors as the engine expects them."""
         try:
             return await self._run(call, request, context)
         except asyncio.CancelledError:
-            return await context.abort(grpc.StatusCode.CANCELLED, "The operation was interrupted.")
+            return await context.abort(
+                grpc.StatusCode.CANCELLED, "The operation was interrupted."
+            )
         except Exception as error:
-            # Pulumi's module raises an error with a traceback in its text; the original is the context.
+            # Pulumi's module raises an error with a traceback in its text; the original
+            # is the context.
             cause = error.__context__
             if not isinstance(cause, KitError):
                 raise
@@ -90,18 +113,23 @@ async def _diff(servicer: _Servicer, request: Any, context: Any) -> Any:
 
 
 def _make_guarded(name: str) -> Any:
-    inherited = _diff if name == "Diff" else getattr(experimental_server.ProviderServicer, name)
+    inherited = (
+        _diff if name == "Diff" else getattr(experimental_server.ProviderServicer, name)
+    )
 
     async def method(self: _Servicer, request: Any, context: Any) -> Any:
-        return await self._guard(lambda req, ctx: inherited(self, req, ctx), request, context)
+        return await self._guard(
+            lambda req, ctx: inherited(self, req, ctx), request, context
+        )
 
     return method
 
 
 for _name in _GUARDED:
     setattr(_Servicer, _name, _make_guarded(_name))
-# The pinned release's own DiffConfig turns "changed" into DIFF_NONE and crashes on a detailed diff. Its Diff does
-# neither, and `Provider.diff` recognizes a provider by its type.
+# The pinned release's own DiffConfig turns "changed" into DIFF_NONE and crashes on a
+# detailed diff. Its Diff does neither, and `Provider.diff` recognizes a provider by its
+# type.
 _Servicer.DiffConfig = _make_guarded("Diff")  # type: ignore[method-assign]
 
 
@@ -109,17 +137,24 @@ def _make_metadata(error: InitializationFailed) -> tuple[tuple[str, bytes], ...]
     """Pack the detail that makes the engine keep a half-initialized resource (provider.proto)."""
     detail = proto.ErrorResourceInitFailed(
         id=error.resource_id,
-        properties=wire.PropertyValue.marshal_map(wire.to_wire_map(error.outputs, error.secret_keys)),
-        inputs=wire.PropertyValue.marshal_map(wire.to_wire_map(error.inputs or {}, error.secret_keys)),
+        properties=wire.PropertyValue.marshal_map(
+            wire.to_wire_map(error.outputs, error.secret_keys)
+        ),
+        inputs=wire.PropertyValue.marshal_map(
+            wire.to_wire_map(error.inputs or {}, error.secret_keys)
+        ),
         reasons=[str(error)],
     )
-    status = status_pb2.Status(code=grpc.StatusCode.UNKNOWN.value[0], message=str(error))
+    status = status_pb2.Status(
+        code=grpc.StatusCode.UNKNOWN.value[0], message=str(error)
+    )
     status.details.add().Pack(detail)
     return (("grpc-status-details-bin", status.SerializeToString()),)
 
 
 async def _serve(plugin: Plugin, engine_address: str) -> None:
-    # Read this before the engine learns the port: if it were killed after that, the parent would be another process.
+    # Read this before the engine learns the port: if it were killed after that, the
+    # parent would be another process.
     engine = os.getppid()
     server = grpc.aio.server(options=_GRPC_CHANNEL_OPTIONS)
     servicer = _Servicer(plugin, engine_address)
@@ -134,8 +169,9 @@ async def _serve(plugin: Plugin, engine_address: str) -> None:
     finally:
         orphaned.cancel()
         await servicer.close()
-        # A normal exit would wait for threads. One that repeats a request after the engine was killed would send it in
-        # the middle of the next run. gRPC would need a fifth of a second more, and the engine waits for each plugin.
+        # A normal exit would wait for threads. One that repeats a request after the
+        # engine was killed would send it in the middle of the next run. gRPC would need
+        # a fifth of a second more, and the engine waits for each plugin.
         sys.stdout.flush()
         os._exit(0)
 
@@ -151,10 +187,12 @@ async def _until_orphaned(parent: int) -> None:
         while os.getppid() == parent:  # noqa: ASYNC110  # no event reports it here
             await asyncio.sleep(1)
         return
-    loop, ended = asyncio.get_running_loop(), asyncio.Event()
+    loop = asyncio.get_running_loop()
+    ended = asyncio.Event()
     loop.add_reader(descriptor, ended.set)
     try:
-        # If the parent was gone before, the descriptor is that of another process with the same number.
+        # If the parent was gone before, the descriptor is that of another process with
+        # the same number.
         if os.getppid() == parent:
             await ended.wait()
     finally:

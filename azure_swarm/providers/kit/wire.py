@@ -1,8 +1,9 @@
 """Converts between plain values and Pulumi's `PropertyValue`, which no other module uses.
 
-As of pulumi 3.272, unknown values arrive as one of seven UUID strings (sdk/go/common/resource/plugin/rpc.go), never as
-`Computed`. Numbers are always floats. A provider that does not accept secrets gets them unwrapped, and the engine marks
-the outputs of the same names as secret.
+As of pulumi 3.272, unknown values arrive as one of seven UUID strings
+(sdk/go/common/resource/plugin/rpc.go), never as `Computed`. Numbers are always floats.
+A provider that does not accept secrets gets them unwrapped, and the engine marks the
+outputs of the same names as secret.
 """
 
 from collections.abc import Iterable, Mapping
@@ -51,7 +52,11 @@ def to_plain(value: Any) -> Any:
 
 def to_plain_map(values: Mapping[str, Any] | None) -> dict[str, Any]:
     """Return a map of `PropertyValue`s as a plain dict, without nulls and the engine's own `__` keys."""
-    plain = {key: to_plain(value) for key, value in (values or {}).items() if not key.startswith("__")}
+    plain = {
+        key: to_plain(value)
+        for key, value in (values or {}).items()
+        if not key.startswith("__")
+    }
     return {key: value for key, value in plain.items() if value is not None}
 
 
@@ -68,8 +73,13 @@ def to_wire(value: Any) -> Any:
     return PropertyValue([to_wire(item) for item in value])
 
 
-def to_wire_map(values: Mapping[str, Any], secret_keys: Iterable[str] = ()) -> dict[str, Any]:
+def to_wire_map(
+    values: Mapping[str, Any], secret_keys: Iterable[str] = ()
+) -> dict[str, Any]:
     """Return a plain dict as `PropertyValue`s, with those under `secret_keys` marked secret."""
     secrets = frozenset(secret_keys)
     wired = {key: to_wire(value) for key, value in values.items() if value is not None}
-    return {key: value.with_secret(True) if key in secrets else value for key, value in wired.items()}
+    return {
+        key: value.with_secret(True) if key in secrets else value
+        for key, value in wired.items()
+    }

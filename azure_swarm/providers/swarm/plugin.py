@@ -35,31 +35,50 @@ if TYPE_CHECKING:
     from azure_swarm.providers.swarm.transport import forwards, ssh_hosts
 
 CONFIG = {
-    "jumpHost": kit.Property("string", "The jump host's address; without it, hosts are reached directly."),
+    "jumpHost": kit.Property(
+        "string", "The jump host's address; without it, hosts are reached directly."
+    ),
     "jumpPort": kit.Property("integer", "The jump host's SSH port.", default=ssh.PORT),
-    "jumpName": kit.Property("string", "The principal in the jump host's certificate; default its address."),
+    "jumpName": kit.Property(
+        "string", "The principal in the jump host's certificate; default its address."
+    ),
     "proxyCommand": kit.Property(
-        "string", "A command that connects its input and output to a host's SSH; %h and %p are its name and port."
+        "string",
+        "A command that connects its input and output to a host's SSH; "
+        "%h and %p are its name and port.",
     ),
     "addresses": kit.Property(
         "object",
-        "The hosts' private addresses by name. A host without one is reached by its name, and so are all hosts by a "
+        "The hosts' private addresses by name. A host without one is reached by its "
+        "name, and so are all hosts by a "
         "proxy command.",
     ),
     "user": kit.Property(
         "string",
-        "The user on the jump host and the hosts. On hosts, it must be in the group docker and may use sudo.",
+        "The user on the jump host and the hosts. On hosts, "
+        "it must be in the group docker and may use sudo.",
         required=True,
     ),
     "operatorPrivateKey": kit.Property(
-        "string", "The operator's private key in OpenSSH form.", secret=True, required=True
+        "string",
+        "The operator's private key in OpenSSH form.",
+        secret=True,
+        required=True,
     ),
     "caPublicKey": kit.Property(
-        "string", "The authority whose host certificates are trusted, and no other.", required=True
+        "string",
+        "The authority whose host certificates are trusted, and no other.",
+        required=True,
     ),
-    "managers": kit.Property("array", "The names of the wanted managers, the bootstrap manager first.", required=True),
+    "managers": kit.Property(
+        "array",
+        "The names of the wanted managers, the bootstrap manager first.",
+        required=True,
+    ),
     "maxUnavailable": kit.Property(
-        "integer", "How many workers may leave at the same time, at least 1.", default=MAX_UNAVAILABLE
+        "integer",
+        "How many workers may leave at the same time, at least 1.",
+        default=MAX_UNAVAILABLE,
     ),
     "resolveImage": kit.Property(
         "string",
@@ -68,11 +87,13 @@ CONFIG = {
     ),
     "allowDataLoss": kit.Property(
         "array",
-        "The volumes (by name) and hosts' folders (by path) that a change may take from their services; default none.",
+        "The volumes (by name) and hosts' folders (by path) that a change may take "
+        "from their services; default none.",
     ),
     "forwards": kit.Property(
         "object",
-        "Local addresses (ip:port) that end at a port of a host (host:port) while a command runs; default none.",
+        "Local addresses (ip:port) that end at a port of a host (host:port) while a "
+        "command runs; default none.",
     ),
 }
 _REQUIRED = [key for key, prop in CONFIG.items() if prop.required]
@@ -87,17 +108,30 @@ class Connections:
         self._forwards: forwards.Forwards | None = None
 
     def configure(self, config: Plain) -> None:
-        """Set the cluster. The default instance has no configuration, and a first preview has unknown values."""
+        """Set the cluster.
+
+        The default instance has no configuration, and a first preview has unknown
+        values.
+        """
         if kit.contains_unknown(config) or any(key not in config for key in _REQUIRED):
             return
-        # Imported here because asyncssh takes a third of a plugin's start, and the default instance does not connect.
+        # Imported here because asyncssh takes a third of a plugin's start, and the
+        # default instance does not connect.
         from azure_swarm.providers.swarm.transport import forwards, ssh_hosts
 
         self._hosts = ssh_hosts.SshHosts(ssh.read_access(config))
         max_unavailable = int(config.get("maxUnavailable", MAX_UNAVAILABLE))
         resolve_image = ResolveImage(config.get("resolveImage", ResolveImage.ALWAYS))
         allow_data_loss = config.get("allowDataLoss", [])
-        self._source.set(SwarmClient(self._hosts, config["managers"], max_unavailable, resolve_image, allow_data_loss))
+        self._source.set(
+            SwarmClient(
+                self._hosts,
+                config["managers"],
+                max_unavailable,
+                resolve_image,
+                allow_data_loss,
+            )
+        )
         self._forwards = forwards.Forwards(self._hosts, config.get("forwards") or {})
 
     def remember(self, config: Plain) -> None:
@@ -116,8 +150,9 @@ class Connections:
 def keep_addresses(present: Plain, wanted: Plain) -> Plain:
     """Return the wanted configuration with the present addresses of hosts that it does not name.
 
-    They still have to leave the swarm, perhaps not before the next run. The address of a host that is gone stays until
-    another host gets it. A preview does not know the address of an interface that changes, so it keeps the present one.
+    They still have to leave the swarm, perhaps not before the next run. The address of
+    a host that is gone stays until another host gets it. A preview does not know the
+    address of an interface that changes, so it keeps the present one.
     """
     named = wanted.get("addresses") or {}
     if not isinstance(named, dict):
@@ -125,7 +160,11 @@ def keep_addresses(present: Plain, wanted: Plain) -> Plain:
     taken = {address for address in named.values() if address is not kit.UNKNOWN}
     known = present.get("addresses") or {}
     kept = {host: address for host, address in known.items() if address not in taken}
-    new = {host: address for host, address in named.items() if address is not kit.UNKNOWN or host not in kept}
+    new = {
+        host: address
+        for host, address in named.items()
+        if address is not kit.UNKNOWN or host not in kept
+    }
     addresses = kept | new
     return {**wanted, "addresses": addresses} if addresses else wanted
 

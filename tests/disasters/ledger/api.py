@@ -1,4 +1,7 @@
-"""Writes a row for `PUT /rows/N`, and answers once PostgreSQL has committed it. `GET /rows` lists them."""
+"""Writes a row for `PUT /rows/N`, and answers once PostgreSQL has committed it.
+
+`GET /rows` lists them.
+"""
 
 import contextlib
 import http.server
@@ -6,7 +9,10 @@ import json
 
 import psycopg2
 
-_INSERT = "INSERT INTO rows SELECT %s, string_agg(md5(random()::text), '') FROM generate_series(1, 32) RETURNING id"
+_INSERT = (
+    "INSERT INTO rows SELECT %s, string_agg(md5(random()::text), "
+    "'') FROM generate_series(1, 32) RETURNING id"
+)
 
 
 class Handler(http.server.BaseHTTPRequestHandler):
@@ -21,8 +27,14 @@ class Handler(http.server.BaseHTTPRequestHandler):
 
     def _query(self, statement, *values):
         try:
-            connection = psycopg2.connect(host="db", user="postgres", connect_timeout=2, tcp_user_timeout=2000)
-            with contextlib.closing(connection), connection, connection.cursor() as cursor:
+            connection = psycopg2.connect(
+                host="db", user="postgres", connect_timeout=2, tcp_user_timeout=2000
+            )
+            with (
+                contextlib.closing(connection),
+                connection,
+                connection.cursor() as cursor,
+            ):
                 cursor.execute(statement, values)
                 rows = [row for (row,) in cursor]
         except psycopg2.Error as error:

@@ -1,4 +1,5 @@
-"""A Docker Engine in a container: a swarm of one drained node, which stores specs and runs no tasks.
+"""A Docker Engine in a container: a swarm of one drained node, which stores specs and
+runs no tasks.
 
 After `activate`, it runs tasks of the images `box:1` and `box:2`, which have a shell.
 """
@@ -70,11 +71,16 @@ _STACK_LABEL = "com.docker.stack.namespace"
 
 
 def find_image() -> str | None:
-    """Return the id of this checkout's node image, or None if it was not built or no engine answers."""
+    """Return the id of this checkout's node image, or None if it was not built or no
+    engine answers.
+    """
     if CLIENT is None:
         return None
     done = subprocess.run(
-        [CLIENT, "images", "--format", "{{.ID}}", names.node_image()], capture_output=True, text=True, check=False
+        [CLIENT, "images", "--format", "{{.ID}}", names.node_image()],
+        capture_output=True,
+        text=True,
+        check=False,
     )
     return next(iter(done.stdout.split()), None)
 
@@ -90,14 +96,35 @@ class RealEngine:
 
     def __enter__(self) -> "RealEngine":
         options = [f"--cap-add={name}" for name in _CAPABILITIES]
-        options += [f"--security-opt={name}=unconfined" for name in ("seccomp", "apparmor", "systempaths")]
-        options += ["--tmpfs=/run:exec", "--tmpfs=/tmp:exec", "--volume=/var/lib/docker", f"--label={_LABEL}"]
-        options += ["--hostname=manager-0", "--cgroupns=private", "--publish=127.0.0.1::2375", "--entrypoint=sh"]
+        options += [
+            f"--security-opt={name}=unconfined"
+            for name in ("seccomp", "apparmor", "systempaths")
+        ]
+        options += [
+            "--tmpfs=/run:exec",
+            "--tmpfs=/tmp:exec",
+            "--volume=/var/lib/docker",
+            f"--label={_LABEL}",
+        ]
+        options += [
+            "--hostname=manager-0",
+            "--cgroupns=private",
+            "--publish=127.0.0.1::2375",
+            "--entrypoint=sh",
+        ]
         # No "--rm": old engines may remove such a container when it is restarted.
-        self._container = _run("run", "--detach", *options, self._image, "-ec", _START).strip()
+        self._container = _run(
+            "run", "--detach", *options, self._image, "-ec", _START
+        ).strip()
         self._connect()
         self.docker("swarm", "init", "--advertise-addr", "127.0.0.1")
-        self.docker("node", "update", "--availability", "drain", self.docker("node", "ls", "-q").strip())
+        self.docker(
+            "node",
+            "update",
+            "--availability",
+            "drain",
+            self.docker("node", "ls", "-q").strip(),
+        )
         return self
 
     def __exit__(self, *_: object) -> None:
@@ -116,7 +143,13 @@ class RealEngine:
     def activate(self) -> None:
         """Let tasks run."""
         self.execute("sh", "-ec", _MAKE_IMAGE)
-        self.docker("node", "update", "--availability", "active", self.docker("node", "ls", "-q").strip())
+        self.docker(
+            "node",
+            "update",
+            "--availability",
+            "active",
+            self.docker("node", "ls", "-q").strip(),
+        )
 
     def serve_ssh(self, host_key: str, certificate: str, operator_key: str) -> str:
         """Let root log in over SSH with the operator's key; return the machine's address."""
@@ -125,16 +158,22 @@ class RealEngine:
             ("/run/host-cert.pub", certificate),
             ("/run/authorized", operator_key),
         ):
-            self.execute("sh", "-ec", f"umask 077; printf '%s\\n' \"$1\" > {path}", "sh", text)
+            self.execute(
+                "sh", "-ec", f"umask 077; printf '%s\\n' \"$1\" > {path}", "sh", text
+            )
         self.execute("sh", "-ec", _START_SSH)
         return self.read_address()
 
     def read_address(self) -> str:
         """Return the machine's address, at which other engines reach it."""
-        return _run("inspect", "--format", "{{.NetworkSettings.IPAddress}}", self._container).strip()
+        return _run(
+            "inspect", "--format", "{{.NetworkSettings.IPAddress}}", self._container
+        ).strip()
 
     def join(self, manager: "RealEngine") -> str:
-        """Leave the swarm of its own and join that of a manager, as a worker; return the node's id."""
+        """Leave the swarm of its own and join that of a manager, as a worker; return
+        the node's id.
+        """
         self.docker("swarm", "leave", "--force")
         token = manager.docker("swarm", "join-token", "--quiet", "worker").strip()
         self.docker("swarm", "join", "--token", token, f"{manager.read_address()}:2377")
@@ -154,10 +193,23 @@ class RealEngine:
             _run("unpause", self._container)
 
     def serve_registry(self) -> None:
-        """Start a registry at the engine's 127.0.0.1:5000, with `box:1` and a different image as `box:2`."""
-        options = [f"--label={_LABEL}", f"--network=container:{self._container}", "--entrypoint=sh"]
+        """Start a registry at the engine's 127.0.0.1:5000, with `box:1` and a different
+        image as `box:2`.
+        """
+        options = [
+            f"--label={_LABEL}",
+            f"--network=container:{self._container}",
+            "--entrypoint=sh",
+        ]
         self._companions.append(
-            _run("run", "--detach", *options, names.services_image(), "-ec", _START_REGISTRY).strip()
+            _run(
+                "run",
+                "--detach",
+                *options,
+                names.services_image(),
+                "-ec",
+                _START_REGISTRY,
+            ).strip()
         )
         waiting.wait_for(self._registry_answers, 60, "the registry answers")
         self.execute("sh", "-ec", _FILL_REGISTRY)
@@ -191,7 +243,9 @@ class RealEngine:
         return self.request("POST", path, body)
 
     def remove_stack(self, stack: str) -> None:
-        """Remove the objects of a stack and wait until they are gone: a network remains until its tasks have ended."""
+        """Remove the objects of a stack and wait until they are gone: a network remains
+        until its tasks have ended.
+        """
 
         def gone() -> bool:
             with contextlib.suppress(RuntimeError):
@@ -201,9 +255,13 @@ class RealEngine:
         waiting.wait_for(gone, 60, f"stack {stack} is gone")
 
     def _list_objects(self, stack: str) -> list[Any]:
-        query = urllib.parse.urlencode({"filters": json.dumps({"label": [f"{_STACK_LABEL}={stack}"]})})
+        query = urllib.parse.urlencode(
+            {"filters": json.dumps({"label": [f"{_STACK_LABEL}={stack}"]})}
+        )
         return [
-            item for kind in ("services", "networks", "configs", "secrets") for item in self.get(f"/{kind}?{query}")
+            item
+            for kind in ("services", "networks", "configs", "secrets")
+            for item in self.get(f"/{kind}?{query}")
         ]
 
     def _answers(self) -> bool:
@@ -213,13 +271,24 @@ class RealEngine:
             return False
         return True
 
-    def request(self, method: str, path: str, body: Any = None, account: Mapping[str, str] | None = None) -> Any:
-        """Send a request and return its JSON value. Raise `Refused` with the engine's message if it is refused."""
+    def request(
+        self,
+        method: str,
+        path: str,
+        body: Any = None,
+        account: Mapping[str, str] | None = None,
+    ) -> Any:
+        """Send a request and return its JSON value.
+
+        Raise `Refused` with the engine's message if it is refused.
+        """
         url = self.address.replace("tcp:", "http:") + path
         data = None if body is None else json.dumps(body).encode()
         headers = {"Content-Type": "application/json"}
         if account is not None:
-            headers["X-Registry-Auth"] = base64.urlsafe_b64encode(json.dumps(account).encode()).decode()
+            headers["X-Registry-Auth"] = base64.urlsafe_b64encode(
+                json.dumps(account).encode()
+            ).decode()
         request = urllib.request.Request(url, data, headers, method=method)
         try:
             with urllib.request.urlopen(request, timeout=30) as answer:
@@ -237,7 +306,9 @@ class Refused(Exception):
 
 
 def _run(*arguments: str) -> str:
-    done = subprocess.run([str(CLIENT), *arguments], capture_output=True, text=True, check=False)
+    done = subprocess.run(
+        [str(CLIENT), *arguments], capture_output=True, text=True, check=False
+    )
     if done.returncode:
         raise RuntimeError(f"docker {arguments[0]} failed: {done.stderr}")
     return done.stdout

@@ -8,7 +8,11 @@ from typing import Any
 
 from azure_swarm.providers import kit
 from azure_swarm.providers.swarm.transport.hosts import EngineError
-from azure_swarm.providers.swarm.transport.swarm_client import ResolveImage, SwarmClient, SwarmClientSource
+from azure_swarm.providers.swarm.transport.swarm_client import (
+    ResolveImage,
+    SwarmClient,
+    SwarmClientSource,
+)
 from tests.doubles import swarm_provider
 from tests.sandbox.compose import real_engine
 
@@ -21,7 +25,9 @@ class HttpEngine:
 
     def __init__(self, address: str) -> None:
         parts = urllib.parse.urlsplit(address)
-        self._client = kit.HttpClient(lambda: asyncio.open_connection(parts.hostname, parts.port), seconds=60)
+        self._client = kit.HttpClient(
+            lambda: asyncio.open_connection(parts.hostname, parts.port), seconds=60
+        )
 
     async def request(
         self,
@@ -38,7 +44,9 @@ class HttpEngine:
             raise EngineError(status, kit.read_message(content))
         return json.loads(content) if content.strip() else None
 
-    async def fetch(self, path: str, *, query: Mapping[str, str] | None = None) -> bytes:
+    async def fetch(
+        self, path: str, *, query: Mapping[str, str] | None = None
+    ) -> bytes:
         """See `Engine.fetch`."""
         return (await self._client.send("GET", path, query=query))[1]
 
@@ -57,7 +65,10 @@ class RealHosts:
     async def run(self, host: str, command: str, *, seconds: float = 60) -> str:
         """See `Hosts.run`."""
         return await asyncio.to_thread(
-            self._machine.execute, "sh", "-c", f"{_CONNECTION}; {command.replace('sudo ', '')}"
+            self._machine.execute,
+            "sh",
+            "-c",
+            f"{_CONNECTION}; {command.replace('sudo ', '')}",
         )
 
     async def disconnect(self, host: str) -> None:
@@ -73,7 +84,14 @@ class Run:
 
     def context(self) -> kit.Context:
         """Return the context of an operation."""
-        return kit.Context("it", "urn:it", 0, lambda _line: None, self.messages.append, self.messages.append)
+        return kit.Context(
+            "it",
+            "urn:it",
+            0,
+            lambda _line: None,
+            self.messages.append,
+            self.messages.append,
+        )
 
     def check(self, kind: str, inputs: dict[str, Any]) -> dict[str, Any]:
         """Check inputs, as Pulumi does before each operation."""
@@ -86,7 +104,9 @@ def start_run(engine: real_engine.RealEngine) -> Run:
     """Start a run."""
     source = SwarmClientSource()
     # As in the `docker stack deploy` that the results are compared with.
-    source.set(SwarmClient(RealHosts(engine), ["manager-0"], resolve_image=ResolveImage.NEVER))
+    source.set(
+        SwarmClient(RealHosts(engine), ["manager-0"], resolve_image=ResolveImage.NEVER)
+    )
     return Run(source)
 
 
@@ -94,5 +114,8 @@ def list_task_ids(engine: real_engine.RealEngine, stack: str) -> Iterator[str]:
     """List the tasks of a stack that should be running."""
     for task in engine.get("/tasks"):
         labels = task["Spec"]["ContainerSpec"].get("Labels") or {}
-        if labels.get("com.docker.stack.namespace") == stack and task["DesiredState"] == "running":
+        if (
+            labels.get("com.docker.stack.namespace") == stack
+            and task["DesiredState"] == "running"
+        ):
             yield task["ID"]

@@ -1,7 +1,8 @@
 """Deploys a compose file to the real engine in the way Pulumi does, without Pulumi's engine.
 
-The program runs against mocks. Resources of the swarm provider go to the provider's own types, which are compared with
-the state, created, updated, replaced and deleted on the engine.
+The program runs against mocks. Resources of the swarm provider go to the provider's own
+types, which are compared with the state, created, updated, replaced and deleted on the
+engine.
 """
 
 import asyncio
@@ -19,7 +20,9 @@ from azure_swarm.components.swarm import compose_stack, swarm_cluster
 from azure_swarm.providers import kit
 from tests.sandbox.compose import real_engine, real_hosts
 
-_SSH = ssh.SshAccess[pulumi.Input[str]](ca_public_key="ssh-ed25519 CA", operator_private_key="key")
+_SSH = ssh.SshAccess[pulumi.Input[str]](
+    ca_public_key="ssh-ed25519 CA", operator_private_key="key"
+)
 
 
 @dataclasses.dataclass
@@ -50,14 +53,27 @@ class Stack:
         """Preview a compose file."""
         self._run(_Deployment(self, preview=True), file, name, args)
 
-    def _run(self, deployment: "_Deployment", file: pathlib.Path, name: str, args: dict[str, Any]) -> None:
-        self.messages, self.operations = [], []
+    def _run(
+        self,
+        deployment: "_Deployment",
+        file: pathlib.Path,
+        name: str,
+        args: dict[str, Any],
+    ) -> None:
+        self.messages = []
+        self.operations = []
         files = compose_stack.read_compose_files(name, [str(file)])
-        contextvars.Context().run(lambda: deployment.run(lambda: _create(name, files, args)))
+        contextvars.Context().run(
+            lambda: deployment.run(lambda: _create(name, files, args))
+        )
 
 
 def _create(name: str, files: compose_stack.ComposeFiles, args: dict[str, Any]) -> None:
-    hosts = [swarm_cluster.ExistingHost(host_name="manager-0", private_ip="10.0.9.1", access=_SSH)]
+    hosts = [
+        swarm_cluster.ExistingHost(
+            host_name="manager-0", private_ip="10.0.9.1", access=_SSH
+        )
+    ]
     cluster = swarm_cluster.SwarmCluster("swarm", {"managers": hosts})
     merged: Any = {"cluster": cluster, "model": files.model, **args}
     compose_stack.ComposeStack(name, merged)
@@ -107,7 +123,9 @@ class _Deployment(mocks.Mocks):
         kind = args.typ.removeprefix("swarm:index:")
         if kind not in ("Network", "Config", "Secret", "Service"):
             return testing.Mocks(preview=False).new_resource(args)
-        return self._wait(self._apply(kind, args.name, _from_wire(testing.unwrap(args.inputs))))
+        return self._wait(
+            self._apply(kind, args.name, _from_wire(testing.unwrap(args.inputs)))
+        )
 
     def _wait(self, work: Coroutine[Any, Any, Any]) -> Any:
         try:
@@ -116,8 +134,11 @@ class _Deployment(mocks.Mocks):
             self._failed.append(error)
             raise
 
-    async def _apply(self, kind: str, name: str, raw_inputs: dict[str, Any]) -> tuple[str | None, dict[str, Any]]:
-        inputs, type_ = self._run.check(kind, raw_inputs), self._run.types[kind]
+    async def _apply(
+        self, kind: str, name: str, raw_inputs: dict[str, Any]
+    ) -> tuple[str | None, dict[str, Any]]:
+        inputs = self._run.check(kind, raw_inputs)
+        type_ = self._run.types[kind]
         self._registered.add(name)
         resource = self._stack.state.get(name)
         changes = type_.diff(resource.state, inputs) if resource else {}
@@ -136,10 +157,14 @@ class _Deployment(mocks.Mocks):
         inputs: dict[str, Any],
         changes: dict[str, kit.Change],
     ) -> tuple[str | None, dict[str, Any]]:
-        self._stack.operations.append(f"{'replace' if resource else 'create'} {name}{_show(changes)}")
+        self._stack.operations.append(
+            f"{'replace' if resource else 'create'} {name}{_show(changes)}"
+        )
         if self._preview:
             outputs = await type_.preview_create(self._run.context(), inputs)
-            known = {key: value for key, value in outputs.items() if value is not kit.UNKNOWN}
+            known = {
+                key: value for key, value in outputs.items() if value is not kit.UNKNOWN
+            }
             return known.get(f"{kind.lower()}Id"), inputs | known
         created = await type_.create(self._run.context(), inputs)
         if resource:
@@ -157,8 +182,12 @@ class _Deployment(mocks.Mocks):
     ) -> tuple[str | None, dict[str, Any]]:
         self._stack.operations.append(f"update {name}{_show(changes)}")
         if self._preview:
-            return resource.id, inputs | await type_.preview_update(self._run.context(), resource.state, inputs)
-        outputs = await type_.update(self._run.context(), resource.id, resource.state, inputs)
+            return resource.id, inputs | await type_.preview_update(
+                self._run.context(), resource.state, inputs
+            )
+        outputs = await type_.update(
+            self._run.context(), resource.id, resource.state, inputs
+        )
         resource.state = inputs | outputs
         return resource.id, resource.state
 
@@ -168,8 +197,12 @@ class _Deployment(mocks.Mocks):
         self._stack.operations += [f"delete {name}" for name in obsolete]
         # Services come first, since they use the other objects.
         order = ("Service", "Secret", "Config", "Network")
-        for resource in sorted([*removed, *self._replaced], key=lambda resource: order.index(resource.kind)):
-            await self._run.types[resource.kind].delete(self._run.context(), resource.id, resource.state)
+        for resource in sorted(
+            [*removed, *self._replaced], key=lambda resource: order.index(resource.kind)
+        ):
+            await self._run.types[resource.kind].delete(
+                self._run.context(), resource.id, resource.state
+            )
 
 
 def _show(changes: dict[str, kit.Change]) -> str:
@@ -182,4 +215,8 @@ def _from_wire(value: Any) -> Any:
         return {key: _from_wire(item) for key, item in value.items()}
     if isinstance(value, list):
         return [_from_wire(item) for item in value]
-    return kit.UNKNOWN if value is None or value == "04da6b54-80e4-46f7-96ec-b56ff0331ba9" else value
+    return (
+        kit.UNKNOWN
+        if value is None or value == "04da6b54-80e4-46f7-96ec-b56ff0331ba9"
+        else value
+    )

@@ -1,14 +1,13 @@
 """Files of this machine that a service mounts, in its container on a real engine."""
 
-import pathlib
-from collections.abc import Iterator
-
 import pytest
 
 from tests.sandbox.compose import real_engine, real_stack
 
 _IMAGE = real_engine.find_image()
-pytestmark = pytest.mark.skipif(_IMAGE is None, reason="needs an engine and the image of the sandbox's nodes")
+pytestmark = pytest.mark.skipif(
+    _IMAGE is None, reason="needs an engine and the image of the sandbox's nodes"
+)
 
 _FILE = """
 services:
@@ -17,23 +16,28 @@ services:
 
 
 @pytest.fixture
-def stack() -> Iterator[real_stack.Stack]:
+def stack():
     with real_engine.RealEngine(str(_IMAGE)) as engine:
         engine.activate()
         yield real_stack.Stack(engine)
 
 
-def _read(stack: real_stack.Stack) -> list[str]:
-    container = stack.engine.docker("ps", "--quiet", "--filter", "name=shop_web").split()[0]
+def _read(stack):
+    container = stack.engine.docker(
+        "ps", "--quiet", "--filter", "name=shop_web"
+    ).split()[0]
     script = "cat /etc/motd /etc/conf/more/a; ls /etc/conf"
     return stack.engine.docker("exec", container, "sh", "-c", script).split()
 
 
-def test_mounted_files_are_in_the_container_and_a_change_updates_it(
-    stack: real_stack.Stack, tmp_path: pathlib.Path
-) -> None:
+def test_mounted_files_are_in_the_container_and_a_change_updates_it(stack, tmp_path):
     (tmp_path / "conf/more").mkdir(parents=True)
-    for path, text in (("compose.yaml", _FILE), ("motd", "one\n"), ("conf/more/a", "two\n"), ("conf/b", "three\n")):
+    for path, text in (
+        ("compose.yaml", _FILE),
+        ("motd", "one\n"),
+        ("conf/more/a", "two\n"),
+        ("conf/b", "three\n"),
+    ):
         (tmp_path / path).write_text(text)
     stack.up(tmp_path / "compose.yaml", "shop")
     before = _read(stack)
@@ -41,4 +45,7 @@ def test_mounted_files_are_in_the_container_and_a_change_updates_it(
     (tmp_path / "conf/more/a").write_text("four\n")
     stack.up(tmp_path / "compose.yaml", "shop")
 
-    assert (before, _read(stack)) == (["one", "two", "b", "more"], ["one", "four", "b", "more"])
+    assert (before, _read(stack)) == (
+        ["one", "two", "b", "more"],
+        ["one", "four", "b", "more"],
+    )

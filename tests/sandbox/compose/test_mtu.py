@@ -1,15 +1,15 @@
 """The packets that tasks and published ports send, on a real engine."""
 
 import asyncio
-import pathlib
-from collections.abc import Iterator
 
 import pytest
 
 from tests.sandbox.compose import real_engine, real_hosts, real_stack
 
 _IMAGE = real_engine.find_image()
-pytestmark = pytest.mark.skipif(_IMAGE is None, reason="needs an engine and the image of the sandbox's nodes")
+pytestmark = pytest.mark.skipif(
+    _IMAGE is None, reason="needs an engine and the image of the sandbox's nodes"
+)
 
 _FILE = """
 services:
@@ -24,7 +24,7 @@ networks:
 
 
 @pytest.fixture
-def engine() -> Iterator[real_engine.RealEngine]:
+def engine():
     """An engine whose swarm the provider has started."""
     with real_engine.RealEngine(str(_IMAGE)) as running:
         running.activate()
@@ -35,17 +35,19 @@ def engine() -> Iterator[real_engine.RealEngine]:
         yield running
 
 
-def test_no_packet_between_hosts_is_larger_than_azure_allows(
-    engine: real_engine.RealEngine, tmp_path: pathlib.Path
-) -> None:
+def test_no_packet_between_hosts_is_larger_than_azure_allows(engine, tmp_path):
     (tmp_path / "compose.yaml").write_text(_FILE)
     real_stack.Stack(engine).up(tmp_path / "compose.yaml", "shop")
 
-    def read_mtu(service: str) -> int:
-        container = engine.docker("ps", "--quiet", "--filter", f"name=shop_{service}").strip()
+    def read_mtu(service):
+        container = engine.docker(
+            "ps", "--quiet", "--filter", f"name=shop_{service}"
+        ).strip()
         return int(engine.docker("exec", container, "cat", "/sys/class/net/eth0/mtu"))
 
-    interfaces = engine.execute("nsenter", "--net=/run/docker/netns/ingress_sbox", "ip", "link")
+    interfaces = engine.execute(
+        "nsenter", "--net=/run/docker/netns/ingress_sbox", "ip", "link"
+    )
 
     # VXLAN adds 50 bytes, and encryption 26.
     assert {name: read_mtu(name) for name in ("web", "vault", "copies")} == {

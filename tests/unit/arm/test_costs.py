@@ -13,25 +13,31 @@ from tools.record import environments as stacks
 _PRICES: dict[str, Any] = {
     "hoursPerMonth": 100,
     "perHour": {"Standard_A": 0.5, "public address": 0.01},
-    "perMonth": {"Premium SSD": {32: 5.0, 64: 9.0}, "Standard SSD": {64: 4.0}, "Basic": 5.0},
+    "perMonth": {
+        "Premium SSD": {32: 5.0, 64: 9.0},
+        "Standard SSD": {64: 4.0},
+        "Basic": 5.0,
+    },
 }
 
 
-def _machine(size: str = "Standard_A", gib: int = 64, type_: str = "Premium_LRS") -> arm.Resource:
+def _machine(size="Standard_A", gib=64, type_="Premium_LRS"):
     disk = {"diskSizeGB": gib, "managedDisk": {"storageAccountType": type_}}
     inputs = {"hardwareProfile": {"vmSize": size}, "storageProfile": {"osDisk": disk}}
     return arm.Resource(token=catalogue.MACHINE, name="web", inputs=inputs)
 
 
-def test_a_machine_is_billed_for_its_size_and_its_disk() -> None:
-    assert costs.list_costs([_machine(gib=33), _machine(), _machine(type_="StandardSSD_LRS")], _PRICES) == [
+def test_a_machine_is_billed_for_its_size_and_its_disk():
+    assert costs.list_costs(
+        [_machine(gib=33), _machine(), _machine(type_="StandardSSD_LRS")], _PRICES
+    ) == [
         costs.Cost("Premium SSD of 64 GiB", 2, 18.0),
         costs.Cost("Standard SSD of 64 GiB", 1, 4.0),
         costs.Cost("Standard_A", 3, 150.0),
     ]
 
 
-def test_an_item_without_a_price_is_a_line() -> None:
+def test_an_item_without_a_price_is_a_line():
     listed = costs.list_costs([_machine(), _machine("Standard_Z", gib=65)], _PRICES)
 
     assert listed == [
@@ -46,41 +52,51 @@ def test_an_item_without_a_price_is_a_line() -> None:
     ]
 
 
-def test_a_workspace_is_billed_up_to_its_daily_cap() -> None:
+def test_a_workspace_is_billed_up_to_its_daily_cap():
     workspace = arm.Resource(
         token="azure-native:operationalinsights:Workspace",
         name="logs",
         inputs={"workspaceCapping": {"dailyQuotaGb": 2}},
     )
 
-    assert costs.list_costs([workspace], {"hoursPerMonth": 240, "perGigabyte": {"Log Analytics": 3.0}}) == [
-        costs.Cost("Log Analytics of 2 GB a day, its cap", 1, 60.0)
-    ]
+    assert costs.list_costs(
+        [workspace], {"hoursPerMonth": 240, "perGigabyte": {"Log Analytics": 3.0}}
+    ) == [costs.Cost("Log Analytics of 2 GB a day, its cap", 1, 60.0)]
 
 
-def test_the_table_has_a_column_for_each_environment() -> None:
-    table = costs.format_table({"dev": [costs.Cost("disk", 2, 18.0)], "prod": [costs.Cost("gate", 1, 0.5)]}, "USD")
+def test_the_table_has_a_column_for_each_environment():
+    table = costs.format_table(
+        {"dev": [costs.Cost("disk", 2, 18.0)], "prod": [costs.Cost("gate", 1, 0.5)]},
+        "USD",
+    )
 
     assert table == (
-        "| USD a month | dev | prod |\n| --- | --: | --: |\n| disk | 18.00 (2) |  |\n| gate |  | 0.50 (1) |\n"
+        "| USD a month | dev | prod |\n| --- | --: | --: |\n| disk | 18.00 (2) |  |\n"
+        "| gate |  | 0.50 (1) |\n"
         "| all | 18 | 0 |\n"
     )
 
 
-def test_the_documents_have_the_costs_of_every_environment() -> None:
+def test_the_documents_have_the_costs_of_every_environment():
     prices = settings_files.read_prices()
     listed = {
-        stack: costs.list_costs(environments.deploy_environment(stack).resources, prices) for stack in stacks.STACKS
+        stack: costs.list_costs(
+            environments.deploy_environment(stack).resources, prices
+        )
+        for stack in stacks.STACKS
     }
 
     reference = (stacks.ROOT / "docs/azure-reference.md").read_text(encoding="utf-8")
     guide = (stacks.ROOT / "docs/azure.md").read_text(encoding="utf-8")
     assert costs.format_table(listed, prices["currency"]) in reference
-    assert f"`dev` costs about {sum(cost.month for cost in listed['dev']):.0f} USD a month" in guide
+    assert (
+        f"`dev` costs about {sum(cost.month for cost in listed['dev']):.0f} USD a month"
+        in guide
+    )
 
 
 @pytest.mark.parametrize("cpus", [2, 4, 8, 16, 32])
-def test_every_size_that_is_suggested_has_a_price(cpus: int) -> None:
+def test_every_size_that_is_suggested_has_a_price(cpus):
     suggested = [f"Standard_B{cpus}als_v2"]
     while size := sizes.find_alternative(suggested[-1]):
         suggested.append(size)

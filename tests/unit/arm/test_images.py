@@ -19,10 +19,13 @@ _KINVOLK = {"publisher": "kinvolk", "sku": "stable-gen2", "version": "latest"}
         ("debian-13:0.20260914.2601", "Debian:debian-13:13-gen2:0.20260914.2601"),
         ("ubuntu-24.04", "Canonical:ubuntu-24_04-lts:server:latest"),
         ("flatcar", "kinvolk:flatcar-container-linux-corevm-amd64:stable-gen2:latest"),
-        ("flatcar:4593.2.2", "kinvolk:flatcar-container-linux-corevm-amd64:stable-gen2:4593.2.2"),
+        (
+            "flatcar:4593.2.2",
+            "kinvolk:flatcar-container-linux-corevm-amd64:stable-gen2:4593.2.2",
+        ),
     ],
 )
-def test_a_short_name_is_an_image_of_the_marketplace(name: str, text: str) -> None:
+def test_a_short_name_is_an_image_of_the_marketplace(name, text):
     assert images.get_image(name) == images.get_image(text)
     assert images.get_image(name).text == text
 
@@ -38,9 +41,10 @@ def test_a_short_name_is_an_image_of_the_marketplace(name: str, text: str) -> No
         "Canonical:ubuntu-24_04-lts:server-gen1:latest",
     ],
 )
-def test_an_image_of_generation_1_is_refused_since_azure_launches_none_trusted(text: str) -> None:
+def test_an_image_of_generation_1_is_refused_since_azure_launches_none_trusted(text):
     assert images.rule(text) == (
-        "an image of generation 2, such as Debian:debian-13:13-gen2:latest: Azure launches no other one trusted"
+        "an image of generation 2, such as Debian:debian-13:13-gen2:latest: "
+        "Azure launches no other one trusted"
     )
 
 
@@ -57,7 +61,7 @@ def test_an_image_of_generation_1_is_refused_since_azure_launches_none_trusted(t
         "kinvolk:flatcar-container-linux-free:stable:latest",
     ],
 )
-def test_an_image_of_generation_2_or_without_trusted_launch_fits(text: str) -> None:
+def test_an_image_of_generation_2_or_without_trusted_launch_fits(text):
     assert images.rule(text) is None
 
 
@@ -69,7 +73,7 @@ def test_an_image_of_generation_2_or_without_trusted_launch_fits(text: str) -> N
         "MicrosoftWindowsDesktop:windows-11:win11-24h2-pro:latest",
     ],
 )
-def test_an_image_of_windows_is_refused(text: str) -> None:
+def test_an_image_of_windows_is_refused(text):
     assert images.rule(text) == "an image of Linux"
 
 
@@ -86,7 +90,11 @@ _ARM = "a size with Arm processors (with the letter p), like the image"
         ("flatcar", "Standard_E4pds_v5", _X64),
         ("Debian:debian-12:12-arm64:latest", "Standard_D2ps_v5", None),
         ("Canonical:ubuntu-24_04-lts:server-arm64:latest", "Standard_D2plds_v6", None),
-        ("kinvolk:flatcar-container-linux-corevm:stable:latest", "Standard_D2ps_v5", None),
+        (
+            "kinvolk:flatcar-container-linux-corevm:stable:latest",
+            "Standard_D2ps_v5",
+            None,
+        ),
         ("Debian:debian-12:12-arm64:latest", "Standard_D2as_v5", _ARM),
         (_DEFINITION, "Standard_D2ps_v5", None),
         (_DEFINITION, "Standard_D2as_v5", None),
@@ -96,7 +104,7 @@ _ARM = "a size with Arm processors (with the letter p), like the image"
         ("debian-12", "Standard_Surprise", None),
     ],
 )
-def test_a_size_has_the_processors_of_the_image(image: str, size: str, expected: str | None) -> None:
+def test_a_size_has_the_processors_of_the_image(image, size, expected):
     assert images.check_size(size, image) == expected
 
 
@@ -116,17 +124,25 @@ _TRUSTED = "a size with Trusted Launch, such as Standard_D2as_v5"
         ("debian-13", "Standard_E2_v3", _TRUSTED),
         ("debian-13", "Standard_DC2s_v3", _TRUSTED),
         ("Debian:debian-13:13-arm64:latest", "Standard_D2ps_v6", None),
-        ("Debian:debian-13:13-arm64:latest", "Standard_D2pls_v5", _TRUSTED.replace("as_v5", "ps_v6")),
+        (
+            "Debian:debian-13:13-arm64:latest",
+            "Standard_D2pls_v5",
+            _TRUSTED.replace("as_v5", "ps_v6"),
+        ),
         ("flatcar", "Standard_DC2s_v3", None),
-        ("flatcar", "Standard_D2_v3", "a size for images of generation 2, such as Standard_D2as_v5"),
+        (
+            "flatcar",
+            "Standard_D2_v3",
+            "a size for images of generation 2, such as Standard_D2as_v5",
+        ),
         (_MANAGED, "Standard_D2_v3", None),
     ],
 )
-def test_a_size_launches_the_image(image: str, size: str, expected: str | None) -> None:
+def test_a_size_launches_the_image(image, size, expected):
     assert images.check_launch(size, image) == expected
 
 
-def test_an_image_of_the_marketplace_is_referred_to_by_its_parts() -> None:
+def test_an_image_of_the_marketplace_is_referred_to_by_its_parts():
     image = images.get_image("Debian:debian-12:12-gen2:0.20260914.2601")
 
     assert image.reference == {
@@ -137,27 +153,48 @@ def test_an_image_of_the_marketplace_is_referred_to_by_its_parts() -> None:
     }
 
 
-@pytest.mark.parametrize("text", ["debian-12", "debian-13", "ubuntu-24.04", "a:b:c:d", _DEFINITION])
-def test_an_image_with_cloud_init_is_launched_trusted(text: str) -> None:
+@pytest.mark.parametrize(
+    "text", ["debian-12", "debian-13", "ubuntu-24.04", "a:b:c:d", _DEFINITION]
+)
+def test_an_image_with_cloud_init_is_launched_trusted(text):
     image = images.get_image(text)
 
-    assert (image.user_data, image.trusted_launch, image.plan) == (boot.Format.CLOUD_CONFIG, True, None)
+    assert (image.user_data, image.trusted_launch, image.plan) == (
+        boot.Format.CLOUD_CONFIG,
+        True,
+        None,
+    )
 
 
 @pytest.mark.parametrize(
-    "text", ["flatcar", "kinvolk:flatcar-container-linux-corevm-amd64:beta-gen2:latest", f"flatcar={_DEFINITION}"]
+    "text",
+    [
+        "flatcar",
+        "kinvolk:flatcar-container-linux-corevm-amd64:beta-gen2:latest",
+        f"flatcar={_DEFINITION}",
+    ],
 )
-def test_flatcar_reads_ignition_and_is_not_launched_trusted(text: str) -> None:
+def test_flatcar_reads_ignition_and_is_not_launched_trusted(text):
     image = images.get_image(text)
 
-    assert (image.user_data, image.trusted_launch, image.plan) == (boot.Format.IGNITION, False, None)
+    assert (image.user_data, image.trusted_launch, image.plan) == (
+        boot.Format.IGNITION,
+        False,
+        None,
+    )
 
 
-@pytest.mark.parametrize("offer", ["flatcar-container-linux-free", "flatcar-container-linux"])
-def test_an_offer_with_a_plan_comes_with_it(offer: str) -> None:
+@pytest.mark.parametrize(
+    "offer", ["flatcar-container-linux-free", "flatcar-container-linux"]
+)
+def test_an_offer_with_a_plan_comes_with_it(offer):
     image = images.get_image(f"kinvolk:{offer}:stable-gen2:latest")
 
-    assert image.plan == {"name": "stable-gen2", "product": offer, "publisher": "kinvolk"}
+    assert image.plan == {
+        "name": "stable-gen2",
+        "product": offer,
+        "publisher": "kinvolk",
+    }
     assert image.reference == {**_KINVOLK, "offer": offer}
 
 
@@ -169,16 +206,21 @@ def test_an_offer_with_a_plan_comes_with_it(offer: str) -> None:
         (f"flatcar={_MANAGED}", {"id": _MANAGED}),
         (
             "/CommunityGalleries/g-1/Images/i/Versions/1",
-            {"community_gallery_image_id": "/CommunityGalleries/g-1/Images/i/Versions/1"},
+            {
+                "community_gallery_image_id": "/CommunityGalleries/g-1/Images/i/Versions/1"
+            },
         ),
-        ("/SharedGalleries/g-1/images/i", {"shared_gallery_image_id": "/SharedGalleries/g-1/images/i"}),
+        (
+            "/SharedGalleries/g-1/images/i",
+            {"shared_gallery_image_id": "/SharedGalleries/g-1/images/i"},
+        ),
     ],
 )
-def test_an_image_of_ones_own_is_referred_to_by_its_id(text: str, reference: dict[str, str]) -> None:
+def test_an_image_of_ones_own_is_referred_to_by_its_id(text, reference):
     assert images.get_image(text).reference == reference
 
 
-def test_a_managed_image_is_not_launched_trusted() -> None:
+def test_a_managed_image_is_not_launched_trusted():
     assert not images.get_image(_MANAGED).trusted_launch
 
 
@@ -199,15 +241,16 @@ def test_a_managed_image_is_not_launched_trusted() -> None:
         "",
     ],
 )
-def test_anything_else_is_no_image(text: str) -> None:
+def test_anything_else_is_no_image(text):
     assert images.find_image(text) is None
     assert images.rule(text) == (
-        "debian-13, debian-12, ubuntu-24.04, flatcar, each with or without ':version', publisher:offer:sku:version, or "
+        "debian-13, debian-12, ubuntu-24.04, flatcar, "
+        "each with or without ':version', publisher:offer:sku:version, or "
         "the id of an image, with 'flatcar=' in front if it is a Flatcar image"
     )
 
 
-def test_what_was_not_checked_is_no_image_either() -> None:
+def test_what_was_not_checked_is_no_image_either():
     with pytest.raises(ValueError, match="got 'debian'"):
         images.get_image("debian")
 
@@ -223,6 +266,6 @@ def test_what_was_not_checked_is_no_image_either() -> None:
     ],
 )
 def test_the_engine_of_a_host_is_told_where_its_distribution_keeps_one(
-    image: str, version: str, engine: int | None
-) -> None:
+    image, version, engine
+):
     assert images.find_engine(image, version) == engine

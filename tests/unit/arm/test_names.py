@@ -1,4 +1,6 @@
-"""Names are valid on Azure, whatever project and stack are called, and as long as components allow."""
+"""Names are valid on Azure, whatever project and stack are called, and as long as
+components allow.
+"""
 
 import random
 import re
@@ -21,8 +23,8 @@ _ALPHABETS = (
     string.ascii_letters + string.digits + "-._",
 )
 _LENGTHS = (1, 2, 3, 24, 50, 90, 100)
-# From Microsoft's "Naming rules and restrictions for Azure resources", by the input that holds the name. Most
-# types have the first one.
+# From Microsoft's "Naming rules and restrictions for Azure resources", by the input
+# that holds the name. Most types have the first one.
 _COMMON_RULE = r"[a-zA-Z0-9]([\w.-]{0,78}\w)?"
 _VAULT_NAME = r"[a-zA-Z](?!.*--)[a-zA-Z0-9-]{1,22}[a-zA-Z0-9]"
 _RULES = {
@@ -43,57 +45,82 @@ _RULES = {
 _LONGEST_SUFFIX = len("-123456") + len("-nic")
 
 
-def _draw(seed: int) -> list[str]:
+def _draw(seed):
     chance = random.Random(seed)
-    return ["".join(chance.choices(chance.choice(_ALPHABETS), k=chance.choice(_LENGTHS))) for _ in range(3)]
+    return [
+        "".join(chance.choices(chance.choice(_ALPHABETS), k=chance.choice(_LENGTHS)))
+        for _ in range(3)
+    ]
 
 
 @pytest.mark.parametrize("seed", range(300))
-def test_every_derived_name_is_valid(seed: int) -> None:
+def test_every_derived_name_is_valid(seed):
     organization, project, stack = _draw(seed)
 
-    assert re.fullmatch(_RULES["resourceGroupName"], azure_names.derive_group_name(project, stack, "net"))
     assert re.fullmatch(
-        _RULES["registryName"], azure_names.derive_name("cr", [organization, project, stack, "registry"])
+        _RULES["resourceGroupName"],
+        azure_names.derive_group_name(project, stack, "net"),
     )
-    vault = azure_names.derive_name("kv", [organization, project, stack, "vault"], azure_names.VAULT_READABLE)
+    assert re.fullmatch(
+        _RULES["registryName"],
+        azure_names.derive_name("cr", [organization, project, stack, "registry"]),
+    )
+    vault = azure_names.derive_name(
+        "kv", [organization, project, stack, "vault"], azure_names.VAULT_READABLE
+    )
     assert re.fullmatch(_VAULT_NAME, vault)
 
 
-def test_no_two_environments_share_a_name() -> None:
+def test_no_two_environments_share_a_name():
     drawn = {tuple(_draw(seed)[1:]) for seed in range(2000)}
 
-    groups = {azure_names.derive_group_name(project, stack, "net").lower() for project, stack in drawn}
-    registries = {azure_names.derive_name("cr", ["o", project, stack, "registry"]) for project, stack in drawn}
+    groups = {
+        azure_names.derive_group_name(project, stack, "net").lower()
+        for project, stack in drawn
+    }
+    registries = {
+        azure_names.derive_name("cr", ["o", project, stack, "registry"])
+        for project, stack in drawn
+    }
     assert len(groups) == len(registries) == len(drawn)
 
 
-def _list_names(environment: str) -> set[tuple[str, str]]:
+def _list_names(environment):
     """Return the names of all resources, each with the input that holds it."""
     return {
         (key, str(resource.inputs[key]))
-        for resource in arm.list_azure(environments.deploy_judged(environment).resources)
+        for resource in arm.list_azure(
+            environments.deploy_judged(environment).resources
+        )
         for key in ["resourceGroupName", *catalogue.TYPES[resource.token].name_inputs]
         if key in resource.inputs
     }
 
 
 @pytest.mark.parametrize("environment", environments.JUDGED)
-def test_every_name_of_an_environment_is_valid(environment: str) -> None:
+def test_every_name_of_an_environment_is_valid(environment):
     names = _list_names(environment)
 
-    assert [(key, name) for key, name in sorted(names) if not re.fullmatch(_RULES.get(key, _COMMON_RULE), name)] == []
+    assert [
+        (key, name)
+        for key, name in sorted(names)
+        if not re.fullmatch(_RULES.get(key, _COMMON_RULE), name)
+    ] == []
 
 
-def test_the_environments_have_a_name_of_every_kind() -> None:
+def test_the_environments_have_a_name_of_every_kind():
     inputs = {key for type_ in catalogue.TYPES.values() for key in type_.name_inputs}
 
     # `ArmTemplate` uses deployment stacks, and no environment does.
-    used = {key for environment in environments.JUDGED for key, _ in _list_names(environment)}
+    used = {
+        key
+        for environment in environments.JUDGED
+        for key, _ in _list_names(environment)
+    }
     assert used == inputs - {"deploymentStackName"}
 
 
-def test_the_longest_host_name_leaves_room_for_the_suffixes_of_its_resources() -> None:
+def test_the_longest_host_name_leaves_room_for_the_suffixes_of_its_resources():
     longest = "h" * validators.LONGEST_HOST_NAME
 
     assert validators.host_name()(longest) is None

@@ -2,9 +2,6 @@
 
 import asyncio
 import collections
-import pathlib
-from collections.abc import Sequence
-from typing import Any
 
 import pytest
 
@@ -22,24 +19,27 @@ _OTHERS = [sku for sku in azure_cli.SKUS if sku["name"] != "Standard_B2als_v2"]
 
 
 @pytest.fixture
-def folder(tmp_path: pathlib.Path, monkeypatch: pytest.MonkeyPatch) -> pathlib.Path:
+def folder(tmp_path, monkeypatch):
     """Return the first folder on the PATH."""
     monkeypatch.setenv("PATH", str(tmp_path), prepend=":")
     return tmp_path
 
 
-def list_problems() -> list[str]:
+def list_problems():
     """List what is wrong with a manager and a worker."""
     found = asyncio.run(offers.ask("westeurope"))
     assert found is not None
     return list(found.list_problems([_MANAGER, _WORKER]))
 
 
-def test_nothing_is_wrong_with_sizes_that_azure_offers(folder: pathlib.Path) -> None:
+def test_nothing_is_wrong_with_sizes_that_azure_offers(folder):
     azure_cli.install(folder)
 
     assert list_problems() == []
-    assert "skus?api-version=2021-07-01&%24filter=location%20eq%20%27westeurope%27" in (folder / "az.log").read_text()
+    assert (
+        "skus?api-version=2021-07-01&%24filter=location%20eq%20%27westeurope%27"
+        in (folder / "az.log").read_text()
+    )
 
 
 _QUOTA = "request more on the page Quotas of Azure's portal"
@@ -49,18 +49,25 @@ _QUOTA = "request more on the page Quotas of Azure's portal"
     ("usages", "problem"),
     [
         (
-            [azure_cli.make_usage("standardBASv2Family", "Standard BASv2 Family vCPUs", 0), *azure_cli.USAGES[3:]],
-            "Your quota 'Standard BASv2 Family vCPUs' has 0 free in westeurope, but manager-0, worker-0 need 4: "
+            [
+                azure_cli.make_usage(
+                    "standardBASv2Family", "Standard BASv2 Family vCPUs", 0
+                ),
+                *azure_cli.USAGES[3:],
+            ],
+            "Your quota 'Standard BASv2 Family vCPUs' has 0 free in westeurope, "
+            "but manager-0, worker-0 need 4: "
             f"{_QUOTA}, or choose another size, such as Standard_D2as_v5.",
         ),
         (
             [azure_cli.make_usage("cores", "Total Regional vCPUs", 10, 8)],
-            f"Your quota 'Total Regional vCPUs' has 2 free in westeurope, but manager-0, worker-0 need 4: {_QUOTA}.",
+            "Your quota 'Total Regional vCPUs' has 2 free in westeurope, "
+            f"but manager-0, worker-0 need 4: {_QUOTA}.",
         ),
     ],
     ids=["family", "region"],
 )
-def test_a_quota_that_is_too_small_is_named(folder: pathlib.Path, usages: Sequence[Any], problem: str) -> None:
+def test_a_quota_that_is_too_small_is_named(folder, usages, problem):
     azure_cli.install(folder, usages=usages)
 
     assert list_problems() == [problem]
@@ -71,31 +78,36 @@ def test_a_quota_that_is_too_small_is_named(folder: pathlib.Path, usages: Sequen
     [
         (
             {"restrictions": [azure_cli.make_restriction()]},
-            "Azure does not offer Standard_B2als_v2 to your subscription in westeurope: choose another size for "
+            "Azure does not offer Standard_B2als_v2 to your subscription in "
+            "westeurope: choose another size for "
             "manager-0, worker-0, such as Standard_D2as_v5.",
         ),
         (
             {"restrictions": [azure_cli.make_restriction("2", "3")]},
-            "Azure does not offer Standard_B2als_v2 to your subscription in zone 2 of westeurope: choose another size "
+            "Azure does not offer Standard_B2als_v2 to your subscription in zone 2 of "
+            "westeurope: choose another size "
             "for worker-0, such as Standard_D2as_v5.",
         ),
         (
             {"TrustedLaunchDisabled": "True"},
-            "Azure has no Trusted Launch for Standard_B2als_v2: choose another size for manager-0, worker-0, such as "
+            "Azure has no Trusted Launch for Standard_B2als_v2: "
+            "choose another size for manager-0, worker-0, such as "
             "Standard_D2as_v5.",
         ),
     ],
     ids=["region", "zone", "trusted launch"],
 )
-def test_a_size_that_azure_will_refuse_is_named(folder: pathlib.Path, changes: dict[str, Any], problem: str) -> None:
+def test_a_size_that_azure_will_refuse_is_named(folder, changes, problem):
     size = azure_cli.make_sku("Standard_B2als_v2", "standardBasv2Family", **changes)
     azure_cli.install(folder, [size, *_OTHERS])
 
     assert list_problems() == [problem]
 
 
-def test_a_size_that_has_the_same_problem_is_not_suggested(folder: pathlib.Path) -> None:
-    empty = azure_cli.make_usage("standardDASv5Family", "Standard DASv5 Family vCPUs", 0)
+def test_a_size_that_has_the_same_problem_is_not_suggested(folder):
+    empty = azure_cli.make_usage(
+        "standardDASv5Family", "Standard DASv5 Family vCPUs", 0
+    )
     azure_cli.install(folder, _OTHERS, [empty, *azure_cli.USAGES[4:]])
 
     (problem,) = list_problems()
@@ -113,38 +125,52 @@ def test_a_size_that_has_the_same_problem_is_not_suggested(folder: pathlib.Path)
         "exec sleep 60",
     ],
 )
-def test_without_an_answer_nothing_is_known(
-    folder: pathlib.Path, command: str, monkeypatch: pytest.MonkeyPatch
-) -> None:
+def test_without_an_answer_nothing_is_known(folder, command, monkeypatch):
     azure_cli.write_script(folder, command)
     monkeypatch.setattr(offers, "_ASK_SECONDS", 1)
 
     assert asyncio.run(offers.ask("westeurope")) is None
 
 
-def test_without_the_cli_nothing_is_known(monkeypatch: pytest.MonkeyPatch) -> None:
+def test_without_the_cli_nothing_is_known(monkeypatch):
     monkeypatch.setenv("PATH", "/nowhere")
 
     assert asyncio.run(offers.ask("westeurope")) is None
 
 
-def make_row(name: str, machines: Sequence[str]) -> str:
+def make_row(name, machines):
     """Return the row of the guide for an environment with machines of these sizes."""
     families = collections.Counter[str]()
     for size in machines:
         capacity = sizes.find_capacity(size)
         assert capacity is not None
         families[compute.find_family(size)] += int(capacity.cpus)
-    columns = (families.total(), families["standardBasv2Family"], families["standardDASv5Family"])
+    columns = (
+        families.total(),
+        families["standardBasv2Family"],
+        families["standardDASv5Family"],
+    )
     return f"| `{name}` | {' | '.join(map(str, columns))} |"
 
 
-def test_the_guide_has_the_quotas_that_every_environment_needs() -> None:
+def test_the_guide_has_the_quotas_that_every_environment_needs():
     settings = settings_files.read_all("dev")
-    rows = [make_row("make smoke", [machine.size for machine in smoke.list_machines(settings)])]
+    rows = [
+        make_row(
+            "make smoke", [machine.size for machine in smoke.list_machines(settings)]
+        )
+    ]
     for stack in stacks.STACKS:
         resources = environments.deploy_environment(stack).resources
-        machines = [item.inputs for item in resources if item.token == catalogue.MACHINE]
-        rows.append(make_row(stack, [machine["hardwareProfile"]["vmSize"] for machine in machines]))
+        machines = [
+            item.inputs for item in resources if item.token == catalogue.MACHINE
+        ]
+        rows.append(
+            make_row(
+                stack, [machine["hardwareProfile"]["vmSize"] for machine in machines]
+            )
+        )
 
-    assert "\n".join(rows) in (stacks.ROOT / "docs/azure.md").read_text(encoding="utf-8")
+    assert "\n".join(rows) in (stacks.ROOT / "docs/azure.md").read_text(
+        encoding="utf-8"
+    )

@@ -1,7 +1,6 @@
 """The commands that show what an environment consists of, without deploying it."""
 
 import json
-import pathlib
 import shutil
 
 import pytest
@@ -14,32 +13,36 @@ from tools import policy, settings_files
 from tools.record import __main__ as record
 from tools.record import environments
 
-_EVERY_COMMAND = pytest.mark.parametrize("command", ["list", "template", "cost", "policy"])
+_EVERY_COMMAND = pytest.mark.parametrize(
+    "command", ["list", "template", "cost", "policy"]
+)
 
 
 @pytest.fixture
-def project(tmp_path: pathlib.Path, monkeypatch: pytest.MonkeyPatch) -> pathlib.Path:
+def project(tmp_path, monkeypatch):
     """Return a project with a fourth environment, which has no applications."""
     for file in environments.ROOT.glob("Pulumi*.yaml"):
         shutil.copy(file, tmp_path)
-    (tmp_path / "Pulumi.staging.yaml").write_text("config:\n  azure-swarm:applications: []\n", encoding="utf-8")
+    (tmp_path / "Pulumi.staging.yaml").write_text(
+        "config:\n  azure-swarm:applications: []\n", encoding="utf-8"
+    )
     monkeypatch.setattr(environments, "ROOT", tmp_path)
     monkeypatch.chdir(tmp_path)
     return tmp_path
 
 
 @pytest.mark.usefixtures("project")
-def test_each_file_of_settings_is_an_environment() -> None:
+def test_each_file_of_settings_is_an_environment():
     assert environments.list_stacks() == ["dev", "prod", "staging", "test"]
 
 
-def test_every_environment_with_golden_files_exists() -> None:
+def test_every_environment_with_golden_files_exists():
     assert set(environments.STACKS) <= set(environments.list_stacks())
 
 
 @_EVERY_COMMAND
 @pytest.mark.usefixtures("project")
-def test_a_command_accepts_an_environment_that_a_team_added(command: str, capsys: pytest.CaptureFixture[str]) -> None:
+def test_a_command_accepts_an_environment_that_a_team_added(command, capsys):
     code = record.main([command, "--stack", "staging"])
 
     # Its machines have no encryption at host, like those of dev, but only dev may break a rule.
@@ -49,20 +52,35 @@ def test_a_command_accepts_an_environment_that_a_team_added(command: str, capsys
 
 @_EVERY_COMMAND
 @pytest.mark.usefixtures("project")
-def test_an_unknown_environment_is_refused_in_one_sentence(command: str, capsys: pytest.CaptureFixture[str]) -> None:
+def test_an_unknown_environment_is_refused_in_one_sentence(command, capsys):
     assert record.main([command, "--stack", "live"]) == 1
     assert capsys.readouterr() == (
         "",
-        "azure-swarm: STACK must be one of dev, prod, staging, test, which have a Pulumi.<stack>.yaml; got 'live'.\n",
+        "azure-swarm: STACK must be one of dev, prod, staging, test, "
+        "which have a Pulumi.<stack>.yaml; got 'live'.\n",
     )
 
 
-def test_settings_can_be_changed_on_the_command_line(capsys: pytest.CaptureFixture[str]) -> None:
-    code = record.main(["list", "--stack", "dev", "--azure", "applications=[]", "managers=3", 'zones=["2"]'])
+def test_settings_can_be_changed_on_the_command_line(capsys):
+    code = record.main(
+        [
+            "list",
+            "--stack",
+            "dev",
+            "--azure",
+            "applications=[]",
+            "managers=3",
+            'zones=["2"]',
+        ]
+    )
 
     resources = yaml.safe_load(capsys.readouterr().out)["resources"]
-    machines = [resource for resource in resources if resource["type"] == catalogue.MACHINE]
-    managers = [machine for machine in machines if machine["parent"].startswith("manager")]
+    machines = [
+        resource for resource in resources if resource["type"] == catalogue.MACHINE
+    ]
+    managers = [
+        machine for machine in machines if machine["parent"].startswith("manager")
+    ]
     assert code == 0
     assert [manager["inputs"]["zones"] for manager in managers] == [["2"]] * 3
 
@@ -78,23 +96,21 @@ def test_settings_can_be_changed_on_the_command_line(capsys: pytest.CaptureFixtu
     ],
 )
 def test_a_bad_setting_on_the_command_line_is_not_blamed_on_a_file(
-    word: str, sentence: str, capsys: pytest.CaptureFixture[str]
-) -> None:
+    word, sentence, capsys
+):
     assert record.main(["list", "--stack", "dev", word]) == 1
     assert capsys.readouterr().err == f"azure-swarm: On the command line: {sentence}\n"
 
 
-def test_settings_of_azure_native_keep_their_namespace(monkeypatch: pytest.MonkeyPatch) -> None:
+def test_settings_of_azure_native_keep_their_namespace(monkeypatch):
     settings = {**settings_files.read("dev"), "azure-native:location": "northeurope"}
     monkeypatch.setattr(settings_files, "read", lambda *_: settings)
 
     assert record.main(["list", "--stack", "dev", "applications=[]"]) == 0
 
 
-def test_a_broken_file_is_refused_in_one_sentence(
-    capsys: pytest.CaptureFixture[str], monkeypatch: pytest.MonkeyPatch
-) -> None:
-    def refuse(*_: object) -> None:
+def test_a_broken_file_is_refused_in_one_sentence(capsys, monkeypatch):
+    def refuse(*_):
         raise tools.ToolError("Pulumi.dev.yaml: it is broken.")
 
     monkeypatch.setattr(settings_files, "read", refuse)
@@ -103,7 +119,7 @@ def test_a_broken_file_is_refused_in_one_sentence(
     assert capsys.readouterr().err == "azure-swarm: Pulumi.dev.yaml: it is broken.\n"
 
 
-def test_the_json_list_has_the_content_of_the_yaml_list(capsys: pytest.CaptureFixture[str]) -> None:
+def test_the_json_list_has_the_content_of_the_yaml_list(capsys):
     assert record.main(["list", "--json", "--azure", "applications=[]"]) == 0
     resources = json.loads(capsys.readouterr().out)
 
@@ -111,26 +127,34 @@ def test_the_json_list_has_the_content_of_the_yaml_list(capsys: pytest.CaptureFi
     assert resources == yaml.safe_load(capsys.readouterr().out)
 
 
-def test_with_json_an_error_is_json_too(capsys: pytest.CaptureFixture[str]) -> None:
+def test_with_json_an_error_is_json_too(capsys):
     assert record.main(["list", "--json", "managers=2"]) == 1
-    assert json.loads(capsys.readouterr().out)["error"].endswith("must be 1, 3, 5 or 7; got 2.")
+    assert json.loads(capsys.readouterr().out)["error"].endswith(
+        "must be 1, 3, 5 or 7; got 2."
+    )
 
 
-def test_template_prints_the_template_and_the_commands_that_deploy_it(capsys: pytest.CaptureFixture[str]) -> None:
+def test_template_prints_the_template_and_the_commands_that_deploy_it(capsys):
     assert record.main(["template", "--stack", "test"]) == 0
 
     printed = capsys.readouterr()
-    assert json.loads(printed.out) == template.make_template(deployed.deploy_environment("test").resources)
+    assert json.loads(printed.out) == template.make_template(
+        deployed.deploy_environment("test").resources
+    )
     assert printed.err == (
         "az group create --name azure-swarm-test-net --location westeurope\n"
-        "az deployment group create --resource-group azure-swarm-test-net --template-file test.json "
+        "az deployment group create --resource-group azure-swarm-test-net "
+        "--template-file test.json "
         '--parameters operatorPublicKey="$(cat ~/.ssh/id_ed25519.pub)" '
         'operatorNetworks="[\\"$(curl -s https://ifconfig.me)/32\\"]"\n'
     )
 
 
-def test_cost_prints_the_costs_and_the_date_of_the_prices(capsys: pytest.CaptureFixture[str]) -> None:
-    assert record.main(["cost", "--stack", "dev", "access=bastion", "applications=[]"]) == 0
+def test_cost_prints_the_costs_and_the_date_of_the_prices(capsys):
+    assert (
+        record.main(["cost", "--stack", "dev", "access=bastion", "applications=[]"])
+        == 0
+    )
 
     printed = capsys.readouterr()
     assert "| NAT gateway | 32.85 (1) |" in printed.out
@@ -138,15 +162,22 @@ def test_cost_prints_the_costs_and_the_date_of_the_prices(capsys: pytest.Capture
     assert printed.err == "Prices of 2026-11-25, eastus, from docs/prices.yaml.\n"
 
 
-def test_a_size_without_a_price_is_a_line(capsys: pytest.CaptureFixture[str]) -> None:
-    assert record.main(["cost", "--stack", "dev", "jumpSize=Standard_D2s_v7", "applications=[]"]) == 0
+def test_a_size_without_a_price_is_a_line(capsys):
+    assert (
+        record.main(
+            ["cost", "--stack", "dev", "jumpSize=Standard_D2s_v7", "applications=[]"]
+        )
+        == 0
+    )
 
     printed = capsys.readouterr()
     assert "| Standard_D2s_v7 | unknown (1) |" in printed.out
-    assert printed.err.startswith("docs/prices.yaml has no price for Standard_D2s_v7.\n")
+    assert printed.err.startswith(
+        "docs/prices.yaml has no price for Standard_D2s_v7.\n"
+    )
 
 
-def test_cost_can_print_json(capsys: pytest.CaptureFixture[str]) -> None:
+def test_cost_can_print_json(capsys):
     assert record.main(["cost", "--json", "--stack", "dev"]) == 0
     summary = json.loads(capsys.readouterr().out)
 
@@ -155,10 +186,12 @@ def test_cost_can_print_json(capsys: pytest.CaptureFixture[str]) -> None:
 
 
 @pytest.mark.parametrize(("stack", "code"), [("dev", 0), ("test", 1), ("prod", 1)])
-def test_a_breach_fails_except_in_dev(
-    stack: str, code: int, monkeypatch: pytest.MonkeyPatch, capsys: pytest.CaptureFixture[str]
-) -> None:
-    breach = policy.Breach("odd-managers", "swarm", "The number of managers must be 1, 3, 5 or 7; there are 2.")
+def test_a_breach_fails_except_in_dev(stack, code, monkeypatch, capsys):
+    breach = policy.Breach(
+        "odd-managers",
+        "swarm",
+        "The number of managers must be 1, 3, 5 or 7; there are 2.",
+    )
     monkeypatch.setattr(policy, "find_breaches", lambda _: [breach])
 
     assert record.main(["policy", "--stack", stack, "applications=[]"]) == code

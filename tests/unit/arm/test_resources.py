@@ -17,34 +17,44 @@ from tools.record import environments as stacks
 _GROUP_ID = catalogue.make_group_id("g")
 
 
-def _make(token: str = catalogue.MACHINE, name: str = "web-0-aaaaaa", **fields: Any) -> arm.Resource:
+def _make(token=catalogue.MACHINE, name="web-0-aaaaaa", **fields):
     return arm.Resource(**{"token": token, "name": name, "inputs": {}, **fields})
 
 
-def _read_snapshot(stack: str) -> list[dict[str, Any]]:
+def _read_snapshot(stack):
     text = arm.format_snapshot(environments.deploy_environment(stack).resources)
     resources: list[dict[str, Any]] = yaml.safe_load(text)["resources"]
     return resources
 
 
 @pytest.mark.parametrize("stack", stacks.STACKS)
-def test_the_golden_snapshot_is_current(stack: str) -> None:
+def test_the_golden_snapshot_is_current(stack):
     golden = (goldens.SNAPSHOTS / f"{stack}.yaml").read_text(encoding="utf-8")
-    text = arm.format_snapshot(arm.list_azure(environments.deploy_environment(stack).resources))
+    text = arm.format_snapshot(
+        arm.list_azure(environments.deploy_environment(stack).resources)
+    )
 
-    diff = difflib.unified_diff(golden.splitlines(), text.splitlines(), "golden", "now", n=2, lineterm="")
-    assert text == golden, "`make goldens` writes it; review what it changes on Azure:\n" + "\n".join(diff)
+    diff = difflib.unified_diff(
+        golden.splitlines(), text.splitlines(), "golden", "now", n=2, lineterm=""
+    )
+    assert text == golden, (
+        "`make goldens` writes it; review what it changes on Azure:\n" + "\n".join(diff)
+    )
 
 
-def test_a_snapshot_has_every_resource_in_order() -> None:
+def test_a_snapshot_has_every_resource_in_order():
     names = [(resource["type"], resource["name"]) for resource in _read_snapshot("dev")]
 
     assert names == sorted(names)
     assert len(names) == len(environments.deploy_environment("dev").resources)
 
 
-def test_a_snapshot_has_version_options_and_dependencies() -> None:
-    subnet = next(resource for resource in _read_snapshot("dev") if resource["name"] == "net-hosts")
+def test_a_snapshot_has_version_options_and_dependencies():
+    subnet = next(
+        resource
+        for resource in _read_snapshot("dev")
+        if resource["name"] == "net-hosts"
+    )
 
     assert {key: value for key, value in subnet.items() if key != "inputs"} == {
         "type": "azure-native:network:Subnet",
@@ -55,7 +65,7 @@ def test_a_snapshot_has_version_options_and_dependencies() -> None:
     }
 
 
-def test_a_description_has_every_option_that_changes_a_deployment() -> None:
+def test_a_description_has_every_option_that_changes_a_deployment():
     options = pulumi.ResourceOptions(
         retain_on_delete=True,
         import_="/groups/ours",
@@ -63,7 +73,10 @@ def test_a_description_has_every_option_that_changes_a_deployment() -> None:
         aliases=[pulumi.Alias(name="before"), "urn:pulumi:dev::p::t::n"],
     )
     deployment = testing.deploy(
-        lambda: azure_resources.ResourceGroup("ours", resource_group_name="ours", opts=options), project="p"
+        lambda: azure_resources.ResourceGroup(
+            "ours", resource_group_name="ours", opts=options
+        ),
+        project="p",
     )
 
     assert arm.describe(deployment.resources[0]) == {
@@ -79,45 +92,63 @@ def test_a_description_has_every_option_that_changes_a_deployment() -> None:
     }
 
 
-@pytest.mark.parametrize("secret", ["ca-private", "operator-private", "private-", "pass-word", "token-", "ssh_keys"])
-def test_no_secret_is_in_a_snapshot(secret: str) -> None:
-    assert secret not in arm.format_snapshot(environments.deploy_environment("prod").resources)
+@pytest.mark.parametrize(
+    "secret",
+    ["ca-private", "operator-private", "private-", "pass-word", "token-", "ssh_keys"],
+)
+def test_no_secret_is_in_a_snapshot(secret):
+    assert secret not in arm.format_snapshot(
+        environments.deploy_environment("prod").resources
+    )
 
 
-def test_every_value_of_a_secret_object_is_masked_except_public_ones() -> None:
+def test_every_value_of_a_secret_object_is_masked_except_public_ones():
     inputs = {"osProfile": {"customData": "aG9zdA==", "computerName": "web"}}
 
     masked = arm.mask(_make(inputs=inputs, secrets=frozenset({"osProfile"})))
     assert masked == {"osProfile": {"customData": "[secret]", "computerName": "web"}}
 
 
-def test_all_of_a_secret_object_of_another_type_is_masked() -> None:
+def test_all_of_a_secret_object_of_another_type_is_masked():
     inputs: dict[str, Any] = {"spec": {"a": [1, {"b": "c"}]}, "open": True}
 
-    masked = arm.mask(_make("other:index:Type", inputs=inputs, secrets=frozenset({"spec"})))
+    masked = arm.mask(
+        _make("other:index:Type", inputs=inputs, secrets=frozenset({"spec"}))
+    )
     assert masked == {"spec": {"a": ["[secret]", {"b": "[secret]"}]}, "open": True}
 
 
-def test_a_generation_appears_once() -> None:
-    snapshot = yaml.safe_load(arm.format_snapshot([_make(inputs={"id": "/nics/web-0-aaaaaa-nic"})]))
+def test_a_generation_appears_once():
+    snapshot = yaml.safe_load(
+        arm.format_snapshot([_make(inputs={"id": "/nics/web-0-aaaaaa-nic"})])
+    )
 
     assert snapshot["generations"] == {"web-0": "aaaaaa"}
     assert snapshot["resources"][0]["name"] == "web-0-<generation>"
     assert snapshot["resources"][0]["inputs"] == {"id": "/nics/web-0-<generation>-nic"}
 
 
-def test_a_new_generation_changes_one_line() -> None:
-    old, new = (arm.format_snapshot([_make(name=name)]) for name in ("web-0-aaaaaa", "web-0-bbbbbb"))
+def test_a_new_generation_changes_one_line():
+    old, new = (
+        arm.format_snapshot([_make(name=name)])
+        for name in ("web-0-aaaaaa", "web-0-bbbbbb")
+    )
 
-    added = [line for line in difflib.ndiff(old.splitlines(), new.splitlines()) if line.startswith("+")]
+    added = [
+        line
+        for line in difflib.ndiff(old.splitlines(), new.splitlines())
+        if line.startswith("+")
+    ]
     assert added == ["+   web-0: bbbbbb"]
 
 
-def _make_body(token: str, **inputs: Any) -> dict[str, Any]:
-    return arm.make_body(_make(f"azure-native:{token}", inputs={"resourceGroupName": "g", **inputs}))
+def _make_body(token, **inputs):
+    return arm.make_body(
+        _make(f"azure-native:{token}", inputs={"resourceGroupName": "g", **inputs})
+    )
 
 
-def test_a_body_has_no_names_and_most_inputs_in_properties() -> None:
+def test_a_body_has_no_names_and_most_inputs_in_properties():
     body = _make_body(
         "network:PublicIPAddress",
         publicIpAddressName="ip",
@@ -135,34 +166,52 @@ def test_a_body_has_no_names_and_most_inputs_in_properties() -> None:
     }
 
 
-def test_the_parts_of_a_resource_have_their_own_properties() -> None:
-    group = _make_body("network:NetworkSecurityGroup", securityRules=[{"name": "a", "access": "Deny"}])
+def test_the_parts_of_a_resource_have_their_own_properties():
+    group = _make_body(
+        "network:NetworkSecurityGroup", securityRules=[{"name": "a", "access": "Deny"}]
+    )
     machine = _make_body(
-        "compute:VirtualMachine", networkProfile={"networkInterfaces": [{"id": "/nic", "primary": True}]}
+        "compute:VirtualMachine",
+        networkProfile={"networkInterfaces": [{"id": "/nic", "primary": True}]},
     )
 
-    assert group["properties"] == {"securityRules": [{"name": "a", "properties": {"access": "Deny"}}]}
+    assert group["properties"] == {
+        "securityRules": [{"name": "a", "properties": {"access": "Deny"}}]
+    }
     assert machine["properties"] == {
-        "networkProfile": {"networkInterfaces": [{"id": "/nic", "properties": {"primary": True}}]}
+        "networkProfile": {
+            "networkInterfaces": [{"id": "/nic", "properties": {"primary": True}}]
+        }
     }
 
 
-def test_a_body_uses_azures_names() -> None:
-    properties = {"contentType": "password", "attributes": {"enabled": True, "expires": 5}}
+def test_a_body_uses_azures_names():
+    properties = {
+        "contentType": "password",
+        "attributes": {"enabled": True, "expires": 5},
+    }
 
-    assert _make_body("keyvault:Secret", vaultName="v", properties=properties)["properties"] == {
+    assert _make_body("keyvault:Secret", vaultName="v", properties=properties)[
+        "properties"
+    ] == {
         "contentType": "password",
         "attributes": {"enabled": True, "exp": 5},
     }
 
 
-def test_self_becomes_the_resources_id() -> None:
+def test_self_becomes_the_resources_id():
     rules = [{"name": "r", "probe": {"id": "$self/probes/p"}}]
-    body = _make_body("network:LoadBalancer", loadBalancerName="lb", loadBalancingRules=rules)
+    body = _make_body(
+        "network:LoadBalancer", loadBalancerName="lb", loadBalancingRules=rules
+    )
 
     probe = body["properties"]["loadBalancingRules"][0]["properties"]["probe"]
-    assert probe == {"id": f"{_GROUP_ID}/providers/Microsoft.Network/loadBalancers/lb/probes/p"}
+    assert probe == {
+        "id": f"{_GROUP_ID}/providers/Microsoft.Network/loadBalancers/lb/probes/p"
+    }
 
 
-def test_a_body_without_properties_omits_them() -> None:
-    assert _make_body("resources:ResourceGroup", location="westeurope") == {"location": "westeurope"}
+def test_a_body_without_properties_omits_them():
+    assert _make_body("resources:ResourceGroup", location="westeurope") == {
+        "location": "westeurope"
+    }

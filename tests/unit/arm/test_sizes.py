@@ -4,14 +4,22 @@ import pytest
 
 from azure_swarm.arm import sizes
 
-_PREMIUM = "a size that supports Premium disks (letter s), since the disk is Premium_LRS"
+_PREMIUM = (
+    "a size that supports Premium disks (letter s), since the disk is Premium_LRS"
+)
 
 
 @pytest.mark.parametrize(
     "size",
-    ["Standard_D2ps_v5", "Standard_D2pls_v5", "Standard_D4plds_v6", "Standard_E2pds_v5", "Standard_B2pts_v2"],
+    [
+        "Standard_D2ps_v5",
+        "Standard_D2pls_v5",
+        "Standard_D4plds_v6",
+        "Standard_E2pds_v5",
+        "Standard_B2pts_v2",
+    ],
 )
-def test_the_letter_p_is_arm(size: str) -> None:
+def test_the_letter_p_is_arm(size):
     assert sizes.is_arm(size) is True
 
 
@@ -29,7 +37,7 @@ def test_the_letter_p_is_arm(size: str) -> None:
         "Standard_NC24ads_A100_v4",
     ],
 )
-def test_any_other_size_is_x64(size: str) -> None:
+def test_any_other_size_is_x64(size):
     assert sizes.is_arm(size) is False
 
 
@@ -54,7 +62,7 @@ def test_any_other_size_is_x64(size: str) -> None:
         "Standard_M128m",
     ],
 )
-def test_a_size_with_the_letter_s_takes_premium_disks(size: str) -> None:
+def test_a_size_with_the_letter_s_takes_premium_disks(size):
     assert sizes.check_disk(size, "Premium_LRS") is None
 
 
@@ -75,7 +83,7 @@ def test_a_size_with_the_letter_s_takes_premium_disks(size: str) -> None:
         "Standard_NV6",
     ],
 )
-def test_a_size_without_it_takes_none(size: str) -> None:
+def test_a_size_without_it_takes_none(size):
     assert sizes.check_disk(size, "Premium_LRS") == _PREMIUM
     assert sizes.check_disk(size, "StandardSSD_LRS") is None
 
@@ -96,12 +104,21 @@ def test_a_size_without_it_takes_none(size: str) -> None:
         ("Standard_D2s_v7", 2, 8),
     ],
 )
-def test_a_common_size_offers(size: str, cpus: int, gib: int) -> None:
+def test_a_common_size_offers(size, cpus, gib):
     assert sizes.find_capacity(size) == sizes.Capacity(cpus, gib * 2**30)
 
 
-@pytest.mark.parametrize("size", ["Standard_M128s", "Standard_E96s_v5", "Standard_D4pls_v5", "Standard_DS2_v2", "huge"])
-def test_another_size_is_not_guessed_at(size: str) -> None:
+@pytest.mark.parametrize(
+    "size",
+    [
+        "Standard_M128s",
+        "Standard_E96s_v5",
+        "Standard_D4pls_v5",
+        "Standard_DS2_v2",
+        "huge",
+    ],
+)
+def test_another_size_is_not_guessed_at(size):
     assert sizes.find_capacity(size) is None
 
 
@@ -120,7 +137,7 @@ def test_another_size_is_not_guessed_at(size: str) -> None:
         "Standard_NC24ads_A100_v4",
     ],
 )
-def test_common_sizes_have_accelerated_networking(size: str) -> None:
+def test_common_sizes_have_accelerated_networking(size):
     assert sizes.has_accelerated_networking(size) is True
 
 
@@ -139,5 +156,5 @@ def test_common_sizes_have_accelerated_networking(size: str) -> None:
         "Standard_NV6",
     ],
 )
-def test_old_and_single_core_sizes_have_no_accelerated_networking(size: str) -> None:
+def test_old_and_single_core_sizes_have_no_accelerated_networking(size):
     assert sizes.has_accelerated_networking(size) is False

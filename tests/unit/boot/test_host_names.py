@@ -1,7 +1,5 @@
 """Names of hosts, with and without generation, and as Docker reports them."""
 
-from typing import Any
-
 import pytest
 
 from azure_swarm.boot import host_names
@@ -19,7 +17,7 @@ from azure_swarm.engine_api.nodes import read_hostname
         ("", ""),
     ],
 )
-def test_a_logical_name_has_no_generation(host: str, logical: str) -> None:
+def test_a_logical_name_has_no_generation(host, logical):
     assert host_names.strip_generation(host) == logical
 
 
@@ -37,19 +35,19 @@ def test_a_logical_name_has_no_generation(host: str, logical: str) -> None:
         ("", "m2", False),
     ],
 )
-def test_a_docker_hostname_matches_a_host_with_or_without_domain(hostname: str, host: str, same: bool) -> None:
+def test_a_docker_hostname_matches_a_host_with_or_without_domain(hostname, host, same):
     assert host_names.matches(hostname, host) is same
 
 
-def test_a_docker_hostname_is_found_among_several_hosts() -> None:
+def test_a_docker_hostname_is_found_among_several_hosts():
     assert host_names.matches_any("m2", ["m1.example.org", "m2.example.org"]) is True
     assert host_names.matches_any("m3", ["m1.example.org", "m2.example.org"]) is False
 
 
 @pytest.mark.parametrize("node", [{}, {"Description": None}, {"Description": {}}])
-def test_a_node_that_has_just_joined_has_no_hostname_yet(node: dict[str, Any]) -> None:
+def test_a_node_that_has_just_joined_has_no_hostname_yet(node):
     assert read_hostname(node) == ""
 
 
-def test_a_node_has_the_hostname_of_its_description() -> None:
+def test_a_node_has_the_hostname_of_its_description():
     assert read_hostname({"Description": {"Hostname": "m2"}}) == "m2"

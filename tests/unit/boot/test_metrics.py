@@ -44,14 +44,16 @@ SWARM = [
 ]
 
 
-def write_metrics(folder: pathlib.Path, programs: dict[str, str]) -> list[str]:
+def write_metrics(folder, programs):
     """Run the script until it has written the metrics, and return their lines."""
     (folder / "tasks").write_text(TASKS)
     for name, text in programs.items():
         (folder / name).write_text(f"#!/bin/sh\n{text}\n")
         (folder / name).chmod(0o755)
     metrics = folder / "azure-swarm.prom"
-    with subprocess.Popen(["sh", SCRIPT], cwd=folder, env={"PATH": f"{folder}:/usr/bin:/bin"}) as process:
+    with subprocess.Popen(
+        ["sh", SCRIPT], cwd=folder, env={"PATH": f"{folder}:/usr/bin:/bin"}
+    ) as process:
         try:
             waiting.wait_for(metrics.exists, 20, "metrics")
         finally:
@@ -59,21 +61,27 @@ def write_metrics(folder: pathlib.Path, programs: dict[str, str]) -> list[str]:
     return metrics.read_text().splitlines()
 
 
-def test_a_manager_reports_nodes_missing_tasks_and_those_that_failed_in_ten_minutes(tmp_path: pathlib.Path) -> None:
+def test_a_manager_reports_nodes_missing_tasks_and_those_that_failed_in_ten_minutes(
+    tmp_path,
+):
     lines = write_metrics(tmp_path, PROGRAMS)
 
     assert lines[: -len(SWARM)] == ENGINE + CERTIFICATES
     assert sorted(lines[-len(SWARM) :]) == SWARM
 
 
-def test_a_worker_reports_its_engine_and_its_certificates(tmp_path: pathlib.Path) -> None:
-    assert write_metrics(tmp_path, {**PROGRAMS, "docker": "exit 1"}) == ENGINE + CERTIFICATES
+def test_a_worker_reports_its_engine_and_its_certificates(tmp_path):
+    assert (
+        write_metrics(tmp_path, {**PROGRAMS, "docker": "exit 1"})
+        == ENGINE + CERTIFICATES
+    )
 
 
 @pytest.mark.parametrize("form", boot.Format)
-def test_only_monitored_hosts_write_metrics(form: boot.Format) -> None:
+def test_only_monitored_hosts_write_metrics(form):
     plain, watched = (
-        str(boot.container_host_facts("azureuser", boot.Software(monitoring=on), form)) for on in (False, True)
+        str(boot.container_host_facts("azureuser", boot.Software(monitoring=on), form))
+        for on in (False, True)
     )
 
     assert "metrics.s" not in plain
@@ -81,10 +89,12 @@ def test_only_monitored_hosts_write_metrics(form: boot.Format) -> None:
     assert "swarm-metrics.service" in watched
 
 
-def test_the_exporter_can_start_on_a_host_without_monitoring() -> None:
+def test_the_exporter_can_start_on_a_host_without_monitoring():
     compose = yaml.safe_load(pathlib.Path("stacks/monitoring/compose.yaml").read_text())
     (mount,) = compose["services"]["exporter"]["volumes"]
 
-    files = boot.container_host_facts("azureuser", boot.Software(), boot.Format.CLOUD_CONFIG)["write_files"]
+    files = boot.container_host_facts(
+        "azureuser", boot.Software(), boot.Format.CLOUD_CONFIG
+    )["write_files"]
 
     assert mount["source"] in {str(pathlib.Path(file["path"]).parent) for file in files}

@@ -1,4 +1,6 @@
-"""The readiness answers of hosts to the load balancer's probes, from the responders in Python and in bash."""
+"""The readiness answers of hosts to the load balancer's probes, from the responders in
+Python and in bash.
+"""
 
 import concurrent.futures
 import contextlib
@@ -15,8 +17,6 @@ import threading
 import time
 import urllib.error
 import urllib.request
-from collections.abc import Callable, Iterator
-from typing import Self
 
 import pytest
 
@@ -37,7 +37,7 @@ _BASH = pytest.param(
 
 
 @pytest.fixture(params=["python", _BASH])
-def readiness(request: pytest.FixtureRequest, tmp_path: pathlib.Path) -> Iterator[Readiness]:
+def readiness(request, tmp_path):
     """Yield the path of the file that marks the host as leaving, and the URL of the responder."""
     leaving = tmp_path / "leaving"
     with {"python": _serve_python, "bash": _serve_bash}[request.param](leaving) as port:
@@ -45,14 +45,14 @@ def readiness(request: pytest.FixtureRequest, tmp_path: pathlib.Path) -> Iterato
 
 
 @pytest.fixture
-def python_port(tmp_path: pathlib.Path) -> Iterator[int]:
+def python_port(tmp_path):
     """Yield the port of the responder in Python."""
     with _serve_python(tmp_path / "leaving") as port:
         yield port
 
 
 @contextlib.contextmanager
-def _serve_python(leaving: pathlib.Path) -> Iterator[int]:
+def _serve_python(leaving):
     """Start the responder with the listening socket as file descriptor 3, as systemd does."""
     with socket.create_server(("127.0.0.1", 0), backlog=1024) as listener:
         command = f'exec "$0" "$1" 3<&{listener.fileno()}'
@@ -67,14 +67,24 @@ def _serve_python(leaving: pathlib.Path) -> Iterator[int]:
 
 
 @contextlib.contextmanager
-def _serve_bash(leaving: pathlib.Path) -> Iterator[int]:
+def _serve_bash(leaving):
     """Start the script for each connection, as systemd does for a socket with Accept=yes."""
 
     class Handler(socketserver.BaseRequestHandler):
-        def handle(self) -> None:
-            environment = {**os.environ, "REMOTE_ADDR": "127.0.0.1", "AZURE_SWARM_LEAVING": str(leaving)}
+        def handle(self):
+            environment = {
+                **os.environ,
+                "REMOTE_ADDR": "127.0.0.1",
+                "AZURE_SWARM_LEAVING": str(leaving),
+            }
             command = ["bash", str(_FILES / "readiness.sh")]
-            subprocess.run(command, stdin=self.request, stdout=self.request, env=environment, check=True)
+            subprocess.run(
+                command,
+                stdin=self.request,
+                stdout=self.request,
+                env=environment,
+                check=True,
+            )
 
     with socketserver.ThreadingTCPServer(("127.0.0.1", 0), Handler) as server:
         thread = threading.Thread(target=functools.partial(server.serve_forever, 0.01))
@@ -84,7 +94,7 @@ def _serve_bash(leaving: pathlib.Path) -> Iterator[int]:
         thread.join()
 
 
-def get_status(url: str) -> int:
+def get_status(url):
     try:
         with urllib.request.urlopen(url, timeout=5) as answer:
             return int(answer.status)
@@ -92,7 +102,7 @@ def get_status(url: str) -> int:
         return error.code
 
 
-def test_an_open_port_is_ready_until_the_host_leaves(readiness: Readiness) -> None:
+def test_an_open_port_is_ready_until_the_host_leaves(readiness):
     leaving, url = readiness
     with socket.create_server(("127.0.0.1", 0)) as listener:
         port = listener.getsockname()[1]
@@ -102,7 +112,7 @@ def test_an_open_port_is_ready_until_the_host_leaves(readiness: Readiness) -> No
         assert get_status(f"{url}/ready/{port}") == 503
 
 
-def test_a_service_may_be_slow_and_refuse_a_connection(readiness: Readiness) -> None:
+def test_a_service_may_be_slow_and_refuse_a_connection(readiness):
     """The load balancer takes a host out at the first 503, so one hiccup must not cause any."""
     with _Hiccup() as service:
         assert get_status(f"{readiness[1]}/ready/{service.port}/ready") == 200
@@ -110,13 +120,13 @@ def test_a_service_may_be_slow_and_refuse_a_connection(readiness: Readiness) -> 
     assert service.connections == 2
 
 
-def test_a_host_that_begins_to_leave_while_the_service_is_slow_is_not_ready(readiness: Readiness) -> None:
+def test_a_host_that_begins_to_leave_while_the_service_is_slow_is_not_ready(readiness):
     leaving, url = readiness
     with _Hiccup(leaving.touch) as service:
         assert get_status(f"{url}/ready/{service.port}/ready") == 503
 
 
-def test_a_closed_port_is_not_ready(readiness: Readiness) -> None:
+def test_a_closed_port_is_not_ready(readiness):
     with socket.create_server(("127.0.0.1", 0)) as listener:
         port = listener.getsockname()[1]
 
@@ -125,24 +135,26 @@ def test_a_closed_port_is_not_ready(readiness: Readiness) -> None:
 
 
 class _Hiccup:
-    """A service that closes the first connection without an answer, and is slow to answer on the second."""
+    """A service that closes the first connection without an answer, and is slow to
+    answer on the second.
+    """
 
-    def __init__(self, before_answer: Callable[[], object] = lambda: None) -> None:
+    def __init__(self, before_answer=lambda: None):
         self.connections = 0
         self._before_answer = before_answer
         self._listener = socket.create_server(("127.0.0.1", 0))
         self.port = self._listener.getsockname()[1]
         self._thread = threading.Thread(target=self._serve)
 
-    def __enter__(self) -> Self:
+    def __enter__(self):
         self._thread.start()
         return self
 
-    def __exit__(self, *_error: object) -> None:
+    def __exit__(self, *_error):
         self._thread.join()
         self._listener.close()
 
-    def _serve(self) -> None:
+    def _serve(self):
         for answer in (b"", b"HTTP/1.1 200 OK\r\nContent-Length: 0\r\n\r\n"):
             client, _ = self._listener.accept()
             with client:
@@ -157,15 +169,15 @@ class _Hiccup:
 class _Service(http.server.BaseHTTPRequestHandler):
     """A service with its own readiness paths, one of them not ready."""
 
-    def do_GET(self) -> None:
+    def do_GET(self):
         self.send_response(503 if self.path == "/stopping" else 200)
         self.end_headers()
 
-    def log_message(self, *_arguments: object) -> None:
+    def log_message(self, *_arguments):
         return
 
 
-def test_a_service_with_a_readiness_path_answers_itself(readiness: Readiness) -> None:
+def test_a_service_with_a_readiness_path_answers_itself(readiness):
     with http.server.ThreadingHTTPServer(("127.0.0.1", 0), _Service) as server:
         thread = threading.Thread(target=server.serve_forever, args=(0.01,))
         thread.start()
@@ -177,12 +189,16 @@ def test_a_service_with_a_readiness_path_answers_itself(readiness: Readiness) ->
     assert (ready, stopping) == (200, 503)
 
 
-def test_a_path_may_have_any_characters(readiness: Readiness) -> None:
+def test_a_path_may_have_any_characters(readiness):
     with http.server.ThreadingHTTPServer(("127.0.0.1", 0), _Service) as server:
         thread = threading.Thread(target=server.serve_forever, args=(0.01,))
         thread.start()
-        with socket.create_connection(("127.0.0.1", int(readiness[1].rpartition(":")[2])), timeout=5) as client:
-            client.sendall(f"GET /ready/{server.server_port}/größe HTTP/1.1\r\n\r\n".encode())
+        with socket.create_connection(
+            ("127.0.0.1", int(readiness[1].rpartition(":")[2])), timeout=5
+        ) as client:
+            client.sendall(
+                f"GET /ready/{server.server_port}/größe HTTP/1.1\r\n\r\n".encode()
+            )
             answer = client.recv(100)
         server.shutdown()
         thread.join()
@@ -191,16 +207,20 @@ def test_a_path_may_have_any_characters(readiness: Readiness) -> None:
 
 
 @pytest.mark.parametrize("port", ["22", "2377", "7946", "9180", "09180"])
-def test_the_hosts_own_ports_are_not_probed(readiness: Readiness, port: str) -> None:
+def test_the_hosts_own_ports_are_not_probed(readiness, port):
     assert get_status(f"{readiness[1]}/ready/{port}/ready/{port}") == 404
 
 
-def test_probes_are_answered_beside_slow_connections_and_in_a_flood(python_port: int) -> None:
+def test_probes_are_answered_beside_slow_connections_and_in_a_flood(python_port):
     with contextlib.ExitStack() as stack:
-        service = stack.enter_context(socket.create_server(("127.0.0.1", 0), backlog=1024))
+        service = stack.enter_context(
+            socket.create_server(("127.0.0.1", 0), backlog=1024)
+        )
         url = f"http://127.0.0.1:{python_port}/ready/{service.getsockname()[1]}"
         for _ in range(600):
-            slow = stack.enter_context(socket.create_connection(("127.0.0.1", python_port), timeout=10))
+            slow = stack.enter_context(
+                socket.create_connection(("127.0.0.1", python_port), timeout=10)
+            )
             slow.sendall(b"GET /ready/")
         with concurrent.futures.ThreadPoolExecutor(50) as pool:
             statuses = list(pool.map(get_status, [url] * 500))
@@ -209,6 +229,8 @@ def test_probes_are_answered_beside_slow_connections_and_in_a_flood(python_port:
     assert statuses == [200] * 500
 
 
-@pytest.mark.parametrize("path", ["/", "/ready/", "/ready/http", "/ready/80x", "/ready/123456"])
-def test_any_other_path_is_not_found(readiness: Readiness, path: str) -> None:
+@pytest.mark.parametrize(
+    "path", ["/", "/ready/", "/ready/http", "/ready/80x", "/ready/123456"]
+)
+def test_any_other_path_is_not_found(readiness, path):
     assert get_status(readiness[1] + path) == 404

@@ -1,6 +1,5 @@
 """The software of hosts."""
 
-import pathlib
 import re
 import shutil
 import subprocess
@@ -17,35 +16,49 @@ UPGRADES = "/etc/apt/apt.conf.d/52-azure-swarm"
 FINGERPRINT = "9DC858229FC7DD38854AE2D88D81803C0EBFCD88"
 
 
-def read_host(software: boot.Software) -> tuple[list[list[str]], dict[str, str]]:
-    document = yaml.safe_load(boot.make_container_host(host_keys.KEYS, "azureuser", software))
-    return document["runcmd"][1:], {file["path"]: file["content"] for file in document["write_files"]}
+def read_host(software):
+    document = yaml.safe_load(
+        boot.make_container_host(host_keys.KEYS, "azureuser", software)
+    )
+    return document["runcmd"][1:], {
+        file["path"]: file["content"] for file in document["write_files"]
+    }
 
 
-def test_the_distributions_engine_is_the_default() -> None:
+def test_the_distributions_engine_is_the_default():
     commands, files = read_host(boot.Software())
 
-    assert [command[0].rpartition("/")[2] for command in commands] == ["install-docker.sh", "harden.sh"]
+    assert [command[0].rpartition("/")[2] for command in commands] == [
+        "install-docker.sh",
+        "harden.sh",
+    ]
     assert "download.docker.com" not in str(files)
 
 
-def test_a_pinned_engine_is_installed_first_and_held() -> None:
+def test_a_pinned_engine_is_installed_first_and_held():
     commands, files = read_host(PINNED)
 
-    assert commands[0] == ["/usr/local/lib/azure-swarm/install-pinned-docker.sh", "28.5.1"]
-    assert "apt-mark hold docker-ce docker-ce-cli containerd.io\n" in files[commands[0][0]]
+    assert commands[0] == [
+        "/usr/local/lib/azure-swarm/install-pinned-docker.sh",
+        "28.5.1",
+    ]
+    assert (
+        "apt-mark hold docker-ce docker-ce-cli containerd.io\n" in files[commands[0][0]]
+    )
 
 
-def test_dockers_signing_key_must_have_the_known_fingerprint() -> None:
+def test_dockers_signing_key_must_have_the_known_fingerprint():
     script = read_host(PINNED)[1]["/usr/local/lib/azure-swarm/install-pinned-docker.sh"]
 
     assert f"fingerprint={FINGERPRINT}\n" in script
     assert "signed-by=%s" in script
-    assert script.index('"$actual" != "$fingerprint"') < script.index('mv "$key.new" "$key"')
+    assert script.index('"$actual" != "$fingerprint"') < script.index(
+        'mv "$key.new" "$key"'
+    )
 
 
 @pytest.mark.parametrize("software", [PINNED, UPGRADED])
-def test_other_software_makes_a_new_generation(software: boot.Software) -> None:
+def test_other_software_makes_a_new_generation(software):
     plain, other = (
         boot.add_generation("web", boot.container_host_facts("azureuser", options))
         for options in (boot.Software(), software)
@@ -54,7 +67,7 @@ def test_other_software_makes_a_new_generation(software: boot.Software) -> None:
     assert plain != other
 
 
-def test_unattended_upgrades_install_security_fixes_without_the_engine_or_a_restart() -> None:
+def test_unattended_upgrades_install_security_fixes_without_the_engine_or_a_restart():
     commands, files = read_host(UPGRADED)
 
     assert commands[-1][1:] == ["apparmor", "auditd", "chrony", "unattended-upgrades"]
@@ -63,29 +76,44 @@ def test_unattended_upgrades_install_security_fixes_without_the_engine_or_a_rest
     assert 'label=Debian"' not in files[UPGRADES]
 
 
-def test_a_jump_host_is_upgraded_and_restarts_by_itself_while_nobody_is_connected() -> None:
-    document = yaml.safe_load(boot.make_jump_host(host_keys.KEYS, "azureuser", UPGRADED))
-    (upgrades,) = [file["content"] for file in document["write_files"] if file["path"] == UPGRADES]
+def test_a_jump_host_is_upgraded_and_restarts_by_itself_while_nobody_is_connected():
+    document = yaml.safe_load(
+        boot.make_jump_host(host_keys.KEYS, "azureuser", UPGRADED)
+    )
+    (upgrades,) = [
+        file["content"] for file in document["write_files"] if file["path"] == UPGRADES
+    ]
 
     assert "unattended-upgrades" in document["runcmd"][-1]
     # The last value counts.
-    assert re.findall(r'::Automatic-Reboot(\S*) "(\w+)"', upgrades)[-2:] == [("", "true"), ("-WithUsers", "false")]
+    assert re.findall(r'::Automatic-Reboot(\S*) "(\w+)"', upgrades)[-2:] == [
+        ("", "true"),
+        ("-WithUsers", "false"),
+    ]
 
 
-@pytest.mark.parametrize("path", [path for path in read_host(PINNED)[1] if path.endswith(".sh")])
-def test_every_script_has_valid_syntax(path: str) -> None:
-    subprocess.run(["sh", "-n"], input=read_host(PINNED)[1][path], text=True, check=True)
+@pytest.mark.parametrize(
+    "path", [path for path in read_host(PINNED)[1] if path.endswith(".sh")]
+)
+def test_every_script_has_valid_syntax(path):
+    subprocess.run(
+        ["sh", "-n"], input=read_host(PINNED)[1][path], text=True, check=True
+    )
 
 
-def test_the_user_data_with_all_software_is_far_below_azures_limit() -> None:
-    text = boot.make_container_host(host_keys.KEYS, "azureuser", boot.Software("28.5.1", True))
+def test_the_user_data_with_all_software_is_far_below_azures_limit():
+    text = boot.make_container_host(
+        host_keys.KEYS, "azureuser", boot.Software("28.5.1", True)
+    )
 
     assert len(text.encode()) < 65_535 / 2
 
 
 @pytest.fixture
-def bare_host(tmp_path: pathlib.Path, monkeypatch: pytest.MonkeyPatch) -> pathlib.Path:
-    """Return the log of a fake apt-get, on a host where docker.io installs only the engine, as since Debian 13."""
+def bare_host(tmp_path, monkeypatch):
+    """Return the log of a fake apt-get, on a host where docker.io installs only the
+    engine, as since Debian 13.
+    """
     log = tmp_path / "apt.log"
     scripts = {"apt-get": f'echo "$*" >> {log}', "usermod": ":", "systemctl": ":"}
     for name, body in scripts.items():
@@ -96,17 +124,25 @@ def bare_host(tmp_path: pathlib.Path, monkeypatch: pytest.MonkeyPatch) -> pathli
     return log
 
 
-def test_dockers_client_is_installed_if_it_is_missing(bare_host: pathlib.Path) -> None:
-    script = read_host(boot.Software())[1]["/usr/local/lib/azure-swarm/install-docker.sh"]
+def test_dockers_client_is_installed_if_it_is_missing(bare_host):
+    script = read_host(boot.Software())[1][
+        "/usr/local/lib/azure-swarm/install-docker.sh"
+    ]
 
     subprocess.run(["sh", "-s", "azureuser"], input=script, text=True, check=True)
 
-    installed = [line.split()[-1] for line in bare_host.read_text().splitlines() if " install " in line]
+    installed = [
+        line.split()[-1]
+        for line in bare_host.read_text().splitlines()
+        if " install " in line
+    ]
     assert installed == ["docker.io", "docker-cli"]
 
 
-def test_dockers_client_is_not_installed_twice(bare_host: pathlib.Path) -> None:
-    script = read_host(boot.Software())[1]["/usr/local/lib/azure-swarm/install-docker.sh"]
+def test_dockers_client_is_not_installed_twice(bare_host):
+    script = read_host(boot.Software())[1][
+        "/usr/local/lib/azure-swarm/install-docker.sh"
+    ]
     client = bare_host.parent / "docker"
     client.write_text("#!/bin/sh\n")
     client.chmod(0o755)

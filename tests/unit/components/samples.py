@@ -29,12 +29,18 @@ _GROUPS = {
 }
 
 GROUP_ID = catalogue.make_group_id("azure-swarm-dev-net")
-SSH = ssh.SshAccess[pulumi.Input[str]](ca_public_key="ssh-ed25519 CA", operator_private_key="key")
+SSH = ssh.SshAccess[pulumi.Input[str]](
+    ca_public_key="ssh-ed25519 CA", operator_private_key="key"
+)
 
 
 def group_options(component: Any, args: dict[str, Any]) -> dict[str, Any]:
-    """Return a component's arguments with the fields of each options class moved into an instance of it."""
-    annotations = vars(sys.modules[component.__module__])[f"{component.__name__}Args"].__annotations__
+    """Return a component's arguments with the fields of each options class moved into
+    an instance of it.
+    """
+    annotations = vars(sys.modules[component.__module__])[
+        f"{component.__name__}Args"
+    ].__annotations__
     grouped = dict(args)
     for name, kind in _GROUPS.items():
         fields = {field.name for field in dataclasses.fields(kind)} & set(args)
@@ -46,7 +52,8 @@ def group_options(component: Any, args: dict[str, Any]) -> dict[str, Any]:
 def make_network_args(**changes: Any) -> Any:
     """Return the arguments of a network with port 80 open."""
     return group_options(
-        network.ClusterNetwork, {"operator_networks": ("203.0.113.0/24",), "open_ports": [80], **changes}
+        network.ClusterNetwork,
+        {"operator_networks": ("203.0.113.0/24",), "open_ports": [80], **changes},
     )
 
 
@@ -57,22 +64,35 @@ def make_blank(kind: type[_Kind], **attributes: Any) -> _Kind:
     return blank
 
 
-def refusal_of(program: Callable[[], object], *, stack: str = "dev", settings: Mapping[str, str] | None = None) -> str:
+def refusal_of(
+    program: Callable[[], object],
+    *,
+    stack: str = "dev",
+    settings: Mapping[str, str] | None = None,
+) -> str:
     """Run a program that a component refuses, and return the message of the error."""
     with pytest.raises(inputs.ComponentError) as refused:
         testing.deploy(program, stack=stack, settings=settings)
     return str(refused.value)
 
 
-def refusal_on_network(kind: Callable[..., object], name: str, args: dict[str, Any]) -> str:
+def refusal_on_network(
+    kind: Callable[..., object], name: str, args: dict[str, Any]
+) -> str:
     """Return the message of the error that a component on a network raises for wrong inputs."""
     blank = make_blank(network.ClusterNetwork, place=None, access=None, open_ports=[80])
-    return refusal_of(lambda: kind(name, group_options(kind, {"network": blank, **args})))
+    return refusal_of(
+        lambda: kind(name, group_options(kind, {"network": blank, **args}))
+    )
 
 
-def deploy_on_network(kind: Callable[..., object], name: str, args: dict[str, Any]) -> testing.Deployment:
+def deploy_on_network(
+    kind: Callable[..., object], name: str, args: dict[str, Any]
+) -> testing.Deployment:
     """Deploy a component on a network."""
-    return testing.deploy(lambda: kind(name, group_options(kind, {"network": create_network(), **args})))
+    return testing.deploy(
+        lambda: kind(name, group_options(kind, {"network": create_network(), **args}))
+    )
 
 
 def create_network(**changes: Any) -> network.ClusterNetwork:
@@ -86,22 +106,32 @@ def deploy_network() -> testing.Deployment:
     return testing.deploy(create_network)
 
 
-def create_hosts(net: network.ClusterNetwork, role: str, count: int) -> list[container_host.ContainerHost]:
+def create_hosts(
+    net: network.ClusterNetwork, role: str, count: int
+) -> list[container_host.ContainerHost]:
     """Create hosts named by role and index."""
-    return [container_host.ContainerHost(f"{role}-{index}", {"network": net}) for index in range(count)]
+    return [
+        container_host.ContainerHost(f"{role}-{index}", {"network": net})
+        for index in range(count)
+    ]
 
 
 def make_existing_hosts(role: str, count: int) -> list[swarm_cluster.ExistingHost]:
     """Return existing machines that need no jump host."""
     return [
-        swarm_cluster.ExistingHost(host_name=f"{role}-{index}", private_ip=f"10.0.9.{index}", access=SSH)
+        swarm_cluster.ExistingHost(
+            host_name=f"{role}-{index}", private_ip=f"10.0.9.{index}", access=SSH
+        )
         for index in range(count)
     ]
 
 
 def create_cluster(workers: int = 0, **args: Any) -> swarm_cluster.SwarmCluster:
     """Create a swarm of existing machines, by default only a manager."""
-    hosts = {"managers": make_existing_hosts("manager", 1), "workers": make_existing_hosts("worker", workers)}
+    hosts = {
+        "managers": make_existing_hosts("manager", 1),
+        "workers": make_existing_hosts("worker", workers),
+    }
     inputs: Any = {**hosts, **args}
     return swarm_cluster.SwarmCluster("swarm", inputs)
 
@@ -116,13 +146,27 @@ def create_registry() -> private_registry.PrivateRegistry:
 
 def make_service(image: str = "nginx:1.27", **container: Any) -> dict[str, Any]:
     """Return the spec of a service `shop_web` as `compose.convert` returns it."""
-    return {"Name": "shop_web", "Labels": {}, "TaskTemplate": {"ContainerSpec": {"Image": image, **container}}}
+    return {
+        "Name": "shop_web",
+        "Labels": {},
+        "TaskTemplate": {"ContainerSpec": {"Image": image, **container}},
+    }
 
 
 def make_model(**parts: Any) -> compose.StackSpec:
     """Return a converted stack with the service `web`, and with these parts added or replaced."""
     empty: dict[str, Any] = {
-        **{key: {} for key in ("networks", "configs", "secrets", "volumes", "builds", "depends_on")},
+        **{
+            key: {}
+            for key in (
+                "networks",
+                "configs",
+                "secrets",
+                "volumes",
+                "builds",
+                "depends_on",
+            )
+        },
         "published": [],
         "warnings": [],
         "services": {"web": make_service()},
@@ -132,4 +176,9 @@ def make_model(**parts: Any) -> compose.StackSpec:
 
 def make_object(name: str, **fields: Any) -> dict[str, Any]:
     """Return the spec of a config or a secret as `compose.convert` returns it."""
-    return {"Name": name, "Labels": {"com.docker.stack.namespace": "shop"}, "Data": "b2xk", **fields}
+    return {
+        "Name": name,
+        "Labels": {"com.docker.stack.namespace": "shop"},
+        "Data": "b2xk",
+        **fields,
+    }

@@ -26,48 +26,58 @@ with socket.create_server(("127.0.0.1", int(sys.argv[-1]))) as server:
 
 
 @pytest.fixture
-def folder(tmp_path: pathlib.Path) -> pathlib.Path:
+def folder(tmp_path):
     """Return a folder with the fake az."""
     _write(tmp_path, _TUNNEL.format(python=sys.executable, folder=str(tmp_path)))
     return tmp_path
 
 
-def _write(folder: pathlib.Path, text: str) -> None:
+def _write(folder, text):
     (folder / "az").write_text(text)
     (folder / "az").chmod(0o755)
 
 
-def _run(folder: pathlib.Path, *arguments: str, stdin: str = "") -> "subprocess.CompletedProcess[str]":
+def _run(folder, *arguments, stdin=""):
     environment = {"PATH": f"{folder}:/usr/bin:/bin"}
     command = [sys.executable, *_PROXY, *arguments]
-    return subprocess.run(command, input=stdin, env=environment, capture_output=True, text=True, timeout=60)
+    return subprocess.run(
+        command,
+        input=stdin,
+        env=environment,
+        capture_output=True,
+        text=True,
+        timeout=60,
+    )
 
 
-def test_the_connection_reaches_the_host(folder: pathlib.Path) -> None:
+def test_the_connection_reaches_the_host(folder):
     done = _run(folder, "net-bastion", _GROUP, "manager-0", "22", stdin="hello\nhost\n")
 
     assert (done.returncode, done.stdout) == (0, "HELLO\nHOST\n")
 
 
-def test_az_opens_a_tunnel_to_the_named_machine(folder: pathlib.Path) -> None:
+def test_az_opens_a_tunnel_to_the_named_machine(folder):
     _run(folder, "net-bastion", _GROUP, "manager-0", "22")
 
     *arguments, _port = (folder / "arguments").read_text().splitlines()
     assert arguments == [
         *("network", "bastion", "tunnel", "--name", "net-bastion"),
         *("--resource-group", "azure-swarm-dev-net", "--subscription", "0a"),
-        *("--target-resource-id", f"{_GROUP}/providers/Microsoft.Compute/virtualMachines/manager-0"),
+        *(
+            "--target-resource-id",
+            f"{_GROUP}/providers/Microsoft.Compute/virtualMachines/manager-0",
+        ),
         *("--resource-port", "22", "--port"),
     ]
 
 
-def test_the_tunnel_ends_with_the_connection(folder: pathlib.Path) -> None:
+def test_the_tunnel_ends_with_the_connection(folder):
     _run(folder, "net-bastion", _GROUP, "manager-0", "22", stdin="bye\n")
 
     assert not pathlib.Path(f"/proc/{(folder / 'process').read_text()}").exists()
 
 
-def test_the_error_of_a_failed_az_is_shown(folder: pathlib.Path) -> None:
+def test_the_error_of_a_failed_az_is_shown(folder):
     _write(folder, "#!/bin/sh\necho 'Please run az login' >&2\nexit 1\n")
 
     done = _run(folder, "net-bastion", _GROUP, "manager-0", "22")
@@ -79,15 +89,17 @@ def test_the_error_of_a_failed_az_is_shown(folder: pathlib.Path) -> None:
     )
 
 
-def test_wrong_arguments_print_the_usage(folder: pathlib.Path) -> None:
+def test_wrong_arguments_print_the_usage(folder):
     done = _run(folder, "net-bastion")
 
     assert done.returncode == 2
     assert "bastion_proxy BASTION GROUP-ID HOST PORT" in done.stderr
 
 
-def test_help_explains_the_command() -> None:
-    done = subprocess.run([sys.executable, *_PROXY, "--help"], capture_output=True, text=True)
+def test_help_explains_the_command():
+    done = subprocess.run(
+        [sys.executable, *_PROXY, "--help"], capture_output=True, text=True
+    )
 
     assert (done.returncode, done.stdout.partition(".")[0]) == (
         0,

@@ -5,7 +5,6 @@ from typing import Any
 
 import pytest
 
-from azure_swarm import arm
 from azure_swarm.components.azure import budget
 from tests.unit.components import samples
 
@@ -17,35 +16,45 @@ _ARGS: dict[str, Any] = {
 }
 
 
-def _deploy() -> arm.Resource:
+def _deploy():
     return samples.deploy_on_network(budget.Budget, "budget", _ARGS).one(_BUDGET)
 
 
-def test_the_budget_applies_to_the_group() -> None:
+def test_the_budget_applies_to_the_group():
     resource = _deploy()
 
     assert resource.inputs["scope"] == samples.GROUP_ID
-    assert (resource.inputs["amount"], resource.inputs["category"], resource.inputs["timeGrain"]) == (
+    assert (
+        resource.inputs["amount"],
+        resource.inputs["category"],
+        resource.inputs["timeGrain"],
+    ) == (
         200,
         "Cost",
         "Monthly",
     )
 
 
-def test_contacts_are_notified_of_actual_and_forecast_costs() -> None:
+def test_contacts_are_notified_of_actual_and_forecast_costs():
     notifications = _deploy().inputs["notifications"]
 
     assert {
-        (notification["thresholdType"], notification["threshold"], notification["operator"])
+        (
+            notification["thresholdType"],
+            notification["threshold"],
+            notification["operator"],
+        )
         for notification in notifications.values()
     } == {
         ("Actual", 80, "GreaterThan"),
         ("Forecasted", 100, "GreaterThan"),
     }
-    assert {tuple(notification["contactEmails"]) for notification in notifications.values()} == {("team@example.org",)}
+    assert {
+        tuple(notification["contactEmails"]) for notification in notifications.values()
+    } == {("team@example.org",)}
 
 
-def test_a_new_month_does_not_change_the_budget() -> None:
+def test_a_new_month_does_not_change_the_budget():
     resource = _deploy()
 
     assert resource.inputs["timePeriod"] == {"startDate": "2026-11-01T00:00:00Z"}
@@ -62,7 +71,7 @@ def test_a_new_month_does_not_change_the_budget() -> None:
         ),
     ],
 )
-def test_a_wrong_input_is_refused(change: dict[str, Any], refusal: str) -> None:
+def test_a_wrong_input_is_refused(change, refusal):
     sentence = samples.refusal_on_network(budget.Budget, "budget", {**_ARGS, **change})
 
     assert sentence == f"Budget 'budget': {refusal}"

@@ -3,7 +3,6 @@
 import errno
 import os
 import pathlib
-from typing import Any
 
 import pytest
 
@@ -12,28 +11,28 @@ from azure_swarm.components.registry import build_context
 
 
 @pytest.fixture
-def context(tmp_path: pathlib.Path) -> pathlib.Path:
+def context(tmp_path):
     """Return a build context."""
     (tmp_path / "Dockerfile").write_text("FROM debian:bookworm-slim\n")
     (tmp_path / "run").write_text("#!/bin/sh\n")
     return tmp_path
 
 
-def test_other_content_changes_the_hash(context: pathlib.Path) -> None:
+def test_other_content_changes_the_hash(context):
     before = build_context.hash_context(context)
     (context / "run").write_text("#!/bin/sh\nexit 1\n")
 
     assert build_context.hash_context(context) != before
 
 
-def test_an_executable_bit_changes_the_hash(context: pathlib.Path) -> None:
+def test_an_executable_bit_changes_the_hash(context):
     before = build_context.hash_context(context)
     (context / "run").chmod(0o755)
 
     assert build_context.hash_context(context) != before
 
 
-def test_another_link_target_changes_the_hash(context: pathlib.Path) -> None:
+def test_another_link_target_changes_the_hash(context):
     (context / "link").symlink_to("run")
     before = build_context.hash_context(context)
     (context / "link").unlink()
@@ -42,7 +41,7 @@ def test_another_link_target_changes_the_hash(context: pathlib.Path) -> None:
     assert build_context.hash_context(context) != before
 
 
-def test_timestamps_and_compiled_python_do_not_change_the_hash(context: pathlib.Path) -> None:
+def test_timestamps_and_compiled_python_do_not_change_the_hash(context):
     before = build_context.hash_context(context)
     (context / "__pycache__").mkdir()
     (context / "__pycache__" / "run.pyc").write_bytes(b"1")
@@ -76,15 +75,13 @@ def test_timestamps_and_compiled_python_do_not_change_the_hash(context: pathlib.
         ("a.c", "abc", False),
     ],
 )
-def test_paths_are_ignored_as_docker_ignores_them(
-    patterns: str, path: str, ignored: bool, tmp_path: pathlib.Path
-) -> None:
+def test_paths_are_ignored_as_docker_ignores_them(patterns, path, ignored, tmp_path):
     (tmp_path / ".dockerignore").write_text(patterns)
 
     assert (path in build_context.Ignored(tmp_path / ".dockerignore")) is ignored
 
 
-def test_ignored_files_do_not_change_the_hash_but_exceptions_do(context: pathlib.Path) -> None:
+def test_ignored_files_do_not_change_the_hash_but_exceptions_do(context):
     (context / ".dockerignore").write_text("logs\n!logs/keep\n")
     (context / "logs").mkdir()
     before = build_context.hash_context(context)
@@ -95,7 +92,7 @@ def test_ignored_files_do_not_change_the_hash_but_exceptions_do(context: pathlib
     assert before == ignored != build_context.hash_context(context)
 
 
-def test_a_dockerfile_may_have_a_list_of_its_own(context: pathlib.Path) -> None:
+def test_a_dockerfile_may_have_a_list_of_its_own(context):
     (context / ".dockerignore").write_text("run\n")
     (context / "Dockerfile.dockerignore").write_text("other\n")
     before = build_context.hash_context(context, dockerfile=context / "Dockerfile")
@@ -103,10 +100,14 @@ def test_a_dockerfile_may_have_a_list_of_its_own(context: pathlib.Path) -> None:
     same = build_context.hash_context(context, dockerfile=context / "Dockerfile")
     (context / "run").write_text("x")
 
-    assert before == same != build_context.hash_context(context, dockerfile=context / "Dockerfile")
+    assert (
+        before
+        == same
+        != build_context.hash_context(context, dockerfile=context / "Dockerfile")
+    )
 
 
-def test_a_pattern_that_docker_refuses_is_refused_with_its_file(context: pathlib.Path) -> None:
+def test_a_pattern_that_docker_refuses_is_refused_with_its_file(context):
     (context / ".dockerignore").write_text("[z-a]\n")
 
     with pytest.raises(inputs.ComponentError) as refused:
@@ -118,12 +119,16 @@ def test_a_pattern_that_docker_refuses_is_refused_with_its_file(context: pathlib
 
 
 @pytest.fixture
-def closed(context: pathlib.Path, monkeypatch: pytest.MonkeyPatch) -> pathlib.Path:
-    """Return a folder in the context that only its owner may read, as a database makes its own. Root may read any."""
-    folder, scan = context / "data", os.scandir
+def closed(context, monkeypatch):
+    """Return a folder in the context that only its owner may read, as a database makes its own.
+
+    Root may read any.
+    """
+    folder = context / "data"
+    scan = os.scandir
     folder.mkdir()
 
-    def refuse(path: Any) -> Any:
+    def refuse(path):
         if pathlib.Path(path) == folder:
             raise PermissionError(errno.EACCES, "Permission denied", str(path))
         return scan(path)
@@ -132,22 +137,27 @@ def closed(context: pathlib.Path, monkeypatch: pytest.MonkeyPatch) -> pathlib.Pa
     return folder
 
 
-@pytest.mark.parametrize("patterns", ["data", "*\n!run", "*\n!run\n!src/**/*.py", "**\n!database"])
-def test_an_ignored_folder_need_not_be_readable(patterns: str, closed: pathlib.Path) -> None:
+@pytest.mark.parametrize(
+    "patterns", ["data", "*\n!run", "*\n!run\n!src/**/*.py", "**\n!database"]
+)
+def test_an_ignored_folder_need_not_be_readable(patterns, closed):
     (closed.parent / ".dockerignore").write_text(patterns)
 
     assert build_context.hash_context(closed.parent)
 
 
-def test_a_folder_that_a_build_cannot_read_is_refused_with_its_path(closed: pathlib.Path) -> None:
+def test_a_folder_that_a_build_cannot_read_is_refused_with_its_path(closed):
     with pytest.raises(inputs.ComponentError) as refused:
         build_context.hash_context(closed.parent)
 
-    assert str(refused.value) == f"{closed} must be readable, or excluded by .dockerignore; got 'Permission denied'."
+    assert (
+        str(refused.value)
+        == f"{closed} must be readable, or excluded by .dockerignore; got 'Permission denied'."
+    )
 
 
 @pytest.mark.parametrize("exception", ["a/b/kept", "a/*/kept", "**/kept", "a/b"])
-def test_exceptions_are_found_in_ignored_folders(exception: str, context: pathlib.Path) -> None:
+def test_exceptions_are_found_in_ignored_folders(exception, context):
     (context / ".dockerignore").write_text(f"*\n!{exception}\n")
     (context / "a/b").mkdir(parents=True)
     before = build_context.hash_context(context)

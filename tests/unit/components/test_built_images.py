@@ -1,7 +1,5 @@
 """Services that run the image which another service builds, and what images are built for."""
 
-import pathlib
-
 import pytest
 
 from azure_swarm import testing
@@ -11,14 +9,21 @@ from azure_swarm.components.swarm import compose_stack
 from tests.unit.components import samples
 
 
-def test_a_service_runs_the_image_that_another_one_builds(tmp_path: pathlib.Path) -> None:
+def test_a_service_runs_the_image_that_another_one_builds(tmp_path):
     (tmp_path / "Dockerfile").write_text("FROM scratch\n")
-    (tmp_path / "compose.yaml").write_text("services: {web: {image: app, build: .}, worker: {image: app}}\n")
-    model = compose_stack.read_compose_files("shop", [str(tmp_path / "compose.yaml")]).model
+    (tmp_path / "compose.yaml").write_text(
+        "services: {web: {image: app, build: .}, worker: {image: app}}\n"
+    )
+    model = compose_stack.read_compose_files(
+        "shop", [str(tmp_path / "compose.yaml")]
+    ).model
 
-    def program() -> None:
+    def program():
         registry = samples.create_registry()
-        compose_stack.ComposeStack("shop", {"cluster": samples.create_cluster(), "model": model, "registry": registry})
+        compose_stack.ComposeStack(
+            "shop",
+            {"cluster": samples.create_cluster(), "model": model, "registry": registry},
+        )
 
     deployed = testing.deploy(program)
 
@@ -39,12 +44,17 @@ _OWN_IMAGE = "/CommunityGalleries/ours-1/Images/host"
         ("debian-13", "Standard_D2as_v5", ".", "linux/amd64"),
         (_ARM_IMAGE, "Standard_D2ps_v6", ".", "linux/arm64"),
         (_OWN_IMAGE, "Standard_D2ps_v6", ".", "linux/arm64"),
-        ("debian-13", "Standard_D2as_v5", "{context: ., platforms: [linux/386]}", "linux/386"),
+        (
+            "debian-13",
+            "Standard_D2as_v5",
+            "{context: ., platforms: [linux/386]}",
+            "linux/386",
+        ),
     ],
 )
 def test_an_image_is_built_for_the_processor_of_the_hosts(
-    tmp_path: pathlib.Path, image: str, size: str, build: str, platform: str
-) -> None:
+    tmp_path, image, size, build, platform
+):
     (tmp_path / "Dockerfile").write_text("FROM scratch\n")
     (tmp_path / "compose.yaml").write_text(f"services: {{web: {{build: {build}}}}}\n")
     args: cluster.ClusterArgs = {
@@ -56,13 +66,19 @@ def test_an_image_is_built_for_the_processor_of_the_hosts(
 
     deployed = testing.deploy(lambda: cluster.Cluster("", args))
 
-    assert deployed.one("docker:index/remoteImage:RemoteImage").inputs["build"]["platform"] == platform
+    assert (
+        deployed.one("docker:index/remoteImage:RemoteImage").inputs["build"]["platform"]
+        == platform
+    )
 
 
-def test_hosts_with_different_processors_leave_the_choice_to_the_builder(tmp_path: pathlib.Path) -> None:
+def test_hosts_with_different_processors_leave_the_choice_to_the_builder(tmp_path):
     (tmp_path / "Dockerfile").write_text("FROM scratch\n")
     (tmp_path / "compose.yaml").write_text("services: {web: {build: .}}\n")
-    hosts = [plans.HostPlan("manager-0"), plans.HostPlan("worker-0", "worker", "Standard_D2ps_v6")]
+    hosts = [
+        plans.HostPlan("manager-0"),
+        plans.HostPlan("worker-0", "worker", "Standard_D2ps_v6"),
+    ]
     args: cluster.ClusterArgs = {
         "access_options": options.AccessOptions(operator_networks=("203.0.113.0/24",)),
         "host_options": options.HostOptions(host_image=_OWN_IMAGE),
@@ -72,4 +88,7 @@ def test_hosts_with_different_processors_leave_the_choice_to_the_builder(tmp_pat
 
     deployed = testing.deploy(lambda: cluster.Cluster("", args))
 
-    assert "platform" not in deployed.one("docker:index/remoteImage:RemoteImage").inputs["build"]
+    assert (
+        "platform"
+        not in deployed.one("docker:index/remoteImage:RemoteImage").inputs["build"]
+    )

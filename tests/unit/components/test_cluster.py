@@ -1,6 +1,5 @@
 """Whole clusters: what one gets by default, several in a program, and a registry of one's own."""
 
-import pathlib
 import types
 
 import pulumi
@@ -17,57 +16,88 @@ _VM = "azure-native:compute:VirtualMachine"
 
 
 @pytest.fixture
-def application(tmp_path: pathlib.Path) -> str:
+def application(tmp_path):
     """Return the compose file of a page on port 80."""
     file = tmp_path / "compose.yaml"
-    file.write_text("services: {page: {image: 'images.example.org/page:1', ports: ['80:80']}}\n")
+    file.write_text(
+        "services: {page: {image: 'images.example.org/page:1', ports: ['80:80']}}\n"
+    )
     return str(file)
 
 
-def test_a_cluster_has_one_manager_by_default() -> None:
+def test_a_cluster_has_one_manager_by_default():
     deployed = testing.deploy(lambda: cluster.Cluster("", {"access_options": _ACCESS}))
 
     assert deployed.names("azure-swarm:components:ContainerHost") == ["manager-0"]
     assert deployed.names("azure-native:network:LoadBalancer") == []
 
 
-def test_two_clusters_share_nothing(application: str) -> None:
-    def program() -> None:
+def test_two_clusters_share_nothing(application):
+    def program():
         for name in ("east", "west"):
             hosts = plans.make_plan(workers=1)
-            cluster.Cluster(name, {"access_options": _ACCESS, "hosts": hosts, "applications": {"web": application}})
+            cluster.Cluster(
+                name,
+                {
+                    "access_options": _ACCESS,
+                    "hosts": hosts,
+                    "applications": {"web": application},
+                },
+            )
 
     deployed = testing.deploy(program)
 
-    groups = {(machine.name.partition("-")[0], machine.inputs["resourceGroupName"]) for machine in deployed.all(_VM)}
+    groups = {
+        (machine.name.partition("-")[0], machine.inputs["resourceGroupName"])
+        for machine in deployed.all(_VM)
+    }
     assert [name for name, _ in sorted(groups)] == ["east", "west"]
     assert len({group for _, group in groups}) == 2
     services = deployed.all("swarm:index:Service")
     assert [service.inputs["name"] for service in services] == ["web_page", "web_page"]
-    assert [service.provider for service in services] == ["east-swarm-provider", "west-swarm-provider"]
+    assert [service.provider for service in services] == [
+        "east-swarm-provider",
+        "west-swarm-provider",
+    ]
 
 
-def test_a_protected_cluster_is_not_destroyed(application: str) -> None:
+def test_a_protected_cluster_is_not_destroyed(application):
     """Pulumi deletes the lock first, and may not."""
-    args: cluster.ClusterArgs = {"access_options": _ACCESS, "applications": {"web": application}, "protect": True}
+    args: cluster.ClusterArgs = {
+        "access_options": _ACCESS,
+        "applications": {"web": application},
+        "protect": True,
+    }
 
     deployed = testing.deploy(lambda: cluster.Cluster("shop", args))
 
     lock = deployed.one("azure-swarm:components:StackLock")
-    others = {resource.name for resource in deployed.resources if ":components:" not in resource.token}
-    assert (lock.name, lock.protect, set(lock.depends_on)) == ("shop-cluster-lock", True, others)
+    others = {
+        resource.name
+        for resource in deployed.resources
+        if ":components:" not in resource.token
+    }
+    assert (lock.name, lock.protect, set(lock.depends_on)) == (
+        "shop-cluster-lock",
+        True,
+        others,
+    )
     assert deployed.one("azure-native:network:PublicIPAddress", "shop-edge-ip").protect
 
 
-def test_the_protection_of_a_component_is_that_of_its_resources() -> None:
+def test_the_protection_of_a_component_is_that_of_its_resources():
     options_ = pulumi.ResourceOptions(protect=True)
 
-    deployed = testing.deploy(lambda: cluster.Cluster("", {"access_options": _ACCESS}, options_))
+    deployed = testing.deploy(
+        lambda: cluster.Cluster("", {"access_options": _ACCESS}, options_)
+    )
 
-    assert [resource.name for resource in deployed.resources if not resource.protect] == []
+    assert [
+        resource.name for resource in deployed.resources if not resource.protect
+    ] == []
 
 
-def _create_own_registry() -> types.SimpleNamespace:
+def _create_own_registry():
     server = "images.example.org"
     return types.SimpleNamespace(
         server=pulumi.Output.from_input(server),
@@ -79,24 +109,39 @@ def _create_own_registry() -> types.SimpleNamespace:
     )
 
 
-def test_nodes_trust_a_registry_of_ones_own_and_only_pull_from_it(application: str) -> None:
-    def program() -> None:
+def test_nodes_trust_a_registry_of_ones_own_and_only_pull_from_it(application):
+    def program():
         registry = _create_own_registry()
-        cluster.Cluster("", {"access_options": _ACCESS, "applications": {"web": application}, "registry": registry})
+        cluster.Cluster(
+            "",
+            {
+                "access_options": _ACCESS,
+                "applications": {"web": application},
+                "registry": registry,
+            },
+        )
 
     deployed = testing.deploy(program)
 
     trusted = deployed.one("swarm:index:HostText").inputs
     assert trusted["path"] == "/etc/docker/certs.d/images.example.org/ca.crt"
     assert trusted["host"].startswith("manager-0-")
-    assert deployed.one("swarm:index:Service").inputs["registryAuth"]["username"] == "reader"
+    assert (
+        deployed.one("swarm:index:Service").inputs["registryAuth"]["username"]
+        == "reader"
+    )
     assert deployed.names("azure-native:containerregistry:Registry") == []
 
 
-def test_a_cluster_can_refuse_images_without_a_digest(application: str) -> None:
+def test_a_cluster_can_refuse_images_without_a_digest(application):
     refusal = samples.refusal_of(
         lambda: cluster.Cluster(
-            "", {"access_options": _ACCESS, "applications": {"web": application}, "require_digests": True}
+            "",
+            {
+                "access_options": _ACCESS,
+                "applications": {"web": application},
+                "require_digests": True,
+            },
         )
     )
 
@@ -112,48 +157,63 @@ def test_a_cluster_can_refuse_images_without_a_digest(application: str) -> None:
         (
             [plans.HostPlan("boss"), plans.HostPlan("w", "Worker")],
             "10.80.0.0/16",
-            "the role of host 'shop-w' must be manager or worker, or the host would not join the swarm; got 'Worker'.",
+            "the role of host 'shop-w' must be manager or worker, "
+            "or the host would not join the swarm; got 'Worker'.",
         ),
         (
             [plans.HostPlan("boss"), plans.HostPlan("w", "worker", drained=True)],
             "10.80.0.0/16",
-            "hosts must be a plan that leaves at least one of shop-w undrained: they receive traffic; got ['shop-w'].",
+            "hosts must be a plan that leaves at least one of shop-w undrained: "
+            "they receive traffic; got ['shop-w'].",
         ),
         (
             plans.make_plan(workers=20),
             "10.80.0.0/28",
-            "address_space must be large enough for 22 hosts and their replacements in 10.80.0.0/29; "
+            "address_space must be large enough for 22 hosts and their replacements "
+            "in 10.80.0.0/29; "
             "got '10.80.0.0/28'.",
         ),
         (
             [plans.HostPlan("boss"), plans.HostPlan("w", "worker", "Standard_D2_v3")],
             "10.80.0.0/16",
-            "the size of host 'shop-w' must be a size with Trusted Launch, such as Standard_D2as_v5; "
+            "the size of host 'shop-w' must be a size with Trusted Launch, "
+            "such as Standard_D2as_v5; "
             "got 'Standard_D2_v3'.",
         ),
     ],
 )
-def test_a_new_cluster_with_a_wrong_plan_is_refused(
-    hosts: list[plans.HostPlan], space: str, refusal: str, application: str
-) -> None:
+def test_a_new_cluster_with_a_wrong_plan_is_refused(hosts, space, refusal, application):
     network = options.NetworkOptions(address_space=space)
-    args: cluster.ClusterArgs = {"access_options": _ACCESS, "hosts": hosts, "network_options": network}
+    args: cluster.ClusterArgs = {
+        "access_options": _ACCESS,
+        "hosts": hosts,
+        "network_options": network,
+    }
 
-    sentence = samples.refusal_of(lambda: cluster.Cluster("shop", {**args, "applications": {"web": application}}))
+    sentence = samples.refusal_of(
+        lambda: cluster.Cluster("shop", {**args, "applications": {"web": application}})
+    )
 
     assert sentence == f"Cluster 'shop': {refusal}"
 
 
-def test_two_hosts_with_one_name_are_refused() -> None:
+def test_two_hosts_with_one_name_are_refused():
     hosts = [plans.HostPlan("a"), plans.HostPlan("a", "worker")]
 
-    refusal = samples.refusal_of(lambda: cluster.Cluster("", {"access_options": _ACCESS, "hosts": hosts}))
+    refusal = samples.refusal_of(
+        lambda: cluster.Cluster("", {"access_options": _ACCESS, "hosts": hosts})
+    )
 
-    assert refusal == "Cluster '': hosts must be a list without repetitions; got ['a', 'a']."
+    assert (
+        refusal
+        == "Cluster '': hosts must be a list without repetitions; got ['a', 'a']."
+    )
 
 
-def test_a_cluster_refuses_wrong_inputs() -> None:
-    refusal = samples.refusal_of(lambda: cluster.Cluster("East", {"access_options": _ACCESS, "zones": ("4",)}))
+def test_a_cluster_refuses_wrong_inputs():
+    refusal = samples.refusal_of(
+        lambda: cluster.Cluster("East", {"access_options": _ACCESS, "zones": ("4",)})
+    )
 
     assert [sentence.partition(" must")[0] for sentence in refusal.splitlines()] == [
         "Cluster 'East': zones[0]",

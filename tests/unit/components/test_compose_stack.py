@@ -1,7 +1,6 @@
 """A compose file on a swarm."""
 
 import base64
-import pathlib
 from typing import Any
 
 import pulumi
@@ -27,32 +26,36 @@ secrets:
 """
 
 
-def _program(model: compose.StackSpec, /, **args: Any) -> Any:
+def _program(model, /, **args):
     return lambda: _create_stack(model, args)
 
 
-def _create_stack(model: compose.StackSpec, args: Any) -> compose_stack.ComposeStack:
+def _create_stack(model, args):
     merged: Any = {"cluster": samples.create_cluster(), "model": model, **args}
     return compose_stack.ComposeStack("shop", merged)
 
 
-def _built_model(folder: pathlib.Path, **container: Any) -> compose.StackSpec:
+def _built_model(folder, **container):
     (folder / "Dockerfile").write_text("FROM scratch\n")
     build = compose.Build(context=folder, dockerfile="Dockerfile", args={}, target="")
-    return samples.make_model(services={"web": samples.make_service("", **container)}, builds={"web": build})
+    return samples.make_model(
+        services={"web": samples.make_service("", **container)}, builds={"web": build}
+    )
 
 
-def _deploy_built(folder: pathlib.Path, **container: Any) -> testing.Deployment:
+def _deploy_built(folder, **container):
     model = _built_model(folder, **container)
-    return testing.deploy(lambda: _create_stack(model, {"registry": samples.create_registry()}))
+    return testing.deploy(
+        lambda: _create_stack(model, {"registry": samples.create_registry()})
+    )
 
 
-def _container(deployed: testing.Deployment) -> dict[str, Any]:
+def _container(deployed):
     return dict(deployed.one(_SERVICE).inputs["spec"]["TaskTemplate"]["ContainerSpec"])
 
 
 @pytest.fixture
-def file(tmp_path: pathlib.Path) -> pathlib.Path:
+def file(tmp_path):
     """Return a compose file with two secrets."""
     (tmp_path / "given.txt").write_text("given")
     (tmp_path / "example.txt.example").write_text("example")
@@ -60,17 +63,20 @@ def file(tmp_path: pathlib.Path) -> pathlib.Path:
     return tmp_path / "compose.yaml"
 
 
-def test_a_service_has_its_name_and_spec() -> None:
+def test_a_service_has_its_name_and_spec():
     service = testing.deploy(_program(samples.make_model())).one(_SERVICE, "shop_web")
 
     assert service.inputs["name"] == "shop_web"
     container = {"Image": "nginx:1.27", "Sysctls": dict(comparison.KEEPALIVE)}
-    assert service.inputs["spec"] == {"Labels": {}, "TaskTemplate": {"ContainerSpec": container}}
+    assert service.inputs["spec"] == {
+        "Labels": {},
+        "TaskTemplate": {"ContainerSpec": container},
+    }
     assert "registryAuth" not in service.inputs
 
 
-def test_two_applications_never_have_a_resource_of_the_same_name() -> None:
-    def program() -> None:
+def test_two_applications_never_have_a_resource_of_the_same_name():
+    def program():
         cluster = samples.create_cluster()
         for name, service in (("shop", "admin-web"), ("shop-admin", "web")):
             model = samples.make_model(services={service: samples.make_service()})
@@ -78,23 +84,28 @@ def test_two_applications_never_have_a_resource_of_the_same_name() -> None:
 
     services = testing.deploy(program).all(_SERVICE)
 
-    assert {service.name for service in services} == {"shop_admin-web", "shop-admin_web"}
+    assert {service.name for service in services} == {
+        "shop_admin-web",
+        "shop-admin_web",
+    }
 
 
-def test_services_depend_on_the_nodes_and_use_their_provider() -> None:
+def test_services_depend_on_the_nodes_and_use_their_provider():
     service = testing.deploy(_program(samples.make_model())).one(_SERVICE)
 
     assert service.depends_on == ["manager-0"]
     assert service.provider == "swarm-provider"
 
 
-def test_a_built_image_is_pinned_by_its_digest(tmp_path: pathlib.Path) -> None:
+def test_a_built_image_is_pinned_by_its_digest(tmp_path):
     deployed = _deploy_built(tmp_path)
 
-    assert _container(deployed)["Image"] == f"images.azurecr.io/shop/web@{testing.DIGEST}"
+    assert (
+        _container(deployed)["Image"] == f"images.azurecr.io/shop/web@{testing.DIGEST}"
+    )
 
 
-def test_nodes_pull_a_built_image_with_the_registrys_account(tmp_path: pathlib.Path) -> None:
+def test_nodes_pull_a_built_image_with_the_registrys_account(tmp_path):
     service = _deploy_built(tmp_path).one(_SERVICE)
 
     assert service.inputs["registryAuth"] == {
@@ -105,17 +116,17 @@ def test_nodes_pull_a_built_image_with_the_registrys_account(tmp_path: pathlib.P
     assert service.secrets == {"registryAuth"}
 
 
-def test_a_container_that_requests_its_digest_gets_it(tmp_path: pathlib.Path) -> None:
+def test_a_container_that_requests_its_digest_gets_it(tmp_path):
     deployed = _deploy_built(tmp_path, Env=["IMAGE_DIGEST=pinned", "A=b"])
 
     assert _container(deployed)["Env"] == [f"IMAGE_DIGEST={testing.DIGEST}", "A=b"]
 
 
-def test_a_container_without_variables_keeps_none(tmp_path: pathlib.Path) -> None:
+def test_a_container_without_variables_keeps_none(tmp_path):
     assert "Env" not in _container(_deploy_built(tmp_path))
 
 
-def test_a_network_has_its_spec() -> None:
+def test_a_network_has_its_spec():
     spec = {"Name": "shop_inside", "Driver": "overlay"}
     deployed = testing.deploy(_program(samples.make_model(networks={"inside": spec})))
 
@@ -125,7 +136,7 @@ def test_a_network_has_its_spec() -> None:
     }
 
 
-def test_a_config_has_its_content() -> None:
+def test_a_config_has_its_content():
     spec = samples.make_object("shop_catalog", Templating={"Name": "golang"})
     deployed = testing.deploy(_program(samples.make_model(configs={"catalog": spec})))
 
@@ -137,33 +148,43 @@ def test_a_config_has_its_content() -> None:
     }
 
 
-def test_a_secret_has_the_content_of_its_file() -> None:
-    model = samples.make_model(secrets={"password": samples.make_object("shop_password")})
+def test_a_secret_has_the_content_of_its_file():
+    model = samples.make_model(
+        secrets={"password": samples.make_object("shop_password")}
+    )
     secret = testing.deploy(_program(model)).one("swarm:index:Secret", "shop_password")
 
     assert secret.inputs["data"] == "b2xk"
     assert secret.secrets == {"data"}
 
 
-def test_a_given_value_replaces_that_of_the_file() -> None:
-    model = samples.make_model(secrets={"password": samples.make_object("shop_password")})
+def test_a_given_value_replaces_that_of_the_file():
+    model = samples.make_model(
+        secrets={"password": samples.make_object("shop_password")}
+    )
     deployed = testing.deploy(_program(model, secrets={"password": "new"}))
 
     assert base64.b64decode(deployed.one("swarm:index:Secret").inputs["data"]) == b"new"
 
 
-def test_a_secret_keeps_its_driver() -> None:
-    spec = samples.make_object("shop_password", Driver={"Name": "vault"}, Templating={"Name": "golang"})
-    secret = testing.deploy(_program(samples.make_model(secrets={"password": spec}))).one("swarm:index:Secret")
+def test_a_secret_keeps_its_driver():
+    spec = samples.make_object(
+        "shop_password", Driver={"Name": "vault"}, Templating={"Name": "golang"}
+    )
+    secret = testing.deploy(
+        _program(samples.make_model(secrets={"password": spec}))
+    ).one("swarm:index:Secret")
 
     assert secret.inputs["driver"] == {"Name": "vault"}
     assert secret.inputs["templating"] == {"Name": "golang"}
 
 
-def test_a_service_is_created_after_its_dependencies() -> None:
+def test_a_service_is_created_after_its_dependencies():
     services = {name: samples.make_service() for name in ("api", "store", "web")}
     order = {"api": {"store": "service_healthy"}, "web": {"api": "service_started"}}
-    deployed = testing.deploy(_program(samples.make_model(services=services, depends_on=order)))
+    deployed = testing.deploy(
+        _program(samples.make_model(services=services, depends_on=order))
+    )
 
     assert [service.depends_on for service in deployed.all(_SERVICE)] == [
         ["manager-0", "shop_store"],
@@ -176,16 +197,19 @@ def test_a_service_is_created_after_its_dependencies() -> None:
     ("depends_on", "order"),
     [
         ({}, {"api": [], "edge": ["shop_api", "shop_web"], "web": []}),
-        ({"web": {"edge": "service_started"}}, {"api": [], "edge": [], "web": ["shop_edge"]}),
+        (
+            {"web": {"edge": "service_started"}},
+            {"api": [], "edge": [], "web": ["shop_edge"]},
+        ),
     ],
 )
-def test_a_global_service_with_published_ports_is_updated_last(
-    depends_on: dict[str, dict[str, str]], order: dict[str, list[str]]
-) -> None:
+def test_a_global_service_with_published_ports_is_updated_last(depends_on, order):
     services = {name: samples.make_service() for name in ("api", "edge", "web")}
     services["edge"]["Mode"] = {"Global": {}}
     published = [compose.PublishedPort("edge", 80, 80, "tcp", "host")]
-    model = samples.make_model(services=services, published=published, depends_on=depends_on)
+    model = samples.make_model(
+        services=services, published=published, depends_on=depends_on
+    )
 
     deployed = testing.deploy(_program(model)).all(_SERVICE)
 
@@ -194,29 +218,36 @@ def test_a_global_service_with_published_ports_is_updated_last(
     }
 
 
-def test_circular_dependencies_are_refused() -> None:
+def test_circular_dependencies_are_refused():
     services = {name: samples.make_service() for name in ("api", "web")}
     order = {"api": {"web": "service_started"}, "web": {"api": "service_started"}}
 
     with pytest.raises(inputs.ComponentError) as refused:
-        compose_stack.order_services("shop", samples.make_model(services=services, depends_on=order))
+        compose_stack.order_services(
+            "shop", samples.make_model(services=services, depends_on=order)
+        )
 
-    assert str(refused.value) == "ComposeStack 'shop': depends_on must not form a cycle; got api -> web -> api."
+    assert (
+        str(refused.value)
+        == "ComposeStack 'shop': depends_on must not form a cycle; got api -> web -> api."
+    )
 
 
-def test_a_stack_lists_its_images_and_ports() -> None:
+def test_a_stack_lists_its_images_and_ports():
     published = [
         compose.PublishedPort("web", 80, 8080, "tcp", "ingress"),
         compose.PublishedPort("web", 53, 53, "udp", "host"),
     ]
     program = _program(samples.make_model(published=published))
 
-    deployed = testing.deploy(lambda: pulumi.export("attributes", [program().images, list(program().ports)]))
+    deployed = testing.deploy(
+        lambda: pulumi.export("attributes", [program().images, list(program().ports)])
+    )
 
     assert deployed.outputs["attributes"] == [{"web": "nginx:1.27"}, [("shop_web", 80)]]
 
 
-def test_a_preview_shows_the_known_parts_of_a_spec() -> None:
+def test_a_preview_shows_the_known_parts_of_a_spec():
     networks = {"inside": {"Name": "shop_inside"}}
     service = samples.make_service() | {"Mode": {"Global": {}}}
     model = samples.make_model(networks=networks, services={"web": service})
@@ -226,72 +257,90 @@ def test_a_preview_shows_the_known_parts_of_a_spec() -> None:
     assert spec["Mode"] == {"Global": {}}
 
 
-@pytest.mark.parametrize(("engine", "warned"), [(20, True), (24, True), (25, False), (None, False)])
-def test_a_key_that_the_hosts_engine_ignores_has_a_warning(
-    tmp_path: pathlib.Path, engine: int | None, warned: bool
-) -> None:
+@pytest.mark.parametrize(
+    ("engine", "warned"), [(20, True), (24, True), (25, False), (None, False)]
+)
+def test_a_key_that_the_hosts_engine_ignores_has_a_warning(tmp_path, engine, warned):
     health = "healthcheck: {test: [CMD, check], start_interval: 1s}"
-    (tmp_path / "compose.yaml").write_text(f"services: {{web: {{image: nginx, {health}}}}}\n")
+    (tmp_path / "compose.yaml").write_text(
+        f"services: {{web: {{image: nginx, {health}}}}}\n"
+    )
 
-    read = compose_stack.read_compose_files("shop", [str(tmp_path / "compose.yaml")], engine=engine)
+    read = compose_stack.read_compose_files(
+        "shop", [str(tmp_path / "compose.yaml")], engine=engine
+    )
 
-    assert [notice.key for notice in read.model.warnings] == ["healthcheck.start_interval"] * warned
+    assert [notice.key for notice in read.model.warnings] == [
+        "healthcheck.start_interval"
+    ] * warned
 
 
-def test_files_are_read_with_their_ports_and_examples(file: pathlib.Path) -> None:
+def test_files_are_read_with_their_ports_and_examples(file):
     read = compose_stack.read_compose_files("shop", [str(file)])
 
     assert read.example_secrets == {"example"}
     assert compose_stack.list_ports(read.model) == [("shop_web", 80)]
 
 
-def test_a_missing_file_is_refused(tmp_path: pathlib.Path) -> None:
+def test_a_missing_file_is_refused(tmp_path):
     with pytest.raises(inputs.ComponentError) as refused:
         compose_stack.read_compose_files("shop", [str(tmp_path / "none.yaml")])
 
     assert str(refused.value).startswith(f"ComposeStack 'shop': {tmp_path}/none.yaml: ")
 
 
-def test_a_port_that_hosts_need_is_refused(file: pathlib.Path) -> None:
+def test_a_port_that_hosts_need_is_refused(file):
     file.write_text(_FILE.replace("80:8080", "22:22"))
 
     with pytest.raises(inputs.ComponentError) as refused:
         compose_stack.read_compose_files("shop", [str(file)])
 
     assert str(refused.value) == (
-        "ComposeStack 'shop': services.web.ports must be a port from 1 to 65535 that hosts do not need themselves "
+        "ComposeStack 'shop': services.web.ports must be a port from 1 to 65535 that "
+        "hosts do not need themselves "
         "(22, 2377, 4789, 7946, 9180); got 22."
     )
 
 
-def test_an_invalid_service_name_is_refused_with_file_and_line(file: pathlib.Path) -> None:
+def test_an_invalid_service_name_is_refused_with_file_and_line(file):
     file.write_text("services:\n  my.web: {image: nginx:1.27}\n")
 
-    sentence = samples.refusal_of(lambda: compose_stack.read_compose_files("shop", [str(file)]))
+    sentence = samples.refusal_of(
+        lambda: compose_stack.read_compose_files("shop", [str(file)])
+    )
 
     assert sentence == (
-        f"ComposeStack 'shop': {file}:2: services.my.web must have a name on the swarm of at most 63 characters "
+        f"ComposeStack 'shop': {file}:2: services.my.web must have a name on the "
+        "swarm of at most 63 characters "
         "(letters, digits, '-' and '_', a letter or digit first and last); got 'shop_my.web'."
     )
 
 
-def test_the_other_images_are_pushed_after_the_first(tmp_path: pathlib.Path) -> None:
+def test_the_other_images_are_pushed_after_the_first(tmp_path):
     (tmp_path / "Dockerfile").write_text("FROM debian:bookworm-slim\n")
     build = compose.Build(context=tmp_path, dockerfile="Dockerfile", args={}, target="")
     names = ("api", "store", "web")
     model = samples.make_model(
-        services={name: samples.make_service("") for name in names}, builds=dict.fromkeys(names, build)
+        services={name: samples.make_service("") for name in names},
+        builds=dict.fromkeys(names, build),
     )
 
-    deployed = testing.deploy(lambda: _create_stack(model, {"registry": samples.create_registry()}))
+    deployed = testing.deploy(
+        lambda: _create_stack(model, {"registry": samples.create_registry()})
+    )
 
     pushes = deployed.all("docker:index/registryImage:RegistryImage")
-    assert ["shop_api-push" in push.depends_on for push in pushes] == [False, True, True]
+    assert ["shop_api-push" in push.depends_on for push in pushes] == [
+        False,
+        True,
+        True,
+    ]
 
 
-def test_a_build_without_a_registry_is_refused(tmp_path: pathlib.Path) -> None:
+def test_a_build_without_a_registry_is_refused(tmp_path):
     assert samples.refusal_of(_program(_built_model(tmp_path))) == (
-        "ComposeStack 'shop': registry must be given, since the program builds the images of ['web']; got nothing."
+        "ComposeStack 'shop': registry must be given, "
+        "since the program builds the images of ['web']; got nothing."
     )
 
 
@@ -304,20 +353,28 @@ def test_a_build_without_a_registry_is_refused(tmp_path: pathlib.Path) -> None:
         ({"secrets": "x"}, "secrets must be a map; got 'x'."),
         (
             {"registry_accounts": {"https://r.example.org": "a:b"}},
-            "registry_accounts must be the server of a registry as in the names of its images, such as "
+            "registry_accounts must be the server of a registry as in the names of "
+            "its images, such as "
             "'registry.example.org:5000' or 'docker.io'; got 'https://r.example.org'.",
         ),
-        ({"secrets": {"other": "x"}}, "secrets must be among the file's secrets []; got ['other']."),
+        (
+            {"secrets": {"other": "x"}},
+            "secrets must be among the file's secrets []; got ['other'].",
+        ),
         (
             {"file": "x"},
-            "every input must be one of cluster, external_from, image_digests, images_from, mirrored_images, model, "
+            "every input must be one of cluster, external_from, image_digests, "
+            "images_from, mirrored_images, model, "
             "registry, registry_accounts, secrets, "
             "tcp_keepalive; got 'file'.",
         ),
     ],
 )
-def test_a_wrong_input_is_refused(change: dict[str, Any], refusal: str) -> None:
-    assert samples.refusal_of(_program(samples.make_model(), **change)) == f"ComposeStack 'shop': {refusal}"
+def test_a_wrong_input_is_refused(change, refusal):
+    assert (
+        samples.refusal_of(_program(samples.make_model(), **change))
+        == f"ComposeStack 'shop': {refusal}"
+    )
 
 
 _ORDERED = """
@@ -358,22 +415,26 @@ services:
 """
 
 
-def _inputs_of(file: pathlib.Path, text: str) -> dict[str, Any]:
+def _inputs_of(file, text):
     file.write_text(text)
     model = compose_stack.read_compose_files("shop", [str(file)]).model
     return testing.deploy(_program(model)).one(_SERVICE).inputs
 
 
-def test_a_file_with_the_same_meaning_changes_nothing(tmp_path: pathlib.Path) -> None:
+def test_a_file_with_the_same_meaning_changes_nothing(tmp_path):
     before = _inputs_of(tmp_path / "compose.yaml", _ORDERED)
     after = _inputs_of(tmp_path / "compose.yaml", _SHUFFLED)
 
     assert comparison.compare(before["spec"], after["spec"], "spec") == {}
 
 
-def test_an_edit_is_listed_by_path(tmp_path: pathlib.Path) -> None:
+def test_an_edit_is_listed_by_path(tmp_path):
     before = _inputs_of(tmp_path / "compose.yaml", _ORDERED)
-    edited = _SHUFFLED.replace("nginx:1.27", "nginx:1.28").replace("B=2", "B=3").replace("soft: 5", "soft: 4")
+    edited = (
+        _SHUFFLED.replace("nginx:1.27", "nginx:1.28")
+        .replace("B=2", "B=3")
+        .replace("soft: 5", "soft: 4")
+    )
 
     after = _inputs_of(tmp_path / "compose.yaml", edited)
 

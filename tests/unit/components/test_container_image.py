@@ -1,13 +1,16 @@
 """Images that the program builds and pushes."""
 
 import os
-import pathlib
 from typing import Any
 
 import pytest
 
 from azure_swarm import testing
-from azure_swarm.components.registry import build_context, container_image, private_registry
+from azure_swarm.components.registry import (
+    build_context,
+    container_image,
+    private_registry,
+)
 from tests.unit.components import samples
 
 _BUILD = "docker:index/remoteImage:RemoteImage"
@@ -15,37 +18,41 @@ _PUSH = "docker:index/registryImage:RegistryImage"
 
 
 @pytest.fixture
-def context(tmp_path: pathlib.Path) -> pathlib.Path:
+def context(tmp_path):
     """Return a build context."""
     (tmp_path / "Dockerfile").write_text("FROM debian:bookworm-slim\n")
     (tmp_path / "run").write_text("#!/bin/sh\n")
     return tmp_path
 
 
-def _program(context: pathlib.Path, /, **changes: Any) -> Any:
+def _program(context, /, **changes):
     args = {"repository": "shop/web", "context": str(context), **changes}
     return lambda: _create_image(args)
 
 
-def _create_image(args: Any) -> container_image.ContainerImage:
-    merged: Any = args if "registry" in args else {**args, "registry": samples.create_registry()}
+def _create_image(args):
+    merged: Any = (
+        args if "registry" in args else {**args, "registry": samples.create_registry()}
+    )
     return container_image.ContainerImage("shop-web", merged)
 
 
-def _tag(context: pathlib.Path, **changes: Any) -> str:
+def _tag(context, **changes):
     inputs = testing.deploy(_program(context, **changes)).one(_BUILD).inputs
     return str(inputs["name"]).rpartition(":")[2]
 
 
-def test_the_tag_of_an_image_is_the_hash_of_its_content(context: pathlib.Path) -> None:
+def test_the_tag_of_an_image_is_the_hash_of_its_content(context):
     inputs = testing.deploy(_program(context)).one(_BUILD).inputs
 
-    content = build_context.hash_context(context, ["FROM debian:bookworm-slim\n", "", "[]"])
+    content = build_context.hash_context(
+        context, ["FROM debian:bookworm-slim\n", "", "[]"]
+    )
     assert inputs["name"] == f"images.azurecr.io/shop/web:{content}"
     assert inputs["triggers"] == {"content": content}
 
 
-def test_the_state_does_not_say_where_this_machine_has_its_docker(monkeypatch: pytest.MonkeyPatch) -> None:
+def test_the_state_does_not_say_where_this_machine_has_its_docker(monkeypatch):
     monkeypatch.setenv("DOCKER_HOST", "unix:///home/ann/docker.sock")
 
     provider = testing.deploy(samples.create_registry).one("pulumi:providers:docker")
@@ -53,7 +60,7 @@ def test_the_state_does_not_say_where_this_machine_has_its_docker(monkeypatch: p
     assert list(provider.inputs) == ["registryAuth"]
 
 
-def test_a_dockerfile_may_have_comments_in_another_encoding(context: pathlib.Path) -> None:
+def test_a_dockerfile_may_have_comments_in_another_encoding(context):
     tags = set()
     for letter in (b"\xfc", b"\xe9"):
         (context / "Dockerfile").write_bytes(b"FROM scratch\n# " + letter)
@@ -62,9 +69,11 @@ def test_a_dockerfile_may_have_comments_in_another_encoding(context: pathlib.Pat
     assert len(tags) == 2
 
 
-def test_the_build_has_the_options_of_the_file(context: pathlib.Path) -> None:
+def test_the_build_has_the_options_of_the_file(context):
     (context / "Other").write_text("FROM scratch\n")
-    build = testing.deploy(_program(context, dockerfile="Other", target="last", build_args={"A_B": "c"})).one(_BUILD)
+    build = testing.deploy(
+        _program(context, dockerfile="Other", target="last", build_args={"A_B": "c"})
+    ).one(_BUILD)
 
     assert build.inputs["build"] == {
         "context": os.path.relpath(context),
@@ -75,31 +84,41 @@ def test_the_build_has_the_options_of_the_file(context: pathlib.Path) -> None:
     }
 
 
-def test_an_inline_dockerfile_is_written_into_the_project(
-    tmp_path: pathlib.Path, monkeypatch: pytest.MonkeyPatch
-) -> None:
+def test_an_inline_dockerfile_is_written_into_the_project(tmp_path, monkeypatch):
     (tmp_path / "app").mkdir()
     monkeypatch.chdir(tmp_path)
-    build = testing.deploy(_program(tmp_path / "app", dockerfile_inline="FROM scratch\n")).one(_BUILD).inputs["build"]
+    build = (
+        testing.deploy(_program(tmp_path / "app", dockerfile_inline="FROM scratch\n"))
+        .one(_BUILD)
+        .inputs["build"]
+    )
 
     assert build["dockerfile"].startswith("../.dockerfiles/")
     assert (tmp_path / "app" / build["dockerfile"]).read_text() == "FROM scratch\n"
 
 
-def test_the_build_has_other_options_with_relative_paths(context: pathlib.Path) -> None:
+def test_the_build_has_other_options_with_relative_paths(context):
     options = {
         "network_mode": "host",
-        "additional_contexts": {"lib": str(context), "web": "https://example.com/x.git"},
+        "additional_contexts": {
+            "lib": str(context),
+            "web": "https://example.com/x.git",
+        },
         "secrets": [{"id": "s", "src": str(context / "run")}],
     }
-    build = testing.deploy(_program(context, options=options)).one(_BUILD).inputs["build"]
+    build = (
+        testing.deploy(_program(context, options=options)).one(_BUILD).inputs["build"]
+    )
 
     assert build["networkMode"] == "host"
-    assert build["additionalContexts"] == [f"lib={os.path.relpath(context)}", "web=https://example.com/x.git"]
+    assert build["additionalContexts"] == [
+        f"lib={os.path.relpath(context)}",
+        "web=https://example.com/x.git",
+    ]
     assert build["secrets"] == [{"id": "s", "src": os.path.relpath(context / "run")}]
 
 
-def test_another_content_of_an_additional_context_changes_the_tag(context: pathlib.Path) -> None:
+def test_another_content_of_an_additional_context_changes_the_tag(context):
     (context / "lib").mkdir()
     (context / "app").mkdir()
     (context / "app/Dockerfile").write_text("FROM scratch\n")
@@ -110,7 +129,7 @@ def test_another_content_of_an_additional_context_changes_the_tag(context: pathl
     assert _tag(context / "app", options=options) != before
 
 
-def test_pushed_images_are_kept_for_a_rollback(context: pathlib.Path) -> None:
+def test_pushed_images_are_kept_for_a_rollback(context):
     push = testing.deploy(_program(context)).one(_PUSH)
 
     assert push.inputs["keepRemotely"] is True
@@ -118,7 +137,7 @@ def test_pushed_images_are_kept_for_a_rollback(context: pathlib.Path) -> None:
     assert push.provider == "registry-docker"
 
 
-def test_the_reference_has_the_pushed_digest(context: pathlib.Path) -> None:
+def test_the_reference_has_the_pushed_digest(context):
     references: list[str] = []
     program = _program(context)
 
@@ -127,9 +146,7 @@ def test_the_reference_has_the_pushed_digest(context: pathlib.Path) -> None:
     assert references == [f"images.azurecr.io/shop/web@{testing.DIGEST}"]
 
 
-def test_inline_dockerfiles_of_other_images_do_not_change_the_tag(
-    context: pathlib.Path, monkeypatch: pytest.MonkeyPatch
-) -> None:
+def test_inline_dockerfiles_of_other_images_do_not_change_the_tag(context, monkeypatch):
     monkeypatch.chdir(context)
     before = _tag(context, dockerfile_inline="FROM a")
     _tag(context, dockerfile_inline="FROM b")
@@ -137,10 +154,11 @@ def test_inline_dockerfiles_of_other_images_do_not_change_the_tag(
     assert _tag(context, dockerfile_inline="FROM a") == before
 
 
-@pytest.mark.parametrize("changes", [{"target": "last"}, {"build_args": {"A": "b"}}, {"dockerfile_inline": "FROM a"}])
-def test_other_build_options_change_the_tag(
-    context: pathlib.Path, changes: dict[str, Any], monkeypatch: pytest.MonkeyPatch
-) -> None:
+@pytest.mark.parametrize(
+    "changes",
+    [{"target": "last"}, {"build_args": {"A": "b"}}, {"dockerfile_inline": "FROM a"}],
+)
+def test_other_build_options_change_the_tag(context, changes, monkeypatch):
     monkeypatch.chdir(context.parent)
 
     assert _tag(context, **changes) != _tag(context)
@@ -150,7 +168,10 @@ def test_other_build_options_change_the_tag(
     ("change", "refusal"),
     [
         ({"registry": "r"}, "registry must be a Registry; got 'r'."),
-        ({"context": "nowhere"}, "context must be a folder with a Dockerfile; got 'nowhere'."),
+        (
+            {"context": "nowhere"},
+            "context must be a folder with a Dockerfile; got 'nowhere'.",
+        ),
         ({"build_args": "A=b"}, "build_args must be a map; got 'A=b'."),
         ({"target": 5}, "target must be a string; got 5."),
         ({"dockerfile": 5}, "dockerfile must be a string; got 5."),
@@ -158,18 +179,29 @@ def test_other_build_options_change_the_tag(
         ({"context": 5}, "context must be a string; got 5."),
         (
             {"repository": "Shop"},
-            "repository must be lower-case words joined by '/', '-', '_' or '.', such as 'shop/web'; got 'Shop'.",
+            "repository must be lower-case words joined by '/', '-', '_' or '.', "
+            "such as 'shop/web'; got 'Shop'.",
         ),
         (
             {"tag": "1"},
-            "every input must be one of after, build_args, context, dockerfile, dockerfile_inline, options, "
+            "every input must be one of after, build_args, context, dockerfile, "
+            "dockerfile_inline, options, "
             "platform, registry, repository, target; got 'tag'.",
         ),
     ],
 )
-def test_a_wrong_input_is_refused(context: pathlib.Path, change: dict[str, Any], refusal: str) -> None:
-    attributes = ("server", "push_login", "pull_login", "authorities", "docker", "resource_id")
-    registry = samples.make_blank(private_registry.PrivateRegistry, **dict.fromkeys(attributes))
+def test_a_wrong_input_is_refused(context, change, refusal):
+    attributes = (
+        "server",
+        "push_login",
+        "pull_login",
+        "authorities",
+        "docker",
+        "resource_id",
+    )
+    registry = samples.make_blank(
+        private_registry.PrivateRegistry, **dict.fromkeys(attributes)
+    )
     sentence = samples.refusal_of(_program(context, **{"registry": registry, **change}))
 
     assert sentence == f"ContainerImage 'shop-web': {refusal}"

@@ -4,11 +4,10 @@ import base64
 import functools
 import json
 import urllib.parse
-from typing import Any
 
 import pytest
 
-from azure_swarm import arm, testing
+from azure_swarm import testing
 from azure_swarm.components import inputs, options
 from azure_swarm.components.host import container_host, machine
 from azure_swarm.components.network import ingress, jump_host
@@ -38,40 +37,55 @@ _DEFAULT = {
 
 
 @functools.cache
-def _deploy_host(**args: Any) -> testing.Deployment:
+def _deploy_host(**args):
     return samples.deploy_on_network(container_host.ContainerHost, "web-0", args)
 
 
-def _list_hosts_on(**changes: Any) -> set[str]:
+def _list_hosts_on(**changes):
     """Return the names of a host and its jump host on a network with these inputs."""
 
-    def program() -> None:
-        container_host.ContainerHost("web-0", {"network": samples.create_network(**changes)})
+    def program():
+        container_host.ContainerHost(
+            "web-0", {"network": samples.create_network(**changes)}
+        )
 
     return set(testing.deploy(program).names(_VM))
 
 
-def _machine(deployed: testing.Deployment, logical_name: str) -> arm.Resource:
-    return next(resource for resource in deployed.all(_VM) if resource.parent == logical_name)
+def _machine(deployed, logical_name):
+    return next(
+        resource for resource in deployed.all(_VM) if resource.parent == logical_name
+    )
 
 
-def _interface(deployed: testing.Deployment, logical_name: str) -> dict[str, Any]:
-    interface = next(resource for resource in deployed.all(_NIC) if resource.parent == logical_name)
+def _interface(deployed, logical_name):
+    interface = next(
+        resource for resource in deployed.all(_NIC) if resource.parent == logical_name
+    )
     return dict(interface.inputs["ipConfigurations"][0])
 
 
-def test_a_hosts_name_has_its_generation_everywhere() -> None:
+def test_a_hosts_name_has_its_generation_everywhere():
     deployed = _deploy_host()
 
     machine = _machine(deployed, "web-0")
-    identity = deployed.one("swarm:index:HostIdentity", f"{machine.name}-identity").inputs
-    assert machine.inputs["vmName"] == machine.inputs["osProfile"]["computerName"] == machine.name
+    identity = deployed.one(
+        "swarm:index:HostIdentity", f"{machine.name}-identity"
+    ).inputs
+    assert (
+        machine.inputs["vmName"]
+        == machine.inputs["osProfile"]["computerName"]
+        == machine.name
+    )
     assert (identity["name"], identity["principals"]) == (machine.name, [machine.name])
-    assert deployed.one(_NIC, f"{machine.name}-nic").inputs["networkInterfaceName"] == f"{machine.name}-nic"
+    assert (
+        deployed.one(_NIC, f"{machine.name}-nic").inputs["networkInterfaceName"]
+        == f"{machine.name}-nic"
+    )
 
 
-def test_a_preview_shows_the_same_generation() -> None:
-    def program() -> None:
+def test_a_preview_shows_the_same_generation():
+    def program():
         container_host.ContainerHost("web-0", {"network": samples.create_network()})
 
     previewed = testing.deploy(program, preview=True)
@@ -80,8 +94,11 @@ def test_a_preview_shows_the_same_generation() -> None:
 
 
 @pytest.mark.parametrize("key", _DEFAULT)
-def test_an_explicit_default_keeps_the_generation(key: str) -> None:
-    assert _machine(_deploy_host(**{key: _DEFAULT[key]}), "web-0").name == _machine(_deploy_host(), "web-0").name
+def test_an_explicit_default_keeps_the_generation(key):
+    assert (
+        _machine(_deploy_host(**{key: _DEFAULT[key]}), "web-0").name
+        == _machine(_deploy_host(), "web-0").name
+    )
 
 
 @pytest.mark.parametrize(
@@ -94,8 +111,11 @@ def test_an_explicit_default_keeps_the_generation(key: str) -> None:
         {"host_disk_type": "Premium_LRS"},
     ],
 )
-def test_a_change_that_azure_cannot_apply_in_place_makes_a_new_generation(change: dict[str, Any]) -> None:
-    assert _machine(_deploy_host(**change), "web-0").name != _machine(_deploy_host(), "web-0").name
+def test_a_change_that_azure_cannot_apply_in_place_makes_a_new_generation(change):
+    assert (
+        _machine(_deploy_host(**change), "web-0").name
+        != _machine(_deploy_host(), "web-0").name
+    )
 
 
 @pytest.mark.parametrize(
@@ -106,8 +126,9 @@ def test_a_change_that_azure_cannot_apply_in_place_makes_a_new_generation(change
         {"subnet_id": _SUBNET_ID},
     ],
 )
-def test_another_region_or_network_makes_a_new_generation(change: dict[str, Any]) -> None:
-    before, after = _list_hosts_on(), _list_hosts_on(**change)
+def test_another_region_or_network_makes_a_new_generation(change):
+    before = _list_hosts_on()
+    after = _list_hosts_on(**change)
 
     assert len(before | after) == len(before) + len(after) == 4
 
@@ -119,31 +140,35 @@ def test_another_region_or_network_makes_a_new_generation(change: dict[str, Any]
         {"open_ports": [443]},
     ],
 )
-def test_other_changes_of_the_network_keep_the_hosts(change: dict[str, Any]) -> None:
+def test_other_changes_of_the_network_keep_the_hosts(change):
     assert _list_hosts_on(**change) == _list_hosts_on()
 
 
-def test_a_subnet_id_in_another_case_keeps_the_generation() -> None:
-    assert _list_hosts_on(subnet_id=_SUBNET_ID.replace("corp", "CORP")) == _list_hosts_on(subnet_id=_SUBNET_ID)
+def test_a_subnet_id_in_another_case_keeps_the_generation():
+    assert _list_hosts_on(
+        subnet_id=_SUBNET_ID.replace("corp", "CORP")
+    ) == _list_hosts_on(subnet_id=_SUBNET_ID)
 
 
 @pytest.mark.parametrize("profile", ["_LINUX", "_OS_DISK"])
-def test_a_changed_constant_makes_a_new_generation(profile: str, monkeypatch: pytest.MonkeyPatch) -> None:
+def test_a_changed_constant_makes_a_new_generation(profile, monkeypatch):
     before = _list_hosts_on()
     monkeypatch.setitem(getattr(machine, profile), "another", "value")
 
     assert len(before | _list_hosts_on()) == 4
 
 
-def test_protection_keeps_the_generation() -> None:
+def test_protection_keeps_the_generation():
     machine = _machine(_deploy_host(protect=True), "web-0")
 
     assert machine.protect
     assert machine.name == _machine(_deploy_host(), "web-0").name
 
 
-def test_a_host_has_the_requested_size_image_zone_and_disk() -> None:
-    deployed = _deploy_host(size="Standard_D2as_v5", host_image="a:b:c:d", zone="2", host_disk_gib=128)
+def test_a_host_has_the_requested_size_image_zone_and_disk():
+    deployed = _deploy_host(
+        size="Standard_D2as_v5", host_image="a:b:c:d", zone="2", host_disk_gib=128
+    )
 
     machine = _machine(deployed, "web-0").inputs
     assert machine["zones"] == ["2"]
@@ -157,7 +182,7 @@ def test_a_host_has_the_requested_size_image_zone_and_disk() -> None:
     }
 
 
-def test_a_host_has_neither_zone_nor_public_address_by_default() -> None:
+def test_a_host_has_neither_zone_nor_public_address_by_default():
     deployed = _deploy_host()
 
     assert "zones" not in _machine(deployed, "web-0").inputs
@@ -165,20 +190,25 @@ def test_a_host_has_neither_zone_nor_public_address_by_default() -> None:
     assert "loadBalancerBackendAddressPools" not in _interface(deployed, "web-0")
 
 
-def test_a_host_is_secure_by_default() -> None:
+def test_a_host_is_secure_by_default():
     machine = _machine(_deploy_host(), "web-0").inputs
 
     assert machine["securityProfile"]["securityType"] == "TrustedLaunch"
-    assert machine["osProfile"]["linuxConfiguration"]["disablePasswordAuthentication"] is True
+    assert (
+        machine["osProfile"]["linuxConfiguration"]["disablePasswordAuthentication"]
+        is True
+    )
     assert machine["storageProfile"]["osDisk"]["deleteOption"] == "Delete"
 
 
-def test_a_flatcar_host_has_an_ignition_config_and_no_trusted_launch() -> None:
+def test_a_flatcar_host_has_an_ignition_config_and_no_trusted_launch():
     machine = _machine(_deploy_host(host_image="flatcar"), "web-0")
 
     config = json.loads(base64.b64decode(machine.inputs["osProfile"]["customData"]))
     assert config["passwd"]["users"][0]["sshAuthorizedKeys"] == [
-        machine.inputs["osProfile"]["linuxConfiguration"]["ssh"]["publicKeys"][0]["keyData"]
+        machine.inputs["osProfile"]["linuxConfiguration"]["ssh"]["publicKeys"][0][
+            "keyData"
+        ]
     ]
     assert machine.name in urllib.parse.unquote(str(config["storage"]["files"]))
     assert "securityProfile" not in machine.inputs
@@ -186,34 +216,52 @@ def test_a_flatcar_host_has_an_ignition_config_and_no_trusted_launch() -> None:
     assert machine.secrets == {"osProfile"}
 
 
-def test_a_flatcar_host_can_have_encryption_at_host() -> None:
-    machine = _machine(_deploy_host(host_image="flatcar", encryption_at_host=True), "web-0")
+def test_a_flatcar_host_can_have_encryption_at_host():
+    machine = _machine(
+        _deploy_host(host_image="flatcar", encryption_at_host=True), "web-0"
+    )
 
     assert machine.inputs["securityProfile"] == {"encryptionAtHost": True}
 
 
-def test_an_image_with_a_plan_is_ordered_with_it() -> None:
+def test_an_image_with_a_plan_is_ordered_with_it():
     offer = "flatcar-container-linux-free"
-    machine = _machine(_deploy_host(host_image=f"kinvolk:{offer}:stable-gen2:latest"), "web-0")
+    machine = _machine(
+        _deploy_host(host_image=f"kinvolk:{offer}:stable-gen2:latest"), "web-0"
+    )
 
-    assert machine.inputs["plan"] == {"name": "stable-gen2", "product": offer, "publisher": "kinvolk"}
+    assert machine.inputs["plan"] == {
+        "name": "stable-gen2",
+        "product": offer,
+        "publisher": "kinvolk",
+    }
 
 
-@pytest.mark.parametrize("key", ["id", "communityGalleryImageId", "sharedGalleryImageId"])
-def test_a_custom_image_is_referenced_by_its_id(key: str) -> None:
+@pytest.mark.parametrize(
+    "key", ["id", "communityGalleryImageId", "sharedGalleryImageId"]
+)
+def test_a_custom_image_is_referenced_by_its_id(key):
     machine = _machine(_deploy_host(host_image=_OWN_IMAGES[key]), "web-0")
 
     assert machine.inputs["storageProfile"]["imageReference"] == {key: _OWN_IMAGES[key]}
 
 
-def test_the_short_name_of_an_image_keeps_the_generation() -> None:
+def test_the_short_name_of_an_image_keeps_the_generation():
     short = _machine(_deploy_host(host_image="debian-12"), "web-0").name
 
-    assert short == _machine(_deploy_host(host_image="Debian:debian-12:12-gen2:latest"), "web-0").name
+    assert (
+        short
+        == _machine(
+            _deploy_host(host_image="Debian:debian-12:12-gen2:latest"), "web-0"
+        ).name
+    )
 
 
-def test_encryption_at_host_is_off_by_default_and_makes_a_new_generation() -> None:
-    plain, encrypted = (_machine(_deploy_host(**args), "web-0") for args in ({}, {"encryption_at_host": True}))
+def test_encryption_at_host_is_off_by_default_and_makes_a_new_generation():
+    plain, encrypted = (
+        _machine(_deploy_host(**args), "web-0")
+        for args in ({}, {"encryption_at_host": True})
+    )
 
     assert "encryptionAtHost" not in plain.inputs["securityProfile"]
     assert encrypted.inputs["securityProfile"]["encryptionAtHost"] is True
@@ -230,25 +278,28 @@ def test_encryption_at_host_is_off_by_default_and_makes_a_new_generation() -> No
         ({"host_image": _OWN_IMAGES["id"]}, False),
     ],
 )
-def test_accelerated_networking_is_on_if_size_and_image_have_it(args: dict[str, Any], accelerated: bool) -> None:
+def test_accelerated_networking_is_on_if_size_and_image_have_it(args, accelerated):
     deployed = _deploy_host(**args)
 
-    interface = next(resource for resource in deployed.all(_NIC) if resource.parent == "web-0")
+    interface = next(
+        resource for resource in deployed.all(_NIC) if resource.parent == "web-0"
+    )
 
     assert interface.inputs["enableAcceleratedNetworking"] is accelerated
 
 
-def test_user_data_with_a_secret_is_refused() -> None:
+def test_user_data_with_a_secret_is_refused():
     with pytest.raises(inputs.ComponentError) as refused:
         machine.encode_user_data("web-0", "SWMTKN-1-a")
 
     assert str(refused.value) == (
-        "Machine 'web-0': user_data must be without join tokens, account keys and private keys other than the host's "
+        "Machine 'web-0': user_data must be without join tokens, "
+        "account keys and private keys other than the host's "
         "own."
     )
 
 
-def test_the_user_data_has_the_hosts_keys_and_is_secret() -> None:
+def test_the_user_data_has_the_hosts_keys_and_is_secret():
     machine = _machine(_deploy_host(), "web-0")
 
     user_data = base64.b64decode(machine.inputs["osProfile"]["customData"]).decode()
@@ -258,34 +309,42 @@ def test_the_user_data_has_the_hosts_keys_and_is_secret() -> None:
     assert machine.secrets == {"osProfile"}
 
 
-def test_the_user_data_is_within_azures_limit() -> None:
+def test_the_user_data_is_within_azures_limit():
     machine = _machine(_deploy_host(), "web-0")
 
     assert len(base64.b64decode(machine.inputs["osProfile"]["customData"])) < 65_535
 
 
-def test_a_host_with_an_ingress_is_in_its_pool() -> None:
-    def program() -> None:
+def test_a_host_with_an_ingress_is_in_its_pool():
+    def program():
         net = samples.create_network()
         edge = ingress.Ingress("edge", {"network": net, "ports": [80]})
         container_host.ContainerHost("web-0", {"network": net, "ingress": edge})
 
-    pools = _interface(testing.deploy(program), "web-0")["loadBalancerBackendAddressPools"]
+    pools = _interface(testing.deploy(program), "web-0")[
+        "loadBalancerBackendAddressPools"
+    ]
 
-    assert pools == [{"id": f"{_NETWORK_ID}/loadBalancers/edge-lb/backendAddressPools/hosts"}]
+    assert pools == [
+        {"id": f"{_NETWORK_ID}/loadBalancers/edge-lb/backendAddressPools/hosts"}
+    ]
 
 
-def test_only_the_jump_host_has_a_public_address() -> None:
+def test_only_the_jump_host_has_a_public_address():
     deployed = _deploy_host()
 
     jump = _machine(deployed, "net-jump").name
-    assert _interface(deployed, "net-jump")["publicIPAddress"] == {"id": f"{_NETWORK_ID}/publicIPAddresses/{jump}-ip"}
+    assert _interface(deployed, "net-jump")["publicIPAddress"] == {
+        "id": f"{_NETWORK_ID}/publicIPAddresses/{jump}-ip"
+    }
 
 
-def test_the_jump_host_has_no_docker() -> None:
+def test_the_jump_host_has_no_docker():
     machine = _machine(_deploy_host(), "net-jump").inputs
 
-    assert "docker" not in base64.b64decode(machine["osProfile"]["customData"]).decode().replace("Docker's", "")
+    assert "docker" not in base64.b64decode(
+        machine["osProfile"]["customData"]
+    ).decode().replace("Docker's", "")
 
 
 @pytest.mark.parametrize(
@@ -294,14 +353,22 @@ def test_the_jump_host_has_no_docker() -> None:
         ({"network": "net"}, "network must be a Network; got 'net'."),
         ({"network": None}, "network must be given; got nothing."),
         ({"ingress": "edge"}, "ingress must be a LoadBalancer; got 'edge'."),
-        ({"size": "huge"}, "size must be an Azure size such as 'Standard_B2als_v2'; got 'huge'."),
         (
-            {"size": "Standard_D2ps_v5"},
-            "size must be a size with x64 processors (no letter p), like the image; got 'Standard_D2ps_v5'.",
+            {"size": "huge"},
+            "size must be an Azure size such as 'Standard_B2als_v2'; got 'huge'.",
         ),
         (
-            {"size": "Standard_D2a_v4", "host_options": options.HostOptions(host_disk_type="Premium_LRS")},
-            "size must be a size that supports Premium disks (letter s), since the disk is Premium_LRS; "
+            {"size": "Standard_D2ps_v5"},
+            "size must be a size with x64 processors (no letter p), like the image; "
+            "got 'Standard_D2ps_v5'.",
+        ),
+        (
+            {
+                "size": "Standard_D2a_v4",
+                "host_options": options.HostOptions(host_disk_type="Premium_LRS"),
+            },
+            "size must be a size that supports Premium disks (letter s), "
+            "since the disk is Premium_LRS; "
             "got 'Standard_D2a_v4'.",
         ),
         ({"zone": "4"}, "zone must be '1', '2', '3' or '' for none; got '4'."),
@@ -309,18 +376,19 @@ def test_the_jump_host_has_no_docker() -> None:
         ({"host_options": {}}, "host_options must be a HostOptions; got {}."),
         (
             {"sise": "x"},
-            "every input must be one of availability_set, host_options, identity_id, ingress, network, protect, "
+            "every input must be one of availability_set, host_options, identity_id, "
+            "ingress, network, protect, "
             "size, standby, zone; got 'sise'.",
         ),
     ],
 )
-def test_a_wrong_input_is_refused(change: dict[str, Any], refusal: str) -> None:
+def test_a_wrong_input_is_refused(change, refusal):
     sentence = samples.refusal_on_network(container_host.ContainerHost, "web-0", change)
 
     assert sentence == f"ContainerHost 'web-0': {refusal}"
 
 
-def test_an_invalid_host_name_is_refused() -> None:
+def test_an_invalid_host_name_is_refused():
     sentence = samples.refusal_on_network(container_host.ContainerHost, "web_0", {})
 
     assert sentence == (
@@ -333,9 +401,18 @@ def test_an_invalid_host_name_is_refused() -> None:
     ("args", "refusal"),
     [
         ({}, "place must be given; got nothing."),
-        ({"place": "here", "size": "Standard_F2"}, "place must be a Place; got 'here'."),
-        ({"zone": "1"}, "every input must be one of host_options, place, size; got 'zone'."),
+        (
+            {"place": "here", "size": "Standard_F2"},
+            "place must be a Place; got 'here'.",
+        ),
+        (
+            {"zone": "1"},
+            "every input must be one of host_options, place, size; got 'zone'.",
+        ),
     ],
 )
-def test_a_jump_host_refuses_wrong_inputs(args: Any, refusal: str) -> None:
-    assert samples.refusal_of(lambda: jump_host.JumpHost("jump", args)).splitlines()[0] == f"JumpHost 'jump': {refusal}"
+def test_a_jump_host_refuses_wrong_inputs(args, refusal):
+    assert (
+        samples.refusal_of(lambda: jump_host.JumpHost("jump", args)).splitlines()[0]
+        == f"JumpHost 'jump': {refusal}"
+    )

@@ -1,8 +1,8 @@
 """How inputs are checked against their annotations, and how a refusal reads."""
 
 import dataclasses
-from collections.abc import Iterator, Mapping, Sequence
-from typing import Annotated, Any, NotRequired, TypedDict
+from collections.abc import Mapping, Sequence
+from typing import Annotated, NotRequired, TypedDict
 
 import pulumi
 import pytest
@@ -16,7 +16,11 @@ class _Args(TypedDict):
     size: Annotated[str, validators.size]
     count: NotRequired[int]
     protect: NotRequired[bool]
-    ports: NotRequired[Annotated[Sequence[Annotated[int, validators.published_port]], validators.not_empty]]
+    ports: NotRequired[
+        Annotated[
+            Sequence[Annotated[int, validators.published_port]], validators.not_empty
+        ]
+    ]
     labels: NotRequired[Mapping[Annotated[str, validators.label], str]]
     host: NotRequired[swarm_cluster.ExistingHost]
     value: NotRequired[pulumi.Input[str]]
@@ -27,15 +31,20 @@ class _Window(inputs.Options):
     first: int = 0
     last: int = 1
 
-    def list_conflicts(self) -> Iterator[inputs.Conflict]:
+    def list_conflicts(self):
         if self.last < self.first:
             yield inputs.Conflict("last", f"at least {self.first}", self.last)
 
 
 @pytest.mark.parametrize(
-    "values", [{}, {"count": 1, "protect": True, "ports": (80,), "labels": {"a": "b"}}, {"value": 5}]
+    "values",
+    [
+        {},
+        {"count": 1, "protect": True, "ports": (80,), "labels": {"a": "b"}},
+        {"value": 5},
+    ],
 )
-def test_valid_values_pass(values: dict[str, Any]) -> None:
+def test_valid_values_pass(values):
     inputs.check("It", _Args, {"size": "Standard_B2s", **values})
 
 
@@ -43,8 +52,15 @@ def test_valid_values_pass(values: dict[str, Any]) -> None:
     ("values", "refusal"),
     [
         ({"size": None}, "size must be given; got nothing."),
-        ({"sise": "x"}, "every input must be one of count, host, labels, ports, protect, size, value; got 'sise'."),
-        ({"size": "huge"}, "size must be an Azure size such as 'Standard_B2als_v2'; got 'huge'."),
+        (
+            {"sise": "x"},
+            "every input must be one of count, host, labels, ports, protect, size, "
+            "value; got 'sise'.",
+        ),
+        (
+            {"size": "huge"},
+            "size must be an Azure size such as 'Standard_B2als_v2'; got 'huge'.",
+        ),
         ({"size": 2}, "size must be a string; got 2."),
         ({"count": "2"}, "count must be a whole number; got '2'."),
         ({"count": True}, "count must be a whole number; got True."),
@@ -61,23 +77,30 @@ def test_valid_values_pass(values: dict[str, Any]) -> None:
         ({"host": "web"}, "host must be an ExistingHost; got 'web'."),
     ],
 )
-def test_a_wrong_value_is_refused_by_its_field(values: dict[str, Any], refusal: str) -> None:
+def test_a_wrong_value_is_refused_by_its_field(values, refusal):
     with pytest.raises(inputs.InputError) as refused:
         inputs.check("It", _Args, {"size": "Standard_B2s", **values})
 
     assert str(refused.value) == f"It: {refusal}"
 
 
-def test_an_error_has_all_mistakes_of_the_values() -> None:
+def test_an_error_has_all_mistakes_of_the_values():
     with pytest.raises(inputs.InputError) as refused:
-        inputs.check("It", _Args, {"size": "huge", "count": "2", "ports": [80, 22, "81"]})
+        inputs.check(
+            "It", _Args, {"size": "huge", "count": "2", "ports": [80, 22, "81"]}
+        )
 
-    assert [conflict.field for conflict in refused.value.conflicts] == ["size", "count", "ports[1]", "ports[2]"]
+    assert [conflict.field for conflict in refused.value.conflicts] == [
+        "size",
+        "count",
+        "ports[1]",
+        "ports[2]",
+    ]
     assert str(refused.value).count("\nIt: ") == 3
 
 
-def test_a_check_that_fails_because_of_a_mistake_does_not_hide_it() -> None:
-    def check() -> None:
+def test_a_check_that_fails_because_of_a_mistake_does_not_hide_it():
+    def check():
         with inputs.Checks("It") as checks:
             checks.require("count", "2", "a whole number")
             raise TypeError
@@ -86,33 +109,44 @@ def test_a_check_that_fails_because_of_a_mistake_does_not_hide_it() -> None:
         check()
 
 
-def test_conflicting_options_are_refused() -> None:
+def test_conflicting_options_are_refused():
     with pytest.raises(inputs.InputError) as refused:
         _Window(first=3, last=2)
 
     assert str(refused.value) == "_Window: last must be at least 3; got 2."
 
 
-def test_an_output_is_refused_if_the_program_needs_the_value() -> None:
+def test_an_output_is_refused_if_the_program_needs_the_value():
     with pytest.raises(inputs.InputError) as refused:
         inputs.check("It", _Args, {"size": pulumi.Output.from_input("Standard_F2")})
 
-    assert str(refused.value) == "It: size must be a string; got an output, which a preview does not know."
+    assert (
+        str(refused.value)
+        == "It: size must be a string; got an output, which a preview does not know."
+    )
 
 
 @pytest.mark.parametrize(
     ("value", "text"),
-    [(None, "nothing"), ("a", "'a'"), (5, "5"), ("x" * 200, f"'{'x' * 119}..."), ({"a": 1}, "{'a': 1}")],
+    [
+        (None, "nothing"),
+        ("a", "'a'"),
+        (5, "5"),
+        ("x" * 200, f"'{'x' * 119}..."),
+        ({"a": 1}, "{'a': 1}"),
+    ],
 )
-def test_a_message_quotes_a_value_as_python_does(value: Any, text: str) -> None:
+def test_a_message_quotes_a_value_as_python_does(value, text):
     assert inputs.show(value) == text
 
 
-def test_a_refusal_is_printed_without_a_traceback() -> None:
+def test_a_refusal_is_printed_without_a_traceback():
     assert issubclass(inputs.InputError, pulumi.RunError)
 
 
-def test_a_private_key_is_never_shown() -> None:
-    host = swarm_cluster.ExistingHost(host_name="h", private_ip="10.0.9.1", access=samples.SSH)
+def test_a_private_key_is_never_shown():
+    host = swarm_cluster.ExistingHost(
+        host_name="h", private_ip="10.0.9.1", access=samples.SSH
+    )
 
     assert "operator_private_key" not in repr(host)

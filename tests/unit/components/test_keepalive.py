@@ -1,7 +1,5 @@
 """The sysctl that keeps idle connections between services alive."""
 
-import pathlib
-
 import pytest
 
 from azure_swarm import testing
@@ -24,17 +22,23 @@ _TIME = "net.ipv4.tcp_keepalive_time"
     ],
 )
 def test_services_with_a_virtual_address_have_it_unless_their_file_says_otherwise(
-    tmp_path: pathlib.Path, keys: str, enabled: bool, sysctls: dict[str, str] | None
-) -> None:
+    tmp_path, keys, enabled, sysctls
+):
     file = tmp_path / "compose.yaml"
     networks = "networks: {hosts: {external: true, name: host}}"
     file.write_text(f"services:\n  web:\n    image: a\n    {keys}\n{networks}\n")
     model = compose_stack.read_compose_files("shop", [str(file)]).model
 
-    def program() -> None:
-        args: compose_stack.ComposeStackArgs = {"cluster": samples.create_cluster(), "model": model}
+    def program():
+        args: compose_stack.ComposeStackArgs = {
+            "cluster": samples.create_cluster(),
+            "model": model,
+        }
         compose_stack.ComposeStack("shop", {**args, "tcp_keepalive": enabled})
 
     service = testing.deploy(program).one("swarm:index:Service")
 
-    assert service.inputs["spec"]["TaskTemplate"]["ContainerSpec"].get("Sysctls") == sysctls
+    assert (
+        service.inputs["spec"]["TaskTemplate"]["ContainerSpec"].get("Sysctls")
+        == sysctls
+    )

@@ -8,11 +8,12 @@ from azure_swarm import testing
 from azure_swarm.components.swarm import compose_stack
 from tests.unit.components import samples
 
-_COPY, _SERVICE = "swarm:index:ImageCopy", "swarm:index:Service"
+_COPY = "swarm:index:ImageCopy"
+_SERVICE = "swarm:index:Service"
 
 
-def _deploy(image: str, patterns: tuple[str, ...]) -> testing.Deployment:
-    def program() -> None:
+def _deploy(image, patterns):
+    def program():
         args: Any = {
             "cluster": samples.create_cluster(),
             "model": samples.make_model(services={"web": samples.make_service(image)}),
@@ -30,16 +31,26 @@ def _deploy(image: str, patterns: tuple[str, ...]) -> testing.Deployment:
     [
         ("redis:8", "*", "mirror/docker.io/library/redis", None),
         ("grafana/grafana:12", "docker.io/*", "mirror/docker.io/grafana/grafana", None),
-        ("registry.example.org:5000/web", "*/web", "mirror/registry.example.org-5000/web", "robot"),
+        (
+            "registry.example.org:5000/web",
+            "*/web",
+            "mirror/registry.example.org-5000/web",
+            "robot",
+        ),
     ],
 )
 def test_nodes_pull_a_copy_from_the_private_registry(
-    image: str, pattern: str, repository: str, account: str | None
-) -> None:
+    image, pattern, repository, account
+):
     deployed = _deploy(image, (pattern,))
 
-    copy, service = deployed.one(_COPY).inputs, deployed.one(_SERVICE).inputs
-    assert (copy["source"], copy["repository"], copy["login"]["username"]) == (image, repository, "images-push")
+    copy = deployed.one(_COPY).inputs
+    service = deployed.one(_SERVICE).inputs
+    assert (copy["source"], copy["repository"], copy["login"]["username"]) == (
+        image,
+        repository,
+        "images-push",
+    )
     assert (copy.get("sourceLogin") or {}).get("username") == account
     pulled = service["spec"]["TaskTemplate"]["ContainerSpec"]["Image"]
     assert pulled == f"images.azurecr.io/{repository}@{testing.DIGEST}"
@@ -47,8 +58,11 @@ def test_nodes_pull_a_copy_from_the_private_registry(
 
 
 @pytest.mark.parametrize("pattern", ["quay.io/*", "docker.io/library/red"])
-def test_nodes_pull_other_images_from_where_they_are(pattern: str) -> None:
+def test_nodes_pull_other_images_from_where_they_are(pattern):
     deployed = _deploy("redis:8", (pattern,))
 
     assert deployed.names(_COPY) == []
-    assert deployed.one(_SERVICE).inputs["spec"]["TaskTemplate"]["ContainerSpec"]["Image"] == "redis:8"
+    assert (
+        deployed.one(_SERVICE).inputs["spec"]["TaskTemplate"]["ContainerSpec"]["Image"]
+        == "redis:8"
+    )

@@ -1,7 +1,6 @@
 """Services on a swarm of which a host cannot be created or does not boot."""
 
 import threading
-from typing import Any
 
 import pytest
 
@@ -12,41 +11,51 @@ from tests.unit.components import samples
 _SERVICE = "swarm:index:Service"
 
 
-def _program() -> None:
+def _program():
     """Declare a service that can run anywhere, and one that needs worker-1."""
     store = samples.make_service()
-    store["TaskTemplate"]["Placement"] = {"Constraints": ["node.labels.storage == true"]}
+    store["TaskTemplate"]["Placement"] = {
+        "Constraints": ["node.labels.storage == true"]
+    }
     services = {"web": samples.make_service(), "store": store}
-    model = samples.make_model(services=services, configs={"catalog": samples.make_object("shop_catalog")})
-    cluster = samples.create_cluster(workers=2, labels={"worker-1": {"storage": "true"}})
+    model = samples.make_model(
+        services=services, configs={"catalog": samples.make_object("shop_catalog")}
+    )
+    cluster = samples.create_cluster(
+        workers=2, labels={"worker-1": {"storage": "true"}}
+    )
     compose_stack.ComposeStack("shop", {"cluster": cluster, "model": model})
 
 
-def test_services_wait_for_all_nodes_and_configs_for_the_managers() -> None:
+def test_services_wait_for_all_nodes_and_configs_for_the_managers():
     deployed = testing.deploy(_program)
 
-    assert deployed.one(_SERVICE, "shop_web").depends_on == ["manager-0", "worker-0", "worker-1"]
+    assert deployed.one(_SERVICE, "shop_web").depends_on == [
+        "manager-0",
+        "worker-0",
+        "worker-1",
+    ]
     assert deployed.one("swarm:index:Config").depends_on == ["manager-0"]
 
 
 @pytest.mark.parametrize("failing", ["worker-1-ready", "worker-1"])
-def test_a_host_that_fails_stops_only_the_services_that_need_it(failing: str) -> None:
+def test_a_host_that_fails_stops_only_the_services_that_need_it(failing):
     deployed = testing.deploy(_program, failing=[failing])
 
     assert deployed.names(_SERVICE) == ["shop_web"]
     assert deployed.one(_SERVICE).depends_on == ["manager-0", "worker-0"]
 
 
-def test_no_service_starts_without_the_managers() -> None:
+def test_no_service_starts_without_the_managers():
     assert testing.deploy(_program, failing=["manager-0"]).names(_SERVICE) == []
 
 
-def test_a_host_that_hangs_stops_only_the_services_that_need_it(
-    monkeypatch: pytest.MonkeyPatch, caplog: pytest.LogCaptureFixture
-) -> None:
-    started, order, answer = threading.Event(), list[str](), testing.Mocks.new_resource
+def test_a_host_that_hangs_stops_only_the_services_that_need_it(monkeypatch, caplog):
+    started = threading.Event()
+    order = list[str]()
+    answer = testing.Mocks.new_resource
 
-    def hang(mocks: testing.Mocks, args: Any) -> Any:
+    def hang(mocks, args):
         if args.name == "worker-1-ready":
             assert started.wait(60)
         order.append(args.name)
@@ -61,4 +70,6 @@ def test_a_host_that_hangs_stops_only_the_services_that_need_it(
 
     assert order[-4:] == ["shop_web", "worker-1-ready", "worker-1", "shop_store"]
     assert deployed.one(_SERVICE, "shop_web").depends_on == ["manager-0", "worker-0"]
-    assert "Services start without worker-1, which did not boot within 1 s." in caplog.text
+    assert (
+        "Services start without worker-1, which did not boot within 1 s." in caplog.text
+    )

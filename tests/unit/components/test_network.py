@@ -1,7 +1,6 @@
 """The network of a cluster."""
 
 import contextlib
-from typing import Any
 
 import pulumi
 import pytest
@@ -18,16 +17,17 @@ _SUBNET_ID = (
 )
 _NIC = "azure-native:network:NetworkInterface"
 _PREMIUM = (
-    "size must be a size that supports Premium disks (letter s), since the disk is Premium_LRS; got 'Standard_A2_v2'."
+    "size must be a size that supports Premium disks (letter s), "
+    "since the disk is Premium_LRS; got 'Standard_A2_v2'."
 )
 
 
-def _rules(**changes: Any) -> dict[str, dict[str, Any]]:
+def _rules(**changes):
     return _rules_of(testing.deploy(lambda: samples.create_network(**changes)))
 
 
-def _deploy(**changes: Any) -> testing.Deployment:
-    def program() -> None:
+def _deploy(**changes):
+    def program():
         net = samples.create_network(**changes)
         pulumi.export("proxy", net.access.proxy_command or "")
         pulumi.export("jump", net.access.jump_host or "")
@@ -35,25 +35,28 @@ def _deploy(**changes: Any) -> testing.Deployment:
     return testing.deploy(program)
 
 
-def _rules_of(deployed: testing.Deployment) -> dict[str, dict[str, Any]]:
+def _rules_of(deployed):
     return {rule["name"]: rule for rule in deployed.one(_NSG).inputs["securityRules"]}
 
 
-def test_the_group_is_named_after_project_stack_and_network() -> None:
+def test_the_group_is_named_after_project_stack_and_network():
     deployed = samples.deploy_network()
 
     group = deployed.one("azure-native:resources:ResourceGroup")
-    assert group.inputs == {"resourceGroupName": "azure-swarm-dev-net", "location": "westeurope"}
+    assert group.inputs == {
+        "resourceGroupName": "azure-swarm-dev-net",
+        "location": "westeurope",
+    }
     assert not group.protect
 
 
-def test_a_protected_network_protects_its_group() -> None:
+def test_a_protected_network_protects_its_group():
     deployed = testing.deploy(lambda: samples.create_network(protect=True))
 
     assert deployed.one("azure-native:resources:ResourceGroup").protect
 
 
-def test_the_virtual_network_has_no_inline_subnets() -> None:
+def test_the_virtual_network_has_no_inline_subnets():
     deployed = samples.deploy_network()
 
     vnet = deployed.one("azure-native:network:VirtualNetwork").inputs
@@ -61,28 +64,35 @@ def test_the_virtual_network_has_no_inline_subnets() -> None:
     assert "subnets" not in vnet
 
 
-def test_the_subnet_has_a_security_group_and_a_nat_gateway() -> None:
+def test_the_subnet_has_a_security_group_and_a_nat_gateway():
     deployed = samples.deploy_network()
 
     subnet = deployed.one("azure-native:network:Subnet").inputs
     assert subnet["addressPrefix"] == "10.80.0.0/17"
     assert subnet["defaultOutboundAccess"] is False
-    assert subnet["natGateway"] == {"id": f"{samples.GROUP_ID}/providers/Microsoft.Network/natGateways/net-nat"}
+    assert subnet["natGateway"] == {
+        "id": f"{samples.GROUP_ID}/providers/Microsoft.Network/natGateways/net-nat"
+    }
     assert subnet["networkSecurityGroup"] == {
         "id": f"{samples.GROUP_ID}/providers/Microsoft.Network/networkSecurityGroups/net-nsg"
     }
 
 
-def test_every_public_address_is_standard_and_static() -> None:
+def test_every_public_address_is_standard_and_static():
     deployed = samples.deploy_network()
 
-    addresses = [resource.inputs for resource in deployed.all("azure-native:network:PublicIPAddress")]
+    addresses = [
+        resource.inputs
+        for resource in deployed.all("azure-native:network:PublicIPAddress")
+    ]
     assert len(addresses) == 2
     assert [address["sku"] for address in addresses] == [{"name": "Standard"}] * 2
-    assert [address["publicIPAllocationMethod"] for address in addresses] == ["Static"] * 2
+    assert [address["publicIPAllocationMethod"] for address in addresses] == [
+        "Static"
+    ] * 2
 
 
-def test_the_last_rule_denies_everything_else() -> None:
+def test_the_last_rule_denies_everything_else():
     rules = _rules_of(samples.deploy_network())
 
     assert {name: rule["priority"] for name, rule in rules.items()} == {
@@ -95,7 +105,9 @@ def test_the_last_rule_denies_everything_else() -> None:
         "published": 160,
         "closed": 4000,
     }
-    assert [name for name, rule in rules.items() if rule["access"] == "Deny"] == ["closed"]
+    assert [name for name, rule in rules.items() if rule["access"] == "Deny"] == [
+        "closed"
+    ]
 
 
 @pytest.mark.parametrize(
@@ -110,65 +122,108 @@ def test_the_last_rule_denies_everything_else() -> None:
         ("closed", "*", "*", "*"),
     ],
 )
-def test_a_rule_opens_its_ports_to_its_source(rule: str, protocol: str, source: str, ports: str | list[str]) -> None:
+def test_a_rule_opens_its_ports_to_its_source(rule, protocol, source, ports):
     properties = _rules_of(samples.deploy_network())[rule]
 
     assert properties["protocol"] == protocol
     assert properties["sourceAddressPrefix"] == source
-    assert ports in (properties.get("destinationPortRange"), properties.get("destinationPortRanges"))
+    assert ports in (
+        properties.get("destinationPortRange"),
+        properties.get("destinationPortRanges"),
+    )
 
 
 @pytest.mark.parametrize(
-    "access", [{}, {"access": "bastion"}, {"access": "private"}, {"proxy_command": "ssh -W %h gate"}]
+    "access",
+    [
+        {},
+        {"access": "bastion"},
+        {"access": "private"},
+        {"proxy_command": "ssh -W %h gate"},
+    ],
 )
-def test_no_change_of_the_access_closes_a_way_to_the_hosts(access: dict[str, Any]) -> None:
+def test_no_change_of_the_access_closes_a_way_to_the_hosts(access):
     """The jump host is in the hosts' subnet, Azure Bastion in the last one."""
-    rules = {rule["name"]: rule for rule in _deploy(**access).one(_NSG, "net-nsg").inputs["securityRules"]}
+    rules = {
+        rule["name"]: rule
+        for rule in _deploy(**access).one(_NSG, "net-nsg").inputs["securityRules"]
+    }
 
     assert rules["operator-ssh"]["sourceAddressPrefix"] == "203.0.113.0/24"
-    assert rules["inside-ssh"]["sourceAddressPrefixes"] == ["10.80.0.0/17", "10.80.255.192/26"]
+    assert rules["inside-ssh"]["sourceAddressPrefixes"] == [
+        "10.80.0.0/17",
+        "10.80.255.192/26",
+    ]
 
 
-def test_a_network_without_room_for_bastion_admits_only_its_hosts() -> None:
-    assert _rules(address_space="10.80.1.0/26")["inside-ssh"]["sourceAddressPrefix"] == "10.80.1.0/27"
+def test_a_network_without_room_for_bastion_admits_only_its_hosts():
+    assert (
+        _rules(address_space="10.80.1.0/26")["inside-ssh"]["sourceAddressPrefix"]
+        == "10.80.1.0/27"
+    )
 
 
-def test_several_operator_networks_or_ports_share_a_rule() -> None:
-    rules = _rules(operator_networks=("203.0.113.0/24", "198.51.100.0/24"), open_ports=[443, 80, 443])
+def test_several_operator_networks_or_ports_share_a_rule():
+    rules = _rules(
+        operator_networks=("203.0.113.0/24", "198.51.100.0/24"),
+        open_ports=[443, 80, 443],
+    )
 
-    assert rules["operator-ssh"]["sourceAddressPrefixes"] == ["203.0.113.0/24", "198.51.100.0/24"]
+    assert rules["operator-ssh"]["sourceAddressPrefixes"] == [
+        "203.0.113.0/24",
+        "198.51.100.0/24",
+    ]
     assert rules["published"]["destinationPortRanges"] == ["80", "443"]
 
 
-def test_without_published_ports_nothing_is_open_to_the_internet() -> None:
+def test_without_published_ports_nothing_is_open_to_the_internet():
     rules = _rules(open_ports=[])
 
-    assert [rule["name"] for rule in rules.values() if rule.get("sourceAddressPrefix") == "Internet"] == []
+    assert [
+        rule["name"]
+        for rule in rules.values()
+        if rule.get("sourceAddressPrefix") == "Internet"
+    ] == []
 
 
-def test_the_jump_host_has_its_own_size_and_the_disk_type_of_the_hosts() -> None:
-    deployed = _deploy(jump_size="Standard_F2s_v2", host_image="a:b:c:d", host_disk_type="Premium_LRS")
+def test_the_jump_host_has_its_own_size_and_the_disk_type_of_the_hosts():
+    deployed = _deploy(
+        jump_size="Standard_F2s_v2", host_image="a:b:c:d", host_disk_type="Premium_LRS"
+    )
 
     machine = deployed.one("azure-native:compute:VirtualMachine").inputs
     assert machine["hardwareProfile"] == {"vmSize": "Standard_F2s_v2"}
-    assert machine["storageProfile"]["osDisk"]["managedDisk"] == {"storageAccountType": "Premium_LRS"}
+    assert machine["storageProfile"]["osDisk"]["managedDisk"] == {
+        "storageAccountType": "Premium_LRS"
+    }
     assert machine["storageProfile"]["imageReference"]["offer"] == "debian-13"
 
 
-def test_two_networks_have_different_resource_names() -> None:
+def test_two_networks_have_different_resource_names():
     deployed = testing.deploy(
-        lambda: [network.ClusterNetwork(name, samples.make_network_args()) for name in ("one", "two")]
+        lambda: [
+            network.ClusterNetwork(name, samples.make_network_args())
+            for name in ("one", "two")
+        ]
     )
 
     groups = deployed.all("azure-native:resources:ResourceGroup")
-    assert [group.inputs["resourceGroupName"] for group in groups] == ["azure-swarm-dev-one", "azure-swarm-dev-two"]
-    assert len({(resource.token, resource.name) for resource in deployed.resources}) == len(deployed.resources)
+    assert [group.inputs["resourceGroupName"] for group in groups] == [
+        "azure-swarm-dev-one",
+        "azure-swarm-dev-two",
+    ]
+    assert len(
+        {(resource.token, resource.name) for resource in deployed.resources}
+    ) == len(deployed.resources)
 
 
-def test_a_preview_knows_the_names() -> None:
+def test_a_preview_knows_the_names():
     deployed = testing.deploy(samples.create_network, preview=True)
 
-    assert deployed.one("azure-native:network:VirtualNetwork").inputs["virtualNetworkName"] == "net-vnet"
+    assert (
+        deployed.one("azure-native:network:VirtualNetwork").inputs["virtualNetworkName"]
+        == "net-vnet"
+    )
 
 
 @pytest.mark.parametrize(
@@ -182,39 +237,44 @@ def test_a_preview_knows_the_names() -> None:
         ({"jump_size": "Standard_A2_v2", "host_disk_type": "Premium_LRS"}, _PREMIUM),
         (
             {"access": "bastion", "address_space": "10.80.1.0/26"},
-            "address_space must be larger than a /26, since Azure Bastion needs a /26 in its second half; "
+            "address_space must be larger than a /26, "
+            "since Azure Bastion needs a /26 in its second half; "
             "got '10.80.1.0/26'.",
         ),
         (
             {"access": "bastion", "subnet_id": _SUBNET_ID},
-            "access must be jump or private with an existing subnet, since Azure Bastion needs its own subnet; "
+            "access must be jump or private with an existing subnet, "
+            "since Azure Bastion needs its own subnet; "
             "got 'bastion'.",
         ),
     ],
 )
-def test_a_wrong_input_is_refused(changes: dict[str, Any], refusal: str) -> None:
+def test_a_wrong_input_is_refused(changes, refusal):
     sentence = samples.refusal_of(lambda: samples.create_network(**changes))
 
     assert sentence.partition(": ")[2] == refusal
 
 
-def test_an_invalid_name_is_refused() -> None:
-    sentence = samples.refusal_of(lambda: network.ClusterNetwork("N", samples.make_network_args()))
+def test_an_invalid_name_is_refused():
+    sentence = samples.refusal_of(
+        lambda: network.ClusterNetwork("N", samples.make_network_args())
+    )
 
     assert sentence == (
-        "ClusterNetwork 'N': name must be lower-case letters, digits and '-', a letter first, at most 37 characters; "
+        "ClusterNetwork 'N': name must be lower-case letters, digits and '-', "
+        "a letter first, at most 37 characters; "
         "got 'N'."
     )
 
 
-def test_the_jump_host_has_the_smallest_size_by_default() -> None:
+def test_the_jump_host_has_the_smallest_size_by_default():
     deployed = samples.deploy_network()
 
     machine = deployed.one("azure-native:compute:VirtualMachine").inputs
     assert machine["hardwareProfile"] == {"vmSize": "Standard_B2ats_v2"}
 
 
-def test_bastion_replaces_the_jump_host() -> None:
+def test_bastion_replaces_the_jump_host():
     deployed = _deploy(access="bastion")
 
     bastion = deployed.one("azure-native:network:BastionHost").inputs
@@ -225,15 +285,20 @@ def test_bastion_replaces_the_jump_host() -> None:
     assert deployed.outputs["proxy"] == f"{proxy} net-bastion {samples.GROUP_ID} %h %p"
 
 
-def test_bastion_has_the_last_subnet_with_the_name_that_azure_requires() -> None:
-    subnet = _deploy(access="bastion").one("azure-native:network:Subnet", "net-bastion-subnet")
+def test_bastion_has_the_last_subnet_with_the_name_that_azure_requires():
+    subnet = _deploy(access="bastion").one(
+        "azure-native:network:Subnet", "net-bastion-subnet"
+    )
 
-    assert (subnet.inputs["subnetName"], subnet.inputs["addressPrefix"]) == ("AzureBastionSubnet", "10.80.255.192/26")
+    assert (subnet.inputs["subnetName"], subnet.inputs["addressPrefix"]) == (
+        "AzureBastionSubnet",
+        "10.80.255.192/26",
+    )
     assert subnet.inputs["networkSecurityGroup"]["id"].endswith("/net-bastion-nsg")
     assert {"net-hosts", "net-vnet"} <= set(subnet.depends_on)
 
 
-def test_operators_connect_to_bastion() -> None:
+def test_operators_connect_to_bastion():
     group = _deploy(access="bastion").one(_NSG, "net-bastion-nsg")
     bastion = {rule["name"]: rule for rule in group.inputs["securityRules"]}
 
@@ -241,11 +306,18 @@ def test_operators_connect_to_bastion() -> None:
     assert bastion["operator-https"]["destinationPortRange"] == "443"
 
 
-def test_the_security_group_of_bastion_has_every_rule_that_azure_requires() -> None:
-    rules = _deploy(access="bastion").one(_NSG, "net-bastion-nsg").inputs["securityRules"]
+def test_the_security_group_of_bastion_has_every_rule_that_azure_requires():
+    rules = (
+        _deploy(access="bastion").one(_NSG, "net-bastion-nsg").inputs["securityRules"]
+    )
 
     opened = {
-        (rule["direction"], rule["sourceAddressPrefix"], rule["destinationAddressPrefix"], _ports(rule))
+        (
+            rule["direction"],
+            rule["sourceAddressPrefix"],
+            rule["destinationAddressPrefix"],
+            _ports(rule),
+        )
         for rule in rules
     }
     assert opened == {
@@ -261,11 +333,11 @@ def test_the_security_group_of_bastion_has_every_rule_that_azure_requires() -> N
     }
 
 
-def _ports(rule: dict[str, Any]) -> str:
+def _ports(rule):
     return " ".join(rule.get("destinationPortRanges") or [rule["destinationPortRange"]])
 
 
-def test_private_access_has_neither_a_jump_host_nor_bastion() -> None:
+def test_private_access_has_neither_a_jump_host_nor_bastion():
     deployed = _deploy(access="private", operator_networks=("10.9.0.0/16",))
 
     assert deployed.names("azure-native:compute:VirtualMachine") == []
@@ -274,7 +346,7 @@ def test_private_access_has_neither_a_jump_host_nor_bastion() -> None:
     assert _rules_of(deployed)["operator-ssh"]["sourceAddressPrefix"] == "10.9.0.0/16"
 
 
-def test_a_proxy_command_makes_the_access_private() -> None:
+def test_a_proxy_command_makes_the_access_private():
     deployed = _deploy(proxy_command="ssh -W %h:%p gate")
 
     assert deployed.names("azure-native:compute:VirtualMachine") == []
@@ -282,7 +354,7 @@ def test_a_proxy_command_makes_the_access_private() -> None:
     assert deployed.outputs["proxy"] == "ssh -W %h:%p gate"
 
 
-def test_an_existing_subnet_needs_no_other_network_resources() -> None:
+def test_an_existing_subnet_needs_no_other_network_resources():
     deployed = _deploy(subnet_id=_SUBNET_ID, address_space="10.20.4.0/24")
 
     kinds = {
@@ -296,20 +368,22 @@ def test_an_existing_subnet_needs_no_other_network_resources() -> None:
     ]
 
 
-def test_interfaces_in_an_existing_subnet_have_the_security_group() -> None:
+def test_interfaces_in_an_existing_subnet_have_the_security_group():
     deployed = _deploy(subnet_id=_SUBNET_ID, address_space="10.20.4.0/24")
 
     interface = deployed.one(_NIC).inputs
-    assert interface["networkSecurityGroup"]["id"].endswith("/networkSecurityGroups/net-nsg")
+    assert interface["networkSecurityGroup"]["id"].endswith(
+        "/networkSecurityGroups/net-nsg"
+    )
     assert interface["ipConfigurations"][0]["subnet"] == {"id": _SUBNET_ID}
     assert _rules_of(deployed)["inside-ssh"]["sourceAddressPrefix"] == "10.20.4.0/24"
 
 
-def test_interfaces_in_a_new_subnet_have_no_security_group() -> None:
+def test_interfaces_in_a_new_subnet_have_no_security_group():
     assert "networkSecurityGroup" not in samples.deploy_network().one(_NIC).inputs
 
 
-def _describe(**changes: Any) -> dict[str, Any]:
+def _describe(**changes):
     """Return what Pulumi knows about a network with these options."""
     return _deploy(**changes).one("azure-swarm:components:ClusterNetwork").inputs
 
@@ -323,40 +397,64 @@ def _describe(**changes: Any) -> dict[str, Any]:
     ],
 )
 def test_hosts_cannot_move_to_a_subnet_from_which_they_do_not_reach_the_present_ones(
-    before: dict[str, str], after: dict[str, str]
-) -> None:
-    change = pulumi.ResourceHookArgs("", "", "net", "", new_inputs=_describe(**after), old_outputs=_describe(**before))
+    before, after
+):
+    change = pulumi.ResourceHookArgs(
+        "",
+        "",
+        "net",
+        "",
+        new_inputs=_describe(**after),
+        old_outputs=_describe(**before),
+    )
 
     with pytest.raises(inputs.InputError) as refused:
         network._refuse_move(change)
 
     present = repr(before.get("subnet_id", "").lower())
-    expected = f"subnet_id must be {present}, where this stack is (another subnet needs a stack of its own); got '"
+    expected = (
+        f"subnet_id must be {present}, where this stack is (another subnet needs a "
+        "stack of its own); got '"
+    )
     assert str(refused.value).startswith(f"ClusterNetwork 'net': {expected}")
 
 
-def test_another_spelling_of_a_subnet_is_the_same_one() -> None:
-    before, after = (_describe(subnet_id=text) for text in (_SUBNET_ID, _SUBNET_ID.replace("corp", "CORP")))
+def test_another_spelling_of_a_subnet_is_the_same_one():
+    before, after = (
+        _describe(subnet_id=text)
+        for text in (_SUBNET_ID, _SUBNET_ID.replace("corp", "CORP"))
+    )
 
-    network._refuse_move(pulumi.ResourceHookArgs("", "", "net", "", new_inputs=after, old_outputs=before))
+    network._refuse_move(
+        pulumi.ResourceHookArgs("", "", "net", "", new_inputs=after, old_outputs=before)
+    )
 
 
-@pytest.mark.parametrize(("known", "refused"), [({}, False), ({"wrong": ["hosts"]}, False), ({"wrong": []}, True)])
+@pytest.mark.parametrize(
+    ("known", "refused"),
+    [({}, False), ({"wrong": ["hosts"]}, False), ({"wrong": []}, True)],
+)
 def test_an_environment_keeps_what_it_runs_with_and_gets_nothing_else_that_is_wrong(
-    known: dict[str, Any], refused: bool
-) -> None:
+    known, refused
+):
     """The state of an older program does not say what is wrong."""
-    refusal = inputs.InputError("Cluster 'shop'", [inputs.Conflict("hosts", "another plan", "this one")])
-    change = pulumi.ResourceHookArgs("", "", "net", "", new_inputs={}, old_inputs={"a": "b"}, old_outputs=known)
+    refusal = inputs.InputError(
+        "Cluster 'shop'", [inputs.Conflict("hosts", "another plan", "this one")]
+    )
+    change = pulumi.ResourceHookArgs(
+        "", "", "net", "", new_inputs={}, old_inputs={"a": "b"}, old_outputs=known
+    )
 
     with pytest.raises(inputs.InputError) if refused else contextlib.nullcontext():
         network._refuse_new(refusal, change)
 
 
 def test_a_running_environment_is_warned_of_what_a_new_one_is_refused_for(
-    monkeypatch: pytest.MonkeyPatch, caplog: pytest.LogCaptureFixture
-) -> None:
-    refusal = inputs.InputError("Cluster 'shop'", [inputs.Conflict("hosts", "another plan", "this one")])
+    monkeypatch, caplog
+):
+    refusal = inputs.InputError(
+        "Cluster 'shop'", [inputs.Conflict("hosts", "another plan", "this one")]
+    )
     monkeypatch.setattr(testing, "_run_hooks", lambda _args: None)
 
     testing.deploy(lambda: samples.create_network(refusal=refusal))

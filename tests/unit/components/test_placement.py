@@ -1,13 +1,13 @@
-"""Services that no planned node can run. placement/*.yaml has a case for each rule, for a manager and two workers."""
+"""Services that no planned node can run. placement/*.yaml has a case for each rule, for
+a manager and two workers.
+"""
 
 import dataclasses
 import pathlib
-from typing import Any
 
 import pytest
 import yaml
 
-from azure_swarm import compose
 from azure_swarm.arm import sizes
 from azure_swarm.components import inputs
 from azure_swarm.components.host import plans
@@ -18,13 +18,17 @@ from tests.unit.stacks import environments
 CASES = sorted(pathlib.Path(__file__).with_name("placement").glob("*.yaml"))
 
 
-def _read_models(case: dict[str, Any], folder: pathlib.Path) -> dict[str, compose.StackSpec]:
+def _read_models(case, folder):
     file = folder / "compose.yaml"
-    file.write_text(yaml.safe_dump({key: case[key] for key in ("services", "volumes") if key in case}))
+    file.write_text(
+        yaml.safe_dump(
+            {key: case[key] for key in ("services", "volumes") if key in case}
+        )
+    )
     return {"shop": compose_stack.read_compose_files("shop", [str(file)]).model}
 
 
-def _make_nodes(size: str = "Standard_B2als_v2") -> list[plans.HostPlan]:
+def _make_nodes(size="Standard_B2als_v2"):
     return [
         plans.HostPlan("manager-0", "manager", size),
         plans.HostPlan("worker-0", "worker", size, {"storage": "true"}),
@@ -32,7 +36,7 @@ def _make_nodes(size: str = "Standard_B2als_v2") -> list[plans.HostPlan]:
     ]
 
 
-def _find_refusal(models: dict[str, compose.StackSpec], nodes: list[plans.HostPlan]) -> str:
+def _find_refusal(models, nodes):
     try:
         placement.refuse_unplaceable(models, nodes)
     except inputs.ComponentError as error:
@@ -41,15 +45,16 @@ def _find_refusal(models: dict[str, compose.StackSpec], nodes: list[plans.HostPl
 
 
 @pytest.mark.parametrize("file", CASES, ids=lambda file: file.stem)
-def test_a_service_that_no_node_can_run_is_refused(file: pathlib.Path, tmp_path: pathlib.Path) -> None:
+def test_a_service_that_no_node_can_run_is_refused(file, tmp_path):
     case = yaml.safe_load(file.read_text())
-    models, nodes = _read_models(case, tmp_path), _make_nodes(case.get("size", "Standard_B2als_v2"))
+    models = _read_models(case, tmp_path)
+    nodes = _make_nodes(case.get("size", "Standard_B2als_v2"))
 
     assert _find_refusal(models, nodes) == case["refusal"]
     assert placement.list_warnings(models, nodes) == case.get("warnings", [])
 
 
-def test_two_applications_cannot_publish_the_same_port(tmp_path: pathlib.Path) -> None:
+def test_two_applications_cannot_publish_the_same_port(tmp_path):
     case = {"services": {"a": {"image": "dns", "ports": ["53:53/udp"]}}}
     models = {name: _read_models(case, tmp_path)["shop"] for name in ("shop", "dns")}
 
@@ -57,9 +62,13 @@ def test_two_applications_cannot_publish_the_same_port(tmp_path: pathlib.Path) -
     assert _find_refusal(models, _make_nodes()) == refusal
 
 
-def test_a_drained_node_runs_no_service() -> None:
+def test_a_drained_node_runs_no_service():
     settings = environments.load_settings("dev", drainedHosts=["manager-0"])
-    models = {"shop": compose_stack.read_compose_files("shop", ["examples/shop/compose.yaml"]).model}
+    models = {
+        "shop": compose_stack.read_compose_files(
+            "shop", ["examples/shop/compose.yaml"]
+        ).model
+    }
 
     assert _find_refusal(models, settings.cluster.hosts) == (
         "ComposeStack 'shop': service 'store' fits on none of 3 nodes: "
@@ -67,18 +76,35 @@ def test_a_drained_node_runs_no_service() -> None:
     )
 
 
-def test_the_processors_of_a_drained_node_do_not_count(tmp_path: pathlib.Path) -> None:
-    case = {"services": {"a": {"image": "a", "deploy": {"resources": {"reservations": {"cpus": "1.5"}}}}}}
+def test_the_processors_of_a_drained_node_do_not_count(tmp_path):
+    case = {
+        "services": {
+            "a": {
+                "image": "a",
+                "deploy": {"resources": {"reservations": {"cpus": "1.5"}}},
+            }
+        }
+    }
     case["services"]["b"] = case["services"]["a"]
-    nodes = [dataclasses.replace(node, drained=node.name == "worker-1") for node in _make_nodes()[1:]]
+    nodes = [
+        dataclasses.replace(node, drained=node.name == "worker-1")
+        for node in _make_nodes()[1:]
+    ]
 
     assert _find_refusal(_read_models(case, tmp_path), nodes) == (
         "The services reserve 3 processors, but 1 node can offer only 2 processors."
     )
 
 
-def test_a_long_list_of_nodes_is_shortened(tmp_path: pathlib.Path) -> None:
-    case = {"services": {"a": {"image": "a", "deploy": {"placement": {"constraints": ["node.role == manager"]}}}}}
+def test_a_long_list_of_nodes_is_shortened(tmp_path):
+    case = {
+        "services": {
+            "a": {
+                "image": "a",
+                "deploy": {"placement": {"constraints": ["node.role == manager"]}},
+            }
+        }
+    }
     nodes = [plans.HostPlan(f"w-{index}", "worker", "") for index in range(10)]
 
     assert _find_refusal(_read_models(case, tmp_path), nodes) == (
@@ -88,15 +114,17 @@ def test_a_long_list_of_nodes_is_shortened(tmp_path: pathlib.Path) -> None:
 
 
 @pytest.mark.parametrize("stack", ["dev", "test", "prod"])
-def test_the_sizes_of_the_environments_are_known(stack: str) -> None:
+def test_the_sizes_of_the_environments_are_known(stack):
     nodes = environments.load_settings(stack).cluster.hosts
 
     assert [node.name for node in nodes if sizes.find_capacity(node.size) is None] == []
 
 
-def test_the_program_refuses_an_impossible_placement(tmp_path: pathlib.Path) -> None:
+def test_the_program_refuses_an_impossible_placement(tmp_path):
     file = tmp_path / "compose.yaml"
-    file.write_text('services: {a: {image: a, deploy: {placement: {constraints: ["node.labels.ssd == yes"]}}}}')
+    file.write_text(
+        'services: {a: {image: a, deploy: {placement: {constraints: ["node.labels.ssd == yes"]}}}}'
+    )
     program = environments.make_program("dev", applications=[f"shop={file}"])
 
     assert samples.refusal_of(program) == (

@@ -3,8 +3,6 @@
 import copy
 from typing import Any
 
-import pytest
-
 from azure_swarm import boot
 from azure_swarm.arm import images
 from azure_swarm.components import options
@@ -22,28 +20,42 @@ _PLANNED = machine.Machine(
 # Azure adds to what was sent, and changes the case of ids.
 _MACHINE: dict[str, Any] = {
     "hardwareProfile": {"vmSize": "Standard_B2als_v2"},
-    "availabilitySet": {"id": "/subscriptions/0/resourceGroups/SHOP/providers/Microsoft.Compute/sets/WORKERS-2"},
+    "availabilitySet": {
+        "id": "/subscriptions/0/resourceGroups/SHOP/providers/Microsoft.Compute/sets/WORKERS-2"
+    },
     "storageProfile": {
         "imageReference": {**_PLANNED.image.reference, "exactVersion": "13.2"},
-        "osDisk": {"diskSizeGB": 64, "managedDisk": {"storageAccountType": "StandardSSD_LRS"}},
+        "osDisk": {
+            "diskSizeGB": 64,
+            "managedDisk": {"storageAccountType": "StandardSSD_LRS"},
+        },
     },
 }
 
 
-def make_host(found: dict[str, Any] = _MACHINE, boot_version: int = 0) -> present.Host:
+def make_host(found=_MACHINE, boot_version=0):
     return present.Host("web-0-abcdef", found, "", boot_version)
 
 
-def test_a_stopped_machine_is_as_planned_though_azure_does_not_describe_its_disk() -> None:
+def test_a_stopped_machine_is_as_planned_though_azure_does_not_describe_its_disk():
     stopped = copy.deepcopy(_MACHINE)
     stopped["storageProfile"]["osDisk"] = {"managedDisk": {"id": "d"}}
 
-    assert [_PLANNED.list_differences(make_host(found)) for found in (_MACHINE, stopped)] == [[], []]
+    assert [
+        _PLANNED.list_differences(make_host(found)) for found in (_MACHINE, stopped)
+    ] == [[], []]
 
 
-def test_a_host_is_replaced_for_the_reasons_that_came_after_it(monkeypatch: pytest.MonkeyPatch) -> None:
+def test_a_host_is_replaced_for_the_reasons_that_came_after_it(monkeypatch):
     monkeypatch.setattr(boot, "BOOT_REASONS", ("another user", "another file system"))
 
-    found = [_PLANNED.list_differences(make_host(boot_version=version)) for version in (0, 1, 2)]
+    found = [
+        _PLANNED.list_differences(make_host(boot_version=version))
+        for version in (0, 1, 2)
+    ]
 
-    assert found == [["another user", "another file system"], ["another file system"], []]
+    assert found == [
+        ["another user", "another file system"],
+        ["another file system"],
+        [],
+    ]

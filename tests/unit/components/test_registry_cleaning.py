@@ -1,15 +1,14 @@
 """When the registry that takes pushes refuses them, and deletes what no image uses any more."""
 
 import os
-import pathlib
 import subprocess
 
 import pytest
 
 from azure_swarm.components.registry import blob_registry
 
-# Each sleep moves the clock to the next time in the file `clock`, once the registry runs. The last one ends the script,
-# as Docker does.
+# Each sleep moves the clock to the next time in the file `clock`, once the registry
+# runs. The last one ends the script, as Docker does.
 _STUBS = {
     "date": 'case $2 in +%V) echo 52 ;; *) head -n 1 "$FOLDER/clock" ;; esac',
     "sleep": 'until [ -e "$FOLDER/up" ]; do /bin/sleep 0.05; done\nsed -i 1d "$FOLDER/clock"\n'
@@ -21,8 +20,10 @@ _STUBS = {
 }
 
 
-def run(folder: pathlib.Path, *times: str) -> list[str]:
-    """Run the script through these times of day, and return what the registry was told to do when."""
+def run(folder, *times):
+    """Run the script through these times of day, and return what the registry was told
+    to do when.
+    """
     for name, text in _STUBS.items():
         (folder / name).write_text(f"#!/bin/sh\n{text}\n")
         (folder / name).chmod(0o755)
@@ -34,8 +35,12 @@ def run(folder: pathlib.Path, *times: str) -> list[str]:
     return (folder / "log").read_text().splitlines()
 
 
-def test_pushes_are_refused_before_anything_is_deleted_and_accepted_half_an_hour_later(tmp_path: pathlib.Path) -> None:
-    assert run(tmp_path, "70259", "70300", "70301", "70302", "70303", "70329", "70330", "10300") == [
+def test_pushes_are_refused_before_anything_is_deleted_and_accepted_half_an_hour_later(
+    tmp_path,
+):
+    assert run(
+        tmp_path, "70259", "70300", "70301", "70302", "70303", "70329", "70330", "10300"
+    ) == [
         "70259 serve config.yml",
         "70300 serve cleaning.yml",
         "70302 garbage-collect cleaning.yml",
@@ -44,5 +49,8 @@ def test_pushes_are_refused_before_anything_is_deleted_and_accepted_half_an_hour
 
 
 @pytest.mark.parametrize("time", ["70305", "70329"])
-def test_a_registry_that_starts_late_deletes_nothing_that_week(tmp_path: pathlib.Path, time: str) -> None:
-    assert run(tmp_path, time, "70330") == [f"{time} serve cleaning.yml", "70330 serve config.yml"]
+def test_a_registry_that_starts_late_deletes_nothing_that_week(tmp_path, time):
+    assert run(tmp_path, time, "70330") == [
+        f"{time} serve cleaning.yml",
+        "70330 serve config.yml",
+    ]

@@ -11,10 +11,12 @@ from azure_swarm.components.swarm import swarm_cluster
 from tests.unit.components import samples
 
 _NODE = "swarm:index:SwarmNode"
-_OTHER_ACCESS = ssh.SshAccess[pulumi.Input[str]](ca_public_key="other", operator_private_key="key")
+_OTHER_ACCESS = ssh.SshAccess[pulumi.Input[str]](
+    ca_public_key="other", operator_private_key="key"
+)
 
 
-def _program(managers: int, workers: int, /, **args: Any) -> Any:
+def _program(managers, workers, /, **args):
     hosts = {
         "managers": samples.make_existing_hosts("manager", managers),
         "workers": samples.make_existing_hosts("worker", workers),
@@ -23,7 +25,7 @@ def _program(managers: int, workers: int, /, **args: Any) -> Any:
     return lambda: swarm_cluster.SwarmCluster("swarm", inputs)
 
 
-def test_managers_join_one_after_another() -> None:
+def test_managers_join_one_after_another():
     deployed = testing.deploy(_program(3, 0))
 
     assert [node.depends_on for node in deployed.all(_NODE)] == [
@@ -33,53 +35,65 @@ def test_managers_join_one_after_another() -> None:
     ]
 
 
-def test_workers_join_in_parallel_after_the_first_manager() -> None:
+def test_workers_join_in_parallel_after_the_first_manager():
     deployed = testing.deploy(_program(1, 2))
 
-    assert deployed.one(_NODE, "worker-0").depends_on == ["manager-0", "swarm", "worker-0-ready"]
-    assert deployed.one(_NODE, "worker-1").depends_on == ["manager-0", "swarm", "worker-1-ready"]
+    assert deployed.one(_NODE, "worker-0").depends_on == [
+        "manager-0",
+        "swarm",
+        "worker-0-ready",
+    ]
+    assert deployed.one(_NODE, "worker-1").depends_on == [
+        "manager-0",
+        "swarm",
+        "worker-1-ready",
+    ]
 
 
-def test_every_host_is_a_node_of_its_role() -> None:
+def test_every_host_is_a_node_of_its_role():
     deployed = testing.deploy(_program(1, 2))
 
-    assert [(node.inputs["host"], node.inputs["role"]) for node in deployed.all(_NODE)] == [
+    assert [
+        (node.inputs["host"], node.inputs["role"]) for node in deployed.all(_NODE)
+    ] == [
         ("manager-0", "manager"),
         ("worker-0", "worker"),
         ("worker-1", "worker"),
     ]
 
 
-def test_the_swarm_starts_once_the_managers_are_ready() -> None:
+def test_the_swarm_starts_once_the_managers_are_ready():
     swarm = testing.deploy(_program(3, 1)).one("swarm:index:Swarm")
 
     assert swarm.inputs["managers"] == ["manager-0", "manager-1", "manager-2"]
     assert swarm.depends_on == ["manager-0-ready", "manager-1-ready", "manager-2-ready"]
 
 
-def test_a_swarm_starts_with_its_networks_and_its_port() -> None:
-    deployed = testing.deploy(_program(1, 0, address_pool="10.20.0.0/16", subnet_size=22, data_path_port=7777))
+def test_a_swarm_starts_with_its_networks_and_its_port():
+    deployed = testing.deploy(
+        _program(1, 0, address_pool="10.20.0.0/16", subnet_size=22, data_path_port=7777)
+    )
 
     inputs = deployed.one("swarm:index:Swarm").inputs
     assert inputs["defaultAddressPools"] == ["10.20.0.0/16"]
     assert (inputs["subnetSize"], inputs["dataPathPort"]) == (22, 7777)
 
 
-def test_only_drained_hosts_have_an_availability() -> None:
+def test_only_drained_hosts_have_an_availability():
     deployed = testing.deploy(_program(1, 2, drained=["worker-1"]))
 
     assert deployed.one(_NODE, "worker-1").inputs["availability"] == "drain"
     assert "availability" not in deployed.one(_NODE, "worker-0").inputs
 
 
-def test_labels_are_on_the_node_of_their_host_only() -> None:
+def test_labels_are_on_the_node_of_their_host_only():
     deployed = testing.deploy(_program(1, 2, labels={"worker-1": {"storage": "true"}}))
 
     assert deployed.one(_NODE, "worker-1").inputs["labels"] == {"storage": "true"}
     assert "labels" not in deployed.one(_NODE, "worker-0").inputs
 
 
-def test_the_swarm_knows_the_role_and_the_labels_of_every_node() -> None:
+def test_the_swarm_knows_the_role_and_the_labels_of_every_node():
     deployed = testing.deploy(_program(1, 1, labels={"worker-0": {"storage": "true"}}))
 
     assert deployed.one("swarm:index:Swarm").inputs["nodes"] == {
@@ -88,14 +102,16 @@ def test_the_swarm_knows_the_role_and_the_labels_of_every_node() -> None:
     }
 
 
-def test_every_node_has_the_drain_time() -> None:
+def test_every_node_has_the_drain_time():
     deployed = testing.deploy(_program(1, 1, drain_seconds=10))
 
     assert [node.inputs["drainSeconds"] for node in deployed.all(_NODE)] == [10, 10]
 
 
-def test_some_settings_are_those_of_the_provider() -> None:
-    program = _program(1, 1, max_unavailable=2, resolve_image="never", allow_data_loss=["shop_data"])
+def test_some_settings_are_those_of_the_provider():
+    program = _program(
+        1, 1, max_unavailable=2, resolve_image="never", allow_data_loss=["shop_data"]
+    )
 
     inputs = testing.deploy(program).one("pulumi:providers:swarm").inputs
 
@@ -103,7 +119,7 @@ def test_some_settings_are_those_of_the_provider() -> None:
     assert settings == (2, "never", ["shop_data"])
 
 
-def test_existing_machines_are_reached_directly() -> None:
+def test_existing_machines_are_reached_directly():
     deployed = testing.deploy(_program(1, 1))
 
     assert deployed.one("pulumi:providers:swarm").inputs == {
@@ -114,7 +130,7 @@ def test_existing_machines_are_reached_directly() -> None:
     }
 
 
-def test_existing_machines_are_members_with_their_addresses() -> None:
+def test_existing_machines_are_members_with_their_addresses():
     program = _program(1, 1)
 
     deployed = testing.deploy(lambda: pulumi.export("members", program().members))
@@ -125,9 +141,12 @@ def test_existing_machines_are_members_with_their_addresses() -> None:
     ]
 
 
-def test_azure_hosts_are_reached_through_the_jump_host() -> None:
-    def program() -> None:
-        swarm_cluster.SwarmCluster("swarm", {"managers": samples.create_hosts(samples.create_network(), "m", 1)})
+def test_azure_hosts_are_reached_through_the_jump_host():
+    def program():
+        swarm_cluster.SwarmCluster(
+            "swarm",
+            {"managers": samples.create_hosts(samples.create_network(), "m", 1)},
+        )
 
     deployed = testing.deploy(program)
 
@@ -139,17 +158,24 @@ def test_azure_hosts_are_reached_through_the_jump_host() -> None:
     assert provider.secrets == {"operatorPrivateKey"}
 
 
-def test_hosts_can_be_reached_through_a_proxy_command() -> None:
+def test_hosts_can_be_reached_through_a_proxy_command():
     access = dataclasses.replace(samples.SSH, proxy_command="gate %h %p")
-    host = swarm_cluster.ExistingHost(host_name="m", private_ip="10.0.9.0", access=access)
-    deployed = testing.deploy(lambda: swarm_cluster.SwarmCluster("swarm", {"managers": [host]}))
+    host = swarm_cluster.ExistingHost(
+        host_name="m", private_ip="10.0.9.0", access=access
+    )
+    deployed = testing.deploy(
+        lambda: swarm_cluster.SwarmCluster("swarm", {"managers": [host]})
+    )
 
     assert deployed.one("pulumi:providers:swarm").inputs["proxyCommand"] == "gate %h %p"
 
 
-def test_the_wait_for_an_azure_host_starts_after_its_machine_is_created() -> None:
-    def program() -> None:
-        swarm_cluster.SwarmCluster("swarm", {"managers": samples.create_hosts(samples.create_network(), "m", 1)})
+def test_the_wait_for_an_azure_host_starts_after_its_machine_is_created():
+    def program():
+        swarm_cluster.SwarmCluster(
+            "swarm",
+            {"managers": samples.create_hosts(samples.create_network(), "m", 1)},
+        )
 
     ready = testing.deploy(program).one("swarm:index:HostReady")
 
@@ -157,9 +183,12 @@ def test_the_wait_for_an_azure_host_starts_after_its_machine_is_created() -> Non
     assert ready.provider == "swarm-provider"
 
 
-def test_a_swarm_is_deleted_with_the_group_of_all_its_hosts() -> None:
-    def program() -> None:
-        swarm_cluster.SwarmCluster("swarm", {"managers": samples.create_hosts(samples.create_network(), "m", 1)})
+def test_a_swarm_is_deleted_with_the_group_of_all_its_hosts():
+    def program():
+        swarm_cluster.SwarmCluster(
+            "swarm",
+            {"managers": samples.create_hosts(samples.create_network(), "m", 1)},
+        )
 
     deployed = testing.deploy(program)
 
@@ -167,11 +196,15 @@ def test_a_swarm_is_deleted_with_the_group_of_all_its_hosts() -> None:
     assert deployed.one(_NODE).deleted_with == "net-group"
 
 
-def test_azure_hosts_and_an_existing_machine_can_form_one_swarm() -> None:
-    def program() -> None:
+def test_azure_hosts_and_an_existing_machine_can_form_one_swarm():
+    def program():
         net = samples.create_network()
-        old = swarm_cluster.ExistingHost(host_name="old-machine", private_ip="10.80.1.99", access=net.access)
-        swarm_cluster.SwarmCluster("swarm", {"managers": samples.create_hosts(net, "m", 1), "workers": [old]})
+        old = swarm_cluster.ExistingHost(
+            host_name="old-machine", private_ip="10.80.1.99", access=net.access
+        )
+        swarm_cluster.SwarmCluster(
+            "swarm", {"managers": samples.create_hosts(net, "m", 1), "workers": [old]}
+        )
 
     deployed = testing.deploy(program)
 
@@ -179,31 +212,43 @@ def test_azure_hosts_and_an_existing_machine_can_form_one_swarm() -> None:
     assert deployed.one("swarm:index:HostReady", "old-machine-ready").depends_on == []
 
 
-def test_only_an_existing_machine_may_have_a_failed_cloud_init() -> None:
-    def program() -> None:
+def test_only_an_existing_machine_may_have_a_failed_cloud_init():
+    def program():
         net = samples.create_network()
-        old = swarm_cluster.ExistingHost(host_name="old-machine", private_ip="10.80.1.99", access=net.access)
-        swarm_cluster.SwarmCluster("swarm", {"managers": samples.create_hosts(net, "m", 1), "workers": [old]})
+        old = swarm_cluster.ExistingHost(
+            host_name="old-machine", private_ip="10.80.1.99", access=net.access
+        )
+        swarm_cluster.SwarmCluster(
+            "swarm", {"managers": samples.create_hosts(net, "m", 1), "workers": [old]}
+        )
 
     deployed = testing.deploy(program)
 
-    existing = {ready.name: ready.inputs["existing"] for ready in deployed.all("swarm:index:HostReady")}
+    existing = {
+        ready.name: ready.inputs["existing"]
+        for ready in deployed.all("swarm:index:HostReady")
+    }
     assert [name for name in existing if existing[name]] == ["old-machine-ready"]
 
 
-def test_with_an_existing_machine_every_node_leaves_the_swarm_in_order() -> None:
-    def program() -> None:
+def test_with_an_existing_machine_every_node_leaves_the_swarm_in_order():
+    def program():
         net = samples.create_network()
-        old = swarm_cluster.ExistingHost(host_name="old-machine", private_ip="10.80.1.99", access=net.access)
-        swarm_cluster.SwarmCluster("swarm", {"managers": samples.create_hosts(net, "m", 1), "workers": [old]})
+        old = swarm_cluster.ExistingHost(
+            host_name="old-machine", private_ip="10.80.1.99", access=net.access
+        )
+        swarm_cluster.SwarmCluster(
+            "swarm", {"managers": samples.create_hosts(net, "m", 1), "workers": [old]}
+        )
 
     assert {node.deleted_with for node in testing.deploy(program).all(_NODE)} == {""}
 
 
 @pytest.mark.parametrize("managers", [0, 2, 4, 6, 8, 9])
-def test_an_even_or_too_large_number_of_managers_is_refused(managers: int) -> None:
+def test_an_even_or_too_large_number_of_managers_is_refused(managers):
     assert samples.refusal_of(_program(managers, 0)) == (
-        "SwarmCluster 'swarm': managers must be 1, 3, 5 or 7 hosts, since an even number tolerates no more failures; "
+        "SwarmCluster 'swarm': managers must be 1, 3, 5 or 7 hosts, "
+        "since an even number tolerates no more failures; "
         f"got {managers}."
     )
 
@@ -216,12 +261,15 @@ def test_an_even_or_too_large_number_of_managers_is_refused(managers: int) -> No
         ({"workers": ["w"]}, "workers[0] must be a Host; got 'w'."),
         (
             {"workers": samples.make_existing_hosts("manager", 1)},
-            "managers and workers must be hosts whose names differ before the first dot; got ['manager-0'].",
+            "managers and workers must be hosts whose names differ before the first "
+            "dot; got ['manager-0'].",
         ),
         (
             {
                 "workers": [
-                    swarm_cluster.ExistingHost(host_name=name, private_ip="10.0.9.9", access=samples.SSH)
+                    swarm_cluster.ExistingHost(
+                        host_name=name, private_ip="10.0.9.9", access=samples.SSH
+                    )
                     for name in ("web.eu.example.org", "db", "Web.us.example.org")
                 ]
             },
@@ -229,35 +277,65 @@ def test_an_even_or_too_large_number_of_managers_is_refused(managers: int) -> No
             "got ['Web.us.example.org', 'web.eu.example.org'].",
         ),
         (
-            {"workers": [swarm_cluster.ExistingHost(host_name="a b", private_ip="10.0.9.9", access=samples.SSH)]},
+            {
+                "workers": [
+                    swarm_cluster.ExistingHost(
+                        host_name="a b", private_ip="10.0.9.9", access=samples.SSH
+                    )
+                ]
+            },
             "host_name must be a DNS name such as 'worker-0' or 'worker-0.example.org'; got 'a b'.",
         ),
-        ({"drain_seconds": -1}, "drain_seconds must be a whole number, 0 or more; got -1."),
-        ({"max_unavailable": 0}, "max_unavailable must be a whole number, 1 or more; got 0."),
-        ({"resolve_image": "no"}, "resolve_image must be one of always, changed, never; got 'no'."),
+        (
+            {"drain_seconds": -1},
+            "drain_seconds must be a whole number, 0 or more; got -1.",
+        ),
+        (
+            {"max_unavailable": 0},
+            "max_unavailable must be a whole number, 1 or more; got 0.",
+        ),
+        (
+            {"resolve_image": "no"},
+            "resolve_image must be one of always, changed, never; got 'no'.",
+        ),
         ({"drained": "worker-0"}, "drained must be a list; got 'worker-0'."),
         ({"drained": ["x"]}, "drained must be among the hosts ['manager-0']; got 'x'."),
         ({"labels": []}, "labels must be a map; got []."),
-        ({"labels": {"x": {}}}, "labels must be among the hosts ['manager-0']; got 'x'."),
+        (
+            {"labels": {"x": {}}},
+            "labels must be among the hosts ['manager-0']; got 'x'.",
+        ),
         (
             {"labels": {"manager-0": "storage"}},
             "labels['manager-0'] must be a map; got 'storage'.",
         ),
         (
             {"labels": {"manager-0": {"a b": "c"}}},
-            "labels['manager-0'] must be letters, digits, '.', '_', '/' and '-', such as 'storage'; got 'a b'.",
+            "labels['manager-0'] must be letters, digits, '.', '_', '/' and '-', "
+            "such as 'storage'; got 'a b'.",
         ),
         (
-            {"workers": [swarm_cluster.ExistingHost(host_name="w", private_ip="10.0.9.9", access=_OTHER_ACCESS)]},
+            {
+                "workers": [
+                    swarm_cluster.ExistingHost(
+                        host_name="w", private_ip="10.0.9.9", access=_OTHER_ACCESS
+                    )
+                ]
+            },
             "access must be the same for every host as for 'manager-0'; got ['w'].",
         ),
         (
             {"hosts": []},
-            "every input must be one of address_pool, allow_data_loss, autolock, data_path_port, drain_seconds, "
-            "drained, labels, managers, max_unavailable, moving_volumes, ready_seconds, registry_authorities, "
+            "every input must be one of address_pool, allow_data_loss, autolock, "
+            "data_path_port, drain_seconds, "
+            "drained, labels, managers, max_unavailable, moving_volumes, "
+            "ready_seconds, registry_authorities, "
             "resolve_image, subnet_size, token_rotation, workers; got 'hosts'.",
         ),
     ],
 )
-def test_a_wrong_input_is_refused(change: dict[str, Any], refusal: str) -> None:
-    assert samples.refusal_of(_program(1, 0, **change)) == f"SwarmCluster 'swarm': {refusal}"
+def test_a_wrong_input_is_refused(change, refusal):
+    assert (
+        samples.refusal_of(_program(1, 0, **change))
+        == f"SwarmCluster 'swarm': {refusal}"
+    )

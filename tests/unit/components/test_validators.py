@@ -1,6 +1,7 @@
-"""The rules for plain values. A rule returns None for a valid value, and otherwise what it expects."""
+"""The rules for plain values.
 
-from typing import Any
+A rule returns None for a valid value, and otherwise what it expects.
+"""
 
 import pytest
 
@@ -8,7 +9,9 @@ from azure_swarm.components import validators
 
 _NETWORK = "an IPv4 network such as '10.80.0.0/16'"
 _PORT = "a port from 1 to 65535 that hosts do not need themselves (22, 2377, 4789, 7946, 9180)"
-_PROXY = "a command with %h for the host's name, such as 'ssh -W %h:%p gate.example.org'"
+_PROXY = (
+    "a command with %h for the host's name, such as 'ssh -W %h:%p gate.example.org'"
+)
 _QUOTES = "a command without an open quote or a '\\' at the end"
 
 
@@ -43,7 +46,7 @@ _QUOTES = "a command without an open quote or a '\\' at the end"
         (validators.room_for_bastion, "10.80.0.0/25"),
     ],
 )
-def test_a_valid_value_passes(rule: Any, value: object) -> None:
+def test_a_valid_value_passes(rule, value):
     assert rule(value) is None
 
 
@@ -51,9 +54,17 @@ def test_a_valid_value_passes(rule: Any, value: object) -> None:
     ("rule", "value", "expected"),
     [
         (validators.size, "standard_b2s", "an Azure size such as 'Standard_B2als_v2'"),
-        (validators.size, "Standard_B2als_v2 ", "an Azure size such as 'Standard_B2als_v2'"),
+        (
+            validators.size,
+            "Standard_B2als_v2 ",
+            "an Azure size such as 'Standard_B2als_v2'",
+        ),
         (validators.location, "West Europe", "an Azure region such as 'westeurope'"),
-        (validators.dns_name, "a b", "a DNS name such as 'worker-0' or 'worker-0.example.org'"),
+        (
+            validators.dns_name,
+            "a b",
+            "a DNS name such as 'worker-0' or 'worker-0.example.org'",
+        ),
         (validators.between(30, 4095), 29, "a whole number from 30 to 4095"),
         (validators.at_least(1), 0, "a whole number, 1 or more"),
         (validators.one_of("Basic", "Premium"), "basic", "one of Basic, Premium"),
@@ -82,7 +93,11 @@ def test_a_valid_value_passes(rule: Any, value: object) -> None:
             "168.63.129.0/24",
             "outside 168.63.129.16/32, which Azure reserves",
         ),
-        (validators.operator_network, "128.0.0.0/7", "a network of /8 or smaller, not the whole internet"),
+        (
+            validators.operator_network,
+            "128.0.0.0/7",
+            "a network of /8 or smaller, not the whole internet",
+        ),
         (validators.operator_network, "*", _NETWORK),
         (
             validators.disjoint,
@@ -91,21 +106,35 @@ def test_a_valid_value_passes(rule: Any, value: object) -> None:
         ),
     ],
 )
-def test_a_rule_returns_what_it_expects(rule: Any, value: object, expected: str) -> None:
+def test_a_rule_returns_what_it_expects(rule, value, expected):
     assert rule(value) == expected
 
 
-@pytest.mark.parametrize("name", ["", "Manager", "0a", "a-", "-a", "a_b", "a.b", "a" * 43])
-def test_a_host_name_leaves_room_for_its_generation(name: str) -> None:
-    assert validators.host_name()(name) == "lower-case letters, digits and '-', a letter first, at most 42 characters"
+@pytest.mark.parametrize(
+    "name", ["", "Manager", "0a", "a-", "-a", "a_b", "a.b", "a" * 43]
+)
+def test_a_host_name_leaves_room_for_its_generation(name):
+    assert (
+        validators.host_name()(name)
+        == "lower-case letters, digits and '-', a letter first, at most 42 characters"
+    )
 
 
-def test_hosts_and_bastion_share_an_address_space() -> None:
+def test_hosts_and_bastion_share_an_address_space():
     assert validators.find_host_subnet("10.80.0.0/16") == "10.80.0.0/17"
     assert validators.find_bastion_subnet("10.80.0.0/16") == "10.80.255.192/26"
 
 
-def test_the_firewall_of_a_vault_has_public_networks_only() -> None:
-    networks = ["203.0.113.0/24", "10.9.0.0/16", "172.16.0.0/12", "192.168.7.0/24", "172.32.0.0/16"]
+def test_the_firewall_of_a_vault_has_public_networks_only():
+    networks = [
+        "203.0.113.0/24",
+        "10.9.0.0/16",
+        "172.16.0.0/12",
+        "192.168.7.0/24",
+        "172.32.0.0/16",
+    ]
 
-    assert validators.list_public_networks(networks) == ["203.0.113.0/24", "172.32.0.0/16"]
+    assert validators.list_public_networks(networks) == [
+        "203.0.113.0/24",
+        "172.32.0.0/16",
+    ]

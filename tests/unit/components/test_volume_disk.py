@@ -1,8 +1,5 @@
 """Which services of compose files get their volumes on the disk."""
 
-import pathlib
-from typing import Any
-
 import pytest
 import yaml
 
@@ -10,30 +7,45 @@ from azure_swarm.components.host import plans
 from azure_swarm.components.swarm import compose_stack, volume_disk
 
 _STORAGE = {"storage": "true"}
-_HOSTS = [plans.HostPlan("manager-0", labels=_STORAGE), plans.HostPlan("worker-0", "worker")]
+_HOSTS = [
+    plans.HostPlan("manager-0", labels=_STORAGE),
+    plans.HostPlan("worker-0", "worker"),
+]
 _DATA = {"image": "box", "volumes": ["data:/data"]}
 
 
-def put(folder: pathlib.Path, hosts: Any = _HOSTS, **services: Any) -> dict[str, list[str]]:
+def put(folder, hosts=_HOSTS, **services):
     """Return the volumes on the disk by service, for an application with these services."""
     file = folder / "compose.yaml"
-    file.write_text(yaml.safe_dump({"services": services, "volumes": {"data": {}, "more": {}}}))
-    return volume_disk.put_on_disk({"shop": compose_stack.read_compose_files("shop", [str(file)]).model}, hosts)
+    file.write_text(
+        yaml.safe_dump({"services": services, "volumes": {"data": {}, "more": {}}})
+    )
+    return volume_disk.put_on_disk(
+        {"shop": compose_stack.read_compose_files("shop", [str(file)]).model}, hosts
+    )
 
 
-def test_an_ordinary_service_with_a_volume_is_on_the_disk(tmp_path: pathlib.Path) -> None:
-    assert put(tmp_path, store=_DATA, web={"image": "box"}) == {"shop_store": ["shop_data"]}
+def test_an_ordinary_service_with_a_volume_is_on_the_disk(tmp_path):
+    assert put(tmp_path, store=_DATA, web={"image": "box"}) == {
+        "shop_store": ["shop_data"]
+    }
 
 
-def test_services_share_a_volume_only_if_all_can_follow_the_disk(tmp_path: pathlib.Path) -> None:
+def test_services_share_a_volume_only_if_all_can_follow_the_disk(tmp_path):
     both = {"image": "box", "volumes": ["data:/data", "more:/more"]}
     apart = {**_DATA, "deploy": {"replicas": 2}}
 
-    assert put(tmp_path, a=both, b=_DATA) == {"shop_a": ["shop_data", "shop_more"], "shop_b": ["shop_data"]}
-    assert put(tmp_path, a=both, b=apart, c={"image": "box", "volumes": ["more:/more"]}) == {}
+    assert put(tmp_path, a=both, b=_DATA) == {
+        "shop_a": ["shop_data", "shop_more"],
+        "shop_b": ["shop_data"],
+    }
+    assert (
+        put(tmp_path, a=both, b=apart, c={"image": "box", "volumes": ["more:/more"]})
+        == {}
+    )
 
 
-def test_services_that_do_not_fit_on_the_host_stay_where_they_are(tmp_path: pathlib.Path) -> None:
+def test_services_that_do_not_fit_on_the_host_stay_where_they_are(tmp_path):
     large = {"resources": {"reservations": {"memory": "3G"}}}
     on_worker = {"placement": {"constraints": ["node.role == worker"]}}
 
@@ -48,7 +60,10 @@ def test_services_that_do_not_fit_on_the_host_stay_where_they_are(tmp_path: path
 
 
 @pytest.mark.parametrize("labels", [{}, _STORAGE], ids=["none", "two"])
-def test_there_is_a_disk_only_for_one_storage_host(labels: dict[str, str], tmp_path: pathlib.Path) -> None:
-    hosts = [plans.HostPlan("manager-0", labels=labels), plans.HostPlan("worker-0", "worker", labels=labels)]
+def test_there_is_a_disk_only_for_one_storage_host(labels, tmp_path):
+    hosts = [
+        plans.HostPlan("manager-0", labels=labels),
+        plans.HostPlan("worker-0", "worker", labels=labels),
+    ]
 
     assert put(tmp_path, hosts, store=_DATA) == {}

@@ -11,8 +11,9 @@ Comments at the start of a file say how to load it and what to expect beside its
     # differs: SENTENCE        why docker stack deploy does something else
     # engine: MESSAGE          from the error of the sandbox's engine, which refuses the service
 
-A case of the dialect `spec` has a file `.plain.yaml` beside it that means the same in the stack dialect.
-`recorded.json` has what `docker stack deploy` sent for each case; `record_cases.py` writes it.
+A case of the dialect `spec` has a file `.plain.yaml` beside it that means the same in
+the stack dialect. `recorded.json` has what `docker stack deploy` sent for each case;
+`record_cases.py` writes it.
 """
 
 import dataclasses
@@ -25,7 +26,9 @@ from azure_swarm import compose
 
 ROOT = pathlib.Path(__file__).parent / "cases"
 STACK = "st"
-_DIRECTIVE = re.compile(r"# (environment|with|dialect|profiles|refused|warned|differs|engine): ?(.*)")
+_DIRECTIVE = re.compile(
+    r"# (environment|with|dialect|profiles|refused|warned|differs|engine): ?(.*)"
+)
 _PLACE = re.compile(r"^[^\s:]*?([^/\s:]+:\d+: )")
 
 
@@ -68,7 +71,11 @@ class Case:
 
 def read_cases(dialect: compose.Dialect) -> list[Case]:
     """Read every case of a dialect."""
-    files = [file for file in sorted(ROOT.glob("*/*.yaml")) if file.parent.name != "files" and "." not in file.stem]
+    files = [
+        file
+        for file in sorted(ROOT.glob("*/*.yaml"))
+        if file.parent.name != "files" and "." not in file.stem
+    ]
     cases = [_read(file) for file in files]
     return [case for case in cases if case.dialect is dialect]
 

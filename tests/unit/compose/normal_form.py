@@ -1,4 +1,6 @@
-"""Normalises the specs of `docker stack deploy` and ours, so that they can be compared field by field."""
+"""Normalises the specs of `docker stack deploy` and ours, so that they can be compared
+field by field.
+"""
 
 import json
 from typing import Any
@@ -35,8 +37,12 @@ _SORTED = {
 def of_deployed(deployed: real_deploy.Deployed) -> dict[str, Any]:
     """Return what the client sent, by name, without empty fields."""
     return {
-        "services": {spec["Name"]: _normalise_service(spec) for spec in deployed.services},
-        "networks": {spec["Name"]: _normalise_network(spec) for spec in deployed.networks},
+        "services": {
+            spec["Name"]: _normalise_service(spec) for spec in deployed.services
+        },
+        "networks": {
+            spec["Name"]: _normalise_network(spec) for spec in deployed.networks
+        },
         "configs": {spec["Name"]: _prune(spec) for spec in deployed.configs},
         "secrets": {spec["Name"]: _prune(spec) for spec in deployed.secrets},
     }
@@ -45,7 +51,10 @@ def of_deployed(deployed: real_deploy.Deployed) -> dict[str, Any]:
 def of_spec(spec: compose.StackSpec) -> dict[str, Any]:
     """Return what we made, by name, without empty fields."""
     kinds = ("services", "networks", "configs", "secrets")
-    return {kind: {entry["Name"]: _prune(entry) for entry in getattr(spec, kind).values()} for kind in kinds}
+    return {
+        kind: {entry["Name"]: _prune(entry) for entry in getattr(spec, kind).values()}
+        for kind in kinds
+    }
 
 
 def _normalise_service(spec: dict[str, Any]) -> dict[str, Any]:
@@ -64,12 +73,25 @@ def _normalise_network(spec: dict[str, Any]) -> dict[str, Any]:
 
 def _prune(value: Any) -> Any:
     if isinstance(value, dict):
-        kept = {key: _sort(key, _prune(item)) for key, item in value.items() if item is not None}
-        return {key: item for key, item in kept.items() if key not in _EMPTY_WHEN_SENT or item != _EMPTY_WHEN_SENT[key]}
+        kept = {
+            key: _sort(key, _prune(item))
+            for key, item in value.items()
+            if item is not None
+        }
+        return {
+            key: item
+            for key, item in kept.items()
+            if key not in _EMPTY_WHEN_SENT or item != _EMPTY_WHEN_SENT[key]
+        }
     return [_prune(item) for item in value] if isinstance(value, list) else value
 
 
 def _sort(key: str, value: Any) -> Any:
     if key not in _SORTED:
         return value
-    return sorted(value, key=lambda entry: [json.dumps(entry.get(field), sort_keys=True) for field in _SORTED[key]])
+    return sorted(
+        value,
+        key=lambda entry: [
+            json.dumps(entry.get(field), sort_keys=True) for field in _SORTED[key]
+        ],
+    )

@@ -1,7 +1,8 @@
 """Runs the real `docker stack deploy` against a fake engine that keeps what it receives.
 
-The client makes the specs and the engine only stores them. A small HTTP server that answers like an empty swarm manager
-therefore shows exactly what `docker stack deploy` makes of a file, in about 30 ms and without a daemon.
+The client makes the specs and the engine only stores them. A small HTTP server that
+answers like an empty swarm manager therefore shows exactly what `docker stack deploy`
+makes of a file, in about 30 ms and without a daemon.
 """
 
 import dataclasses
@@ -19,16 +20,28 @@ from typing import Any
 
 
 def _find_client() -> str | None:
-    """Return the docker client if it is new enough. The recording is from version 28, and 20.10 has no --detach."""
+    """Return the docker client if it is new enough.
+
+    The recording is from version 28, and 20.10 has no --detach.
+    """
     client = shutil.which("docker")
-    text = subprocess.run([client, "--version"], capture_output=True, text=True, check=False).stdout if client else ""
+    text = (
+        subprocess.run(
+            [client, "--version"], capture_output=True, text=True, check=False
+        ).stdout
+        if client
+        else ""
+    )
     version = re.search(r"version (\d+)\.", text)
     return client if version is not None and int(version[1]) >= _OLDEST_CLIENT else None
 
 
 _OLDEST_CLIENT = 26
 CLIENT = _find_client()
-NO_CLIENT = f"needs a docker client of version {_OLDEST_CLIENT} or newer, which sends the specs of the recording"
+NO_CLIENT = (
+    f"needs a docker client of version {_OLDEST_CLIENT} or newer, "
+    "which sends the specs of the recording"
+)
 _API_VERSION = "1.50"
 _VERSION_PREFIX = re.compile(r"^/v[0-9.]+")
 
@@ -45,8 +58,12 @@ class Deployed:
     secrets: list[dict[str, Any]]
 
 
-def print_config(files: list[pathlib.Path], environment: Mapping[str, str]) -> tuple[int, bytes]:
-    """Return the exit status of `docker stack config`, and what it printed: the loaded files, or an error."""
+def print_config(
+    files: list[pathlib.Path], environment: Mapping[str, str]
+) -> tuple[int, bytes]:
+    """Return the exit status of `docker stack config`, and what it printed: the loaded
+    files, or an error.
+    """
     arguments = [argument for file in files for argument in ("-c", str(file))]
     done = subprocess.run(
         [str(CLIENT), "stack", "config", *arguments],
@@ -69,7 +86,9 @@ class EmptySwarm:
             received = swarm.received
 
         self._server = http.server.ThreadingHTTPServer(("127.0.0.1", 0), Handler)
-        self._thread = threading.Thread(target=self._server.serve_forever, args=(0.02,), daemon=True)
+        self._thread = threading.Thread(
+            target=self._server.serve_forever, args=(0.02,), daemon=True
+        )
 
     def __enter__(self) -> "EmptySwarm":
         self._thread.start()
@@ -84,26 +103,41 @@ class EmptySwarm:
         """The value for DOCKER_HOST."""
         return f"tcp://127.0.0.1:{self._server.server_address[1]}"
 
-    def deploy(self, files: list[pathlib.Path], stack: str, environment: Mapping[str, str]) -> Deployed:
+    def deploy(
+        self, files: list[pathlib.Path], stack: str, environment: Mapping[str, str]
+    ) -> Deployed:
         """Run the client with `environment` alone."""
         self.received.clear()
         arguments = [argument for file in files for argument in ("-c", str(file))]
         done = subprocess.run(
-            [str(CLIENT), "stack", "deploy", "--detach=true", "--resolve-image", "never", *arguments, stack],
+            [
+                str(CLIENT),
+                "stack",
+                "deploy",
+                "--detach=true",
+                "--resolve-image",
+                "never",
+                *arguments,
+                stack,
+            ],
             env={"DOCKER_HOST": self.address, "PATH": os.defpath, **environment},
             capture_output=True,
             text=True,
             check=False,
             timeout=60,
         )
-        requests = {kind: self.received.get(kind, []) for kind in ("services", "networks", "configs", "secrets")}
+        requests = {
+            kind: self.received.get(kind, [])
+            for kind in ("services", "networks", "configs", "secrets")
+        }
         return Deployed(done.returncode, done.stderr, **requests)
 
 
 class _Handler(http.server.BaseHTTPRequestHandler):
     received: dict[str, list[dict[str, Any]]]
     protocol_version = "HTTP/1.1"
-    # Send head and body in one packet: a second one would wait 40 ms for the acknowledgement of the first.
+    # Send head and body in one packet: a second one would wait 40 ms for the
+    # acknowledgement of the first.
     wbufsize = -1
 
     def do_HEAD(self) -> None:
@@ -114,11 +148,15 @@ class _Handler(http.server.BaseHTTPRequestHandler):
         if path == "/_ping":
             self._answer(200, b"OK")
         elif path == "/info":
-            self._answer_json(200, {"Swarm": {"ControlAvailable": True, "LocalNodeState": "active"}})
+            self._answer_json(
+                200, {"Swarm": {"ControlAvailable": True, "LocalNodeState": "active"}}
+            )
         elif path.count("/") == 1:
             self._answer_json(200, list(self._list_objects(path[1:], query)))
         elif path.startswith("/networks/"):
-            self._answer_json(200, {"Name": path[10:], "Id": path[10:], "Scope": "swarm"})
+            self._answer_json(
+                200, {"Name": path[10:], "Id": path[10:], "Scope": "swarm"}
+            )
         else:
             self._answer_json(404, {"message": f"{path} not found"})
 
@@ -133,7 +171,9 @@ class _Handler(http.server.BaseHTTPRequestHandler):
         parts = urllib.parse.urlsplit(self.path)
         return _VERSION_PREFIX.sub("", parts.path), urllib.parse.parse_qs(parts.query)
 
-    def _list_objects(self, kind: str, query: dict[str, list[str]]) -> Iterator[dict[str, Any]]:
+    def _list_objects(
+        self, kind: str, query: dict[str, list[str]]
+    ) -> Iterator[dict[str, Any]]:
         """Yield the requested configs or secrets, each with an id that contains its name."""
         if kind not in ("configs", "secrets"):
             return

@@ -1,4 +1,6 @@
-"""Records what the real `docker stack deploy` does with every case: `python -m tests.unit.compose.record_cases`."""
+"""Records what the real `docker stack deploy` does with every case: `python -m
+tests.unit.compose.record_cases`.
+"""
 
 import json
 from typing import Any
@@ -9,7 +11,9 @@ from tests.unit.compose import case_files, normal_form, real_deploy
 
 def record(swarm: real_deploy.EmptySwarm, case: case_files.Case) -> dict[str, Any]:
     """Deploy one case. Return what the client sent, or that it refused."""
-    deployed = swarm.deploy(case.files, case_files.STACK, {"HOME": "/home/somebody", **case.environment})
+    deployed = swarm.deploy(
+        case.files, case_files.STACK, {"HOME": "/home/somebody", **case.environment}
+    )
     if deployed.status:
         return {"refused": True}
     text = json.dumps(normal_form.of_deployed(deployed), sort_keys=True)

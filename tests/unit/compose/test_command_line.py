@@ -14,30 +14,35 @@ _READING = re.compile("^.*: read as .*\n", re.MULTILINE)
 
 
 @pytest.fixture
-def files(tmp_path: pathlib.Path) -> pathlib.Path:
+def files(tmp_path):
     (tmp_path / "data.txt").write_text("data")
     (tmp_path / "a.yaml").write_text(
-        "services: {web: {image: 'nginx:${TAG-1}', ports: ['80:80', '81:81'], secrets: [s], restart: always}}\n"
+        "services: {web: {image: 'nginx:${TAG-1}', ports: ['80:80', '81:81'], "
+        "secrets: [s], restart: always}}\n"
         "secrets: {s: {file: data.txt}}\n"
     )
     (tmp_path / "same.yaml").write_text(
         "secrets: {s: {file: data.txt}}\n"
-        "services: {web: {deploy: {replicas: 1, restart_policy: {condition: any}}, secrets: [{source: s}],\n"
-        "  ports: [{target: 81, published: 81}, '80:80/tcp'], image: 'docker.io/library/nginx:1'}}\n"
+        "services: {web: {deploy: {replicas: 1, restart_policy: {condition: any}}, "
+        "secrets: [{source: s}],\n"
+        "  ports: [{target: 81, published: 81}, '80:80/tcp'], image: "
+        "'docker.io/library/nginx:1'}}\n"
     )
-    (tmp_path / "b.yaml").write_text("services: {web: {image: 'nginx:2', ipc: host}, new: {image: nginx}}\n")
+    (tmp_path / "b.yaml").write_text(
+        "services: {web: {image: 'nginx:2', ipc: host}, new: {image: nginx}}\n"
+    )
     (tmp_path / "bad.yaml").write_text("services:\n  web: {image: Nginx}\n")
     return tmp_path
 
 
-def _run(directory: pathlib.Path, *arguments: str, **variables: str) -> subprocess.CompletedProcess[str]:
+def _run(directory, *arguments, **variables):
     """Run a command. Its messages lack the sentence that says how a file is read."""
     done = _run_alone(directory, *arguments, **variables)
     done.stderr = _READING.sub("", done.stderr)
     return done
 
 
-def _run_alone(directory: pathlib.Path, *arguments: str, **variables: str) -> subprocess.CompletedProcess[str]:
+def _run_alone(directory, *arguments, **variables):
     environment = {"PYTHONPATH": str(_ROOT), "PATH": os.defpath, **variables}
     return subprocess.run(
         [sys.executable, "-m", "azure_swarm.compose", *arguments],
@@ -48,16 +53,22 @@ def _run_alone(directory: pathlib.Path, *arguments: str, **variables: str) -> su
     )
 
 
-def test_convert_prints_specs_without_the_data_of_secrets(files: pathlib.Path) -> None:
+def test_convert_prints_specs_without_the_data_of_secrets(files):
     done = _run(files, "convert", "a.yaml", "--stack", "shop", TAG="7")
 
     printed = json.loads(done.stdout)
     assert list(printed) == ["services", "networks", "configs", "secrets", "volumes"]
-    assert printed["services"]["web"]["TaskTemplate"]["ContainerSpec"]["Image"] == "nginx:7"
+    assert (
+        printed["services"]["web"]["TaskTemplate"]["ContainerSpec"]["Image"]
+        == "nginx:7"
+    )
     assert printed["services"]["web"]["TaskTemplate"]["Networks"] == [
         {"Target": "net:shop_default", "Aliases": ["web"]}
     ]
-    assert printed["secrets"]["s"] == {"Name": "shop_s", "Labels": {"com.docker.stack.namespace": "shop"}}
+    assert printed["secrets"]["s"] == {
+        "Name": "shop_s",
+        "Labels": {"com.docker.stack.namespace": "shop"},
+    }
     assert done.returncode == 0
 
 
@@ -65,7 +76,10 @@ def test_convert_prints_specs_without_the_data_of_secrets(files: pathlib.Path) -
 @pytest.mark.parametrize(
     ("text", "reading"),
     [
-        ("version: '3.8'\n", "read as docker stack deploy reads it, since it has version 3.8."),
+        (
+            "version: '3.8'\n",
+            "read as docker stack deploy reads it, since it has version 3.8.",
+        ),
         ("", "read as docker compose reads it, since it has no version 3."),
         (
             "version: '3.8'\ninclude: []\n",
@@ -73,45 +87,56 @@ def test_convert_prints_specs_without_the_data_of_secrets(files: pathlib.Path) -
         ),
     ],
 )
-def test_a_command_says_how_it_reads_a_file(
-    files: pathlib.Path, command: tuple[str, ...], text: str, reading: str
-) -> None:
+def test_a_command_says_how_it_reads_a_file(files, command, text, reading):
     (files / "c.yaml").write_text(text + "services: {a: {image: nginx}}\n")
 
     assert _run_alone(files, *command, "c.yaml").stderr == f"c.yaml: {reading}\n"
     assert _run_alone(files, *command, "c.yaml", "--dialect", "spec").stderr == ""
 
 
-def test_convert_ends_quietly_if_nobody_reads_on(files: pathlib.Path) -> None:
-    (files / "c.yaml").write_text(f"services: {{a: {{image: nginx, labels: {{a: {'x' * 100_000}}}}}}}\n")
-    command = f"{sys.executable} -m azure_swarm.compose convert --stack shop --dialect spec c.yaml | head -c 1"
+def test_convert_ends_quietly_if_nobody_reads_on(files):
+    (files / "c.yaml").write_text(
+        f"services: {{a: {{image: nginx, labels: {{a: {'x' * 100_000}}}}}}}\n"
+    )
+    command = (
+        f"{sys.executable} -m azure_swarm.compose convert --stack shop --dialect spec "
+        "c.yaml | head -c 1"
+    )
 
     done = subprocess.run(
-        command, shell=True, cwd=files, env={"PYTHONPATH": str(_ROOT), "PATH": os.defpath}, capture_output=True
+        command,
+        shell=True,
+        cwd=files,
+        env={"PYTHONPATH": str(_ROOT), "PATH": os.defpath},
+        capture_output=True,
     )
 
     assert (done.stdout, done.stderr) == (b"{", b"")
 
 
-def test_variables_of_the_shell_override_those_of_a_file(files: pathlib.Path) -> None:
+def test_variables_of_the_shell_override_those_of_a_file(files):
     (files / "x.env").write_text("TAG='8'\nOTHER=1\n")
 
     of_file = _run(files, "convert", "a.yaml", "--stack", "shop", "--env-file", "x.env")
-    of_caller = _run(files, "convert", "a.yaml", "--stack", "shop", "--env-file", "x.env", TAG="9")
+    of_caller = _run(
+        files, "convert", "a.yaml", "--stack", "shop", "--env-file", "x.env", TAG="9"
+    )
 
     assert '"nginx:8"' in of_file.stdout
     assert '"nginx:9"' in of_caller.stdout
 
 
-def test_as_deployed_ignores_variables_of_the_shell(files: pathlib.Path) -> None:
+def test_as_deployed_ignores_variables_of_the_shell(files):
     of_shell = _run(files, "convert", "a.yaml", "--stack", "shop", TAG="9")
-    deployed = _run(files, "convert", "a.yaml", "--stack", "shop", "--as-deployed", TAG="9")
+    deployed = _run(
+        files, "convert", "a.yaml", "--stack", "shop", "--as-deployed", TAG="9"
+    )
 
     assert '"nginx:9"' in of_shell.stdout
     assert '"nginx:1"' in deployed.stdout
 
 
-def test_as_deployed_reads_the_dotenv_file_of_the_spec_dialect(files: pathlib.Path) -> None:
+def test_as_deployed_reads_the_dotenv_file_of_the_spec_dialect(files):
     (files / ".env").write_text("TAG=8\n")
 
     arguments = ("convert", "a.yaml", "--stack", "shop", "--as-deployed", "--dialect")
@@ -121,63 +146,85 @@ def test_as_deployed_reads_the_dotenv_file_of_the_spec_dialect(files: pathlib.Pa
 
 
 @pytest.mark.parametrize("other", [("--env-file", "x.env"), ("--profile", "debug")])
-def test_as_deployed_conflicts_with_options_that_the_program_lacks(files: pathlib.Path, other: tuple[str, str]) -> None:
+def test_as_deployed_conflicts_with_options_that_the_program_lacks(files, other):
     done = _run(files, "check", "a.yaml", "--as-deployed", *other)
 
     assert done.returncode == 2
-    assert f"--as-deployed: conflicts with {other[0]}, which the program does not have." in done.stderr
+    assert (
+        f"--as-deployed: conflicts with {other[0]}, which the program does not have."
+        in done.stderr
+    )
 
 
-def test_convert_refuses_with_status_1(files: pathlib.Path) -> None:
+def test_convert_refuses_with_status_1(files):
     done = _run(files, "convert", "bad.yaml", "--stack", "shop")
 
     assert done.stderr == (
-        "bad.yaml:2: services.web.image must be an image reference such as nginx:1.27; got 'Nginx'.\n"
+        "bad.yaml:2: services.web.image must be an image reference such as "
+        "nginx:1.27; got 'Nginx'.\n"
     )
     assert (done.returncode, done.stdout) == (1, "")
 
 
-def test_check_prints_keys_without_effect(files: pathlib.Path) -> None:
+def test_check_prints_keys_without_effect(files):
     done = _run(files, "check", "b.yaml")
 
-    assert done.stdout == "b.yaml:1: services.web.ipc has no effect: a swarm service has no such setting.\n"
+    assert (
+        done.stdout
+        == "b.yaml:1: services.web.ipc has no effect: a swarm service has no such setting.\n"
+    )
     assert done.returncode == 0
 
 
-def test_check_refuses_with_status_1(files: pathlib.Path) -> None:
+def test_check_refuses_with_status_1(files):
     assert _run(files, "check", "bad.yaml").returncode == 1
     assert _run(files, "check", "b.yaml", "--strict").returncode == 1
 
 
-def test_check_prints_json(files: pathlib.Path) -> None:
+def test_check_prints_json(files):
     good = json.loads(_run(files, "check", "b.yaml", "--json").stdout)
     bad = json.loads(_run(files, "check", "bad.yaml", "--json").stdout)
 
     notice = {"file": "b.yaml", "line": 1, "service": "web", "key": "ipc"}
-    assert good == {"refused": [], "warnings": [{**notice, "reason": good["warnings"][0]["reason"]}]}
+    assert good == {
+        "refused": [],
+        "warnings": [{**notice, "reason": good["warnings"][0]["reason"]}],
+    }
     reason = "must be an image reference such as nginx:1.27; got 'Nginx'."
-    refused = {"file": "bad.yaml", "line": 2, "key": "services.web.image", "reason": reason}
+    refused = {
+        "file": "bad.yaml",
+        "line": 2,
+        "key": "services.web.image",
+        "reason": reason,
+    }
     assert bad == {"refused": [refused], "warnings": []}
 
 
-def test_check_prints_all_refusals_and_that_of_convert_first(files: pathlib.Path) -> None:
-    text = "services:\n  web: {image: Nginx, ports: [x]}\n  db: {image: nginx, networks: [back], user: 1}\n"
+def test_check_prints_all_refusals_and_that_of_convert_first(files):
+    text = (
+        "services:\n  web: {image: Nginx, ports: [x]}\n  db: {image: nginx, networks: "
+        "[back], user: 1}\n"
+    )
     (files / "worse.yaml").write_text(text)
 
     checked = _run(files, "check", "worse.yaml", "--dialect", "stack")
-    converted = _run(files, "convert", "worse.yaml", "--dialect", "stack", "--stack", "shop")
+    converted = _run(
+        files, "convert", "worse.yaml", "--dialect", "stack", "--stack", "shop"
+    )
 
     assert checked.stdout.splitlines() == [
         "worse.yaml:2: services.web.ports[0] must be a port such as 8080:80; got 'x'.",
         "worse.yaml:3: services.db.user must be a string; got 1.",
-        "worse.yaml:2: services.web.image must be an image reference such as nginx:1.27; got 'Nginx'.",
-        "worse.yaml:3: services.db.networks.back must be declared under the top-level networks; it is not.",
+        "worse.yaml:2: services.web.image must be an image reference such as "
+        "nginx:1.27; got 'Nginx'.",
+        "worse.yaml:3: services.db.networks.back must be declared under the top-level "
+        "networks; it is not.",
     ]
     assert converted.stderr == checked.stdout.splitlines(keepends=True)[0]
     assert checked.returncode == 1
 
 
-def test_a_key_that_needs_a_newer_engine_is_a_warning(files: pathlib.Path) -> None:
+def test_a_key_that_needs_a_newer_engine_is_a_warning(files):
     (files / "new.yaml").write_text(
         "services: {web: {image: nginx, volumes: [{type: image, source: nginx, target: /f}]}}"
     )
@@ -189,10 +236,12 @@ def test_a_key_that_needs_a_newer_engine_is_a_warning(files: pathlib.Path) -> No
 
     assert (checked.returncode, checked.stdout) == (0, f"new.yaml:1: {sentence}\n")
     assert (converted.returncode, converted.stderr) == (0, f"new.yaml:1: {sentence}\n")
-    assert [(warning["key"], warning["engine"]) for warning in as_json["warnings"]] == [("volumes[0].type", 28)]
+    assert [(warning["key"], warning["engine"]) for warning in as_json["warnings"]] == [
+        ("volumes[0].type", 28)
+    ]
 
 
-def test_the_version_of_the_engine_can_be_set(files: pathlib.Path) -> None:
+def test_the_version_of_the_engine_can_be_set(files):
     (files / "new.yaml").write_text(
         "services: {web: {image: nginx, healthcheck: {test: [CMD, x], start_interval: 1s}}}"
     )
@@ -201,16 +250,19 @@ def test_the_version_of_the_engine_can_be_set(files: pathlib.Path) -> None:
     assert _run(files, "check", "new.yaml", "--engine", "25").stdout == ""
     refused = _run(files, "check", "new.yaml", "--engine", "new")
     assert refused.returncode == 2
-    assert "--engine: must be a version of Docker Engine such as 28.5.1; got 'new'." in refused.stderr
+    assert (
+        "--engine: must be a version of Docker Engine such as 28.5.1; got 'new'."
+        in refused.stderr
+    )
 
 
-def test_diff_of_files_with_the_same_meaning_is_empty(files: pathlib.Path) -> None:
+def test_diff_of_files_with_the_same_meaning_is_empty(files):
     done = _run(files, "diff", "a.yaml", "same.yaml")
 
     assert (done.returncode, done.stdout, done.stderr) == (0, "", "")
 
 
-def test_diff_prints_paths_with_old_and_new_value(files: pathlib.Path) -> None:
+def test_diff_prints_paths_with_old_and_new_value(files):
     done = _run(files, "diff", "a.yaml", "b.yaml")
 
     assert done.returncode == 1
@@ -218,26 +270,32 @@ def test_diff_prints_paths_with_old_and_new_value(files: pathlib.Path) -> None:
     assert "secrets.s: declared -> (absent)" in lines
     assert "services.new: (absent) -> declared" in lines
     assert "services.web.TaskTemplate.ContainerSpec.Image: nginx:1 -> nginx:2" in lines
-    assert "services.web.EndpointSpec.Ports[80:80/tcp].TargetPort: 80 -> (absent)" in lines
+    assert (
+        "services.web.EndpointSpec.Ports[80:80/tcp].TargetPort: 80 -> (absent)" in lines
+    )
 
 
-def test_diff_hides_the_data_of_secrets(files: pathlib.Path) -> None:
+def test_diff_hides_the_data_of_secrets(files):
     (files / "other.txt").write_text("hush")
-    (files / "other.yaml").write_text((files / "a.yaml").read_text().replace("data.txt", "other.txt"))
+    (files / "other.yaml").write_text(
+        (files / "a.yaml").read_text().replace("data.txt", "other.txt")
+    )
 
     text = _run(files, "diff", "a.yaml", "other.yaml")
     as_json = _run(files, "diff", "a.yaml", "other.yaml", "--json")
 
     assert text.stdout == "secrets.s.Data: (hidden) -> (hidden)\n"
-    assert json.loads(as_json.stdout) == [{"path": "secrets.s.Data", "old": "(hidden)", "new": "(hidden)"}]
+    assert json.loads(as_json.stdout) == [
+        {"path": "secrets.s.Data", "old": "(hidden)", "new": "(hidden)"}
+    ]
 
 
-def test_diff_refuses_with_status_2(files: pathlib.Path) -> None:
+def test_diff_refuses_with_status_2(files):
     assert _run(files, "diff", "a.yaml", "bad.yaml").returncode == 2
 
 
 @pytest.mark.parametrize("command", ["convert", "check", "diff"])
-def test_every_command_has_help(files: pathlib.Path, command: str) -> None:
+def test_every_command_has_help(files, command):
     done = _run(files, command, "--help")
 
     assert done.returncode == 0
@@ -245,7 +303,7 @@ def test_every_command_has_help(files: pathlib.Path, command: str) -> None:
 
 
 @pytest.mark.parametrize("name", ["Bad Name", "Shop", "1shop", "a" * 32, ""])
-def test_an_invalid_stack_name_is_refused(files: pathlib.Path, name: str) -> None:
+def test_an_invalid_stack_name_is_refused(files, name):
     done = _run(files, "convert", "a.yaml", "--stack", name)
 
     expected = "at most 31 lower-case letters, digits and -, with a letter first"
@@ -253,22 +311,34 @@ def test_an_invalid_stack_name_is_refused(files: pathlib.Path, name: str) -> Non
     assert f"--stack: must be {expected}; got {name!r}." in done.stderr
 
 
-def test_an_unknown_profile_is_refused(files: pathlib.Path) -> None:
+def test_an_unknown_profile_is_refused(files):
     (files / "p.yaml").write_text(
         "services: {a: {image: x}, b: {image: x, profiles: [one]}, c: {image: x, profiles: [two]}}"
     )
 
-    done = _run(files, "convert", "p.yaml", "--stack", "shop", "--profile", "one", "--profile", "nope")
+    done = _run(
+        files,
+        "convert",
+        "p.yaml",
+        "--stack",
+        "shop",
+        "--profile",
+        "one",
+        "--profile",
+        "nope",
+    )
     checked = _run(files, "check", "p.yaml", "--profile", "nope", "--json")
 
     sentence = "p.yaml: --profile must be one of one, two, *; got 'nope'.\n"
     assert (done.returncode, done.stdout, done.stderr) == (1, "", sentence)
     assert checked.returncode == 1
     reason = "--profile must be one of one, two, *; got 'nope'."
-    assert json.loads(checked.stdout)["refused"] == [{"file": "p.yaml", "line": None, "key": None, "reason": reason}]
+    assert json.loads(checked.stdout)["refused"] == [
+        {"file": "p.yaml", "line": None, "key": None, "reason": reason}
+    ]
 
 
-def test_a_profile_is_refused_if_no_service_has_one(files: pathlib.Path) -> None:
+def test_a_profile_is_refused_if_no_service_has_one(files):
     done = _run(files, "convert", "b.yaml", "--stack", "shop", "--profile", "nope")
 
     assert (done.returncode, done.stderr) == (
@@ -277,30 +347,35 @@ def test_a_profile_is_refused_if_no_service_has_one(files: pathlib.Path) -> None
     )
 
 
-def test_a_missing_file_has_neither_line_nor_key(files: pathlib.Path) -> None:
+def test_a_missing_file_has_neither_line_nor_key(files):
     done = _run(files, "check", "gone.yaml", "--json")
 
     reason = "the file cannot be read: No such file or directory."
-    assert json.loads(done.stdout)["refused"] == [{"file": "gone.yaml", "line": None, "key": None, "reason": reason}]
+    assert json.loads(done.stdout)["refused"] == [
+        {"file": "gone.yaml", "line": None, "key": None, "reason": reason}
+    ]
     assert _run(files, "check", "gone.yaml").stdout == f"gone.yaml: {reason}\n"
 
 
-def test_diff_prints_its_refusals_as_json(files: pathlib.Path) -> None:
+def test_diff_prints_its_refusals_as_json(files):
     done = _run(files, "diff", "gone.yaml", "bad.yaml", "--json")
 
     refused = json.loads(done.stdout)["refused"]
-    assert [(refusal["file"], refusal["line"], refusal["key"]) for refusal in refused] == [
+    assert [
+        (refusal["file"], refusal["line"], refusal["key"]) for refusal in refused
+    ] == [
         ("gone.yaml", None, None),
         ("bad.yaml", 2, "services.web.image"),
     ]
     assert (done.returncode, done.stderr) == (2, "")
 
 
-def test_diff_prints_the_refusals_of_both_files(files: pathlib.Path) -> None:
+def test_diff_prints_the_refusals_of_both_files(files):
     done = _run(files, "diff", "gone.yaml", "bad.yaml")
 
     assert done.stderr.splitlines() == [
         "gone.yaml: the file cannot be read: No such file or directory.",
-        "bad.yaml:2: services.web.image must be an image reference such as nginx:1.27; got 'Nginx'.",
+        "bad.yaml:2: services.web.image must be an image reference such as "
+        "nginx:1.27; got 'Nginx'.",
     ]
     assert (done.returncode, done.stdout) == (2, "")

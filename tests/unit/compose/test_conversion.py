@@ -1,7 +1,8 @@
-"""What conversion makes of a project beside the specs, and the names that it refuses because no swarm accepts them."""
+"""What conversion makes of a project beside the specs, and the names that it refuses
+because no swarm accepts them.
+"""
 
 import json
-import pathlib
 
 import pytest
 
@@ -12,17 +13,17 @@ from azure_swarm.compose import conversion, model, refusals
 _RULE = "letters, digits, '-' and '_', a letter or digit first and last"
 
 
-def _load(folder: pathlib.Path, text: str, stack: str = "st", **options: object) -> compose.Project:
+def _load(folder, text, stack="st", **options):
     (folder / "a.yaml").write_text(text)
     return compose.load([folder / "a.yaml"], stack, environment={}, **options)  # type: ignore[arg-type]
 
 
-def _list_invalid_names(folder: pathlib.Path, text: str, stack: str = "st") -> list[str]:
+def _list_invalid_names(folder, text, stack="st"):
     invalid = conversion.list_invalid_names(_load(folder, text, stack))
     return [str(refusal).replace(f"{folder}/", "") for refusal in invalid]
 
 
-def test_a_service_that_is_built_has_no_image_yet(tmp_path: pathlib.Path) -> None:
+def test_a_service_that_is_built_has_no_image_yet(tmp_path):
     text = "services: {a: {build: {context: app, args: [A=1], target: t, dockerfile: D}}}\n"
 
     spec = compose.convert(_load(tmp_path, text))
@@ -32,7 +33,7 @@ def test_a_service_that_is_built_has_no_image_yet(tmp_path: pathlib.Path) -> Non
     assert "com.docker.stack.image" not in spec.services["a"]["Labels"]
 
 
-def test_the_builder_gets_every_option_that_it_has(tmp_path: pathlib.Path) -> None:
+def test_the_builder_gets_every_option_that_it_has(tmp_path):
     (tmp_path / "token").write_text("x")
     build = {
         "labels": ["a=b"],
@@ -51,7 +52,15 @@ def test_the_builder_gets_every_option_that_it_has(tmp_path: pathlib.Path) -> No
     }
 
     spec = compose.convert(
-        _load(tmp_path, json.dumps({"services": {"a": {"build": build}}, "secrets": {"s": {"file": "token"}}}))
+        _load(
+            tmp_path,
+            json.dumps(
+                {
+                    "services": {"a": {"build": build}},
+                    "secrets": {"s": {"file": "token"}},
+                }
+            ),
+        )
     )
 
     assert spec.builds["a"].options == {
@@ -64,33 +73,42 @@ def test_the_builder_gets_every_option_that_it_has(tmp_path: pathlib.Path) -> No
         "shm_size": 1024,
         "extra_hosts": ["h:1.1.1.1"],
         "platform": "linux/arm64",
-        "additional_contexts": {"lib": str(tmp_path / "lib"), "web": "https://example.com/x.git"},
+        "additional_contexts": {
+            "lib": str(tmp_path / "lib"),
+            "web": "https://example.com/x.git",
+        },
         "secrets": [{"id": "t", "src": str(tmp_path / "token")}],
         "no_cache": True,
         "ulimits": [{"name": "nofile", "soft": 5, "hard": 5}],
     }
 
 
-def test_a_dockerfile_may_be_in_the_compose_file(tmp_path: pathlib.Path) -> None:
+def test_a_dockerfile_may_be_in_the_compose_file(tmp_path):
     text = "services: {a: {build: {dockerfile_inline: FROM scratch}}}\n"
 
-    assert compose.convert(_load(tmp_path, text)).builds["a"].dockerfile_inline == "FROM scratch"
+    assert (
+        compose.convert(_load(tmp_path, text)).builds["a"].dockerfile_inline
+        == "FROM scratch"
+    )
 
 
-def test_a_dockerfile_is_either_a_file_or_inline(tmp_path: pathlib.Path) -> None:
+def test_a_dockerfile_is_either_a_file_or_inline(tmp_path):
     text = "services: {a: {build: {dockerfile_inline: FROM scratch, dockerfile: D}}}\n"
 
-    with pytest.raises(compose.KeyRefused, match=r"services\.a\.build\.dockerfile_inline conflicts with dockerfile\."):
+    with pytest.raises(
+        compose.KeyRefused,
+        match=r"services\.a\.build\.dockerfile_inline conflicts with dockerfile\.",
+    ):
         compose.convert(_load(tmp_path, text))
 
 
-def test_a_service_may_name_the_image_that_another_one_builds(tmp_path: pathlib.Path) -> None:
+def test_a_service_may_name_the_image_that_another_one_builds(tmp_path):
     text = "services: {a: {image: app, build: .}, b: {image: 'app:latest'}, c: {image: other}}\n"
 
     assert compose.convert(_load(tmp_path, text)).built_by == {"b": "a"}
 
 
-def test_published_ports_are_listed_by_service(tmp_path: pathlib.Path) -> None:
+def test_published_ports_are_listed_by_service(tmp_path):
     long = "{target: 53, published: 53, protocol: udp, mode: host}"
     text = f"services: {{a: {{image: nginx, ports: ['8080:80', 90, {long}]}}}}\n"
 
@@ -102,10 +120,15 @@ def test_published_ports_are_listed_by_service(tmp_path: pathlib.Path) -> None:
     ]
 
 
-def test_dependencies_are_listed_with_their_condition(tmp_path: pathlib.Path) -> None:
-    text = "services: {a: {image: nginx, depends_on: {b: {condition: service_healthy}}}, b: {image: nginx}}\n"
+def test_dependencies_are_listed_with_their_condition(tmp_path):
+    text = (
+        "services: {a: {image: nginx, depends_on: {b: {condition: service_healthy}}}, "
+        "b: {image: nginx}}\n"
+    )
 
-    assert compose.convert(_load(tmp_path, text)).depends_on == {"a": {"b": "service_healthy"}}
+    assert compose.convert(_load(tmp_path, text)).depends_on == {
+        "a": {"b": "service_healthy"}
+    }
 
 
 @pytest.mark.parametrize(
@@ -117,21 +140,31 @@ def test_dependencies_are_listed_with_their_condition(tmp_path: pathlib.Path) ->
     ],
 )
 def test_stack_files_order_services_if_docker_accepts_them(
-    dependencies: dict[str, list[str]], expected: dict[str, dict[str, str]], tmp_path: pathlib.Path
-) -> None:
-    services = {name: {"image": "nginx", "depends_on": dependencies.get(name, [])} for name in "ab"}
+    dependencies, expected, tmp_path
+):
+    services = {
+        name: {"image": "nginx", "depends_on": dependencies.get(name, [])}
+        for name in "ab"
+    }
 
-    spec = compose.convert(_load(tmp_path, json.dumps({"version": "3.8", "services": services})))
+    spec = compose.convert(
+        _load(tmp_path, json.dumps({"version": "3.8", "services": services}))
+    )
 
     assert spec.depends_on == expected
 
 
-def test_strict_refuses_keys_that_conversion_ignores(tmp_path: pathlib.Path) -> None:
+def test_strict_refuses_keys_that_conversion_ignores(tmp_path):
     project = _load(
-        tmp_path, "services: {a: {image: nginx}}\nvolumes: {v: {}}\n", strict=True, dialect=compose.Dialect.STACK
+        tmp_path,
+        "services: {a: {image: nginx}}\nvolumes: {v: {}}\n",
+        strict=True,
+        dialect=compose.Dialect.STACK,
     )
 
-    with pytest.raises(compose.StrictError, match=r"volumes\.v has no effect: no service mounts it"):
+    with pytest.raises(
+        compose.StrictError, match=r"volumes\.v has no effect: no service mounts it"
+    ):
         compose.convert(project)
 
 
@@ -143,7 +176,8 @@ def test_strict_refuses_keys_that_conversion_ignores(tmp_path: pathlib.Path) -> 
         (
             f"services:\n  {'a' * 61}: {{image: x}}\n",
             [
-                f"a.yaml:2: services.{'a' * 61} must have a name on the swarm of at most 63 characters ({_RULE}); "
+                f"a.yaml:2: services.{'a' * 61} must have a name on the swarm of at "
+                f"most 63 characters ({_RULE}); "
                 f"got 'st_{'a' * 61}'."
             ],
         ),
@@ -156,40 +190,55 @@ def test_strict_refuses_keys_that_conversion_ignores(tmp_path: pathlib.Path) -> 
         ),
         (
             "services:\n  a_: {image: x}\n",
-            [f"a.yaml:2: services.a_ must have a name on the swarm of at most 63 characters ({_RULE}); got 'st_a_'."],
-        ),
-        (f"services: {{a: {{image: x, networks: [n]}}}}\nnetworks: {{n: {{name: {'n' * 52}}}}}\n", []),
-        (
-            f"services: {{a: {{image: x, networks: [n]}}}}\nnetworks:\n  n:\n    name: {'n' * 53}\n",
             [
-                f"a.yaml:4: networks.n.name must have a name on the swarm of at most 52 characters ({_RULE}); "
+                "a.yaml:2: services.a_ must have a name on the swarm of at most 63 "
+                f"characters ({_RULE}); got 'st_a_'."
+            ],
+        ),
+        (
+            f"services: {{a: {{image: x, networks: [n]}}}}\nnetworks: "
+            f"{{n: {{name: {'n' * 52}}}}}\n",
+            [],
+        ),
+        (
+            f"services: {{a: {{image: x, networks: [n]}}}}\nnetworks:\n  n:\n"
+            f"    name: {'n' * 53}\n",
+            [
+                "a.yaml:4: networks.n.name must have a name on the swarm of at most "
+                f"52 characters ({_RULE}); "
                 f"got '{'n' * 53}'."
             ],
         ),
         (
             "services: {a: {image: x, networks: [my.net]}}\nnetworks:\n  my.net:\n",
             [
-                f"a.yaml:3: networks.my.net must have a name on the swarm of at most 52 characters ({_RULE}); "
+                "a.yaml:3: networks.my.net must have a name on the swarm of at most "
+                f"52 characters ({_RULE}); "
                 "got 'st_my.net'."
             ],
         ),
-        ("services: {a: {image: x, networks: [n]}}\nnetworks: {n: {name: my.net, external: true}}\n", []),
+        (
+            "services: {a: {image: x, networks: [n]}}\nnetworks: {n: {name: my.net, "
+            "external: true}}\n",
+            [],
+        ),
         ("services: {a: {image: x}}\nnetworks: {unused.one: {}}\n", []),
         ("services: {a: {image: x}}\nconfigs: {a.conf: {content: x}}\n", []),
         (
             "services: {a: {image: x}}\nsecrets: {a.: {content: x}}\n",
             [
-                "a.yaml:2: secrets.a. must have a name on the swarm of at most 53 characters (letters, digits, '-', "
+                "a.yaml:2: secrets.a. must have a name on the swarm of at most 53 "
+                "characters (letters, digits, '-', "
                 "'_' and '.', a letter or digit first and last); got 'st_a.'."
             ],
         ),
     ],
 )
-def test_names_that_no_swarm_accepts_are_refused(tmp_path: pathlib.Path, text: str, refused: list[str]) -> None:
+def test_names_that_no_swarm_accepts_are_refused(tmp_path, text, refused):
     assert _list_invalid_names(tmp_path, text) == refused
 
 
-def test_the_stack_is_part_of_a_name(tmp_path: pathlib.Path) -> None:
+def test_the_stack_is_part_of_a_name(tmp_path):
     refused = _list_invalid_names(tmp_path, "services: {a: {image: x}}\n", "my.stack")
 
     assert [refusal.partition(" must ")[0] for refusal in refused] == [
@@ -199,21 +248,25 @@ def test_the_stack_is_part_of_a_name(tmp_path: pathlib.Path) -> None:
 
 
 @pytest.mark.parametrize("command", ["convert", "check"])
-def test_the_command_line_refuses_an_invalid_name(
-    tmp_path: pathlib.Path, capsys: pytest.CaptureFixture[str], command: str
-) -> None:
+def test_the_command_line_refuses_an_invalid_name(tmp_path, capsys, command):
     (tmp_path / "a.yaml").write_text("services: {my.web: {image: x}}\n")
 
     status = command_line.main([command, str(tmp_path / "a.yaml"), "--stack", "st"])
 
     captured = capsys.readouterr()
     assert status == 1
-    assert "services.my.web must have a name on the swarm" in captured.out + captured.err
+    assert (
+        "services.my.web must have a name on the swarm" in captured.out + captured.err
+    )
 
 
-def test_check_lists_every_invalid_name(tmp_path: pathlib.Path) -> None:
-    (tmp_path / "a.yaml").write_text("services:\n  a.b: {image: x}\n  c.d: {image: x}\n")
+def test_check_lists_every_invalid_name(tmp_path):
+    (tmp_path / "a.yaml").write_text(
+        "services:\n  a.b: {image: x}\n  c.d: {image: x}\n"
+    )
 
-    refused = refusals.find_refusals([tmp_path / "a.yaml"], "st", model.Options({}), None)
+    refused = refusals.find_refusals(
+        [tmp_path / "a.yaml"], "st", model.Options({}), None
+    )
 
     assert [refusal.key for refusal in refused] == ["services.a.b", "services.c.d"]

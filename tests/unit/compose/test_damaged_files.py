@@ -1,8 +1,9 @@
-"""Damaged and malicious files: loading raises only a `ComposeError`, and needs little time and memory."""
+"""Damaged and malicious files: loading raises only a `ComposeError`, and needs little
+time and memory.
+"""
 
 import contextlib
 import gc
-import pathlib
 import random
 import time
 import tracemalloc
@@ -17,9 +18,14 @@ _SEEDS = range(300)
 _LARGE = 100 * 1024
 _BOMBS = {
     "aliases": "x-0: &a0 [x, x, x, x]\n"
-    + "\n".join(f"x-{i}: &a{i} [*a{i - 1}, *a{i - 1}, *a{i - 1}, *a{i - 1}]" for i in range(1, 40)),
+    + "\n".join(
+        f"x-{i}: &a{i} [*a{i - 1}, *a{i - 1}, *a{i - 1}, *a{i - 1}]"
+        for i in range(1, 40)
+    ),
     "merges": "x-0: &a0 {k: v}\n"
-    + "\n".join(f"x-{i}: &a{i} {{<<: [*a{i - 1}, *a{i - 1}], k{i}: v}}" for i in range(1, 40)),
+    + "\n".join(
+        f"x-{i}: &a{i} {{<<: [*a{i - 1}, *a{i - 1}], k{i}: v}}" for i in range(1, 40)
+    ),
     "long text": 'x-0: &a "' + "$$" * 20_000 + '"\nx-1: [' + "*a," * 15_000 + "]",
     "brackets": "[" * _LARGE,
     "braces": "{" * _LARGE,
@@ -28,15 +34,22 @@ _BOMBS = {
     "digits": "services: {a: {image: x, stop_grace_period: " + "9" * _LARGE + "s}}",
     "number": "services: {a: {image: x, environment: {A: " + "9" * _LARGE + "}}}",
     "image": "services: {a: {image: " + "a-" * (_LARGE // 2) + "}}",
-    "size": "services: {a: {image: x, deploy: {resources: {limits: {memory: '" + "1 " * (_LARGE // 2) + "'}}}}}",
+    "size": "services: {a: {image: x, deploy: {resources: {limits: {memory: '"
+    + "1 " * (_LARGE // 2)
+    + "'}}}}}",
     "cpus": "services: {a: {image: x, deploy: {resources: {limits: {cpus: '1e999'}}}}}",
     "key": "services: {a: {image: x, " + "k" * _LARGE + ": 1}}",
     "command": "services: {a: {image: x, command: '" + '\\"' * (_LARGE // 2) + "'}}",
     "variables": "services: {a: {image: '" + "${A-" * (_LARGE // 4) + "'}}",
-    "nested variables": "services: {a: {image: '" + "${A:-" * 10_000 + "}" * 10_000 + "'}}",
+    "nested variables": "services: {a: {image: '"
+    + "${A:-" * 10_000
+    + "}" * 10_000
+    + "'}}",
     "keys": "x-a: {" + ",".join(f"k{i}: v" for i in range(10_000)) + "}",
     "port": "services: {a: {image: x, ports: ['0-65535']}}",
-    "ports of one list": "services: {a: {image: x, ports: [" + ",".join(f"'0-65535:{i}'" for i in range(6000)) + "]}}",
+    "ports of one list": "services: {a: {image: x, ports: ["
+    + ",".join(f"'0-65535:{i}'" for i in range(6000))
+    + "]}}",
     "ports of many services": "x-a: &a {image: x, ports: ['0-65535']}\nservices: {"
     + ",".join(f"s{i}: *a" for i in range(5000))
     + "}",
@@ -57,13 +70,13 @@ _BOMBS = {
 }
 
 
-def _try_to_load(file: pathlib.Path, dialect: compose.Dialect | None) -> None:
+def _try_to_load(file, dialect):
     with contextlib.suppress(compose.ComposeError):
         compose.convert(compose.load([file], "st", environment={}, dialect=dialect))
 
 
 @pytest.mark.parametrize("seed", _SEEDS)
-def test_a_damaged_file_is_loaded_or_refused_without_repetition(tmp_path: pathlib.Path, seed: int) -> None:
+def test_a_damaged_file_is_loaded_or_refused_without_repetition(tmp_path, seed):
     file = tmp_path / "compose.yaml"
     file.write_bytes(damage.make_compose_file(seed))
 
@@ -75,7 +88,7 @@ def test_a_damaged_file_is_loaded_or_refused_without_repetition(tmp_path: pathli
 
 @pytest.mark.parametrize("dialect", compose.Dialect)
 @pytest.mark.parametrize("bomb", _BOMBS)
-def test_a_bomb_takes_little_time(tmp_path: pathlib.Path, bomb: str, dialect: compose.Dialect) -> None:
+def test_a_bomb_takes_little_time(tmp_path, bomb, dialect):
     file = tmp_path / "compose.yaml"
     file.write_text(_BOMBS[bomb])
 
@@ -89,11 +102,19 @@ def test_a_bomb_takes_little_time(tmp_path: pathlib.Path, bomb: str, dialect: co
     assert took < max(1.0, file.stat().st_size / _LARGE)
 
 
-def test_a_bomb_takes_little_memory(tmp_path: pathlib.Path) -> None:
+def test_a_bomb_takes_little_memory(tmp_path):
     file = tmp_path / "compose.yaml"
     tracemalloc.start()
     try:
-        for bomb in ("aliases", "merges", "long text", "keys", "port", "ports of many services", "inheritance"):
+        for bomb in (
+            "aliases",
+            "merges",
+            "long text",
+            "keys",
+            "port",
+            "ports of many services",
+            "inheritance",
+        ):
             file.write_text(_BOMBS[bomb])
             _try_to_load(file, None)
         _, peak = tracemalloc.get_traced_memory()
@@ -103,7 +124,7 @@ def test_a_bomb_takes_little_memory(tmp_path: pathlib.Path) -> None:
     assert peak < 256 * 1024**2
 
 
-def test_a_file_that_is_not_text_is_refused(tmp_path: pathlib.Path) -> None:
+def test_a_file_that_is_not_text_is_refused(tmp_path):
     file = tmp_path / "compose.yaml"
     file.write_bytes(b"services: {a: {image: \xff\xfe}}")
 

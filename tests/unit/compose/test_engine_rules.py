@@ -1,22 +1,26 @@
 """Settings that the managers of a swarm accept, and with which no task starts."""
 
-import pathlib
-
 import pytest
 
 from azure_swarm import compose
 
 
-def _list_warnings(folder: pathlib.Path, keys: str) -> list[str]:
+def _list_warnings(folder, keys):
     (folder / "compose.yaml").write_text(f"services: {{a: {{image: x, {keys}}}}}\n")
-    spec = compose.convert(compose.load([folder / "compose.yaml"], "st", environment={}))
+    spec = compose.convert(
+        compose.load([folder / "compose.yaml"], "st", environment={})
+    )
     return [f"{notice.key} {notice.reason}" for notice in spec.warnings]
 
 
 @pytest.mark.parametrize(
     ("keys", "key", "reason"),
     [
-        ("volumes: ['/srv:data']", "volumes[0]", "'data' is no absolute path in the container"),
+        (
+            "volumes: ['/srv:data']",
+            "volumes[0]",
+            "'data' is no absolute path in the container",
+        ),
         ("volumes: ['/srv:/']", "volumes[0]", "it would hide all files of the image"),
         (
             "volumes: [{type: volume, target: /x, read_only: true}]",
@@ -24,9 +28,17 @@ def _list_warnings(folder: pathlib.Path, keys: str) -> list[str]:
             "a volume without a name is empty, so it cannot be read-only",
         ),
         ("ports: [{published: 80}]", "ports", "a port needs a target from 1 to 65535"),
-        ("working_dir: app", "working_dir", "'app' is no absolute path in the container"),
+        (
+            "working_dir: app",
+            "working_dir",
+            "'app' is no absolute path in the container",
+        ),
         ("isolation: hyperv", "isolation", "only Windows has it"),
-        ("healthcheck: {test: [curl, x]}", "healthcheck.test", "a list must begin with CMD, CMD-SHELL or NONE"),
+        (
+            "healthcheck: {test: [curl, x]}",
+            "healthcheck.test",
+            "a list must begin with CMD, CMD-SHELL or NONE",
+        ),
         ("extra_hosts: ['db:server']", "extra_hosts", "'server' is no IP address"),
         ("cap_add: [NET_ADMN]", "cap_add", "Linux has no capability NET_ADMN"),
         (
@@ -34,12 +46,22 @@ def _list_warnings(folder: pathlib.Path, keys: str) -> list[str]:
             "sysctls.vm.max_map_count",
             "a container cannot have its own value; set it on the hosts",
         ),
-        ("ulimits: {nofile: {soft: 2, hard: 1}}", "ulimits.nofile", "soft must not be more than hard"),
-        ("ulimits: {core: {soft: -1, hard: 1}}", "ulimits.core", "soft must not be more than hard"),
+        (
+            "ulimits: {nofile: {soft: 2, hard: 1}}",
+            "ulimits.nofile",
+            "soft must not be more than hard",
+        ),
+        (
+            "ulimits: {core: {soft: -1, hard: 1}}",
+            "ulimits.core",
+            "soft must not be more than hard",
+        ),
     ],
 )
-def test_what_keeps_tasks_from_starting_is_a_warning(tmp_path: pathlib.Path, keys: str, key: str, reason: str) -> None:
-    assert _list_warnings(tmp_path, keys) == [f"{key} keeps its tasks from starting: {reason}"]
+def test_what_keeps_tasks_from_starting_is_a_warning(tmp_path, keys, key, reason):
+    assert _list_warnings(tmp_path, keys) == [
+        f"{key} keeps its tasks from starting: {reason}"
+    ]
 
 
 @pytest.mark.parametrize(
@@ -54,5 +76,5 @@ def test_what_keeps_tasks_from_starting_is_a_warning(tmp_path: pathlib.Path, key
         "ulimits: {nofile: 5, core: {soft: 1, hard: -1}}",
     ],
 )
-def test_what_nodes_accept_has_no_warning(tmp_path: pathlib.Path, keys: str) -> None:
+def test_what_nodes_accept_has_no_warning(tmp_path, keys):
     assert _list_warnings(tmp_path, keys) == []

@@ -1,7 +1,6 @@
 """Loading: the choice of the dialect, strictness, paths, variables and hints in refusals."""
 
 import contextlib
-import pathlib
 
 import pytest
 
@@ -10,7 +9,7 @@ from azure_swarm import compose
 _PLAIN = "services: {a: {image: nginx}}\n"
 
 
-def _load(directory: pathlib.Path, text: str, **options: object) -> compose.Project:
+def _load(directory, text, **options):
     file = directory / "compose.yaml"
     file.write_text(text)
     return compose.load([file], "st", environment={}, **options)  # type: ignore[arg-type]
@@ -24,23 +23,39 @@ def _load(directory: pathlib.Path, text: str, **options: object) -> compose.Proj
         ("version: '2.4'\n" + _PLAIN, compose.Dialect.SPEC),
         ("version: '3.8'\n" + _PLAIN, compose.Dialect.STACK),
         ("version: 3\nname: st\n" + _PLAIN, compose.Dialect.STACK),
-        ("version: '3.0'\nservices: {a: {image: nginx, init: true}}\n", compose.Dialect.STACK),
-        ("version: '3.8'\nservices: {a: {image: nginx, tty: 'yes'}}\n", compose.Dialect.STACK),
-        ("version: '3.8'\nservices: {a: {image: nginx, build: .}}\n", compose.Dialect.SPEC),
-        ("version: '3.8'\nservices: {a: {image: nginx, profiles: [x]}}\n", compose.Dialect.SPEC),
-        ("version: '3.8'\nservices: {a: {image: nginx, ports: !override []}}\n", compose.Dialect.SPEC),
+        (
+            "version: '3.0'\nservices: {a: {image: nginx, init: true}}\n",
+            compose.Dialect.STACK,
+        ),
+        (
+            "version: '3.8'\nservices: {a: {image: nginx, tty: 'yes'}}\n",
+            compose.Dialect.STACK,
+        ),
+        (
+            "version: '3.8'\nservices: {a: {image: nginx, build: .}}\n",
+            compose.Dialect.SPEC,
+        ),
+        (
+            "version: '3.8'\nservices: {a: {image: nginx, profiles: [x]}}\n",
+            compose.Dialect.SPEC,
+        ),
+        (
+            "version: '3.8'\nservices: {a: {image: nginx, ports: !override []}}\n",
+            compose.Dialect.SPEC,
+        ),
     ],
 )
-def test_the_words_of_a_file_decide_the_dialect(tmp_path: pathlib.Path, text: str, dialect: compose.Dialect) -> None:
+def test_the_words_of_a_file_decide_the_dialect(tmp_path, text, dialect):
     assert _load(tmp_path, text).dialect is dialect
 
 
-def test_strict_refuses_keys_without_effect(tmp_path: pathlib.Path) -> None:
+def test_strict_refuses_keys_without_effect(tmp_path):
     with pytest.raises(compose.StrictError) as refused:
         _load(tmp_path, "services: {a: {image: nginx, ipc: host}}\n", strict=True)
 
     assert str(refused.value) == (
-        f"{tmp_path}/compose.yaml:1: services.a.ipc has no effect: a swarm service has no such setting."
+        f"{tmp_path}/compose.yaml:1: services.a.ipc has no effect: "
+        "a swarm service has no such setting."
     )
 
 
@@ -60,47 +75,62 @@ def test_strict_refuses_keys_without_effect(tmp_path: pathlib.Path) -> None:
         "services: {a: {extends: {service: a, file: ../x.yaml}}}\n",
     ],
 )
-def test_paths_may_not_leave_the_project(tmp_path: pathlib.Path, text: str) -> None:
+def test_paths_may_not_leave_the_project(tmp_path, text):
     (tmp_path / "x.env").write_text("A=1\n")
     project = tmp_path / "project"
     project.mkdir()
     (project / "inside.yaml").write_text(_PLAIN)
     (project / "link.env").symlink_to(tmp_path / "x.env")
 
-    with pytest.raises(compose.KeyRefused, match=f"must be a path inside {project}, unless allow_outside is set"):
+    with pytest.raises(
+        compose.KeyRefused,
+        match=f"must be a path inside {project}, unless allow_outside is set",
+    ):
         compose.convert(_load(project, text))
 
 
-def test_paths_may_leave_the_project_if_the_caller_allows_it(tmp_path: pathlib.Path) -> None:
+def test_paths_may_leave_the_project_if_the_caller_allows_it(tmp_path):
     (tmp_path / "x.env").write_text("A=1\n")
     project = tmp_path / "project"
     project.mkdir()
 
-    loaded = _load(project, "services: {a: {image: nginx, env_file: ../x.env}}\n", allow_outside=True)
+    loaded = _load(
+        project,
+        "services: {a: {image: nginx, env_file: ../x.env}}\n",
+        allow_outside=True,
+    )
 
     assert loaded.services["a"]["environment"] == {"A": "1"}
 
 
-def test_variables_of_the_process_are_not_used(tmp_path: pathlib.Path, monkeypatch: pytest.MonkeyPatch) -> None:
+def test_variables_of_the_process_are_not_used(tmp_path, monkeypatch):
     monkeypatch.setenv("FROM_OUTSIDE", "x")
 
-    loaded = _load(tmp_path, "services: {a: {image: nginx, environment: {A: '${FROM_OUTSIDE}', FROM_OUTSIDE: }}}\n")
+    loaded = _load(
+        tmp_path,
+        "services: {a: {image: nginx, environment: {A: '${FROM_OUTSIDE}', FROM_OUTSIDE: }}}\n",
+    )
 
     assert loaded.services["a"]["environment"] == {"A": "", "FROM_OUTSIDE": None}
 
 
-def test_an_empty_list_of_files_is_refused() -> None:
-    with pytest.raises(compose.ComposeError, match="At least one compose file must be given; got none"):
+def test_an_empty_list_of_files_is_refused():
+    with pytest.raises(
+        compose.ComposeError, match="At least one compose file must be given; got none"
+    ):
         compose.load([], "st", environment={})
 
 
-def test_a_missing_file_is_refused(tmp_path: pathlib.Path) -> None:
-    with pytest.raises(compose.FileError, match=r"x\.yaml: the file cannot be read: No such file or directory\."):
+def test_a_missing_file_is_refused(tmp_path):
+    with pytest.raises(
+        compose.FileError,
+        match=r"x\.yaml: the file cannot be read: No such file or directory\.",
+    ):
         compose.load([tmp_path / "x.yaml"], "st", environment={})
 
 
 @pytest.mark.parametrize("name", compose.__all__)
-def test_every_public_name_exists(name: str) -> None:
+def test_every_public_name_exists(name):
     assert hasattr(compose, name)
 
 
@@ -113,20 +143,26 @@ def test_every_public_name_exists(name: str) -> None:
         ("image: nginx, stop_grace_period: '${TAG}'", "stop_grace_period", "''"),
     ],
 )
-def test_a_refusal_names_the_unset_variable(
-    tmp_path: pathlib.Path, dialect: compose.Dialect, service: str, key: str, got: str
-) -> None:
+def test_a_refusal_names_the_unset_variable(tmp_path, dialect, service, key, got):
     with pytest.raises(compose.KeyRefused) as refused:
-        compose.convert(_load(tmp_path, f"services: {{a: {{{service}}}}}\n", dialect=dialect))
+        compose.convert(
+            _load(tmp_path, f"services: {{a: {{{service}}}}}\n", dialect=dialect)
+        )
 
     assert refused.value.key == f"services.a.{key}"
     assert refused.value.text.endswith(f"got {got}, since the variable TAG is not set.")
 
 
 @pytest.mark.parametrize("image", ["'nginx:'", "'nginx:$${TAG}'", "'nginx:${TAG:-}'"])
-def test_a_refusal_names_no_variable_if_all_are_set(tmp_path: pathlib.Path, image: str) -> None:
+def test_a_refusal_names_no_variable_if_all_are_set(tmp_path, image):
     with pytest.raises(compose.KeyRefused) as refused:
-        compose.convert(_load(tmp_path, f"services: {{a: {{image: {image}}}}}\n", dialect=compose.Dialect.STACK))
+        compose.convert(
+            _load(
+                tmp_path,
+                f"services: {{a: {{image: {image}}}}}\n",
+                dialect=compose.Dialect.STACK,
+            )
+        )
 
     assert "variable" not in refused.value.text
 
@@ -143,44 +179,54 @@ def test_a_refusal_names_no_variable_if_all_are_set(tmp_path: pathlib.Path, imag
         ("zzzzzz", "."),
     ],
 )
-def test_an_unknown_key_has_a_hint_at_a_similar_one(
-    tmp_path: pathlib.Path, dialect: compose.Dialect, key: str, hint: str
-) -> None:
+def test_an_unknown_key_has_a_hint_at_a_similar_one(tmp_path, dialect, key, hint):
     with pytest.raises(compose.KeyRefused) as refused:
         _load(tmp_path, f"services: {{a: {{image: x, {key}: 1}}}}\n", dialect=dialect)
 
     assert refused.value.text == f"is not a key of a service{hint}"
 
 
-@pytest.mark.parametrize("text", ["services: $UNSET\n", "services: {a: {image: x}}\nx-a: &a '<<'\nx-b: {*a : 1}\n"])
-def test_a_variable_as_a_section_and_an_alias_as_a_key_are_no_crash(tmp_path: pathlib.Path, text: str) -> None:
+@pytest.mark.parametrize(
+    "text",
+    ["services: $UNSET\n", "services: {a: {image: x}}\nx-a: &a '<<'\nx-b: {*a : 1}\n"],
+)
+def test_a_variable_as_a_section_and_an_alias_as_a_key_are_no_crash(tmp_path, text):
     with contextlib.suppress(compose.ComposeError):
         _load(tmp_path, text, dialect=compose.Dialect.SPEC)
 
 
-def test_override_replaces_a_whole_section(tmp_path: pathlib.Path) -> None:
-    base, over = tmp_path / "base.yaml", tmp_path / "over.yaml"
+def test_override_replaces_a_whole_section(tmp_path):
+    base = tmp_path / "base.yaml"
+    over = tmp_path / "over.yaml"
     base.write_text("services: {a: {image: x}}\n")
     over.write_text("services: !override {b: {image: x}}\n")
 
-    project = compose.load([base, over], "st", environment={}, dialect=compose.Dialect.SPEC)
+    project = compose.load(
+        [base, over], "st", environment={}, dialect=compose.Dialect.SPEC
+    )
 
     assert list(project.services) == ["b"]
 
 
-def test_there_are_no_notices_about_what_nobody_extends(tmp_path: pathlib.Path) -> None:
+def test_there_are_no_notices_about_what_nobody_extends(tmp_path):
     base = (
-        "services: {b: {image: x, expose: [1]}, c: {image: x, privileged: true}}\nnetworks: {n: {enable_ipv4: true}}\n"
+        "services: {b: {image: x, expose: [1]}, c: {image: x, privileged: true}}\n"
+        "networks: {n: {enable_ipv4: true}}\n"
     )
     (tmp_path / "base.yaml").write_text(base)
 
-    project = _load(tmp_path, "services: {a: {extends: {file: base.yaml, service: b}}}\n")
+    project = _load(
+        tmp_path, "services: {a: {extends: {file: base.yaml, service: b}}}\n"
+    )
 
-    assert [(notice.service, notice.key) for notice in project.notices] == [("b", "expose")]
+    assert [(notice.service, notice.key) for notice in project.notices] == [
+        ("b", "expose")
+    ]
 
 
-def test_services_at_the_top_level_are_told_where_they_belong(tmp_path: pathlib.Path) -> None:
+def test_services_at_the_top_level_are_told_where_they_belong(tmp_path):
     with pytest.raises(
-        compose.KeyRefused, match=r"web is not a key of a compose file; services belong under services\."
+        compose.KeyRefused,
+        match=r"web is not a key of a compose file; services belong under services\.",
     ):
         _load(tmp_path, "web: {image: x}\n")

@@ -1,7 +1,6 @@
 """Mounts of files that are on this machine."""
 
 import base64
-import pathlib
 
 import pytest
 
@@ -9,7 +8,7 @@ from azure_swarm import compose
 
 
 @pytest.fixture
-def folder(tmp_path: pathlib.Path) -> pathlib.Path:
+def folder(tmp_path):
     """Return a project with files to mount."""
     (tmp_path / "conf/more").mkdir(parents=True)
     (tmp_path / "nginx.conf").write_text("main")
@@ -19,7 +18,7 @@ def folder(tmp_path: pathlib.Path) -> pathlib.Path:
     return tmp_path
 
 
-def _convert(folder: pathlib.Path, volume: str, rest: str = "", **options: object) -> compose.StackSpec:
+def _convert(folder, volume, rest="", **options):
     text = f"services:\n  a: {{image: nginx, volumes: [{volume}]}}\n{rest}"
     (folder / "compose.yaml").write_text(text)
     project = compose.load([folder / "compose.yaml"], "st", environment={}, **options)  # type: ignore[arg-type]
@@ -27,46 +26,74 @@ def _convert(folder: pathlib.Path, volume: str, rest: str = "", **options: objec
     return compose.convert(project)
 
 
-def _list_files(spec: compose.StackSpec) -> dict[str, tuple[str, int]]:
+def _list_files(spec):
     """Return the content and mode of each file that the container gets."""
-    content = {config["Name"]: base64.b64decode(config["Data"]).decode() for config in spec.configs.values()}
+    content = {
+        config["Name"]: base64.b64decode(config["Data"]).decode()
+        for config in spec.configs.values()
+    }
     references = spec.services["a"]["TaskTemplate"]["ContainerSpec"]["Configs"]
-    return {entry["File"]["Name"]: (content[entry["ConfigName"]], entry["File"]["Mode"]) for entry in references}
+    return {
+        entry["File"]["Name"]: (content[entry["ConfigName"]], entry["File"]["Mode"])
+        for entry in references
+    }
 
 
-def test_a_file_travels_as_a_config(folder: pathlib.Path) -> None:
+def test_a_file_travels_as_a_config(folder):
     spec = _convert(folder, "./nginx.conf:/etc/nginx/nginx.conf:ro")
 
     assert _list_files(spec) == {"/etc/nginx/nginx.conf": ("main", 0o644)}
     assert "Mounts" not in spec.services["a"]["TaskTemplate"]["ContainerSpec"]
 
 
-def test_the_files_of_a_folder_travel_into_an_empty_one(folder: pathlib.Path) -> None:
+def test_the_files_of_a_folder_travel_into_an_empty_one(folder):
     spec = _convert(folder, "./conf:/etc/conf.d:ro")
 
-    assert _list_files(spec) == {"/etc/conf.d/a.conf": ("a", 0o644), "/etc/conf.d/more/run.sh": ("run", 0o755)}
-    assert spec.services["a"]["TaskTemplate"]["ContainerSpec"]["Mounts"] == [{"Type": "tmpfs", "Target": "/etc/conf.d"}]
+    assert _list_files(spec) == {
+        "/etc/conf.d/a.conf": ("a", 0o644),
+        "/etc/conf.d/more/run.sh": ("run", 0o755),
+    }
+    assert spec.services["a"]["TaskTemplate"]["ContainerSpec"]["Mounts"] == [
+        {"Type": "tmpfs", "Target": "/etc/conf.d"}
+    ]
 
 
-def test_a_path_of_the_nodes_stays_a_mount(folder: pathlib.Path) -> None:
+def test_a_path_of_the_nodes_stays_a_mount(folder):
     spec = _convert(folder, "/etc/localtime:/etc/localtime:ro")
 
-    assert spec.services["a"]["TaskTemplate"]["ContainerSpec"]["Mounts"][0]["Source"] == "/etc/localtime"
+    assert (
+        spec.services["a"]["TaskTemplate"]["ContainerSpec"]["Mounts"][0]["Source"]
+        == "/etc/localtime"
+    )
 
 
 @pytest.mark.parametrize(
     ("volume", "refusal"),
     [
-        ("./nginx.conf:/x", "must be read-only, since the nodes only get a copy of FOLDER/nginx.conf; end it with :ro"),
-        ("./gone:/x", "must be read-only, since the nodes only get a copy of FOLDER/gone; end it with :ro"),
-        ("./gone:/x:ro", "must name a file or folder that exists; FOLDER/gone does not."),
+        (
+            "./nginx.conf:/x",
+            "must be read-only, since the nodes only get a copy of FOLDER/nginx.conf; "
+            "end it with :ro",
+        ),
+        (
+            "./gone:/x",
+            "must be read-only, since the nodes only get a copy of FOLDER/gone; end it with :ro",
+        ),
+        (
+            "./gone:/x:ro",
+            "must name a file or folder that exists; FOLDER/gone does not.",
+        ),
         ("../x:/x:ro", "must be a path inside FOLDER, unless allow_outside is set"),
         ("~/x:/x:ro", "must be a path inside FOLDER, unless allow_outside is set"),
-        ("./empty:/x:ro", "must have files of 1 to 1023999 bytes, since they travel as configs; FOLDER/empty has 0."),
+        (
+            "./empty:/x:ro",
+            "must have files of 1 to 1023999 bytes, since they travel as configs; "
+            "FOLDER/empty has 0.",
+        ),
         ("./many:/x:ro", "must have at most 50 files; FOLDER/many has 51."),
     ],
 )
-def test_what_cannot_travel_is_refused(folder: pathlib.Path, volume: str, refusal: str) -> None:
+def test_what_cannot_travel_is_refused(folder, volume, refusal):
     (folder / "empty").touch()
     (folder / "many").mkdir()
     for number in range(51):
@@ -83,12 +110,21 @@ def test_what_cannot_travel_is_refused(folder: pathlib.Path, volume: str, refusa
     ("build", "refusal"),
     [
         ("conf", "must be a folder with the file Dockerfile; got 'FOLDER/conf'."),
-        ("{context: ., dockerfile: nginx}", "must be a folder with the file nginx; got 'FOLDER'."),
-        ("{context: nginx.conf, dockerfile_inline: FROM scratch}", "must be a folder; got 'FOLDER/nginx.conf'."),
-        ("https://example.com/x.git", "must be a folder with the file Dockerfile; got 'https://example.com/x.git'."),
+        (
+            "{context: ., dockerfile: nginx}",
+            "must be a folder with the file nginx; got 'FOLDER'.",
+        ),
+        (
+            "{context: nginx.conf, dockerfile_inline: FROM scratch}",
+            "must be a folder; got 'FOLDER/nginx.conf'.",
+        ),
+        (
+            "https://example.com/x.git",
+            "must be a folder with the file Dockerfile; got 'https://example.com/x.git'.",
+        ),
     ],
 )
-def test_a_build_without_its_files_is_refused(folder: pathlib.Path, build: str, refusal: str) -> None:
+def test_a_build_without_its_files_is_refused(folder, build, refusal):
     with pytest.raises(compose.KeyRefused) as refused:
         _convert(folder, "", f"  b: {{build: {build}}}\n")
 
@@ -97,8 +133,11 @@ def test_a_build_without_its_files_is_refused(folder: pathlib.Path, build: str, 
 
 
 @pytest.mark.parametrize("driver", ["", "driver: local, "])
-def test_a_folder_as_a_named_volume_is_refused(folder: pathlib.Path, driver: str) -> None:
+def test_a_folder_as_a_named_volume_is_refused(folder, driver):
     volumes = f"volumes: {{v: {{{driver}driver_opts: {{type: none, o: bind, device: ./conf}}}}}}\n"
 
-    with pytest.raises(compose.KeyRefused, match=r"volumes\.v\.driver_opts\.device must be an absolute path"):
+    with pytest.raises(
+        compose.KeyRefused,
+        match=r"volumes\.v\.driver_opts\.device must be an absolute path",
+    ):
         _convert(folder, "v:/v", volumes)

@@ -1,6 +1,5 @@
 """The list of all refusals in files: independent ones, each once, without their consequences."""
 
-import pathlib
 import time
 
 import pytest
@@ -9,38 +8,57 @@ from azure_swarm import compose
 from azure_swarm.compose import model, refusals
 from tests.unit.compose import case_files
 
-_REFUSED = [case for dialect in compose.Dialect for case in case_files.read_cases(dialect) if case.refused]
+_REFUSED = [
+    case
+    for dialect in compose.Dialect
+    for case in case_files.read_cases(dialect)
+    if case.refused
+]
 _STACK = model.Dialect.STACK
 
 
-def _find(directory: pathlib.Path, *texts: str, strict: bool = False) -> list[str]:
+def _find(directory, *texts, strict=False):
     files = [directory / f"{number}.yaml" for number, _ in enumerate(texts)]
     for file, text in zip(files, texts, strict=True):
         file.write_text(text)
-    refused = refusals.find_refusals(files, "st", model.Options({}, strict=strict), _STACK)
+    refused = refusals.find_refusals(
+        files, "st", model.Options({}, strict=strict), _STACK
+    )
     return [str(refusal).replace(f"{directory}/", "") for refusal in refused]
 
 
 @pytest.mark.parametrize("case", _REFUSED, ids=lambda case: case.name)
-def test_the_first_refusal_comes_first_and_none_is_repeated(case: case_files.Case) -> None:
+def test_the_first_refusal_comes_first_and_none_is_repeated(case):
     environment = {"HOME": "/home/somebody", **case.environment}
-    options = model.Options(environment, allow_outside=True, profiles=frozenset(case.profiles))
+    options = model.Options(
+        environment, allow_outside=True, profiles=frozenset(case.profiles)
+    )
 
-    refused = [str(refusal) for refusal in refusals.find_refusals(case.files, case_files.STACK, options, case.dialect)]
+    refused = [
+        str(refusal)
+        for refusal in refusals.find_refusals(
+            case.files, case_files.STACK, options, case.dialect
+        )
+    ]
 
     assert case_files.shorten(refused[0]) == case.refusal
     assert len(refused) == len(set(refused))
 
 
-def test_list_entries_keep_their_indexes(tmp_path: pathlib.Path) -> None:
-    assert _find(tmp_path, "services: {a: {image: x, volumes: [bb:/b, cc:/c, '', dd:/d]}}\nvolumes: {cc: }\n") == [
+def test_list_entries_keep_their_indexes(tmp_path):
+    assert _find(
+        tmp_path,
+        "services: {a: {image: x, volumes: [bb:/b, cc:/c, '', dd:/d]}}\nvolumes: {cc: }\n",
+    ) == [
         "0.yaml:1: services.a.volumes[2] must be a volume such as data:/data; got ''.",
-        "0.yaml:1: services.a.volumes[0] must be declared under the top-level volumes; 'bb' is not.",
-        "0.yaml:1: services.a.volumes[3] must be declared under the top-level volumes; 'dd' is not.",
+        "0.yaml:1: services.a.volumes[0] must be declared under the top-level "
+        "volumes; 'bb' is not.",
+        "0.yaml:1: services.a.volumes[3] must be declared under the top-level "
+        "volumes; 'dd' is not.",
     ]
 
 
-def test_a_value_shared_by_aliases_is_refused_at_each_place(tmp_path: pathlib.Path) -> None:
+def test_a_value_shared_by_aliases_is_refused_at_each_place(tmp_path):
     text = "x-a: &a {user: 1}\nservices:\n  a: {<<: *a, image: x}\n  b: {<<: *a, image: x}\n"
 
     assert _find(tmp_path, text) == [
@@ -49,48 +67,62 @@ def test_a_value_shared_by_aliases_is_refused_at_each_place(tmp_path: pathlib.Pa
     ]
 
 
-def test_references_to_a_refused_object_are_not_refused(tmp_path: pathlib.Path) -> None:
-    text = "services: {a: {image: x, networks: [n], secrets: [s]}}\nnetworks: {n: 5}\nsecrets:\n  s:\n"
+def test_references_to_a_refused_object_are_not_refused(tmp_path):
+    text = (
+        "services: {a: {image: x, networks: [n], secrets: [s]}}\nnetworks: {n: 5}\n"
+        "secrets:\n  s:\n"
+    )
 
     assert _find(tmp_path, text) == [
         "0.yaml:2: networks.n must be a mapping; got 5.",
-        "0.yaml:4: secrets.s must have one of file, content and environment, or be external; got none.",
+        "0.yaml:4: secrets.s must have one of file, content and environment, "
+        "or be external; got none.",
     ]
 
 
-def test_a_required_key_is_refused_once(tmp_path: pathlib.Path) -> None:
-    assert _find(tmp_path, "services: {a: {image: X, volumes: [{type: 1, target: /a}]}}\n") == [
+def test_a_required_key_is_refused_once(tmp_path):
+    assert _find(
+        tmp_path, "services: {a: {image: X, volumes: [{type: 1, target: /a}]}}\n"
+    ) == [
         "0.yaml:1: services.a.volumes[0].type must be a string; got 1.",
         "0.yaml:1: services.a.image must be an image reference such as nginx:1.27; got 'X'.",
     ]
 
 
-def test_merged_files_keep_their_own_lines(tmp_path: pathlib.Path) -> None:
+def test_merged_files_keep_their_own_lines(tmp_path):
     base = "version: '3.8'\nservices: {a: {image: x, user: 1, volumes: [bb:/b]}}\n"
     over = "version: '3.9'\nservices:\n  a: {tty: 1, volumes: [cc:/c]}\n"
 
     assert _find(tmp_path, base, over) == [
         "0.yaml:2: services.a.user must be a string; got 1.",
         "1.yaml:3: services.a.tty must be true or false; got 1.",
-        "1.yaml:3: services.a.volumes[0] must be declared under the top-level volumes; 'bb' is not.",
+        "1.yaml:3: services.a.volumes[0] must be declared under the top-level "
+        "volumes; 'bb' is not.",
     ]
 
 
-def test_every_file_that_is_not_yaml_is_listed(tmp_path: pathlib.Path) -> None:
+def test_every_file_that_is_not_yaml_is_listed(tmp_path):
     refused = _find(tmp_path, "a: [\n", "services: {}", "- 1")
 
-    assert [refusal.partition(" ")[0] for refusal in refused] == ["0.yaml:2:", "2.yaml:1:"]
+    assert [refusal.partition(" ")[0] for refusal in refused] == [
+        "0.yaml:2:",
+        "2.yaml:1:",
+    ]
 
 
-def test_strict_refuses_every_key_without_effect(tmp_path: pathlib.Path) -> None:
-    assert _find(tmp_path, "services: {a: {image: x, ipc: host, tmpfs: /a}}\n", strict=True) == [
+def test_strict_refuses_every_key_without_effect(tmp_path):
+    assert _find(
+        tmp_path, "services: {a: {image: x, ipc: host, tmpfs: /a}}\n", strict=True
+    ) == [
         "0.yaml:1: services.a.ipc has no effect: a swarm service has no such setting.",
         "0.yaml:1: services.a.tmpfs has no effect: use a volume of type tmpfs.",
     ]
 
 
-def test_many_refusals_are_found_quickly(tmp_path: pathlib.Path) -> None:
-    services = "".join(f"  s{number}: {{image: x, user: 1}}\n" for number in range(1000))
+def test_many_refusals_are_found_quickly(tmp_path):
+    services = "".join(
+        f"  s{number}: {{image: x, user: 1}}\n" for number in range(1000)
+    )
 
     started = time.process_time()
     refused = _find(tmp_path, f"services:\n{services}")

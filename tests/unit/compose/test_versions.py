@@ -1,9 +1,7 @@
 """Keys that need a newer engine than the oldest supported one."""
 
-import pathlib
-
 from azure_swarm import compose
-from azure_swarm.compose import reference, versions
+from azure_swarm.compose import reference
 
 _FILE = """\
 services:
@@ -18,34 +16,41 @@ volumes: {data: }
 """
 
 
-def _convert(tmp_path: pathlib.Path, text: str, dialect: compose.Dialect, strict: bool = False) -> compose.StackSpec:
+def _convert(tmp_path, text, dialect, strict=False):
     (tmp_path / "c.yaml").write_text(text)
-    return compose.convert(compose.load([tmp_path / "c.yaml"], "s", environment={}, dialect=dialect, strict=strict))
+    return compose.convert(
+        compose.load(
+            [tmp_path / "c.yaml"], "s", environment={}, dialect=dialect, strict=strict
+        )
+    )
 
 
-def _print(tmp_path: pathlib.Path, needs: list[versions.Need]) -> list[str]:
+def _print(tmp_path, needs):
     return [str(need).replace(f"{tmp_path}/", "") for need in needs]
 
 
-def test_each_key_is_listed_with_line_and_engine(tmp_path: pathlib.Path) -> None:
+def test_each_key_is_listed_with_line_and_engine(tmp_path):
     spec = _convert(tmp_path, _FILE, compose.Dialect.SPEC)
 
     assert _print(tmp_path, spec.needs) == [
-        "c.yaml:4: services.web.healthcheck.start_interval needs Docker Engine 25 or newer; Debian 13 has 26.1.",
-        "c.yaml:6: services.web.volumes[0].volume.subpath needs Docker Engine 26 or newer; Debian 13 has 26.1.",
-        "c.yaml:7: services.web.volumes[1].type needs Docker Engine 28 or newer; Debian 13 has 26.1.",
+        "c.yaml:4: services.web.healthcheck.start_interval needs Docker Engine 25 or "
+        "newer; Debian 13 has 26.1.",
+        "c.yaml:6: services.web.volumes[0].volume.subpath needs Docker Engine 26 or "
+        "newer; Debian 13 has 26.1.",
+        "c.yaml:7: services.web.volumes[1].type needs Docker Engine 28 or newer; "
+        "Debian 13 has 26.1.",
         "c.yaml:8: services.web.oom_score_adj needs Docker Engine 27 or newer; Debian 13 has 26.1.",
     ]
     assert [need.engine for need in spec.needs] == [25, 26, 28, 27]
 
 
-def test_strict_does_not_refuse_them(tmp_path: pathlib.Path) -> None:
+def test_strict_does_not_refuse_them(tmp_path):
     spec = _convert(tmp_path, _FILE, compose.Dialect.SPEC, strict=True)
 
     assert (spec.warnings, len(spec.needs)) == ([], 4)
 
 
-def test_a_key_that_the_dialect_drops_needs_no_engine(tmp_path: pathlib.Path) -> None:
+def test_a_key_that_the_dialect_drops_needs_no_engine(tmp_path):
     spec = _convert(tmp_path, _FILE, compose.Dialect.STACK)
 
     assert [notice.key for notice in spec.warnings] == ["oom_score_adj"]
@@ -56,7 +61,7 @@ def test_a_key_that_the_dialect_drops_needs_no_engine(tmp_path: pathlib.Path) ->
     ]
 
 
-def test_the_reference_has_the_engine_of_each_key() -> None:
+def test_the_reference_has_the_engine_of_each_key():
     listed = {key.path: key.engine for key in reference.list_keys()}
 
     assert listed["services.*.healthcheck.start_interval"] == "25"

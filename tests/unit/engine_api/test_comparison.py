@@ -1,13 +1,13 @@
 """How specs compare: what is a change, and what means the same to the engine."""
 
-from typing import Any
-
 import pytest
 
 from azure_swarm.engine_api import comparison
 from azure_swarm.values import UNKNOWN, ChangeKind
 
-ADD, DELETE, UPDATE = ChangeKind.ADD, ChangeKind.DELETE, ChangeKind.UPDATE
+ADD = ChangeKind.ADD
+DELETE = ChangeKind.DELETE
+UPDATE = ChangeKind.UPDATE
 
 
 @pytest.mark.parametrize(
@@ -18,10 +18,23 @@ ADD, DELETE, UPDATE = ChangeKind.ADD, ChangeKind.DELETE, ChangeKind.UPDATE
         ({"Mounts": []}, {"Mounts": None}),
         ({"Env": ["A=1", "B=2"]}, {"Env": ["B=2", "A=1"]}),
         ({"Constraints": ["a==1", "b==2"]}, {"Constraints": ["b==2", "a==1"]}),
-        ({"Networks": [{"Target": "a"}, {"Target": "b"}]}, {"Networks": [{"Target": "b"}, {"Target": "a"}]}),
         (
-            {"Secrets": [{"File": {"Name": "a"}, "SecretID": 1}, {"File": {"Name": "b"}, "SecretID": 2}]},
-            {"Secrets": [{"File": {"Name": "b"}, "SecretID": 2}, {"File": {"Name": "a"}, "SecretID": 1}]},
+            {"Networks": [{"Target": "a"}, {"Target": "b"}]},
+            {"Networks": [{"Target": "b"}, {"Target": "a"}]},
+        ),
+        (
+            {
+                "Secrets": [
+                    {"File": {"Name": "a"}, "SecretID": 1},
+                    {"File": {"Name": "b"}, "SecretID": 2},
+                ]
+            },
+            {
+                "Secrets": [
+                    {"File": {"Name": "b"}, "SecretID": 2},
+                    {"File": {"Name": "a"}, "SecretID": 1},
+                ]
+            },
         ),
         (
             {"Ports": [{"TargetPort": 80, "PublishedPort": 8080}, {"TargetPort": 81}]},
@@ -31,16 +44,22 @@ ADD, DELETE, UPDATE = ChangeKind.ADD, ChangeKind.DELETE, ChangeKind.UPDATE
             {"Ulimits": [{"Name": "a", "Hard": 1}, {"Name": "b"}]},
             {"Ulimits": [{"Name": "b"}, {"Name": "a", "Hard": 1}]},
         ),
-        ({"Mounts": [{"Target": "/a"}, {"Target": "/b"}]}, {"Mounts": [{"Target": "/b"}, {"Target": "/a"}]}),
+        (
+            {"Mounts": [{"Target": "/a"}, {"Target": "/b"}]},
+            {"Mounts": [{"Target": "/b"}, {"Target": "/a"}]},
+        ),
         (
             {"Configs": [{"File": {"Name": "a"}}, {"ConfigID": 1}]},
             {"Configs": [{"ConfigID": 1}, {"File": {"Name": "a"}}]},
         ),
-        ({"GenericResources": [{"a": 1}, {"b": 2}]}, {"GenericResources": [{"b": 2}, {"a": 1}]}),
+        (
+            {"GenericResources": [{"a": 1}, {"b": 2}]},
+            {"GenericResources": [{"b": 2}, {"a": 1}]},
+        ),
         ({"CapabilityAdd": ["A", "B"]}, {"CapabilityAdd": ["B", "A"]}),
     ],
 )
-def test_specs_with_the_same_meaning_have_no_changes(old: Any, new: Any) -> None:
+def test_specs_with_the_same_meaning_have_no_changes(old, new):
     assert comparison.compare(old, new, "spec") == {}
 
 
@@ -53,11 +72,19 @@ def test_specs_with_the_same_meaning_have_no_changes(old: Any, new: Any) -> None
         ({"Labels": {"a": "1"}}, {"Labels": {}}, {"spec.Labels.a": DELETE}),
         ({"Labels": {"Mode": "vip"}}, {"Labels": {}}, {"spec.Labels.Mode": DELETE}),
         ({}, {"Labels": {"a.b": "1"}}, {"spec.Labels": ADD}),
-        ({"Labels": {"a.b": "1"}}, {"Labels": {"a.b": "2"}}, {'spec.Labels["a.b"]': UPDATE}),
+        (
+            {"Labels": {"a.b": "1"}},
+            {"Labels": {"a.b": "2"}},
+            {'spec.Labels["a.b"]': UPDATE},
+        ),
         ({"Env": ["A=1", "B=2"]}, {"Env": ["B=3", "A=1"]}, {"spec.Env[0]": UPDATE}),
         ({"Env": ["A=1", "B=2"]}, {"Env": ["A=1"]}, {"spec.Env[1]": DELETE}),
         ({"Env": ["A=1"]}, {"Env": ["A=1", "B=2"]}, {"spec.Env[1]": ADD}),
-        ({"Args": ["a", "b"]}, {"Args": ["b", "a"]}, {"spec.Args[0]": UPDATE, "spec.Args[1]": UPDATE}),
+        (
+            {"Args": ["a", "b"]},
+            {"Args": ["b", "a"]},
+            {"spec.Args[0]": UPDATE, "spec.Args[1]": UPDATE},
+        ),
         ({"Env": ["A=1"]}, {"Env": [UNKNOWN]}, {"spec.Env[0]": UPDATE}),
         (
             {"Networks": [{"Target": "n1", "Aliases": ["a"]}]},
@@ -66,15 +93,23 @@ def test_specs_with_the_same_meaning_have_no_changes(old: Any, new: Any) -> None
         ),
         (
             {"Ports": [{"TargetPort": 80, "PublishedPort": 80, "PublishMode": "host"}]},
-            {"Ports": [{"TargetPort": 80, "PublishedPort": 80, "PublishMode": "ingress"}]},
+            {
+                "Ports": [
+                    {"TargetPort": 80, "PublishedPort": 80, "PublishMode": "ingress"}
+                ]
+            },
             {"spec.Ports[0].PublishMode": UPDATE},
         ),
         ({"Env": []}, {"Env": ["A=1"]}, {"spec.Env[0]": ADD}),
-        ({"Networks": [{"Target": "a"}]}, {"Networks": [{"Target": "b"}]}, {"spec.Networks[0]": UPDATE}),
+        (
+            {"Networks": [{"Target": "a"}]},
+            {"Networks": [{"Target": "b"}]},
+            {"spec.Networks[0]": UPDATE},
+        ),
         (None, {"a": 1}, {"spec": ADD}),
     ],
 )
-def test_changes_are_listed_by_path(old: Any, new: Any, changes: dict[str, ChangeKind]) -> None:
+def test_changes_are_listed_by_path(old, new, changes):
     compared = comparison.compare(old, new, "spec")
 
     assert {path: change.kind for path, change in compared.items()} == changes
@@ -84,28 +119,71 @@ def test_changes_are_listed_by_path(old: Any, new: Any, changes: dict[str, Chang
 @pytest.mark.parametrize(
     ("wanted", "live"),
     [
-        ({"Image": "a"}, {"Image": "a", "Isolation": "default", "StopGracePeriod": 10_000_000_000, "Init": False}),
+        (
+            {"Image": "a"},
+            {
+                "Image": "a",
+                "Isolation": "default",
+                "StopGracePeriod": 10_000_000_000,
+                "Init": False,
+            },
+        ),
         ({}, {"EndpointSpec": {"Mode": "vip"}}),
-        ({}, {"RestartPolicy": {"Condition": "any", "Delay": 5_000_000_000, "MaxAttempts": 0}}),
-        ({}, {"UpdateConfig": {"Parallelism": 1, "FailureAction": "pause", "Monitor": 5_000_000_000}}),
+        (
+            {},
+            {
+                "RestartPolicy": {
+                    "Condition": "any",
+                    "Delay": 5_000_000_000,
+                    "MaxAttempts": 0,
+                }
+            },
+        ),
+        (
+            {},
+            {
+                "UpdateConfig": {
+                    "Parallelism": 1,
+                    "FailureAction": "pause",
+                    "Monitor": 5_000_000_000,
+                }
+            },
+        ),
         ({}, {"RollbackConfig": {"Order": "stop-first", "MaxFailureRatio": 0}}),
         ({"Mode": {"Replicated": {}}}, {"Mode": {"Replicated": {"Replicas": 1}}}),
-        ({"Mode": {"ReplicatedJob": {}}}, {"Mode": {"ReplicatedJob": {"MaxConcurrent": 1, "TotalCompletions": 1}}}),
-        ({}, {"Runtime": "container", "ForceUpdate": 4, "Placement": {"Platforms": [{"OS": "linux"}]}}),
+        (
+            {"Mode": {"ReplicatedJob": {}}},
+            {"Mode": {"ReplicatedJob": {"MaxConcurrent": 1, "TotalCompletions": 1}}},
+        ),
+        (
+            {},
+            {
+                "Runtime": "container",
+                "ForceUpdate": 4,
+                "Placement": {"Platforms": [{"OS": "linux"}]},
+            },
+        ),
         ({"Placement": {}}, {"Placement": {"Platforms": [{"OS": "linux"}]}}),
         (
             {"Ports": [{"TargetPort": 80}]},
-            {"Ports": [{"TargetPort": 80, "Protocol": "tcp", "PublishMode": "ingress"}]},
+            {
+                "Ports": [
+                    {"TargetPort": 80, "Protocol": "tcp", "PublishMode": "ingress"}
+                ]
+            },
         ),
         ({"Env": ["B=2", "A=1"]}, {"Env": ["A=1", "B=2"]}),
-        ({"Mounts": [{"Target": "/a", "ReadOnly": False}]}, {"Mounts": [{"Target": "/a"}]}),
+        (
+            {"Mounts": [{"Target": "/a", "ReadOnly": False}]},
+            {"Mounts": [{"Target": "/a"}]},
+        ),
         ({"Labels": {}}, {"Labels": None}),
         ({"Labels": {}}, {}),
         ({"Args": ["a", {"b": 1}]}, {"Args": ["a", {"b": 1, "c": None}]}),
         ({"Privileges": None}, {"Privileges": {"CredentialSpec": None}}),
     ],
 )
-def test_defaults_that_the_engine_adds_are_no_drift(wanted: Any, live: Any) -> None:
+def test_defaults_that_the_engine_adds_are_no_drift(wanted, live):
     assert comparison.compare(comparison.normalize(wanted, live), wanted, "spec") == {}
 
 
@@ -125,31 +203,48 @@ def test_defaults_that_the_engine_adds_are_no_drift(wanted: Any, live: Any) -> N
         ({"Args": ["a"]}, {"Args": ["a", "b"]}, {"Args": ["a", "b"]}),
         ({"Order": "start-first"}, {"Order": "stop-first"}, {"Order": "stop-first"}),
         ({}, {"Order": "start-first"}, {"Order": "start-first"}),
-        ({"Labels": {"a": "1"}}, {"Labels": {"a": "1", "b": "2"}}, {"Labels": {"a": "1", "b": "2"}}),
+        (
+            {"Labels": {"a": "1"}},
+            {"Labels": {"a": "1", "b": "2"}},
+            {"Labels": {"a": "1", "b": "2"}},
+        ),
         ({"Labels": {"a": ""}}, {"Labels": {}}, {"Labels": {}}),
         ({"Labels": {}}, {"Labels": {"a": ""}}, {"Labels": {"a": ""}}),
         ({"Limit": {"a": 1}}, {"Limit": 5}, {"Limit": 5}),
         (None, {"Image": "a", "Labels": {}}, {"Image": "a"}),
         ({"TTY": True}, {}, {}),
-        ({"Replicated": {}}, {"Replicated": {"Replicas": 0}}, {"Replicated": {"Replicas": 0}}),
+        (
+            {"Replicated": {}},
+            {"Replicated": {"Replicas": 0}},
+            {"Replicated": {"Replicas": 0}},
+        ),
         ({"Image": "a:1"}, {"Image": "a:1@sha256:b"}, {"Image": "a:1"}),
         ({"Image": "a:1"}, {"Image": "a:12@sha256:b"}, {"Image": "a:12@sha256:b"}),
-        ({"Image": "a:1@sha256:a"}, {"Image": "a:1@sha256:b"}, {"Image": "a:1@sha256:b"}),
+        (
+            {"Image": "a:1@sha256:a"},
+            {"Image": "a:1@sha256:b"},
+            {"Image": "a:1@sha256:b"},
+        ),
         ({"TTY": True}, {"TTY": False}, {"TTY": False}),
     ],
 )
-def test_drift_keeps_its_live_value(wanted: Any, live: Any, normalized: Any) -> None:
+def test_drift_keeps_its_live_value(wanted, live, normalized):
     assert comparison.normalize(wanted, live) == normalized
 
 
-def test_a_spec_with_the_engines_defaults_means_the_same() -> None:
-    spec = {"TaskTemplate": {"ContainerSpec": {"Image": "a"}}, "EndpointSpec": {"Ports": [{"TargetPort": 80}]}}
+def test_a_spec_with_the_engines_defaults_means_the_same():
+    spec = {
+        "TaskTemplate": {"ContainerSpec": {"Image": "a"}},
+        "EndpointSpec": {"Ports": [{"TargetPort": 80}]},
+    }
 
     filled = comparison.fill_defaults(spec)
 
     assert filled["UpdateConfig"]["Order"] == "stop-first"
     assert filled["TaskTemplate"]["RestartPolicy"]["Condition"] == "any"
-    assert filled["EndpointSpec"]["Ports"] == [{"TargetPort": 80, "Protocol": "tcp", "PublishMode": "ingress"}]
+    assert filled["EndpointSpec"]["Ports"] == [
+        {"TargetPort": 80, "Protocol": "tcp", "PublishMode": "ingress"}
+    ]
     assert comparison.fill_defaults(filled) == filled
     # The engine leaves out a delay of 0.
     for key in ("UpdateConfig", "RollbackConfig"):

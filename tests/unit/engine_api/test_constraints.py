@@ -1,7 +1,5 @@
 """Which nodes satisfy a placement constraint, and which mounts keep data on their disks."""
 
-from typing import Any
-
 import pytest
 
 from azure_swarm.engine_api import constraints
@@ -28,11 +26,14 @@ from tests.doubles.api_objects import make_node
         ("what is this", True),
     ],
 )
-def test_a_node_satisfies_a_constraint(constraint: str, satisfied: bool) -> None:
-    assert constraints.satisfies(make_node(Labels={"disk": "ssd"}), constraint) is satisfied
+def test_a_node_satisfies_a_constraint(constraint, satisfied):
+    assert (
+        constraints.satisfies(make_node(Labels={"disk": "ssd"}), constraint)
+        is satisfied
+    )
 
 
-def test_a_node_without_a_description_satisfies_nothing() -> None:
+def test_a_node_without_a_description_satisfies_nothing():
     node = {"ID": "n", "Spec": {"Role": "worker"}, "Description": None}
 
     assert constraints.satisfies(node, "node.hostname==x") is False
@@ -40,8 +41,12 @@ def test_a_node_without_a_description_satisfies_nothing() -> None:
     assert constraints.satisfies(node, "node.labels.a==x") is False
 
 
-def _mount_volume(**options: str) -> dict[str, Any]:
-    return {"Type": "volume", "Source": "data", "VolumeOptions": {"DriverConfig": {"Options": options}}}
+def _mount_volume(**options):
+    return {
+        "Type": "volume",
+        "Source": "data",
+        "VolumeOptions": {"DriverConfig": {"Options": options}},
+    }
 
 
 @pytest.mark.parametrize(
@@ -50,7 +55,14 @@ def _mount_volume(**options: str) -> dict[str, Any]:
         ({"Type": "volume", "Source": "data"}, ["data"]),
         ({"Type": "volume", "Source": "data", "ReadOnly": True}, ["data"]),
         ({"Type": "volume", "Target": "/anonymous"}, []),
-        ({"Type": "volume", "Source": "data", "VolumeOptions": {"DriverConfig": {"Name": "rexray"}}}, []),
+        (
+            {
+                "Type": "volume",
+                "Source": "data",
+                "VolumeOptions": {"DriverConfig": {"Name": "rexray"}},
+            },
+            [],
+        ),
         (_mount_volume(type="none", o="bind", device="/srv/pg"), ["data"]),
         (_mount_volume(o="uid=999,rbind", device="/srv/pg"), ["data"]),
         (_mount_volume(type="none", o="bind", device="/run/lock"), []),
@@ -66,19 +78,44 @@ def _mount_volume(**options: str) -> dict[str, Any]:
         ({"Type": "bind", "Source": "/srv/pg", "ReadOnly": True}, []),
         ({"Type": "bind", "Source": "/etc/letsencrypt"}, ["/etc/letsencrypt"]),
         ({"Type": "bind", "Source": "/var/log/nginx"}, ["/var/log/nginx"]),
-        ({"Type": "bind", "Source": "/var/lib/docker/volumes/data/_data"}, ["/var/lib/docker/volumes/data/_data"]),
-        ({"Type": "bind", "Source": "/usr/local/share/data"}, ["/usr/local/share/data"]),
+        (
+            {"Type": "bind", "Source": "/var/lib/docker/volumes/data/_data"},
+            ["/var/lib/docker/volumes/data/_data"],
+        ),
+        (
+            {"Type": "bind", "Source": "/usr/local/share/data"},
+            ["/usr/local/share/data"],
+        ),
         ({"Type": "bind", "Source": "/tmpdata"}, ["/tmpdata"]),
         *(
             ({"Type": "bind", "Source": source}, [])
             for source in (
-                *("/", "/dev/net/tun", "/etc/localtime", "/etc/timezone", "/lib/modules", "/proc", "/run/udev"),
-                *("/sys/fs/cgroup", "/tmp", "/tmp/.X11-unix", "/var/lib/docker/volumes", "/var/log"),
+                *(
+                    "/",
+                    "/dev/net/tun",
+                    "/etc/localtime",
+                    "/etc/timezone",
+                    "/lib/modules",
+                    "/proc",
+                    "/run/udev",
+                ),
+                *(
+                    "/sys/fs/cgroup",
+                    "/tmp",
+                    "/tmp/.X11-unix",
+                    "/var/lib/docker/volumes",
+                    "/var/log",
+                ),
                 *("/var/run/docker.sock", "/usr/share/zoneinfo/UTC"),
             )
         ),
     ],
     ids=str,
 )
-def test_data_on_the_disk_of_a_node_is_found(mount: dict[str, Any], data: list[str]) -> None:
-    assert constraints.list_local_volumes({"TaskTemplate": {"ContainerSpec": {"Mounts": [mount]}}}) == data
+def test_data_on_the_disk_of_a_node_is_found(mount, data):
+    assert (
+        constraints.list_local_volumes(
+            {"TaskTemplate": {"ContainerSpec": {"Mounts": [mount]}}}
+        )
+        == data
+    )

@@ -1,7 +1,6 @@
 """Which services can follow the disk with the volumes, and how their specs say so."""
 
 import copy
-from typing import Any
 
 import pytest
 
@@ -10,20 +9,32 @@ from azure_swarm.engine_api import disk
 _OPTIONS = {"type": "none", "o": "bind", "device": f"{disk.FOLDER}/shop_data"}
 
 
-def make_spec(**more: Any) -> dict[str, Any]:
-    mounts = [{"Type": "volume", "Source": "shop_data", "Target": "/data"}, {"Type": "bind", "Source": "/etc/x"}]
+def make_spec(**more):
+    mounts = [
+        {"Type": "volume", "Source": "shop_data", "Target": "/data"},
+        {"Type": "bind", "Source": "/etc/x"},
+    ]
     placement = {"Constraints": ["node.role == worker"]}
-    template = {"ContainerSpec": {"Mounts": mounts}, "Placement": placement, **more.pop("TaskTemplate", {})}
+    template = {
+        "ContainerSpec": {"Mounts": mounts},
+        "Placement": placement,
+        **more.pop("TaskTemplate", {}),
+    }
     return {"Mode": {"Replicated": {"Replicas": 1}}, "TaskTemplate": template, **more}
 
 
-def test_a_service_follows_the_disk_waits_for_it_and_follows_again() -> None:
+def test_a_service_follows_the_disk_waits_for_it_and_follows_again():
     spec = make_spec()
     disk.follow(spec)
     followed = copy.deepcopy(spec)
     assert disk.follows(spec)
     assert disk.list_volumes(spec) == ["shop_data"]
-    assert spec["TaskTemplate"]["ContainerSpec"]["Mounts"][0]["VolumeOptions"]["DriverConfig"]["Options"] == _OPTIONS
+    assert (
+        spec["TaskTemplate"]["ContainerSpec"]["Mounts"][0]["VolumeOptions"][
+            "DriverConfig"
+        ]["Options"]
+        == _OPTIONS
+    )
     assert spec["TaskTemplate"]["Placement"]["Constraints"][0] == "node.role == worker"
 
     disk.pause(spec)
@@ -39,15 +50,28 @@ def test_a_service_follows_the_disk_waits_for_it_and_follows_again() -> None:
     [
         {"Type": "volume", "Source": "", "Target": "/data"},
         {"Type": "volume", "Source": "data-{{.Task.Slot}}"},
-        {"Type": "volume", "Source": "nfs", "VolumeOptions": {"DriverConfig": {"Options": {"type": "nfs"}}}},
-        {"Type": "volume", "Source": "plugin", "VolumeOptions": {"DriverConfig": {"Name": "azurefile"}}},
+        {
+            "Type": "volume",
+            "Source": "nfs",
+            "VolumeOptions": {"DriverConfig": {"Options": {"type": "nfs"}}},
+        },
+        {
+            "Type": "volume",
+            "Source": "plugin",
+            "VolumeOptions": {"DriverConfig": {"Name": "azurefile"}},
+        },
         {"Type": "bind", "Source": "/srv/pg"},
         {"Type": "tmpfs", "Target": "/tmp"},
     ],
     ids=["anonymous", "template", "remote", "plugin", "folder", "memory"],
 )
-def test_other_mounts_stay_as_they_are(mount: dict[str, Any]) -> None:
-    assert disk.list_volumes(make_spec(TaskTemplate={"ContainerSpec": {"Mounts": [mount]}})) == []
+def test_other_mounts_stay_as_they_are(mount):
+    assert (
+        disk.list_volumes(
+            make_spec(TaskTemplate={"ContainerSpec": {"Mounts": [mount]}})
+        )
+        == []
+    )
 
 
 @pytest.mark.parametrize(
@@ -58,12 +82,15 @@ def test_other_mounts_stay_as_they_are(mount: dict[str, Any]) -> None:
         ({"Mode": {"Global": {}}}, "it runs on every node"),
         ({"Mode": {"ReplicatedJob": {}}}, "it is a job"),
         ({"Mode": {"Replicated": {"Replicas": 3}}}, "it has 3 tasks"),
-        ({"RollbackConfig": {"Order": "start-first"}}, "its updates start a second task before the first one ends"),
+        (
+            {"RollbackConfig": {"Order": "start-first"}},
+            "its updates start a second task before the first one ends",
+        ),
         (
             {"TaskTemplate": {"RestartPolicy": {"Condition": "none"}}},
             "nothing starts it again when its disk has moved",
         ),
     ],
 )
-def test_some_services_cannot_follow_the_disk(more: dict[str, Any], obstacle: str) -> None:
+def test_some_services_cannot_follow_the_disk(more, obstacle):
     assert disk.find_obstacle(make_spec(**more)) == obstacle

@@ -1,7 +1,5 @@
 """Names that a swarm accepts, and references by name in specs."""
 
-from typing import Any
-
 import pytest
 
 from azure_swarm.engine_api import names
@@ -21,14 +19,16 @@ from azure_swarm.values import UNKNOWN
         ("ä", False),
     ],
 )
-def test_a_name_has_letters_and_digits_at_both_ends(name: str, valid: bool) -> None:
+def test_a_name_has_letters_and_digits_at_both_ends(name, valid):
     assert (names.find_broken_rule("service", name) == "") is valid
 
 
 @pytest.mark.parametrize(("kind", "longest"), [("service", 63), ("network", 52)])
-def test_a_network_needs_room_for_a_hash(kind: str, longest: int) -> None:
+def test_a_network_needs_room_for_a_hash(kind, longest):
     assert names.find_broken_rule(kind, "n" * longest) == ""
-    assert names.find_broken_rule(kind, "n" * (longest + 1)).startswith(f"at most {longest} characters")
+    assert names.find_broken_rule(kind, "n" * (longest + 1)).startswith(
+        f"at most {longest} characters"
+    )
 
 
 @pytest.mark.parametrize(
@@ -42,7 +42,7 @@ def test_a_network_needs_room_for_a_hash(kind: str, longest: int) -> None:
         ("registry.example.org/web@sha256:1", "registry.example.org"),
     ],
 )
-def test_the_registry_of_an_image_is_the_one_that_docker_asks(image: str, registry: str) -> None:
+def test_the_registry_of_an_image_is_the_one_that_docker_asks(image, registry):
     assert names.get_registry(image) == registry
 
 
@@ -51,23 +51,56 @@ def test_the_registry_of_an_image_is_the_one_that_docker_asks(image: str, regist
     [
         (None, []),
         ({"TaskTemplate": UNKNOWN}, []),
-        ({"TaskTemplate": {"Networks": UNKNOWN, "ContainerSpec": {"Configs": [UNKNOWN]}}}, []),
-        ({"TaskTemplate": {"Networks": [{"Target": UNKNOWN}, {"Target": "abc"}, {}]}}, []),
         (
-            {"TaskTemplate": {"Networks": [{"Target": "net:b"}, {"Target": "net:a"}, {"Target": "net:a"}]}},
+            {
+                "TaskTemplate": {
+                    "Networks": UNKNOWN,
+                    "ContainerSpec": {"Configs": [UNKNOWN]},
+                }
+            },
+            [],
+        ),
+        (
+            {
+                "TaskTemplate": {
+                    "Networks": [{"Target": UNKNOWN}, {"Target": "abc"}, {}]
+                }
+            },
+            [],
+        ),
+        (
+            {
+                "TaskTemplate": {
+                    "Networks": [
+                        {"Target": "net:b"},
+                        {"Target": "net:a"},
+                        {"Target": "net:a"},
+                    ]
+                }
+            },
             ["net:a", "net:b"],
         ),
     ],
 )
-def test_references_are_listed(spec: Any, references: list[str]) -> None:
+def test_references_are_listed(spec, references):
     assert names.list_references(spec) == references
 
 
-def test_known_references_are_replaced_and_the_spec_stays_as_it_was() -> None:
-    container = {"Secrets": [{"SecretID": "secret:s", "SecretName": "s"}], "Labels": {"Target": "net:n"}}
-    spec = {"TaskTemplate": {"Networks": [{"Target": "net:n"}, {"Target": "net:host"}], "ContainerSpec": container}}
+def test_known_references_are_replaced_and_the_spec_stays_as_it_was():
+    container = {
+        "Secrets": [{"SecretID": "secret:s", "SecretName": "s"}],
+        "Labels": {"Target": "net:n"},
+    }
+    spec = {
+        "TaskTemplate": {
+            "Networks": [{"Target": "net:n"}, {"Target": "net:host"}],
+            "ContainerSpec": container,
+        }
+    }
 
-    replaced = names.replace_references(spec, {"net:n": "id-n", "secret:s": "id-s"}, {"secret:s": "s-hash"})
+    replaced = names.replace_references(
+        spec, {"net:n": "id-n", "secret:s": "id-s"}, {"secret:s": "s-hash"}
+    )
 
     assert replaced["TaskTemplate"] == {
         "Networks": [{"Target": "id-n"}, {"Target": "net:host"}],
@@ -76,7 +109,10 @@ def test_known_references_are_replaced_and_the_spec_stays_as_it_was() -> None:
             "Labels": {"Target": "net:n"},
         },
     }
-    assert spec["TaskTemplate"]["Networks"] == [{"Target": "net:n"}, {"Target": "net:host"}]
+    assert spec["TaskTemplate"]["Networks"] == [
+        {"Target": "net:n"},
+        {"Target": "net:host"},
+    ]
 
 
 @pytest.mark.parametrize(
@@ -87,5 +123,5 @@ def test_known_references_are_replaced_and_the_spec_stays_as_it_was() -> None:
         ("127.0.0.1:5000/web:1@sha256:0", ("127.0.0.1:5000", "web", "sha256:0")),
     ],
 )
-def test_the_names_of_images_are_read_as_docker_reads_them(image: str, parts: tuple[str, str, str]) -> None:
+def test_the_names_of_images_are_read_as_docker_reads_them(image, parts):
     assert names.split_reference(image) == parts

@@ -1,9 +1,8 @@
-"""Every test has a home of its own: the commands change ~/.ssh, where `make context` has put the developer's names.
+"""Every test has a home of its own: the commands change ~/.ssh, where `make context`
+has put the developer's names.
 
 None works on the developer's Pulumi states, and none asks Azure.
 """
-
-from typing import Any
 
 import pytest
 
@@ -11,17 +10,20 @@ from azure_swarm.providers.swarm.transport import resource_manager
 
 
 @pytest.fixture(autouse=True)
-def own_home(tmp_path_factory: pytest.TempPathFactory, monkeypatch: pytest.MonkeyPatch) -> None:
+def own_home(tmp_path_factory, monkeypatch):
     """Make an empty folder the home, and forget the backend."""
     monkeypatch.setenv("HOME", str(tmp_path_factory.mktemp("home")))
     monkeypatch.delenv("PULUMI_BACKEND_URL", raising=False)
 
 
 @pytest.fixture(autouse=True)
-def without_azure(monkeypatch: pytest.MonkeyPatch) -> None:
-    """Let every request to Azure fail as without a login. A test that needs answers replaces this."""
+def without_azure(monkeypatch):
+    """Let every request to Azure fail as without a login.
 
-    async def refuse(_self: object, _method: str, _path: str) -> Any:
+    A test that needs answers replaces this.
+    """
+
+    async def refuse(_self, _method, _path):
         raise resource_manager.RequestRefused(0, "no login")
 
     monkeypatch.setattr(resource_manager.ResourceManager, "send", refuse)

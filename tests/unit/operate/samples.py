@@ -16,9 +16,18 @@ _SOCKETS = ("/var/run/docker.sock", "/run/containerd/containerd.sock")
 IMAGE = "registry/shop/web@sha256:0123456789abcdef"
 
 
-def make_node(name: str, role: str = "worker", state: str = "ready", **spec: Any) -> dict[str, Any]:
-    """Return a node as the Engine API describes it. Managers are reachable, and manager-0 is the leader."""
-    manager = {"Leader": name == "manager-0", "Reachability": "reachable", "Addr": "10.0.0.1:2377"}
+def make_node(
+    name: str, role: str = "worker", state: str = "ready", **spec: Any
+) -> dict[str, Any]:
+    """Return a node as the Engine API describes it.
+
+    Managers are reachable, and manager-0 is the leader.
+    """
+    manager = {
+        "Leader": name == "manager-0",
+        "Reachability": "reachable",
+        "Addr": "10.0.0.1:2377",
+    }
     node = {
         "ID": f"id-{name}",
         "Spec": {"Role": role, "Availability": "active", "Labels": {}, **spec},
@@ -38,10 +47,17 @@ def make_spec(replicas: int = 1, **placement: Any) -> dict[str, Any]:
     return {"Mode": {"Replicated": {"Replicas": replicas}}, "TaskTemplate": task}
 
 
-def make_service(spec: dict[str, Any], name: str = "shop_web", **rest: Any) -> dict[str, Any]:
+def make_service(
+    spec: dict[str, Any], name: str = "shop_web", **rest: Any
+) -> dict[str, Any]:
     """Return a service as the Engine API describes it."""
     counted = {"RunningTasks": 1, "DesiredTasks": 1}
-    return {"ID": f"id-{name}", "Spec": {**spec, "Name": name}, "ServiceStatus": counted, **rest}
+    return {
+        "ID": f"id-{name}",
+        "Spec": {**spec, "Name": name},
+        "ServiceStatus": counted,
+        **rest,
+    }
 
 
 def make_task(state: str = "running", number: int = 1, **rest: Any) -> dict[str, Any]:
@@ -53,7 +69,10 @@ def make_task(state: str = "running", number: int = 1, **rest: Any) -> dict[str,
         "NodeID": "id-worker-0",
         "Spec": make_spec()["TaskTemplate"],
         "DesiredState": "running" if state in ("running", "pending") else "shutdown",
-        "Status": {"State": state, "Timestamp": f"2025-11-24T15:{number:02}:00.123456789Z"},
+        "Status": {
+            "State": state,
+            "Timestamp": f"2025-11-24T15:{number:02}:00.123456789Z",
+        },
         **rest,
     }
 
@@ -61,14 +80,26 @@ def make_task(state: str = "running", number: int = 1, **rest: Any) -> dict[str,
 def make_host(name: str, **rest: Any) -> Host:
     """Return a host that answers."""
     role = {"ControlAvailable": name.startswith("manager"), "NodeAddr": "10.0.0.1"}
-    report = HostReport(ports={"80": "ready"}, disks={"/": 0.2}, expiries={"swarm node": NOW + 60 * 86_400})
+    report = HostReport(
+        ports={"80": "ready"},
+        disks={"/": 0.2},
+        expiries={"swarm node": NOW + 60 * 86_400},
+    )
     return Host(name, **{"info": {"Swarm": role}, "report": report, **rest})
 
 
 def make_expired_host(name: str) -> Host:
     """Return a host that was stopped until its swarm certificate had expired."""
-    error = "certificate (1 - x) not valid after Sat, 22 Nov 2025: x509: certificate has expired or is not yet valid: "
-    return make_host(name, info={"Swarm": {"LocalNodeState": "error", "Error": error, "NodeAddr": "10.0.0.1"}})
+    error = (
+        "certificate (1 - x) not valid after Sat, 22 Nov 2025: x509: "
+        "certificate has expired or is not yet valid: "
+    )
+    return make_host(
+        name,
+        info={
+            "Swarm": {"LocalNodeState": "error", "Error": error, "NodeAddr": "10.0.0.1"}
+        },
+    )
 
 
 def make_snapshot(**changes: Any) -> Snapshot:
@@ -105,13 +136,21 @@ def make_swarm(**changes: Any) -> Swarm:
 
 def make_container() -> dict[str, Any]:
     """Return a container as the engine describes it."""
-    limits = {"Memory": 2**26, "NanoCpus": 10**9, "PidsLimit": 64, "ReadonlyRootfs": True}
+    limits = {
+        "Memory": 2**26,
+        "NanoCpus": 10**9,
+        "PidsLimit": 64,
+        "ReadonlyRootfs": True,
+    }
     return {
         "Id": "c1",
         "Name": "/shop_web.1.abc",
         "AppArmorProfile": "docker-default",
         "State": {"Health": {"Status": "healthy"}},
-        "Config": {"Image": "shop/web@sha256:1", "Labels": {"com.docker.swarm.service.name": "shop_web"}},
+        "Config": {
+            "Image": "shop/web@sha256:1",
+            "Labels": {"com.docker.swarm.service.name": "shop_web"},
+        },
         "HostConfig": {"NetworkMode": "default", **limits},
         "Mounts": [{"Type": "volume", "Source": "data", "Destination": "/data"}],
         "NetworkSettings": {
@@ -137,11 +176,16 @@ _FIREWALL = """\
 def make_audit_report() -> dict[str, Any]:
     """Return the report of a manager that passes every rule."""
     files = {
-        path: {"owner": "root:root", "mode": "644"} for path in host_script.AUDITED_FILES if "sysconfig" not in path
+        path: {"owner": "root:root", "mode": "644"}
+        for path in host_script.AUDITED_FILES
+        if "sysconfig" not in path
     }
     files |= {path: {"owner": "root:root", "mode": "660"} for path in _SOCKETS}
     files["/var/run/docker.sock"]["owner"] = "root:docker"
-    spec = {"EncryptionConfig": {"AutoLockManagers": True}, "CAConfig": {"NodeCertExpiry": 7_776_000_000_000_000}}
+    spec = {
+        "EncryptionConfig": {"AutoLockManagers": True},
+        "CAConfig": {"NodeCertExpiry": 7_776_000_000_000_000},
+    }
     host_files = boot.Software().make_host_files()
     return {
         "info": {
@@ -151,10 +195,17 @@ def make_audit_report() -> dict[str, Any]:
             "Plugins": {"Authorization": ["opa"]},
             "ServerVersion": "20.10.24",
             "LiveRestoreEnabled": True,
-            "Swarm": {"LocalNodeState": "inactive", "ControlAvailable": True, "Managers": 3},
+            "Swarm": {
+                "LocalNodeState": "inactive",
+                "ControlAvailable": True,
+                "Managers": 3,
+            },
         },
         "arguments": ["dockerd", "-H", "fd://"],
-        "daemon": {**json.loads(host_files["/etc/docker/daemon.json"]), "live-restore": True},
+        "daemon": {
+            **json.loads(host_files["/etc/docker/daemon.json"]),
+            "live-restore": True,
+        },
         "firewall": _FIREWALL,
         "audit_loaded": host_files["/etc/audit/rules.d/50-azure-swarm.rules"],
         "audit_written": "",
@@ -164,17 +215,27 @@ def make_audit_report() -> dict[str, Any]:
         "containers": [make_container()],
         "processes": {"c1": ["1 nginx"]},
         "networks": [{"Name": "in", "Driver": "overlay", "Options": {"encrypted": ""}}],
-        "services": [{"Spec": {"Name": "shop_web", "TaskTemplate": {"RestartPolicy": {"MaxAttempts": 5}}}}],
+        "services": [
+            {
+                "Spec": {
+                    "Name": "shop_web",
+                    "TaskTemplate": {"RestartPolicy": {"MaxAttempts": 5}},
+                }
+            }
+        ],
         "secrets": 1,
         "swarm": {"Spec": spec},
         "listening": ["10.0.0.4:2377", "0.0.0.0:22"],
     }
 
 
-def make_audited_host(path: str = "", value: Any = None, name: str = "manager-0") -> audit.Host:
+def make_audited_host(
+    path: str = "", value: Any = None, name: str = "manager-0"
+) -> audit.Host:
     """Return a host with another value at a path in its report, whose keys are separated by '>'."""
     report: Any = copy.deepcopy(make_audit_report())
-    item, keys = report, path.split(">")
+    item = report
+    keys = path.split(">")
     for key in keys[:-1]:
         item = item[int(key)] if isinstance(item, list) else item[key]
     if path:

@@ -2,10 +2,8 @@
 
 import json
 import os
-import pathlib
 import subprocess
 import sys
-from typing import Any
 
 import pytest
 
@@ -16,28 +14,32 @@ from tools.operate import __main__ as command_line
 from tools.operate.stack import pulumi_cli
 
 
-def test_up_in_the_sandbox_needs_the_network_of_its_operator(
-    monkeypatch: pytest.MonkeyPatch, capsys: pytest.CaptureFixture[str]
-) -> None:
-    monkeypatch.setattr(settings_files, "read", lambda *_: {"operatorNetworks": ["20.1.2.3/32"]})
+def test_up_in_the_sandbox_needs_the_network_of_its_operator(monkeypatch, capsys):
+    monkeypatch.setattr(
+        settings_files, "read", lambda *_: {"operatorNetworks": ["20.1.2.3/32"]}
+    )
 
     assert command_line.main(["up", "--stack", "dev", "--cloud", "sandbox"]) == 1
-    assert "azure-swarm:operatorNetworks must contain 203.0.113.10" in capsys.readouterr().err
+    assert (
+        "azure-swarm:operatorNetworks must contain 203.0.113.10"
+        in capsys.readouterr().err
+    )
 
 
-def test_broken_settings_do_not_prevent_down_and_url(monkeypatch: pytest.MonkeyPatch) -> None:
-    def refuse(*_: object) -> None:
+def test_broken_settings_do_not_prevent_down_and_url(monkeypatch):
+    def refuse(*_):
         raise tools.ToolError("Broken.")
 
     monkeypatch.setattr(settings_files, "read", refuse)
     monkeypatch.setattr(pulumi_cli, "Cli", lambda _stack: FakePulumi())
 
-    assert [command_line.main([command, "--stack", "dev"]) for command in ("preview", "down", "url")] == [1, 0, 0]
+    assert [
+        command_line.main([command, "--stack", "dev"])
+        for command in ("preview", "down", "url")
+    ] == [1, 0, 0]
 
 
-def test_an_error_is_json_if_json_was_requested(
-    monkeypatch: pytest.MonkeyPatch, capsys: pytest.CaptureFixture[str]
-) -> None:
+def test_an_error_is_json_if_json_was_requested(monkeypatch, capsys):
     monkeypatch.setattr(pulumi_cli, "Cli", lambda _stack: FakePulumi(outputs={}))
 
     assert command_line.main(["status", "--stack", "dev", "--json"]) == 1
@@ -46,25 +48,23 @@ def test_an_error_is_json_if_json_was_requested(
 
 
 @pytest.mark.parametrize(("command", "log"), [("preview", "azure: dev\n"), ("url", "")])
-def test_commands_that_change_a_stack_name_it_first(
-    command: str, log: str, monkeypatch: pytest.MonkeyPatch, capsys: pytest.CaptureFixture[str]
-) -> None:
+def test_commands_that_change_a_stack_name_it_first(command, log, monkeypatch, capsys):
     monkeypatch.setattr(pulumi_cli, "Cli", lambda _stack: FakePulumi())
 
     assert command_line.main([command, "--stack", "dev", "--cloud", "azure"]) == 0
     assert capsys.readouterr().err == log
 
 
-def test_a_command_refuses_the_options_of_others(capsys: pytest.CaptureFixture[str]) -> None:
+def test_a_command_refuses_the_options_of_others(capsys):
     with pytest.raises(SystemExit, match="2"):
         command_line.main(["up", "--stack", "dev", "--host", "worker-0"])
 
     assert "unrecognized arguments: --host worker-0" in capsys.readouterr().err
 
 
-def test_a_command_ends_at_ctrl_c_without_a_traceback(monkeypatch: pytest.MonkeyPatch) -> None:
+def test_a_command_ends_at_ctrl_c_without_a_traceback(monkeypatch):
     class Interrupted(FakePulumi):
-        def read(self, *arguments: str) -> Any:
+        def read(self, *arguments):
             raise KeyboardInterrupt
 
     monkeypatch.setattr(pulumi_cli, "Cli", lambda _stack: Interrupted())
@@ -75,15 +75,19 @@ def test_a_command_ends_at_ctrl_c_without_a_traceback(monkeypatch: pytest.Monkey
 @pytest.mark.parametrize(
     ("error", "sentence"),
     [
-        (FileNotFoundError(2, "No such file or directory", "/x"), "/x: No such file or directory."),
-        (EOFError("EOF when reading a line"), "This needs an answer: run it in a terminal."),
+        (
+            FileNotFoundError(2, "No such file or directory", "/x"),
+            "/x: No such file or directory.",
+        ),
+        (
+            EOFError("EOF when reading a line"),
+            "This needs an answer: run it in a terminal.",
+        ),
     ],
 )
-def test_an_error_of_the_system_is_a_sentence(
-    error: Exception, sentence: str, monkeypatch: pytest.MonkeyPatch, capsys: pytest.CaptureFixture[str]
-) -> None:
+def test_an_error_of_the_system_is_a_sentence(error, sentence, monkeypatch, capsys):
     class Broken(FakePulumi):
-        def read(self, *arguments: str) -> Any:
+        def read(self, *arguments):
             raise error
 
     monkeypatch.setattr(pulumi_cli, "Cli", lambda _stack: Broken())
@@ -92,15 +96,19 @@ def test_an_error_of_the_system_is_a_sentence(
     assert capsys.readouterr().err == f"azure-swarm: {sentence}\n"
 
 
-def test_a_missing_pulumi_is_named(monkeypatch: pytest.MonkeyPatch, capsys: pytest.CaptureFixture[str]) -> None:
+def test_a_missing_pulumi_is_named(monkeypatch, capsys):
     monkeypatch.setenv("PATH", "/nowhere")
 
     assert command_line.main(["status", "--stack", "dev"]) == 1
-    assert capsys.readouterr().err.startswith("azure-swarm: The program pulumi is missing: ")
+    assert capsys.readouterr().err.startswith(
+        "azure-swarm: The program pulumi is missing: "
+    )
 
 
-def test_a_reader_that_has_seen_enough_is_no_error(tmp_path: pathlib.Path, monkeypatch: pytest.MonkeyPatch) -> None:
-    (tmp_path / "pulumi").write_text('#!/bin/sh\necho \'{"ingress": {"a": "http://a"}, "nodes": []}\'\n')
+def test_a_reader_that_has_seen_enough_is_no_error(tmp_path, monkeypatch):
+    (tmp_path / "pulumi").write_text(
+        '#!/bin/sh\necho \'{"ingress": {"a": "http://a"}, "nodes": []}\'\n'
+    )
     (tmp_path / "pulumi").chmod(0o755)
     monkeypatch.setenv("PATH", str(tmp_path), prepend=":")
     monkeypatch.delenv("PYTHONUNBUFFERED", raising=False)
@@ -108,6 +116,8 @@ def test_a_reader_that_has_seen_enough_is_no_error(tmp_path: pathlib.Path, monke
     os.close(reader)
 
     command = [sys.executable, "-m", "tools.operate", "url", "--stack", "dev"]
-    done = subprocess.run(command, cwd=settings_files.ROOT, stdout=writer, stderr=subprocess.PIPE)
+    done = subprocess.run(
+        command, cwd=settings_files.ROOT, stdout=writer, stderr=subprocess.PIPE
+    )
 
     assert (done.returncode, done.stderr) == (0, b"")

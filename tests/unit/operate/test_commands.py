@@ -3,7 +3,6 @@
 import itertools
 import json
 import os
-from collections.abc import Callable, Mapping
 from typing import Any
 
 import pytest
@@ -11,7 +10,7 @@ import pytest
 import tools
 from azure_swarm.providers.swarm.transport import resource_manager
 from tests.unit.operate.test_inspection import FakePulumi as Deployed
-from tests.unit.operate.test_inspection import Machines, connect_to, make_machines
+from tests.unit.operate.test_inspection import connect_to, make_machines
 from tests.unit.operate.test_state import ACCESS
 from tests.unit.stacks import environments
 from tools import settings_files
@@ -36,14 +35,19 @@ NODE = {"urn": "urn:n", "type": "swarm:index:SwarmNode", "inputs": {"host": "m-0
 PROVIDER = {
     "urn": "urn:p",
     "type": "pulumi:providers:swarm",
-    "inputs": {"jumpHost": "20.1.2.3", "user": "u", "operatorPrivateKey": "k", "caPublicKey": "c"},
+    "inputs": {
+        "jumpHost": "20.1.2.3",
+        "user": "u",
+        "operatorPrivateKey": "k",
+        "caPublicKey": "c",
+    },
 }
 BLOCKED = "The jump host at 20.1.2.3:22 does not answer (no answer within 15 s)"
 UNFINISHED = "The last 'up' of stack dev did not finish"
 HOST_URN = "urn:pulumi:dev::azure-swarm::azure-swarm:components:ContainerHost$azure-native:compute:VirtualMachine::"
 
 
-def make_export(*creating: dict[str, Any]) -> dict[str, Any]:
+def make_export(*creating):
     operations = [{"type": "creating", "resource": resource} for resource in creating]
     return {"deployment": {"resources": [], "pending_operations": operations}}
 
@@ -53,41 +57,39 @@ class FakePulumi:
 
     stack = "dev"
 
-    def __init__(
-        self, export: dict[str, Any] | None = None, failing: str = "", outputs: dict[str, Any] | None = None
-    ) -> None:
+    def __init__(self, export=None, failing="", outputs=None):
         self.commands: list[str] = []
         self.errors: list[pulumi_cli.Error] = []
         self._export = export or make_export()
         self._failing = failing
         self._outputs = OUTPUTS if outputs is None else outputs
 
-    def run(self, *arguments: str) -> int:
+    def run(self, *arguments):
         self.commands.append(" ".join(arguments))
         return 7 if arguments[0] == self._failing else 0
 
-    def run_with_report(self, *arguments: str) -> pulumi_cli.Report:
+    def run_with_report(self, *arguments):
         return pulumi_cli.Report(self.run(*arguments), self.errors)
 
-    def read(self, *arguments: str) -> Any:
+    def read(self, *arguments):
         return self._export if arguments[1] == "export" else self._outputs
 
-    def read_plan(self) -> Any:
+    def read_plan(self):
         raise NotImplementedError
 
-    def write(self, data: Any, *arguments: str) -> None:
+    def write(self, data, *arguments):
         self.commands.append(" ".join(arguments))
         self._export = data
 
 
 @pytest.fixture(autouse=True)
-def _environment(monkeypatch: pytest.MonkeyPatch) -> None:
+def _environment(monkeypatch):
     monkeypatch.setenv("ARM_SUBSCRIPTION_ID", "0")
     monkeypatch.chdir(environments.ROOT)
 
 
 @pytest.fixture
-def machines() -> Machines:
+def machines():
     return make_machines()
 
 
@@ -99,23 +101,27 @@ def machines() -> Machines:
         (commands.preview, Cloud.SANDBOX, ["preview"]),
         (commands.refresh, Cloud.SANDBOX, ["refresh --yes --skip-preview"]),
         (commands.refresh, Cloud.AZURE, ["refresh"]),
-        (commands.down, Cloud.SANDBOX, ["destroy --yes --skip-preview", "stack rm --yes --preserve-config"]),
+        (
+            commands.down,
+            Cloud.SANDBOX,
+            ["destroy --yes --skip-preview", "stack rm --yes --preserve-config"],
+        ),
         (commands.down, Cloud.AZURE, ["destroy"]),
     ],
 )
 def test_commands_ask_for_confirmation_and_keep_the_stack_only_on_azure(
-    command: Callable[[Any, Cloud], int], cloud: Cloud, expected: list[str]
-) -> None:
+    command, cloud, expected
+):
     pulumi = FakePulumi()
 
     assert command(pulumi, cloud) == 0
     assert pulumi.commands == ["stack select --create", *expected]
 
 
-@pytest.mark.parametrize(("command", "failing"), [(commands.up, "up"), (commands.down, "destroy")])
-def test_a_failure_of_pulumi_ends_the_command_with_its_exit_code(
-    command: Callable[[Any, Cloud], int], failing: str
-) -> None:
+@pytest.mark.parametrize(
+    ("command", "failing"), [(commands.up, "up"), (commands.down, "destroy")]
+)
+def test_a_failure_of_pulumi_ends_the_command_with_its_exit_code(command, failing):
     pulumi = FakePulumi(failing=failing)
 
     assert command(pulumi, Cloud.SANDBOX) == 7
@@ -123,11 +129,12 @@ def test_a_failure_of_pulumi_ends_the_command_with_its_exit_code(
 
 
 @pytest.mark.parametrize(("succeeded", "code"), [(True, 0), (False, 1)])
-def test_up_fails_if_an_address_does_not_answer(
-    succeeded: bool, code: int, monkeypatch: pytest.MonkeyPatch, capsys: pytest.CaptureFixture[str]
-) -> None:
-    async def wait(urls: Mapping[str, str], _seconds: float) -> dict[str, endpoints.Answer]:
-        return {name: endpoints.Answer(f"answer of {url}", succeeded) for name, url in urls.items()}
+def test_up_fails_if_an_address_does_not_answer(succeeded, code, monkeypatch, capsys):
+    async def wait(urls, _seconds):
+        return {
+            name: endpoints.Answer(f"answer of {url}", succeeded)
+            for name, url in urls.items()
+        }
 
     monkeypatch.setattr(endpoints, "wait_for_answers", wait)
     monkeypatch.setitem(OUTPUTS, "ingress", {"db_main:5432": "http://a:5432"})
@@ -140,17 +147,19 @@ def test_up_fails_if_an_address_does_not_answer(
     ("error", "log"),
     [
         (
-            pulumi_cli.Error(f"{HOST_URN}worker-1-0a1b2c", 'Code="SkuNotAvailable" Message="no"'),
-            "Azure has no capacity for worker-1, Standard_B2als_v2 in westeurope (SkuNotAvailable). "
-            "Standard_D2as_v5 is as large or larger: sandbox/run pulumi config set --path hostSizes.worker-1 "
+            pulumi_cli.Error(
+                f"{HOST_URN}worker-1-0a1b2c", 'Code="SkuNotAvailable" Message="no"'
+            ),
+            "Azure has no capacity for worker-1, Standard_B2als_v2 in westeurope "
+            "(SkuNotAvailable). "
+            "Standard_D2as_v5 is as large or larger: "
+            "sandbox/run pulumi config set --path hostSizes.worker-1 "
             "Standard_D2as_v5 --stack dev, then make up\n",
         ),
         (pulumi_cli.Error("urn:m", "no"), ""),
     ],
 )
-def test_up_suggests_the_next_size_for_a_host_without_capacity(
-    error: pulumi_cli.Error, log: str, capsys: pytest.CaptureFixture[str]
-) -> None:
+def test_up_suggests_the_next_size_for_a_host_without_capacity(error, log, capsys):
     pulumi = FakePulumi(failing="up")
     pulumi.errors = [error]
 
@@ -158,7 +167,7 @@ def test_up_suggests_the_next_size_for_a_host_without_capacity(
     assert capsys.readouterr().err == log
 
 
-def test_up_first_checks_which_pending_creates_exist_on_azure() -> None:
+def test_up_first_checks_which_pending_creates_exist_on_azure():
     pulumi = FakePulumi(make_export(MACHINE))
 
     commands.up(pulumi, Cloud.SANDBOX)
@@ -171,13 +180,15 @@ def test_up_first_checks_which_pending_creates_exist_on_azure() -> None:
     ]
 
 
-@pytest.mark.parametrize(("content", "adopted"), [([], 1), ([{"name": "net-vnet"}], 0), (None, 1)])
+@pytest.mark.parametrize(
+    ("content", "adopted"), [([], 1), ([{"name": "net-vnet"}], 0), (None, 1)]
+)
 def test_a_group_that_was_being_created_is_ours_if_it_is_empty(
-    content: list[Any] | None, adopted: int, monkeypatch: pytest.MonkeyPatch
-) -> None:
+    content, adopted, monkeypatch
+):
     asked = []
 
-    async def send(_self: object, method: str, path: str) -> Any:
+    async def send(_self, method, path):
         asked.append(f"{method} {path}")
         if content is None:
             raise resource_manager.RequestRefused(404, "ResourceGroupNotFound")
@@ -189,25 +200,34 @@ def test_a_group_that_was_being_created_is_ours_if_it_is_empty(
     commands.down(pulumi, Cloud.AZURE)
 
     assert asked == ["GET /subscriptions/0/resourceGroups/shop/resources"]
-    assert sum("id" in item for item in pulumi.read("stack", "export")["deployment"]["resources"]) == adopted
+    assert (
+        sum(
+            "id" in item
+            for item in pulumi.read("stack", "export")["deployment"]["resources"]
+        )
+        == adopted
+    )
 
 
-def test_pending_creates_that_find_their_resource_again_are_only_dropped() -> None:
+def test_pending_creates_that_find_their_resource_again_are_only_dropped():
     pulumi = FakePulumi(make_export(IMAGE))
 
     commands.up(pulumi, Cloud.SANDBOX)
 
-    assert pulumi.commands[1:] == ["stack import", "up --continue-on-error --yes --skip-preview"]
+    assert pulumi.commands[1:] == [
+        "stack import",
+        "up --continue-on-error --yes --skip-preview",
+    ]
 
 
-def test_nothing_is_updated_if_that_check_fails() -> None:
+def test_nothing_is_updated_if_that_check_fails():
     pulumi = FakePulumi(make_export(MACHINE), failing="refresh")
 
     assert commands.up(pulumi, Cloud.SANDBOX) == 7
     assert pulumi.commands[-1].startswith("refresh")
 
 
-def test_a_preview_leaves_pending_creates_alone() -> None:
+def test_a_preview_leaves_pending_creates_alone():
     pulumi = FakePulumi(make_export(MACHINE))
 
     commands.preview(pulumi, Cloud.SANDBOX)
@@ -215,29 +235,36 @@ def test_a_preview_leaves_pending_creates_alone() -> None:
     assert pulumi.commands == ["stack select --create", "preview"]
 
 
-def test_the_subscription_of_the_settings_wins_over_the_environments(monkeypatch: pytest.MonkeyPatch) -> None:
-    monkeypatch.setattr(settings_files, "read", lambda *_: {"azure-native:subscriptionId": "own"})
+def test_the_subscription_of_the_settings_wins_over_the_environments(monkeypatch):
+    monkeypatch.setattr(
+        settings_files, "read", lambda *_: {"azure-native:subscriptionId": "own"}
+    )
     pulumi = FakePulumi(make_export(MACHINE), failing="refresh")
 
     commands.up(pulumi, Cloud.AZURE)
 
-    assert pulumi.read("stack", "export")["deployment"]["resources"][0]["id"].startswith("/subscriptions/own/")
+    assert pulumi.read("stack", "export")["deployment"]["resources"][0][
+        "id"
+    ].startswith("/subscriptions/own/")
 
 
 @pytest.mark.parametrize(
-    ("command", "expected"), [(commands.up, "up --continue-on-error --yes"), (commands.down, "destroy --yes")]
+    ("command", "expected"),
+    [(commands.up, "up --continue-on-error --yes"), (commands.down, "destroy --yes")],
 )
 def test_a_preview_refuses_to_delete_protected_resources_before_anything_changes(
-    command: Callable[[Any, Cloud], int], expected: str
-) -> None:
-    pulumi = FakePulumi({"deployment": {"resources": [{"urn": "urn:g", "type": "g", "protect": True}]}})
+    command, expected
+):
+    pulumi = FakePulumi(
+        {"deployment": {"resources": [{"urn": "urn:g", "type": "g", "protect": True}]}}
+    )
 
     command(pulumi, Cloud.SANDBOX)
 
     assert pulumi.commands[1] == expected
 
 
-def test_a_refresh_is_refused_if_the_hosts_are_unreachable() -> None:
+def test_a_refresh_is_refused_if_the_hosts_are_unreachable():
     pulumi = FakePulumi({"deployment": {"resources": [NODE, PROVIDER]}})
 
     with pytest.raises(tools.ToolError) as caught:
@@ -245,19 +272,25 @@ def test_a_refresh_is_refused_if_the_hosts_are_unreachable() -> None:
 
     assert pulumi.commands == ["stack select --create"]
     assert str(caught.value) == (
-        f"{BLOCKED}, so a refresh cannot say what runs there. Check that operatorNetworks contains your address, and "
-        "that the VPN and the jump host are up. If the jump host is lost for good: 'make refresh FORCE=1 CLOUD=azure'."
+        f"{BLOCKED}, so a refresh cannot say what runs there. "
+        "Check that operatorNetworks contains your address, and "
+        "that the VPN and the jump host are up. If the jump host is lost for good: "
+        "'make refresh FORCE=1 CLOUD=azure'."
     )
 
 
-@pytest.mark.parametrize(("force", "error"), [(True, BLOCKED), (False, "")], ids=["forced", "reachable"])
+@pytest.mark.parametrize(
+    ("force", "error"), [(True, BLOCKED), (False, "")], ids=["forced", "reachable"]
+)
 def test_a_refresh_continues_if_it_is_forced_or_the_hosts_are_reachable(
-    force: bool, error: str, monkeypatch: pytest.MonkeyPatch
-) -> None:
+    force, error, monkeypatch
+):
     pulumi = FakePulumi({"deployment": {"resources": [NODE, PROVIDER]}})
     monkeypatch.setenv("AZURE_SWARM_FORCE", "")
 
-    assert commands.refresh(pulumi, Cloud.SANDBOX, force, lambda _way, _work: error) == 0
+    assert (
+        commands.refresh(pulumi, Cloud.SANDBOX, force, lambda _way, _work: error) == 0
+    )
     assert pulumi.commands[-1] == "refresh --yes --skip-preview"
     assert os.environ["AZURE_SWARM_FORCE"] == ("1" if force else "")
 
@@ -272,25 +305,31 @@ def test_a_refresh_continues_if_it_is_forced_or_the_hosts_are_reachable(
     ],
     ids=["url", "status", "audit", "reboot"],
 )
-def test_an_unfinished_up_is_explained(show: Callable[[Any], int]) -> None:
+def test_an_unfinished_up_is_explained(show):
     with pytest.raises(tools.ToolError, match=f"{UNFINISHED} and left 1 resource:"):
         show(FakePulumi(make_export(MACHINE), outputs={}))
 
 
-def test_status_fails_without_a_manager(machines: Machines, capsys: pytest.CaptureFixture[str]) -> None:
-    assert commands.print_status(Deployed(), Cloud.SANDBOX, False, connect_to(machines)) == 0
+def test_status_fails_without_a_manager(machines, capsys):
+    assert (
+        commands.print_status(Deployed(), Cloud.SANDBOX, False, connect_to(machines))
+        == 0
+    )
     machines.kill("manager-0")
 
-    assert commands.print_status(Deployed(), Cloud.SANDBOX, False, connect_to(machines)) == 1
+    assert (
+        commands.print_status(Deployed(), Cloud.SANDBOX, False, connect_to(machines))
+        == 1
+    )
     assert "No manager answers" in capsys.readouterr().out
 
 
 def test_a_watched_status_is_refreshed_until_it_is_interrupted(
-    machines: Machines, monkeypatch: pytest.MonkeyPatch, capsys: pytest.CaptureFixture[str]
-) -> None:
+    machines, monkeypatch, capsys
+):
     pauses = iter([None])
 
-    def sleep(_seconds: float) -> None:
+    def sleep(_seconds):
         if next(pauses, "over"):
             raise KeyboardInterrupt
 
@@ -299,60 +338,87 @@ def test_a_watched_status_is_refreshed_until_it_is_interrupted(
 
     assert commands.watch_status(Deployed(), Cloud.SANDBOX, connect_to(machines)) == 0
     screens = capsys.readouterr().out.split("\033[H")[1:]
-    assert [("manager-0" in screen, screen.count("\033[J")) for screen in screens] == [(True, 1)] * 2
+    assert [("manager-0" in screen, screen.count("\033[J")) for screen in screens] == [
+        (True, 1)
+    ] * 2
 
 
-def test_a_watched_status_needs_a_terminal(machines: Machines) -> None:
+def test_a_watched_status_needs_a_terminal(machines):
     with pytest.raises(tools.ToolError, match=r"^WATCH=1 needs a terminal\.$"):
         commands.watch_status(Deployed(), Cloud.SANDBOX, connect_to(machines))
 
 
-def test_the_shell_completes_names_without_generations(capsys: pytest.CaptureFixture[str]) -> None:
-    hosts = [{**NODE, "inputs": {"host": host}} for host in ("worker-0-3fa9c1", "worker-0-aa11bb")]
-    service = {"type": "swarm:index:Service", "inputs": {"name": "shop_web", "spec": {"TaskTemplate": {}}}}
+def test_the_shell_completes_names_without_generations(capsys):
+    hosts = [
+        {**NODE, "inputs": {"host": host}}
+        for host in ("worker-0-3fa9c1", "worker-0-aa11bb")
+    ]
+    service = {
+        "type": "swarm:index:Service",
+        "inputs": {"name": "shop_web", "spec": {"TaskTemplate": {}}},
+    }
 
     commands.print_names(FakePulumi({"deployment": {"resources": [*hosts, service]}}))
 
     assert capsys.readouterr().out.splitlines() == ["HOST=worker-0", "SERVICE=shop_web"]
 
 
-def test_doctor_fails_if_something_is_wrong(machines: Machines, capsys: pytest.CaptureFixture[str]) -> None:
-    assert commands.print_findings(Deployed(), Cloud.SANDBOX, True, connect_to(machines)) == 1
-    assert "service shop_web" in json.loads(capsys.readouterr().out)["findings"][0]["what"]
+def test_doctor_fails_if_something_is_wrong(machines, capsys):
+    assert (
+        commands.print_findings(Deployed(), Cloud.SANDBOX, True, connect_to(machines))
+        == 1
+    )
+    assert (
+        "service shop_web" in json.loads(capsys.readouterr().out)["findings"][0]["what"]
+    )
 
 
-def test_doctor_shows_this_machine_even_if_nothing_is_deployed(
-    machines: Machines, capsys: pytest.CaptureFixture[str]
-) -> None:
+def test_doctor_shows_this_machine_even_if_nothing_is_deployed(machines, capsys):
     with pytest.raises(tools.ToolError, match=UNFINISHED):
-        commands.print_findings(Deployed({}), Cloud.SANDBOX, False, connect_to(machines))
+        commands.print_findings(
+            Deployed({}), Cloud.SANDBOX, False, connect_to(machines)
+        )
     assert capsys.readouterr().out.startswith("MACHINE ")
 
-    assert commands.print_findings(Deployed({}), Cloud.SANDBOX, True, connect_to(machines)) == 1
+    assert (
+        commands.print_findings(Deployed({}), Cloud.SANDBOX, True, connect_to(machines))
+        == 1
+    )
     report = json.loads(capsys.readouterr().out)
     assert report["machine"][0]["name"] == "Docker"
     assert report["error"].startswith(UNFINISHED)
 
 
-def test_a_state_that_lost_the_swarm_is_a_finding_and_explained(
-    machines: Machines, capsys: pytest.CaptureFixture[str]
-) -> None:
+def test_a_state_that_lost_the_swarm_is_a_finding_and_explained(machines, capsys):
     nodes = [{"name": "manager-0", "role": "manager"}]
     pulumi = Deployed({"access": ACCESS, "operatorKey": "key", "nodes": nodes}, [])
 
-    assert commands.print_findings(pulumi, Cloud.AZURE, False, connect_to(machines)) == 1
-    assert capsys.readouterr().out.startswith("1. The state does not contain manager-0, but the outputs do.")
-    with pytest.raises(tools.ToolError, match="has no swarm, but its outputs list 1 node:"):
+    assert (
+        commands.print_findings(pulumi, Cloud.AZURE, False, connect_to(machines)) == 1
+    )
+    assert capsys.readouterr().out.startswith(
+        "1. The state does not contain manager-0, but the outputs do."
+    )
+    with pytest.raises(
+        tools.ToolError, match="has no swarm, but its outputs list 1 node:"
+    ):
         sessions.open_shell(pulumi, "manager-0", "uptime")
 
 
-def test_a_state_that_somebody_else_changes_is_not_overwritten() -> None:
+def test_a_state_that_somebody_else_changes_is_not_overwritten():
     class Shared(FakePulumi):
-        def read(self, *arguments: str) -> Any:
-            return {**make_export({"urn": "a", "type": "b", "inputs": {}}), "version": next(versions)}
+        def read(self, *arguments):
+            return {
+                **make_export({"urn": "a", "type": "b", "inputs": {}}),
+                "version": next(versions),
+            }
 
-    versions, pulumi = itertools.count(), Shared()
+    versions = itertools.count()
+    pulumi = Shared()
 
-    with pytest.raises(tools.ToolError, match="Another run has just changed the state of stack dev: try again"):
+    with pytest.raises(
+        tools.ToolError,
+        match="Another run has just changed the state of stack dev: try again",
+    ):
         commands.up(pulumi, Cloud.SANDBOX)
     assert pulumi.commands == ["stack select --create"]

@@ -1,4 +1,7 @@
-"""What bash completes after `make`. The names of hosts and services come from a stand-in for `make`."""
+"""What bash completes after `make`.
+
+The names of hosts and services come from a stand-in for `make`.
+"""
 
 import subprocess
 
@@ -16,7 +19,7 @@ make() {
 """
 
 
-def complete(line: str, folder: str = str(settings_files.ROOT)) -> list[str]:
+def complete(line, folder=str(settings_files.ROOT)):
     """Return the completions at the end of a line. Bash splits words at =, too."""
     words = line.replace("=", " = ").split(" ")
     script = f"""
@@ -25,7 +28,9 @@ def complete(line: str, folder: str = str(settings_files.ROOT)) -> list[str]:
         cd {folder}; COMP_LINE='{line}'; COMP_WORDS=({" ".join(words)} ''); COMP_CWORD={len(words) - 1}
         _azure_swarm; printf '%s\\n' "${{COMPREPLY[@]}}"
     """
-    return subprocess.run(["bash", "-c", script], capture_output=True, text=True, check=True).stdout.split()
+    return subprocess.run(
+        ["bash", "-c", script], capture_output=True, text=True, check=True
+    ).stdout.split()
 
 
 @pytest.mark.parametrize(
@@ -40,9 +45,9 @@ def complete(line: str, folder: str = str(settings_files.ROOT)) -> list[str]:
         ("make logs SERVICE=", []),
     ],
 )
-def test_targets_and_values_are_completed(line: str, expected: list[str]) -> None:
+def test_targets_and_values_are_completed(line, expected):
     assert complete(line) == expected
 
 
-def test_other_folders_have_no_completions_of_ours() -> None:
+def test_other_folders_have_no_completions_of_ours():
     assert complete("make st", "/") == []

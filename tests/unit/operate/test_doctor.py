@@ -1,7 +1,8 @@
-"""`make doctor` as a whole, and its checks of hosts and endpoints: each with a snapshot in which one thing is wrong."""
+"""`make doctor` as a whole, and its checks of hosts and endpoints: each with a snapshot
+in which one thing is wrong.
+"""
 
 import json
-from typing import Any
 
 import pytest
 
@@ -17,70 +18,99 @@ RECREATE = "make refresh && make up"
 DAY = 86_400.0
 
 
-def take_only(findings: list[Finding]) -> Finding:
+def take_only(findings):
     (finding,) = findings
     return finding
 
 
-def report(**changes: Any) -> Snapshot:
+def report(**changes):
     """Return a snapshot in which manager-0 has this report."""
     others = [samples.make_host(name) for name in ("worker-0", "worker-1")]
-    return samples.make_snapshot(hosts=[samples.make_host("manager-0", report=HostReport(**changes)), *others])
+    return samples.make_snapshot(
+        hosts=[samples.make_host("manager-0", report=HostReport(**changes)), *others]
+    )
 
 
-def test_nothing_is_wrong_with_a_healthy_stack() -> None:
+def test_nothing_is_wrong_with_a_healthy_stack():
     snapshot = samples.make_snapshot()
 
     assert doctor.examine(snapshot) == []
-    assert doctor.make_text(snapshot, []) == f"Nothing is wrong: {len(doctor.CHECKS)} checks of 2 hosts and 1 service."
+    assert (
+        doctor.make_text(snapshot, [])
+        == f"Nothing is wrong: {len(doctor.CHECKS)} checks of 2 hosts and 1 service."
+    )
 
 
-def test_every_check_of_the_modules_is_run() -> None:
+def test_every_check_of_the_modules_is_run():
     checks = [
-        name for module in (swarm_checks, volume_checks, doctor) for name in module.__all__ if name.startswith("check_")
+        name
+        for module in (swarm_checks, volume_checks, doctor)
+        for name in module.__all__
+        if name.startswith("check_")
     ]
 
     assert sorted(check.__name__ for check in doctor.CHECKS) == sorted(checks)
 
 
 @pytest.mark.parametrize("check", doctor.CHECKS, ids=lambda check: check.__name__)
-def test_a_check_finds_nothing_in_an_empty_snapshot(check: Any) -> None:
-    snapshot = Snapshot(messages.MakeCommands("dev", "sandbox"), state.DesiredSwarm(), now=samples.NOW)
+def test_a_check_finds_nothing_in_an_empty_snapshot(check):
+    snapshot = Snapshot(
+        messages.MakeCommands("dev", "sandbox"), state.DesiredSwarm(), now=samples.NOW
+    )
 
     assert check(snapshot) == []
 
 
-def test_a_blocked_connection_is_the_only_finding() -> None:
+def test_a_blocked_connection_is_the_only_finding():
     hosts = [Host(name, error="No answer.") for name in ("manager-0", "worker-0")]
-    snapshot = samples.make_snapshot(swarm=None, swarm_error="manager-0: No answer", hosts=hosts)
+    snapshot = samples.make_snapshot(
+        swarm=None, swarm_error="manager-0: No answer", hosts=hosts
+    )
 
-    assert [finding.what for finding in doctor.examine(snapshot)] == ["No host is reachable."]
+    assert [finding.what for finding in doctor.examine(snapshot)] == [
+        "No host is reachable."
+    ]
 
 
-def test_stopped_machines_are_reported_once_and_not_as_lost() -> None:
+def test_stopped_machines_are_reported_once_and_not_as_lost():
     nodes = [
         samples.make_node("manager-0", "manager"),
         samples.make_node("manager-1", "manager", "down", ManagerStatus={}),
         samples.make_node("worker-0", state="down"),
     ]
     nodes[1]["ManagerStatus"]["Reachability"] = "unreachable"
-    hosts = [samples.make_host("manager-0"), Host("manager-1", error="Gone."), Host("worker-0", error="Gone.")]
-    roles = {node["Description"]["Hostname"]: {"role": node["Spec"]["Role"]} for node in nodes}
+    hosts = [
+        samples.make_host("manager-0"),
+        Host("manager-1", error="Gone."),
+        Host("worker-0", error="Gone."),
+    ]
+    roles = {
+        node["Description"]["Hostname"]: {"role": node["Spec"]["Role"]}
+        for node in nodes
+    }
     desired = state.DesiredSwarm(roles, {"shop_web": samples.make_spec()})
     stopped = ["manager-1", "worker-0"]
 
     snapshot = samples.make_snapshot(
-        hosts=hosts, swarm=samples.make_swarm(nodes=nodes), desired=desired, stopped=stopped
+        hosts=hosts,
+        swarm=samples.make_swarm(nodes=nodes),
+        desired=desired,
+        stopped=stopped,
     )
 
-    assert [(finding.what, finding.command) for finding in doctor.examine(snapshot)] == [
+    assert [
+        (finding.what, finding.command) for finding in doctor.examine(snapshot)
+    ] == [
         ("Machine manager-1 is stopped.", "make wake"),
         ("Machine worker-0 is stopped.", "make wake"),
     ]
 
 
-def test_the_text_numbers_findings_and_quotes_lines() -> None:
-    text = doctor.make_text(samples.make_snapshot(), [Finding("It is wrong.", "Because.", "make up", ("a line",))])
+def test_the_text_numbers_findings_and_quotes_lines():
+    text = doctor.make_text(
+        samples.make_snapshot(),
+        [Finding("It is wrong.", "Because.", "make up", ("a line",))],
+    )
 
     assert text == (
         "1. It is wrong.\n   Because.\n   | a line\n   > make up\n\n"
@@ -88,58 +118,86 @@ def test_the_text_numbers_findings_and_quotes_lines() -> None:
     )
 
 
-def test_the_json_has_machine_hosts_and_findings() -> None:
+def test_the_json_has_machine_hosts_and_findings():
     text = doctor.make_json(
-        samples.make_snapshot(), [Finding("It is wrong.", "Because.", "make up")], [Condition("IPv6", "available")]
+        samples.make_snapshot(),
+        [Finding("It is wrong.", "Because.", "make up")],
+        [Condition("IPv6", "available")],
     )
 
     assert json.loads(text) == {
         "stack": "dev",
         "hosts": ["manager-0", "worker-0"],
         "machine": [{"name": "IPv6", "found": "available", "command": ""}],
-        "findings": [{"what": "It is wrong.", "why": "Because.", "command": "make up", "lines": []}],
+        "findings": [
+            {
+                "what": "It is wrong.",
+                "why": "Because.",
+                "command": "make up",
+                "lines": [],
+            }
+        ],
     }
 
 
-def test_commands_name_stack_and_cloud_unless_they_are_the_default() -> None:
+def test_commands_name_stack_and_cloud_unless_they_are_the_default():
     commands = messages.MakeCommands("prod", "azure")
 
-    assert commands.on("manager-0", "echo $HOME") == "make ssh HOST=manager-0 CMD='echo $HOME' STACK=prod CLOUD=azure"
+    assert (
+        commands.on("manager-0", "echo $HOME")
+        == "make ssh HOST=manager-0 CMD='echo $HOME' STACK=prod CLOUD=azure"
+    )
 
 
-def test_an_unreachable_host_is_recreated() -> None:
+def test_an_unreachable_host_is_recreated():
     hosts = [samples.make_host("manager-0"), Host("worker-0", error="No answer.")]
 
-    assert take_only(doctor.check_connections(samples.make_snapshot(hosts=hosts))) == Finding(
+    assert take_only(
+        doctor.check_connections(samples.make_snapshot(hosts=hosts))
+    ) == Finding(
         "Host worker-0 is unreachable.",
-        "No answer. If the machine is gone, a refresh removes it from the state, and an up creates a new one.",
+        "No answer. If the machine is gone, a refresh removes it from the state, "
+        "and an up creates a new one.",
         RECREATE,
     )
 
 
-def test_a_silent_engine_is_restarted() -> None:
-    hosts = [samples.make_host("manager-0"), samples.make_host("worker-0", error="No engine.")]
+def test_a_silent_engine_is_restarted():
+    hosts = [
+        samples.make_host("manager-0"),
+        samples.make_host("worker-0", error="No engine."),
+    ]
 
-    assert take_only(doctor.check_connections(samples.make_snapshot(hosts=hosts))) == Finding(
+    assert take_only(
+        doctor.check_connections(samples.make_snapshot(hosts=hosts))
+    ) == Finding(
         "The engine of host worker-0 does not answer.",
         "No engine.",
         "make ssh HOST=worker-0 CMD='sudo systemctl restart docker'",
     )
 
 
-def test_if_no_host_is_reachable_the_connection_is_suspected() -> None:
-    hosts = [Host(name, error="Jump host is gone.") for name in ("manager-0", "worker-0")]
+def test_if_no_host_is_reachable_the_connection_is_suspected():
+    hosts = [
+        Host(name, error="Jump host is gone.") for name in ("manager-0", "worker-0")
+    ]
 
-    assert take_only(doctor.check_connections(samples.make_snapshot(hosts=hosts, jump_host="20.1.2.3"))) == Finding(
+    assert take_only(
+        doctor.check_connections(
+            samples.make_snapshot(hosts=hosts, jump_host="20.1.2.3")
+        )
+    ) == Finding(
         "No host is reachable.",
-        "The first error: Jump host is gone. A blocked connection is more likely than the loss of every machine: this "
-        "machine's address is missing from operatorNetworks, a VPN is down, or the jump host is. The swarm may be "
+        "The first error: Jump host is gone. A blocked connection is more likely than "
+        "the loss of every machine: this "
+        "machine's address is missing from operatorNetworks, a VPN is down, "
+        "or the jump host is. The swarm may be "
         "fine.",
         "ssh-keyscan -T 5 20.1.2.3",
     )
 
 
-def test_a_jump_host_whose_installation_failed_is_replaced() -> None:
+def test_a_jump_host_whose_installation_failed_is_replaced():
     snapshot = samples.make_snapshot(jump_failure="Cloud-init failed.")
 
     assert take_only(doctor.check_jump_host(snapshot)) == Finding(
@@ -149,8 +207,12 @@ def test_a_jump_host_whose_installation_failed_is_replaced() -> None:
     )
 
 
-def test_without_a_jump_host_a_blocked_connection_is_checked_with_the_status() -> None:
-    finding = take_only(doctor.check_connections(samples.make_snapshot(hosts=[Host("box", error="No answer.")])))
+def test_without_a_jump_host_a_blocked_connection_is_checked_with_the_status():
+    finding = take_only(
+        doctor.check_connections(
+            samples.make_snapshot(hosts=[Host("box", error="No answer.")])
+        )
+    )
 
     assert (finding.what, finding.command) == ("No host is reachable.", "make status")
 
@@ -163,25 +225,35 @@ def test_without_a_jump_host_a_blocked_connection_is_checked_with_the_status() -
     ],
     ids=["workers", "managers without workers"],
 )
-def test_a_port_must_be_served_behind_the_load_balancer(ports: dict[str, str], answers: str) -> None:
-    hosts = [samples.make_host(name, report=HostReport(ports={"80": answer})) for name, answer in ports.items()]
+def test_a_port_must_be_served_behind_the_load_balancer(ports, answers):
+    hosts = [
+        samples.make_host(name, report=HostReport(ports={"80": answer}))
+        for name, answer in ports.items()
+    ]
 
     assert take_only(doctor.check_ports(samples.make_snapshot(hosts=hosts))) == Finding(
-        "No host serves port 80.", f"The hosts' readiness answers: {answers}.", "make status"
+        "No host serves port 80.",
+        f"The hosts' readiness answers: {answers}.",
+        "make status",
     )
 
 
-def test_an_address_that_does_not_answer_is_found() -> None:
+def test_an_address_that_does_not_answer_is_found():
     answers = {"shop_web:80": endpoints.Answer("503 Service Unavailable", False)}
 
     finding = take_only(doctor.check_answers(samples.make_snapshot(answers=answers)))
 
-    assert finding.what == "http://a/ (shop_web:80) does not answer: 503 Service Unavailable."
+    assert (
+        finding.what
+        == "http://a/ (shop_web:80) does not answer: 503 Service Unavailable."
+    )
 
 
 @pytest.mark.parametrize(("seconds", "found"), [(0, False), (600, False), (1200, True)])
-def test_a_leave_that_takes_too_long_was_interrupted(seconds: float, found: bool) -> None:
-    findings = doctor.check_leaving(report(leaving_since=samples.NOW - seconds if seconds else 0))
+def test_a_leave_that_takes_too_long_was_interrupted(seconds, found):
+    findings = doctor.check_leaving(
+        report(leaving_since=samples.NOW - seconds if seconds else 0)
+    )
 
     expected = Finding(
         "Host manager-0 has refused new connections for 20 minutes.",
@@ -191,64 +263,112 @@ def test_a_leave_that_takes_too_long_was_interrupted(seconds: float, found: bool
     assert findings == ([expected] if found else [])
 
 
-def test_a_drained_host_may_refuse_connections() -> None:
-    desired = state.DesiredSwarm(nodes={"manager-0": {"role": "manager", "availability": "drain"}})
-    hosts = [samples.make_host("manager-0", report=HostReport(leaving_since=samples.NOW - 1200))]
+def test_a_drained_host_may_refuse_connections():
+    desired = state.DesiredSwarm(
+        nodes={"manager-0": {"role": "manager", "availability": "drain"}}
+    )
+    hosts = [
+        samples.make_host(
+            "manager-0", report=HostReport(leaving_since=samples.NOW - 1200)
+        )
+    ]
 
-    assert doctor.check_leaving(samples.make_snapshot(hosts=hosts, desired=desired)) == []
+    assert (
+        doctor.check_leaving(samples.make_snapshot(hosts=hosts, desired=desired)) == []
+    )
 
 
 @pytest.mark.parametrize(
     ("kind", "days", "what", "command"),
     [
-        ("swarm node", 3, "expires in 3.0 days", "make ssh HOST=manager-0 CMD='sudo systemctl restart docker'"),
-        ("swarm node", -2, "expired 2.0 days ago", "make ssh HOST=manager-0 CMD='sudo systemctl restart docker'"),
-        ("swarm root", 30, "expires in 30.0 days", "make ssh HOST=manager-0 CMD='docker swarm ca --rotate'"),
+        (
+            "swarm node",
+            3,
+            "expires in 3.0 days",
+            "make ssh HOST=manager-0 CMD='sudo systemctl restart docker'",
+        ),
+        (
+            "swarm node",
+            -2,
+            "expired 2.0 days ago",
+            "make ssh HOST=manager-0 CMD='sudo systemctl restart docker'",
+        ),
+        (
+            "swarm root",
+            30,
+            "expires in 30.0 days",
+            "make ssh HOST=manager-0 CMD='docker swarm ca --rotate'",
+        ),
         ("SSH host", 10, "expires in 10.0 days", "make up"),
     ],
 )
-def test_a_certificate_that_soon_expires_is_found(kind: str, days: int, what: str, command: str) -> None:
-    finding = take_only(doctor.check_certificates(report(expiries={kind: samples.NOW + days * DAY})))
+def test_a_certificate_that_soon_expires_is_found(kind, days, what, command):
+    finding = take_only(
+        doctor.check_certificates(report(expiries={kind: samples.NOW + days * DAY}))
+    )
 
     assert finding.what == f"The {kind} certificate of host manager-0 {what}."
     assert finding.command == command
 
 
-def test_only_a_manager_is_told_to_renew_the_root_certificate() -> None:
+def test_only_a_manager_is_told_to_renew_the_root_certificate():
     old = HostReport(expiries={"swarm root": samples.NOW + DAY})
     hosts = [samples.make_host(name, report=old) for name in ("manager-0", "worker-0")]
 
-    assert take_only(doctor.check_certificates(samples.make_snapshot(hosts=hosts))).command == (
-        "make ssh HOST=manager-0 CMD='docker swarm ca --rotate'"
+    assert take_only(
+        doctor.check_certificates(samples.make_snapshot(hosts=hosts))
+    ).command == ("make ssh HOST=manager-0 CMD='docker swarm ca --rotate'")
+    assert (
+        doctor.check_certificates(samples.make_snapshot(hosts=hosts, swarm=None)) == []
     )
-    assert doctor.check_certificates(samples.make_snapshot(hosts=hosts, swarm=None)) == []
 
 
-@pytest.mark.parametrize(("kind", "days"), [("swarm node", 40), ("swarm root", 400), ("SSH host", 100)])
-def test_a_certificate_with_time_left_is_fine(kind: str, days: int) -> None:
-    assert doctor.check_certificates(report(expiries={kind: samples.NOW + days * DAY})) == []
+@pytest.mark.parametrize(
+    ("kind", "days"), [("swarm node", 40), ("swarm root", 400), ("SSH host", 100)]
+)
+def test_a_certificate_with_time_left_is_fine(kind, days):
+    assert (
+        doctor.check_certificates(report(expiries={kind: samples.NOW + days * DAY}))
+        == []
+    )
 
 
 @pytest.mark.parametrize(
     ("offset", "uncertainty", "word"),
     [(5.0, 0.1, "ahead of"), (-5.0, 0.1, "behind"), (5.0, 4.0, ""), (1.0, 0.0, "")],
 )
-def test_a_wrong_clock_is_found_unless_the_network_explains_it(offset: float, uncertainty: float, word: str) -> None:
-    findings = doctor.check_clocks(report(clock_offset=offset, clock_uncertainty=uncertainty))
+def test_a_wrong_clock_is_found_unless_the_network_explains_it(
+    offset, uncertainty, word
+):
+    findings = doctor.check_clocks(
+        report(clock_offset=offset, clock_uncertainty=uncertainty)
+    )
 
-    expected = [f"The clock of host manager-0 is 5.0 s {word} the others."] if word else []
+    expected = (
+        [f"The clock of host manager-0 is 5.0 s {word} the others."] if word else []
+    )
     assert [finding.what for finding in findings] == expected
 
 
-@pytest.mark.parametrize(("used", "what"), [(0.5, []), (0.93, ["The disk at / of host manager-0 is 93% full."])])
-def test_a_disk_that_is_nearly_full_is_found(used: float, what: list[str]) -> None:
-    assert [finding.what for finding in doctor.check_disks(report(disks={"/": used}))] == what
+@pytest.mark.parametrize(
+    ("used", "what"),
+    [(0.5, []), (0.93, ["The disk at / of host manager-0 is 93% full."])],
+)
+def test_a_disk_that_is_nearly_full_is_found(used, what):
+    assert [
+        finding.what for finding in doctor.check_disks(report(disks={"/": used}))
+    ] == what
 
 
-def test_a_refused_login_is_found_with_the_registrys_answer() -> None:
-    assert take_only(doctor.check_logins(samples.make_snapshot(refused_logins={"r.io": "unauthorized"}))) == Finding(
+def test_a_refused_login_is_found_with_the_registrys_answer():
+    assert take_only(
+        doctor.check_logins(
+            samples.make_snapshot(refused_logins={"r.io": "unauthorized"})
+        )
+    ) == Finding(
         "Registry r.io refuses the login of the services.",
-        "It answers: unauthorized. Running tasks continue, but a node without a copy of an image cannot pull it.",
+        "It answers: unauthorized. Running tasks continue, "
+        "but a node without a copy of an image cannot pull it.",
         RECREATE,
     )
 
@@ -259,11 +379,14 @@ def test_a_refused_login_is_found_with_the_registrys_answer() -> None:
         ("pending", "An upgrade, usually of the kernel, takes effect after it."),
         (
             "interrupted",
-            "'make reboot' was interrupted after it had drained the host. The same command continues it.",
+            "'make reboot' was interrupted after it had drained the host. "
+            "The same command continues it.",
         ),
     ],
 )
-def test_a_restart_that_is_not_done_is_found(restart: str, why: str) -> None:
+def test_a_restart_that_is_not_done_is_found(restart, why):
     finding = take_only(doctor.check_restarts(report(restart=restart)))
 
-    assert finding == Finding(f"The restart of host manager-0 is {restart}.", why, "make reboot")
+    assert finding == Finding(
+        f"The restart of host manager-0 is {restart}.", why, "make reboot"
+    )

@@ -7,7 +7,6 @@ import pathlib
 import subprocess
 import sys
 import threading
-from collections.abc import Iterator
 
 import pytest
 
@@ -16,41 +15,43 @@ from tools.operate.hosts import host_script
 
 
 class _Responder(http.server.BaseHTTPRequestHandler):
-    def do_GET(self) -> None:
+    def do_GET(self):
         ready = self.path == "/ready/80"
         self.send_response(200 if ready else 503)
         self.end_headers()
         self.wfile.write(b"ready\n" if ready else b"closed\n")
 
-    def log_message(self, *_arguments: object) -> None:
+    def log_message(self, *_arguments):
         pass
 
 
 @pytest.fixture
-def responder(monkeypatch: pytest.MonkeyPatch) -> Iterator[None]:
+def responder(monkeypatch):
     """Serve readiness answers on a free port."""
     with http.server.HTTPServer(("127.0.0.1", 0), _Responder) as server:
         threading.Thread(target=server.serve_forever, daemon=True).start()
-        monkeypatch.setattr(host_script, "READINESS", f"http://{{address}}:{server.server_port}/ready/{{port}}")
+        monkeypatch.setattr(
+            host_script,
+            "READINESS",
+            f"http://{{address}}:{server.server_port}/ready/{{port}}",
+        )
         yield
         server.shutdown()
 
 
-def test_ports_have_the_answers_of_the_readiness_responder(responder: None) -> None:
+def test_ports_have_the_answers_of_the_readiness_responder(responder):
     report = host_script.report_health("127.0.0.1", "80", "81")
 
     assert report["ports"] == {"80": "ready", "81": "closed"}
 
 
-def test_a_missing_responder_is_reported(monkeypatch: pytest.MonkeyPatch) -> None:
+def test_a_missing_responder_is_reported(monkeypatch):
     monkeypatch.setattr(host_script, "READINESS", "http://{address}:1/{port}")
 
     assert host_script.query_readiness("127.0.0.1", "80").startswith("no answer: ")
 
 
-def test_a_host_is_leaving_since_its_marker_was_written(
-    tmp_path: pathlib.Path, monkeypatch: pytest.MonkeyPatch
-) -> None:
+def test_a_host_is_leaving_since_its_marker_was_written(tmp_path, monkeypatch):
     monkeypatch.setattr(host_script, "LEAVING", str(tmp_path / "leaving"))
     assert host_script.report_health("127.0.0.1")["leaving_since"] == 0
 
@@ -59,28 +60,30 @@ def test_a_host_is_leaving_since_its_marker_was_written(
     assert host_script.report_health("127.0.0.1")["leaving_since"]
 
 
-def test_the_used_share_of_disks_is_reported() -> None:
+def test_the_used_share_of_disks_is_reported():
     assert 0 < host_script.measure_disks()["/"] < 1
 
 
-def test_the_script_runs_without_the_project() -> None:
+def test_the_script_runs_without_the_project():
     script = pathlib.Path(host_script.__file__).read_text()
 
-    done = subprocess.run([sys.executable, "-I", "-c", script, "doctor", "127.0.0.1"], capture_output=True, check=True)
+    done = subprocess.run(
+        [sys.executable, "-I", "-c", script, "doctor", "127.0.0.1"],
+        capture_output=True,
+        check=True,
+    )
 
     assert json.loads(done.stdout)["ports"] == {}
 
 
-def test_the_script_uses_the_paths_and_the_port_of_the_hosts() -> None:
+def test_the_script_uses_the_paths_and_the_port_of_the_hosts():
     responder = pathlib.Path(boot.__file__).with_name("files") / "readiness.py"
 
     assert f":{boot.READINESS_PORT}/ready/" in host_script.READINESS
     assert f'"{host_script.LEAVING}"' in responder.read_text()
 
 
-def test_a_pending_and_an_interrupted_restart_are_reported(
-    tmp_path: pathlib.Path, monkeypatch: pytest.MonkeyPatch
-) -> None:
+def test_a_pending_and_an_interrupted_restart_are_reported(tmp_path, monkeypatch):
     monkeypatch.setattr(host_script, "RESTART_REQUIRED", str(tmp_path / "required"))
     monkeypatch.setattr(host_script, "RESTARTING", str(tmp_path / "mark"))
     reported = [host_script.find_restart()]

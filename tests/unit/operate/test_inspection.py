@@ -4,11 +4,9 @@ import asyncio
 import dataclasses
 import datetime
 import json
-import pathlib
 import subprocess
 import sys
 import time
-from typing import Any
 
 import asyncssh
 import pytest
@@ -23,13 +21,17 @@ from tests.doubles import memory_engine, memory_swarm, swarm_provider, virtual_t
 from tests.unit.operate import samples
 from tests.unit.operate.test_state import ACCESS
 from tools.operate import messages
-from tools.operate.access import connections
 from tools.operate.health import inspection
-from tools.operate.health.observations import Host, Snapshot
+from tools.operate.health.observations import Host
 from tools.operate.stack import pulumi_cli, state
 
 LOGIN = {"username": "u", "password": "p", "serveraddress": "registry"}
-REPORT = {"leaving_since": 0, "disks": {"/": 0.5}, "certificates": {}, "ports": {"80": "ready"}}
+REPORT = {
+    "leaving_since": 0,
+    "disks": {"/": 0.5},
+    "certificates": {},
+    "ports": {"80": "ready"},
+}
 COMMANDS = messages.MakeCommands("dev", "sandbox")
 DIRECT = state.make_access({"access": {**ACCESS, "jumpHost": ""}, "operatorKey": "key"})
 COMMANDS = messages.MakeCommands("dev", "sandbox")
@@ -40,30 +42,53 @@ class FakePulumi:
 
     stack = "dev"
 
-    def __init__(self, outputs: dict[str, Any] | None = None, resources: list[dict[str, Any]] | None = None) -> None:
-        self._outputs = {"access": ACCESS, "operatorKey": "key"} if outputs is None else outputs
+    def __init__(self, outputs=None, resources=None):
+        self._outputs = (
+            {"access": ACCESS, "operatorKey": "key"} if outputs is None else outputs
+        )
         self._resources = self._make_resources() if resources is None else resources
 
-    def run(self, *_arguments: str) -> int:
+    def run(self, *_arguments):
         return 0
 
-    def run_with_report(self, *_arguments: str) -> pulumi_cli.Report:
+    def run_with_report(self, *_arguments):
         return pulumi_cli.Report(0)
 
-    def read(self, *arguments: str) -> Any:
-        return self._outputs if arguments[1] == "output" else {"deployment": {"resources": self._resources}}
+    def read(self, *arguments):
+        return (
+            self._outputs
+            if arguments[1] == "output"
+            else {"deployment": {"resources": self._resources}}
+        )
 
-    def read_plan(self) -> Any:
+    def read_plan(self):
         raise NotImplementedError
 
-    def write(self, data: Any, *arguments: str) -> None:
+    def write(self, data, *arguments):
         raise AssertionError("inspections write nothing")
 
-    def _make_resources(self) -> list[dict[str, Any]]:
+    def _make_resources(self):
         roles = {"manager-0": "manager", "manager-1": "manager", "worker-0": "worker"}
-        nodes = [{"type": "swarm:index:SwarmNode", "inputs": {"host": host, "role": roles[host]}} for host in roles]
-        ports = {"EndpointSpec": {"Ports": [{"PublishedPort": 80}, {"PublishedPort": 53, "Protocol": "udp"}]}}
-        service = {"name": "shop_web", "spec": {**samples.make_spec(), **ports}, "registryAuth": LOGIN}
+        nodes = [
+            {
+                "type": "swarm:index:SwarmNode",
+                "inputs": {"host": host, "role": roles[host]},
+            }
+            for host in roles
+        ]
+        ports = {
+            "EndpointSpec": {
+                "Ports": [
+                    {"PublishedPort": 80},
+                    {"PublishedPort": 53, "Protocol": "udp"},
+                ]
+            }
+        }
+        service = {
+            "name": "shop_web",
+            "spec": {**samples.make_spec(), **ports},
+            "registryAuth": LOGIN,
+        }
         return [*nodes, {"type": "swarm:index:Service", "inputs": service}]
 
 
@@ -73,7 +98,7 @@ class Machines(memory_swarm.Machines):
     commands: list[str]
     refusal = ""
 
-    async def run(self, host: str, command: str, *, seconds: float = 60) -> str:
+    async def run(self, host, command, *, seconds=60):
         machine = self._reach(host)
         self.commands.append(f"{host}: {command}")
         if command == host_ready.CLOUD_INIT:
@@ -84,12 +109,12 @@ class Machines(memory_swarm.Machines):
             return "one\n\ntwo\n"
         return json.dumps(REPORT) if "python3" in command else f"ran {command}\n"
 
-    async def engine(self, host: str) -> Any:
+    async def engine(self, host):
         return _Engine(self, self._reach(host))
 
 
 class _Engine(memory_engine.Engine):
-    async def request(self, method: str, path: str, **rest: Any) -> Any:
+    async def request(self, method, path, **rest):
         machines = self._machines
         if path == "/auth" and isinstance(machines, Machines):
             machines.commands.append(f"auth {rest['body']['serveraddress']}")
@@ -102,9 +127,11 @@ class _Engine(memory_engine.Engine):
         return info
 
 
-def make_machines(*names: str) -> Machines:
+def make_machines(*names):
     """Return a swarm, by default of two managers and a worker."""
-    provider = swarm_provider.SwarmProvider(*(names or ("manager-0", "manager-1", "worker-0")))
+    provider = swarm_provider.SwarmProvider(
+        *(names or ("manager-0", "manager-1", "worker-0"))
+    )
     provider.join_all()
     machines = Machines()
     vars(machines).update({**vars(provider.machines), "commands": []})
@@ -113,39 +140,48 @@ def make_machines(*names: str) -> Machines:
     return machines
 
 
-def connect_to(machines: Machines) -> connections.Connect:
+def connect_to(machines):
     return lambda _way, work: virtual_time.run(work(machines))
 
 
 @pytest.fixture
-def machines() -> Machines:
+def machines():
     return make_machines()
 
 
-def take_snapshot(machines: Machines) -> Snapshot:
+def take_snapshot(machines):
     return inspection.take_snapshot(FakePulumi(), COMMANDS, connect_to(machines))
 
 
-def test_a_manager_describes_the_swarm(machines: Machines) -> None:
-    desired, swarm, error = inspection.inspect_swarm(FakePulumi(), COMMANDS, connect_to(machines))
+def test_a_manager_describes_the_swarm(machines):
+    desired, swarm, error = inspection.inspect_swarm(
+        FakePulumi(), COMMANDS, connect_to(machines)
+    )
 
     assert swarm is not None
-    assert [swarm.name_node(node["ID"]) for node in swarm.nodes] == ["manager-0", "manager-1", "worker-0"]
+    assert [swarm.name_node(node["ID"]) for node in swarm.nodes] == [
+        "manager-0",
+        "manager-1",
+        "worker-0",
+    ]
     assert (list(desired.services), error) == (["shop_web"], "")
 
 
-def test_without_a_quorum_the_errors_of_all_managers_are_returned(machines: Machines) -> None:
+def test_without_a_quorum_the_errors_of_all_managers_are_returned(machines):
     machines.kill("manager-0")
 
-    _, swarm, error = inspection.inspect_swarm(FakePulumi(), COMMANDS, connect_to(machines))
+    _, swarm, error = inspection.inspect_swarm(
+        FakePulumi(), COMMANDS, connect_to(machines)
+    )
 
     assert swarm is None
     assert error == (
-        "manager-1: The swarm does not have a leader; Host 'manager-0' cannot be reached over SSH: no answer"
+        "manager-1: The swarm does not have a leader; "
+        "Host 'manager-0' cannot be reached over SSH: no answer"
     )
 
 
-def test_a_locked_manager_is_named_with_the_command_that_unlocks_it(machines: Machines) -> None:
+def test_a_locked_manager_is_named_with_the_command_that_unlocks_it(machines):
     machines.all["manager-1"].disk_key = "SWMKEY"
     machines.restart("manager-1")
 
@@ -154,22 +190,32 @@ def test_a_locked_manager_is_named_with_the_command_that_unlocks_it(machines: Ma
     assert error == "Manager manager-1 is locked: 'make unlock' unlocks it"
 
 
-def test_managers_that_slept_too_long_are_named_with_the_command_that_helps(machines: Machines) -> None:
+def test_managers_that_slept_too_long_are_named_with_the_command_that_helps(machines):
     machines.expire("manager-0", "manager-1")
 
-    _, swarm, error = inspection.inspect_swarm(FakePulumi(), COMMANDS, connect_to(machines))
+    _, swarm, error = inspection.inspect_swarm(
+        FakePulumi(), COMMANDS, connect_to(machines)
+    )
 
     assert swarm is None
-    assert error == "The managers were stopped until their certificates expired: run 'make wake'"
+    assert (
+        error
+        == "The managers were stopped until their certificates expired: run 'make wake'"
+    )
 
 
-def test_without_connection_settings_the_swarm_is_unknown(machines: Machines) -> None:
-    _, swarm, error = inspection.inspect_swarm(FakePulumi({"nodes": []}), COMMANDS, connect_to(machines))
+def test_without_connection_settings_the_swarm_is_unknown(machines):
+    _, swarm, error = inspection.inspect_swarm(
+        FakePulumi({"nodes": []}), COMMANDS, connect_to(machines)
+    )
 
-    assert (swarm, error.partition(",")[0]) == (None, "The stack has no output 'access'")
+    assert (swarm, error.partition(",")[0]) == (
+        None,
+        "The stack has no output 'access'",
+    )
 
 
-def test_every_host_reports(machines: Machines) -> None:
+def test_every_host_reports(machines):
     reports = take_snapshot(machines).reports
 
     assert {name: report.ports for name, report in reports.items()} == {
@@ -178,7 +224,7 @@ def test_every_host_reports(machines: Machines) -> None:
     assert any(command.endswith('doctor "$3" 80') for command in machines.commands)
 
 
-def test_a_lost_host_has_an_error_and_the_others_report(machines: Machines) -> None:
+def test_a_lost_host_has_an_error_and_the_others_report(machines):
     machines.kill("worker-0")
 
     snapshot = take_snapshot(machines)
@@ -189,36 +235,49 @@ def test_a_lost_host_has_an_error_and_the_others_report(machines: Machines) -> N
     assert snapshot.swarm is not None
 
 
-def test_the_registry_logins_of_services_are_tried(machines: Machines) -> None:
+def test_the_registry_logins_of_services_are_tried(machines):
     machines.refusal = "unauthorized."
 
     assert take_snapshot(machines).refused_logins == {"registry": "unauthorized"}
     assert machines.commands.count("auth registry") == 1
 
 
-@pytest.mark.parametrize(("status", "failure"), [("done", ""), ("error", "Cloud-init failed on host 'jump-0': error.")])
-def test_the_jump_host_tells_whether_its_installation_failed(machines: Machines, status: str, failure: str) -> None:
-    machines.all["jump-0"] = memory_swarm.Machine("jump-0", "10.0.0.9", cloud_init=json.dumps({"status": status}))
+@pytest.mark.parametrize(
+    ("status", "failure"),
+    [("done", ""), ("error", "Cloud-init failed on host 'jump-0': error.")],
+)
+def test_the_jump_host_tells_whether_its_installation_failed(machines, status, failure):
+    machines.all["jump-0"] = memory_swarm.Machine(
+        "jump-0", "10.0.0.9", cloud_init=json.dumps({"status": status})
+    )
 
     assert take_snapshot(machines).jump_failure == failure
 
 
-def test_only_the_logs_of_restart_loops_are_read(machines: Machines) -> None:
+def test_only_the_logs_of_restart_loops_are_read(machines):
     objects = machines.swarm.objects
-    objects.stored["services"]["id-shop_web"] = samples.make_service(samples.make_spec(0))
-    objects.tasks = {str(number): samples.make_task("failed", number) for number in range(4)}
+    objects.stored["services"]["id-shop_web"] = samples.make_service(
+        samples.make_spec(0)
+    )
+    objects.tasks = {
+        str(number): samples.make_task("failed", number) for number in range(4)
+    }
 
-    assert take_snapshot(machines).logs == {"task-3": ["one", "two"], "task-2": ["one", "two"]}
+    assert take_snapshot(machines).logs == {
+        "task-3": ["one", "two"],
+        "task-2": ["one", "two"],
+    }
 
 
 class _Broken(memory_swarm.Machines):
     """A host with these answers to `date` and to every other command."""
 
-    def __init__(self, date: str, other: str | Exception) -> None:
+    def __init__(self, date, other):
         super().__init__("manager-0")
-        self._date, self._other = date, other
+        self._date = date
+        self._other = other
 
-    async def run(self, host: str, command: str, *, seconds: float = 60) -> str:
+    async def run(self, host, command, *, seconds=60):
         if command.startswith("date"):
             return self._date
         if isinstance(self._other, Exception):
@@ -229,51 +288,75 @@ class _Broken(memory_swarm.Machines):
 @pytest.mark.parametrize(
     ("hosts", "error"),
     [
-        (_Broken("x", "{}"), "Host 'manager-0' gives no report: could not convert string to float: 'x'"),
-        (_Broken("1.0", HostUnreachable("Gone.")), "Host 'manager-0' gives no report: Gone."),
+        (
+            _Broken("x", "{}"),
+            "Host 'manager-0' gives no report: could not convert string to float: 'x'",
+        ),
+        (
+            _Broken("1.0", HostUnreachable("Gone.")),
+            "Host 'manager-0' gives no report: Gone.",
+        ),
     ],
 )
-def test_a_host_without_a_report_has_the_reason(hosts: _Broken, error: str) -> None:
-    assert virtual_time.run(inspection.collect_reports(hosts, [Host("manager-0")], [])) == [
-        Host("manager-0", error=error)
-    ]
+def test_a_host_without_a_report_has_the_reason(hosts, error):
+    assert virtual_time.run(
+        inspection.collect_reports(hosts, [Host("manager-0")], [])
+    ) == [Host("manager-0", error=error)]
 
 
-def test_a_host_without_python_has_a_clock_and_no_error() -> None:
+def test_a_host_without_python_has_a_clock_and_no_error():
     hosts = _Broken(str(time.time()), "{}")
 
-    (host,) = virtual_time.run(inspection.collect_reports(hosts, [Host("manager-0", {"ID": "a"})], []))
+    (host,) = virtual_time.run(
+        inspection.collect_reports(hosts, [Host("manager-0", {"ID": "a"})], [])
+    )
 
     assert host.error == ""
     assert host.report is not None
     assert (host.report.disks, host.report.ports) == ({}, {})
 
 
-def test_what_a_container_wrote_changes_no_terminal() -> None:
-    hosts = _Broken("", "\x1b]0;my title\x07\x1b[2J10%\r50%\n\x1b[31mError:\tGrüße\x1b[0m\n")
+def test_what_a_container_wrote_changes_no_terminal():
+    hosts = _Broken(
+        "", "\x1b]0;my title\x07\x1b[2J10%\r50%\n\x1b[31mError:\tGrüße\x1b[0m\n"
+    )
 
-    assert virtual_time.run(inspection.read_logs(hosts, "manager-0", ["t"])) == {"t": ["10%", "50%", "Error:  Grüße"]}
+    assert virtual_time.run(inspection.read_logs(hosts, "manager-0", ["t"])) == {
+        "t": ["10%", "50%", "Error:  Grüße"]
+    }
 
 
-def test_logs_of_unreachable_tasks_are_empty() -> None:
+def test_logs_of_unreachable_tasks_are_empty():
     hosts = _Broken("", HostUnreachable("Gone."))
 
-    assert virtual_time.run(inspection.read_logs(hosts, "manager-0", ["t"])) == {"t": []}
+    assert virtual_time.run(inspection.read_logs(hosts, "manager-0", ["t"])) == {
+        "t": []
+    }
 
 
-def _make_x509(end: datetime.datetime) -> str:
-    key, name = ec.generate_private_key(ec.SECP256R1()), x509.Name([])
+def _make_x509(end):
+    key = ec.generate_private_key(ec.SECP256R1())
+    name = x509.Name([])
     start = end - datetime.timedelta(days=1)
     builder = x509.CertificateBuilder(name, name, key.public_key(), 1, start, end)
-    return builder.sign(key, hashes.SHA256()).public_bytes(serialization.Encoding.PEM).decode()
+    return (
+        builder.sign(key, hashes.SHA256())
+        .public_bytes(serialization.Encoding.PEM)
+        .decode()
+    )
 
 
-def _make_ssh(**validity: Any) -> str:
-    authority, key = asyncssh.generate_private_key("ssh-ed25519"), asyncssh.generate_private_key("ssh-ed25519")
-    return authority.generate_host_certificate(key, "host", **validity).export_certificate().decode()
+def _make_ssh(**validity):
+    authority = asyncssh.generate_private_key("ssh-ed25519")
+    key = asyncssh.generate_private_key("ssh-ed25519")
+    return (
+        authority.generate_host_certificate(key, "host", **validity)
+        .export_certificate()
+        .decode()
+    )
 
 
-def test_the_expiry_of_a_certificate_is_found() -> None:
+def test_the_expiry_of_a_certificate_is_found():
     end = datetime.datetime(2030, 1, 1, tzinfo=datetime.UTC)
 
     assert inspection.find_expiry(_make_x509(end)) == end.timestamp()
@@ -281,19 +364,24 @@ def test_the_expiry_of_a_certificate_is_found() -> None:
 
 
 @pytest.mark.parametrize("text", ["", "not a certificate", _make_ssh()])
-def test_other_texts_and_endless_certificates_never_expire(text: str) -> None:
+def test_other_texts_and_endless_certificates_never_expire(text):
     assert inspection.find_expiry(text) is None
 
 
-def run_script(folder: pathlib.Path, command: str, **programs: str) -> subprocess.CompletedProcess[str]:
+def run_script(folder, command, **programs):
     """Run a command of a host that has only these programs."""
     for name, body in {"sudo": 'shift\nexec "$@"', **programs}.items():
         (folder / name).write_text(f"#!/bin/sh\n{body}\n")
         (folder / name).chmod(0o755)
-    return subprocess.run(["/bin/sh", "-c", command], env={"PATH": str(folder)}, capture_output=True, text=True)
+    return subprocess.run(
+        ["/bin/sh", "-c", command],
+        env={"PATH": str(folder)},
+        capture_output=True,
+        text=True,
+    )
 
 
-def test_the_script_runs_with_its_arguments(tmp_path: pathlib.Path) -> None:
+def test_the_script_runs_with_its_arguments(tmp_path):
     command = inspection.make_script_command('doctor "$PATH"')
 
     done = run_script(tmp_path, command, python3=f'exec {sys.executable} "$@"')
@@ -301,27 +389,34 @@ def test_the_script_runs_with_its_arguments(tmp_path: pathlib.Path) -> None:
     assert json.loads(done.stdout)["ports"] == {}
 
 
-def test_a_host_without_python_refuses_the_script_or_does_something_else(tmp_path: pathlib.Path) -> None:
+def test_a_host_without_python_refuses_the_script_or_does_something_else(tmp_path):
     refused = run_script(tmp_path, inspection.make_script_command("audit"))
-    replaced = run_script(tmp_path, inspection.make_script_command("audit", "echo '{}'; exit 0"))
+    replaced = run_script(
+        tmp_path, inspection.make_script_command("audit", "echo '{}'; exit 0")
+    )
 
     assert (refused.returncode, refused.stdout) == (1, "")
-    assert refused.stderr == "This host has no python3 (Flatcar has none, for example) and cannot be audited.\n"
+    assert (
+        refused.stderr
+        == "This host has no python3 (Flatcar has none, for example) and cannot be audited.\n"
+    )
     assert (replaced.returncode, replaced.stdout, replaced.stderr) == (0, "{}\n", "")
 
 
-def probe_ssh(*greetings: bytes | None, seconds: float = 5.0, attempts: int = 1) -> str:
-    """Probe a server that sends each connection the next greeting and closes it, or stays silent."""
+def probe_ssh(*greetings, seconds=5.0, attempts=1):
+    """Probe a server that sends each connection the next greeting and closes it, or
+    stays silent.
+    """
     left = list(greetings)
 
-    async def serve(reader: asyncio.StreamReader, writer: asyncio.StreamWriter) -> None:
+    async def serve(reader, writer):
         greeting = left.pop(0)
         if greeting is None:
             await reader.read()
         writer.write(greeting or b"")
         writer.close()
 
-    async def run() -> str:
+    async def run():
         async with await asyncio.start_server(serve, "127.0.0.1", 0) as server:
             port = server.sockets[0].getsockname()[1]
             return await inspection.probe_ssh("127.0.0.1", port, seconds, attempts)
@@ -329,18 +424,20 @@ def probe_ssh(*greetings: bytes | None, seconds: float = 5.0, attempts: int = 1)
     return str(virtual_time.run_in_real_time(run()))
 
 
-def test_an_ssh_server_must_send_a_greeting() -> None:
+def test_an_ssh_server_must_send_a_greeting():
     assert probe_ssh(b"SSH-2.0-OpenSSH_9.2\r\n") == ""
     assert probe_ssh(b"") == "the connection was closed without a response"
     assert probe_ssh(None, seconds=0.05, attempts=2) == "no answer within 0.05 s"
 
 
-def test_a_server_that_still_boots_is_asked_again() -> None:
+def test_a_server_that_still_boots_is_asked_again():
     assert probe_ssh(b"", b"SSH-2.0-OpenSSH_9.2\r\n", attempts=2) == ""
 
 
-def test_a_refused_connection_has_the_systems_reason() -> None:
-    assert "onnect" in virtual_time.run_in_real_time(inspection.probe_ssh("127.0.0.1", 1, attempts=1))
+def test_a_refused_connection_has_the_systems_reason():
+    assert "onnect" in virtual_time.run_in_real_time(
+        inspection.probe_ssh("127.0.0.1", 1, attempts=1)
+    )
 
 
 @pytest.mark.parametrize(
@@ -353,29 +450,50 @@ def test_a_refused_connection_has_the_systems_reason() -> None:
         ),
     ],
 )
-def test_without_a_jump_host_any_host_may_answer(killed: list[str], error: str) -> None:
+def test_without_a_jump_host_any_host_may_answer(killed, error):
     machines = memory_swarm.Machines("manager-0", "worker-0")
     for name in killed:
         machines.kill(name)
 
-    assert virtual_time.run(inspection.find_connection_error(machines, DIRECT, ["manager-0", "worker-0"])) == error
+    assert (
+        virtual_time.run(
+            inspection.find_connection_error(
+                machines, DIRECT, ["manager-0", "worker-0"]
+            )
+        )
+        == error
+    )
 
 
 @pytest.mark.parametrize(
-    ("answer", "error"), [("", ""), ("no answer", "The jump host at 127.0.0.2:22 does not answer (no answer)")]
+    ("answer", "error"),
+    [
+        ("", ""),
+        ("no answer", "The jump host at 127.0.0.2:22 does not answer (no answer)"),
+    ],
 )
-def test_a_jump_host_is_probed_alone(answer: str, error: str) -> None:
+def test_a_jump_host_is_probed_alone(answer, error):
     access = dataclasses.replace(DIRECT, jump_host="127.0.0.2")
     probed: list[tuple[str, int]] = []
 
-    async def probe(address: str, port: int) -> str:
+    async def probe(address, port):
         probed.append((address, port))
         return answer
 
-    assert virtual_time.run(inspection.find_connection_error(memory_swarm.Machines(), access, ["m"], probe)) == error
+    assert (
+        virtual_time.run(
+            inspection.find_connection_error(
+                memory_swarm.Machines(), access, ["m"], probe
+            )
+        )
+        == error
+    )
     assert probed == [("127.0.0.2", 22)]
 
 
-def test_without_outputs_there_is_no_snapshot(machines: Machines) -> None:
-    with pytest.raises(tools.ToolError, match="The last 'up' of stack dev did not finish and left 4 resources: "):
+def test_without_outputs_there_is_no_snapshot(machines):
+    with pytest.raises(
+        tools.ToolError,
+        match="The last 'up' of stack dev did not finish and left 4 resources: ",
+    ):
         inspection.take_snapshot(FakePulumi({}), COMMANDS, connect_to(machines))

@@ -1,8 +1,6 @@
 """Who has the role of an earlier version learns it before an update begins."""
 
 import json
-import pathlib
-from typing import Any
 
 import pytest
 
@@ -12,18 +10,23 @@ from tests.unit.operate.test_commands import FakePulumi
 from tools.operate import commands
 from tools.operate.azure import operator_role
 
-_NEW = {"Microsoft.Compute/locations/diskOperations/read", "Microsoft.Compute/disks/beginGetAccess/action"}
+_NEW = {
+    "Microsoft.Compute/locations/diskOperations/read",
+    "Microsoft.Compute/disks/beginGetAccess/action",
+}
 
 
 @pytest.fixture(autouse=True)
-def azure(without_azure: None, monkeypatch: pytest.MonkeyPatch) -> None:
+def azure(without_azure, monkeypatch):
     """Azure as the sandbox has it, with no resources."""
 
-    async def send(_self: object, method: str, path: str) -> Any:
+    async def send(_self, method, path):
         try:
             arm.authorize(method, path)
         except arm.ArmError as error:
-            raise resource_manager.RequestRefused(error.status, error.message) from error
+            raise resource_manager.RequestRefused(
+                error.status, error.message
+            ) from error
         raise resource_manager.RequestRefused(404, "ResourceGroupNotFound")
 
     monkeypatch.setattr(resource_manager.ResourceManager, "send", send)
@@ -31,7 +34,7 @@ def azure(without_azure: None, monkeypatch: pytest.MonkeyPatch) -> None:
 
 
 @pytest.fixture
-def older_role(tmp_path: pathlib.Path, monkeypatch: pytest.MonkeyPatch) -> None:
+def older_role(tmp_path, monkeypatch):
     """A role from before the disk for volumes."""
     role = json.loads(rights.ROLE.read_text(encoding="utf-8"))
     role["Actions"] = [action for action in role["Actions"] if action not in _NEW]
@@ -39,27 +42,27 @@ def older_role(tmp_path: pathlib.Path, monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr(rights, "ROLE", tmp_path / "role.json")
 
 
-def test_the_first_line_of_an_update_says_that_the_role_is_older(
-    older_role: None, capsys: pytest.CaptureFixture[str]
-) -> None:
+def test_the_first_line_of_an_update_says_that_the_role_is_older(older_role, capsys):
     commands.up(FakePulumi(), commands.Cloud.AZURE)
 
     assert capsys.readouterr().err.splitlines()[0] == (
-        "Your role on Azure is older than this version, so an update can stop half way. An owner of the subscription "
-        "updates it: sed s/00000000-0000-0000-0000-000000000000/1234/ docs/azure-role.json > role.json && az role "
+        "Your role on Azure is older than this version, "
+        "so an update can stop half way. An owner of the subscription "
+        "updates it: sed s/00000000-0000-0000-0000-000000000000/1234/ "
+        "docs/azure-role.json > role.json && az role "
         "definition update --role-definition role.json"
     )
 
 
-def test_nothing_is_said_about_a_current_role() -> None:
+def test_nothing_is_said_about_a_current_role():
     assert operator_role.find_advice("dev") == ""
 
 
 @pytest.mark.parametrize("status", [0, 403])
 def test_nothing_is_said_without_a_login_or_about_rights_on_one_group(
-    status: int, monkeypatch: pytest.MonkeyPatch
-) -> None:
-    async def refuse(_self: object, _method: str, _path: str) -> Any:
+    status, monkeypatch
+):
+    async def refuse(_self, _method, _path):
         raise resource_manager.RequestRefused(status, "no")
 
     monkeypatch.setattr(resource_manager.ResourceManager, "send", refuse)

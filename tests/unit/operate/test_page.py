@@ -4,11 +4,8 @@ import asyncio
 import fcntl
 import http.client
 import json
-import pathlib
 import threading
 import time
-from collections.abc import Iterator
-from typing import Any
 
 import pytest
 
@@ -24,59 +21,91 @@ MACHINE = {
     "type": "azure-native:compute:VirtualMachine",
     "inputs": {
         "hardwareProfile": {"vmSize": "Standard_B2als_v2"},
-        "storageProfile": {"osDisk": {"diskSizeGB": 64, "managedDisk": {"storageAccountType": "StandardSSD_LRS"}}},
+        "storageProfile": {
+            "osDisk": {
+                "diskSizeGB": 64,
+                "managedDisk": {"storageAccountType": "StandardSSD_LRS"},
+            }
+        },
     },
 }
-GATEWAY = {**MACHINE, "urn": "urn::gateway", "type": "azure-native:network:NatGateway", "inputs": {}}
+GATEWAY = {
+    **MACHINE,
+    "urn": "urn::gateway",
+    "type": "azure-native:network:NatGateway",
+    "inputs": {},
+}
 URN = "urn:pulumi:dev::azure-swarm::azure-swarm:components:Cluster$swarm:index:"
 
 
-def make_view(*resources: dict[str, Any], **changes: Any) -> dict[str, Any]:
+def make_view(*resources, **changes):
     """Return the view of the healthy stack of the samples, with changes."""
-    return view.Maker("dev", {}, test_state.make_export(*resources))(samples.make_snapshot(**changes))
+    return view.Maker("dev", {}, test_state.make_export(*resources))(
+        samples.make_snapshot(**changes)
+    )
 
 
-def test_the_view_has_the_status_the_findings_and_what_the_load_balancer_hears() -> None:
+def test_the_view_has_the_status_the_findings_and_what_the_load_balancer_hears():
     shown = make_view(stopped=["worker-1"])
 
-    assert [node["node"] for node in shown["status"]["swarm"]["nodes"]] == ["manager-0", "worker-0"]
+    assert [node["node"] for node in shown["status"]["swarm"]["nodes"]] == [
+        "manager-0",
+        "worker-0",
+    ]
     assert [finding["command"] for finding in shown["findings"]] == ["make wake"]
     assert shown["balancer"] == {"worker-0": {"80": "ready"}}
 
 
-def test_each_machine_has_its_monthly_cost() -> None:
+def test_each_machine_has_its_monthly_cost():
     prices = settings_files.read_prices()
 
     found = make_view(MACHINE, GATEWAY)["costs"]
 
-    machine = prices["perHour"]["Standard_B2als_v2"] * prices["hoursPerMonth"] + prices["perMonth"]["Standard SSD"][64]
+    machine = (
+        prices["perHour"]["Standard_B2als_v2"] * prices["hoursPerMonth"]
+        + prices["perMonth"]["Standard SSD"][64]
+    )
     assert found["machines"] == {"worker-0": pytest.approx(machine)}
-    assert found["month"] == pytest.approx(machine + prices["perHour"]["NAT gateway"] * prices["hoursPerMonth"])
+    assert found["month"] == pytest.approx(
+        machine + prices["perHour"]["NAT gateway"] * prices["hoursPerMonth"]
+    )
 
 
-def test_without_a_price_there_are_no_costs() -> None:
-    machine = {**MACHINE, "inputs": {**MACHINE["inputs"], "hardwareProfile": {"vmSize": "Standard_Z"}}}  # type: ignore[dict-item]
+def test_without_a_price_there_are_no_costs():
+    machine = {
+        **MACHINE,
+        "inputs": {**MACHINE["inputs"], "hardwareProfile": {"vmSize": "Standard_Z"}},
+    }  # type: ignore[dict-item]
 
     assert make_view(machine)["costs"] is None
 
 
-def write_events(path: pathlib.Path, *events: dict[str, Any]) -> None:
+def write_events(path, *events):
     path.write_text(
-        "".join(json.dumps({"timestamp": 100 + number, **event}) + "\n" for number, event in enumerate(events))
+        "".join(
+            json.dumps({"timestamp": 100 + number, **event}) + "\n"
+            for number, event in enumerate(events)
+        )
     )
 
 
-def begin(kind: str, name: str) -> dict[str, Any]:
+def begin(kind, name):
     return {
-        "resourcePreEvent": {"metadata": {"op": "update", "type": f"swarm:index:{kind}", "urn": f"{URN}{kind}::{name}"}}
+        "resourcePreEvent": {
+            "metadata": {
+                "op": "update",
+                "type": f"swarm:index:{kind}",
+                "urn": f"{URN}{kind}::{name}",
+            }
+        }
     }
 
 
-def end(kind: str, name: str) -> dict[str, Any]:
+def end(kind, name):
     return {"resOutputsEvent": begin(kind, name)["resourcePreEvent"]}
 
 
-def test_during_an_up_the_view_says_what_each_resource_waits_for(tmp_path: pathlib.Path) -> None:
+def test_during_an_up_the_view_says_what_each_resource_waits_for(tmp_path):
     said = {
         "urn": f"{URN}SwarmNode::worker-0",
         "message": "<{%reset%}>moving tasks, 3 s<{%reset%}>\n",
@@ -99,13 +128,17 @@ def test_during_an_up_the_view_says_what_each_resource_waits_for(tmp_path: pathl
         "running": True,
         "started": 100,
         "ended": 103,
-        "steps": [{"name": "worker-0", "type": "SwarmNode", "message": "moving tasks, 3 s"}],
-        "changes": [{"change": "updated", "hosts": [], "services": ["shop_web"], "others": 0}],
+        "steps": [
+            {"name": "worker-0", "type": "SwarmNode", "message": "moving tasks, 3 s"}
+        ],
+        "changes": [
+            {"change": "updated", "hosts": [], "services": ["shop_web"], "others": 0}
+        ],
         "errors": [],
     }
 
 
-def test_an_up_has_ended_when_its_process_has(tmp_path: pathlib.Path) -> None:
+def test_an_up_has_ended_when_its_process_has(tmp_path):
     write_events(tmp_path / "events", begin("Service", "shop_web"))
 
     assert view.find_run(tmp_path / "events").written
@@ -114,33 +147,47 @@ def test_an_up_has_ended_when_its_process_has(tmp_path: pathlib.Path) -> None:
 
 
 class Deployed(test_inspection.FakePulumi):
-    """A stack whose state has the provider's settings, also while the first `up` has left no outputs."""
+    """A stack whose state has the provider's settings, also while the first `up` has
+    left no outputs.
+    """
 
-    def __init__(self, outputs: dict[str, Any]) -> None:
-        provider = {"type": "pulumi:providers:swarm", "inputs": {**test_state.ACCESS, "operatorPrivateKey": "key"}}
-        resources = [{"urn": "urn::x", **resource} for resource in [*self._make_resources(), provider]]
+    def __init__(self, outputs):
+        provider = {
+            "type": "pulumi:providers:swarm",
+            "inputs": {**test_state.ACCESS, "operatorPrivateKey": "key"},
+        }
+        resources = [
+            {"urn": "urn::x", **resource}
+            for resource in [*self._make_resources(), provider]
+        ]
         super().__init__(outputs, resources)
 
 
 @pytest.fixture(autouse=True)
-def _pulumi_home(tmp_path: pathlib.Path, monkeypatch: pytest.MonkeyPatch) -> None:
+def _pulumi_home(tmp_path, monkeypatch):
     monkeypatch.setenv("PULUMI_HOME", str(tmp_path))
 
 
-def collect(pulumi: pulumi_cli.Pulumi, machines: Machines) -> dict[str, Any]:
-    collector = page.Collector(pulumi, test_inspection.COMMANDS, test_inspection.connect_to(machines))
+def collect(pulumi, machines):
+    collector = page.Collector(
+        pulumi, test_inspection.COMMANDS, test_inspection.connect_to(machines)
+    )
     collector.collect()
     return collector.read()
 
 
-def test_the_swarm_is_shown_before_the_first_up_has_ended() -> None:
+def test_the_swarm_is_shown_before_the_first_up_has_ended():
     shown = collect(Deployed({}), make_machines())
 
     assert len(shown["status"]["swarm"]["nodes"]) == 3
 
 
-def test_the_view_is_settled_unless_an_up_has_run_since_the_state_was_read(tmp_path: pathlib.Path) -> None:
-    collector = page.Collector(Deployed({}), test_inspection.COMMANDS, test_inspection.connect_to(make_machines()))
+def test_the_view_is_settled_unless_an_up_has_run_since_the_state_was_read(tmp_path):
+    collector = page.Collector(
+        Deployed({}),
+        test_inspection.COMMANDS,
+        test_inspection.connect_to(make_machines()),
+    )
     collector.collect()
     before = collector.read()["settled"]
 
@@ -151,17 +198,20 @@ def test_the_view_is_settled_unless_an_up_has_run_since_the_state_was_read(tmp_p
     assert (before, after) == (True, False)
 
 
-def test_a_stack_that_is_not_deployed_says_so(monkeypatch: pytest.MonkeyPatch) -> None:
+def test_a_stack_that_is_not_deployed_says_so(monkeypatch):
     monkeypatch.setattr(time, "sleep", lambda _seconds: None)
 
     shown = collect(test_inspection.FakePulumi({}, []), make_machines())
 
-    assert shown["error"] == "Stack dev is not deployed: 'make up' with the same STACK and CLOUD deploys it."
+    assert (
+        shown["error"]
+        == "Stack dev is not deployed: 'make up' with the same STACK and CLOUD deploys it."
+    )
 
 
-def test_an_unexpected_error_is_shown_until_it_is_over(monkeypatch: pytest.MonkeyPatch) -> None:
+def test_an_unexpected_error_is_shown_until_it_is_over(monkeypatch):
     class Broken(test_inspection.FakePulumi):
-        def read(self, *arguments: str) -> Any:
+        def read(self, *arguments):
             raise BlockingIOError(11, "Resource temporarily unavailable", "pulumi")
 
     monkeypatch.setattr(time, "sleep", lambda _seconds: None)
@@ -180,7 +230,7 @@ class Silent(Machines):
 
     collector: page.Collector
 
-    async def run(self, host: str, command: str, *, seconds: float = 60) -> str:
+    async def run(self, host, command, *, seconds=60):
         if command.startswith("date") and f"{host}: {command}" in self.commands:
             next(iter(self.swarm.nodes.values()))["Spec"]["Availability"] = "drain"
             await asyncio.sleep(30)
@@ -189,11 +239,13 @@ class Silent(Machines):
         return await super().run(host, command, seconds=seconds)
 
 
-def test_tasks_are_followed_while_a_host_does_not_answer() -> None:
+def test_tasks_are_followed_while_a_host_does_not_answer():
     machines = Silent()
     vars(machines).update(vars(make_machines()))
     machines.swarm.machines = machines
-    machines.collector = page.Collector(Deployed({}), test_inspection.COMMANDS, test_inspection.connect_to(machines))
+    machines.collector = page.Collector(
+        Deployed({}), test_inspection.COMMANDS, test_inspection.connect_to(machines)
+    )
     machines.collector.read()
 
     with pytest.raises(Seen) as seen:
@@ -203,20 +255,24 @@ def test_tasks_are_followed_while_a_host_does_not_answer() -> None:
 
 
 @pytest.fixture
-def served() -> Iterator[server.Server]:
+def served():
     with server.listen(lambda: {"stack": "dev"}, 0) as listening:
-        threading.Thread(target=listening.serve_forever, kwargs={"poll_interval": 0.01}, daemon=True).start()
+        threading.Thread(
+            target=listening.serve_forever, kwargs={"poll_interval": 0.01}, daemon=True
+        ).start()
         yield listening
         listening.shutdown()
 
 
-def get(served: server.Server, path: str, host: str = "") -> http.client.HTTPResponse:
+def get(served, path, host=""):
     connection = http.client.HTTPConnection("127.0.0.1", served.server_port, timeout=60)
-    connection.request("GET", path, headers={"Host": host or f"127.0.0.1:{served.server_port}"})
+    connection.request(
+        "GET", path, headers={"Host": host or f"127.0.0.1:{served.server_port}"}
+    )
     return connection.getresponse()
 
 
-def test_the_page_allows_nothing_from_elsewhere(served: server.Server) -> None:
+def test_the_page_allows_nothing_from_elsewhere(served):
     answer = get(served, "/")
 
     policy = str(answer.headers["Content-Security-Policy"])
@@ -225,24 +281,32 @@ def test_the_page_allows_nothing_from_elsewhere(served: server.Server) -> None:
     assert b"://" not in answer.read()
 
 
-def test_changes_are_sent_as_events(served: server.Server) -> None:
+def test_changes_are_sent_as_events(served):
     answer = get(served, "/events")
 
     assert answer.headers["Content-Type"] == "text/event-stream"
-    assert [answer.readline() for _ in range(4)] == [b'data: {"stack": "dev"}\n', b"\n", b":\n", b"\n"]
+    assert [answer.readline() for _ in range(4)] == [
+        b'data: {"stack": "dev"}\n',
+        b"\n",
+        b":\n",
+        b"\n",
+    ]
 
 
 @pytest.mark.parametrize("path", ["/", "/events"])
-def test_a_foreign_name_for_this_machine_gets_no_data(served: server.Server, path: str) -> None:
+def test_a_foreign_name_for_this_machine_gets_no_data(served, path):
     answer = get(served, path, "evil.example")
 
-    assert (answer.status, answer.read()) == (403, f"This page is at {served.url}\n".encode())
+    assert (answer.status, answer.read()) == (
+        403,
+        f"This page is at {served.url}\n".encode(),
+    )
 
 
-def test_another_path_is_not_found(served: server.Server) -> None:
+def test_another_path_is_not_found(served):
     assert get(served, "/etc/passwd").status == 404
 
 
-def test_a_taken_port_gives_another_one(served: server.Server) -> None:
+def test_a_taken_port_gives_another_one(served):
     with server.listen(dict, served.server_port) as second:
         assert second.server_port != served.server_port

@@ -1,15 +1,17 @@
 """Which machines are stopped, and in which order they stop and start."""
 
 import json
-import pathlib
-from collections.abc import Sequence
-from typing import Any
 
 import pytest
 
 import tools
 from tests.doubles import virtual_time
-from tests.unit.operate.test_inspection import COMMANDS, FakePulumi, Machines, connect_to, make_machines
+from tests.unit.operate.test_inspection import (
+    COMMANDS,
+    FakePulumi,
+    connect_to,
+    make_machines,
+)
 from tools.operate import commands, messages
 from tools.operate.commands import Cloud
 from tools.operate.hosts import power
@@ -18,23 +20,41 @@ GROUP = "/subscriptions/sub/resourceGroups/shop"
 AZURE = messages.MakeCommands("dev", "azure")
 JUMP = {
     "type": "pulumi:providers:swarm",
-    "inputs": {"jumpHost": "20.1.2.3", "jumpName": "jump", "user": "u", "operatorPrivateKey": "k", "caPublicKey": "c"},
+    "inputs": {
+        "jumpHost": "20.1.2.3",
+        "jumpName": "jump",
+        "user": "u",
+        "operatorPrivateKey": "k",
+        "caPublicKey": "c",
+    },
 }
 
 
-def make_id(name: str) -> str:
+def make_id(name):
     return f"{GROUP}/providers/Microsoft.Compute/virtualMachines/{name}"
 
 
-def make_stack(*more: dict[str, Any], managers: int = 1, outputs: dict[str, Any] | None = None) -> FakePulumi:
+def make_stack(*more, managers=1, outputs=None):
     """Return a stack with a jump host, managers and two workers."""
-    roles = {**{f"manager-{number}": "manager" for number in range(managers)}, "worker-0": "", "worker-1": ""}
+    roles = {
+        **{f"manager-{number}": "manager" for number in range(managers)},
+        "worker-0": "",
+        "worker-1": "",
+    }
     nodes = [
-        {"type": "swarm:index:SwarmNode", "inputs": {"host": name, "role": role or "worker"}}
+        {
+            "type": "swarm:index:SwarmNode",
+            "inputs": {"host": name, "role": role or "worker"},
+        }
         for name, role in roles.items()
     ]
     machines = [
-        {"type": "azure-native:compute:VirtualMachine", "id": make_id(name), "inputs": {}} for name in ("jump", *roles)
+        {
+            "type": "azure-native:compute:VirtualMachine",
+            "id": make_id(name),
+            "inputs": {},
+        }
+        for name in ("jump", *roles)
     ]
     return FakePulumi(outputs, [JUMP, *nodes, *machines, *more])
 
@@ -42,21 +62,23 @@ def make_stack(*more: dict[str, Any], managers: int = 1, outputs: dict[str, Any]
 class Switch:
     """Machines by name, and what was done with them. Those in `broken` neither start nor stop."""
 
-    def __init__(self, *stopped: str) -> None:
+    def __init__(self, *stopped):
         self.stopped = set(stopped)
         self.broken: set[str] = set()
         self.log: list[str] = []
 
-    async def list_stopped(self, ids: Sequence[str]) -> list[str]:
-        return [machine for machine in ids if machine.rpartition("/")[2] in self.stopped]
+    async def list_stopped(self, ids):
+        return [
+            machine for machine in ids if machine.rpartition("/")[2] in self.stopped
+        ]
 
-    async def start(self, ids: Sequence[str]) -> None:
+    async def start(self, ids):
         self._note("start", ids)
 
-    async def stop(self, ids: Sequence[str]) -> None:
+    async def stop(self, ids):
         self._note("stop", ids)
 
-    def _note(self, what: str, ids: Sequence[str]) -> None:
+    def _note(self, what, ids):
         names = [machine.rpartition("/")[2] for machine in ids]
         self.log.append(" ".join([what, *names]))
         if self.broken & set(names):
@@ -64,7 +86,7 @@ class Switch:
             raise tools.ToolError(f"'az vm {what}' failed: no.")
 
 
-def replace_switch(monkeypatch: pytest.MonkeyPatch) -> Switch:
+def replace_switch(monkeypatch):
     """Return the switch of every cloud. No machine is stopped."""
     machines = Switch()
     monkeypatch.setattr(power, "choose_switch", lambda _cloud: machines)
@@ -72,21 +94,27 @@ def replace_switch(monkeypatch: pytest.MonkeyPatch) -> Switch:
 
 
 @pytest.fixture
-def switch(monkeypatch: pytest.MonkeyPatch) -> Switch:
+def switch(monkeypatch):
     return replace_switch(monkeypatch)
 
 
-def find(pulumi: FakePulumi) -> power.Stopped:
+def find(pulumi):
     return power.find_stopped(pulumi.read("stack", "export"), AZURE)
 
 
-def test_the_advice_names_the_stopped_machines_and_the_command(switch: Switch) -> None:
+def test_the_advice_names_the_stopped_machines_and_the_command(switch):
     assert find(make_stack()) == power.Stopped()
 
     switch.stopped = {"worker-1"}
-    assert find(make_stack()).advice == "worker-1 is stopped: 'make wake CLOUD=azure' starts it"
+    assert (
+        find(make_stack()).advice
+        == "worker-1 is stopped: 'make wake CLOUD=azure' starts it"
+    )
     switch.stopped = {"worker-1", "manager-0"}
-    assert find(make_stack()).advice == "manager-0, worker-1 are stopped: 'make wake CLOUD=azure' starts them"
+    assert (
+        find(make_stack()).advice
+        == "manager-0, worker-1 are stopped: 'make wake CLOUD=azure' starts them"
+    )
 
 
 @pytest.mark.parametrize(
@@ -101,14 +129,14 @@ def test_the_advice_names_the_stopped_machines_and_the_command(switch: Switch) -
     ],
 )
 def test_nothing_can_be_changed_without_the_jump_host_or_a_majority_of_managers(
-    switch: Switch, stopped: set[str], managers: int, blocks: bool
-) -> None:
+    switch, stopped, managers, blocks
+):
     switch.stopped = stopped
 
     assert find(make_stack(managers=managers)).blocks is blocks
 
 
-def wake(machines: Machines, *, managers: int = 1, key: str = "") -> list[str]:
+def wake(machines, *, managers=1, key=""):
     """Run the command, and return what it reports."""
     lines: list[str] = []
     export = make_stack(managers=managers).read("stack", "export")
@@ -116,7 +144,7 @@ def wake(machines: Machines, *, managers: int = 1, key: str = "") -> list[str]:
     return lines
 
 
-def start(*names: str, key: str = "") -> Machines:
+def start(*names, key=""):
     """Return hosts that have just started. With a key, the managers are locked."""
     machines = make_machines(*names, "worker-0", "worker-1")
     machines.swarm.unlock_key = key
@@ -126,18 +154,24 @@ def start(*names: str, key: str = "") -> Machines:
     return machines
 
 
-def list_states(machines: Machines) -> set[str]:
+def list_states(machines):
     return {machine.state for machine in machines.all.values()}
 
 
-def test_managers_start_before_workers_which_wait_for_one_that_answers(switch: Switch) -> None:
+def test_managers_start_before_workers_which_wait_for_one_that_answers(switch):
     switch.stopped = {"jump", "manager-0", "manager-1", "worker-0", "worker-1"}
 
-    def connect(_access: Any, work: Any) -> None:
+    def connect(_access, work):
         connect_to(start("manager-0", "manager-1"))(_access, work)
         switch.log.append("the hosts answer")
 
-    started = power.wake(make_stack(managers=2).read("stack", "export"), COMMANDS, "", switch.log.append, connect)
+    started = power.wake(
+        make_stack(managers=2).read("stack", "export"),
+        COMMANDS,
+        "",
+        switch.log.append,
+        connect,
+    )
 
     assert started == sorted(switch.stopped)
     assert switch.log == [
@@ -150,7 +184,7 @@ def test_managers_start_before_workers_which_wait_for_one_that_answers(switch: S
     ]
 
 
-def test_an_interrupted_wake_continues(switch: Switch) -> None:
+def test_an_interrupted_wake_continues(switch):
     machines = start("manager-0", key="SWMKEY")
     switch.stopped = {"worker-1"}
 
@@ -161,22 +195,33 @@ def test_an_interrupted_wake_continues(switch: Switch) -> None:
 
 
 @pytest.mark.parametrize("key", ["", "SWMKEY"])
-def test_a_manager_that_does_not_start_keeps_nothing_else_asleep(switch: Switch, key: str) -> None:
+def test_a_manager_that_does_not_start_keeps_nothing_else_asleep(switch, key):
     machines = start("manager-0", "manager-1", "manager-2", key=key)
     machines.kill("manager-2")
-    switch.stopped, switch.broken = {*machines.all}, {"manager-2"}
+    switch.stopped = {*machines.all}
+    switch.broken = {"manager-2"}
 
     with pytest.raises(tools.ToolError) as caught:
         wake(machines, managers=3, key=key)
 
-    assert str(caught.value) == "'az vm start' failed: no. manager-2 is stopped: 'make wake' starts it."
-    assert switch.log == ["start manager-0 manager-1 manager-2", "start worker-0 worker-1"]
-    assert {machine.state for machine in machines.all.values() if machine.up} == {"active"}
+    assert (
+        str(caught.value)
+        == "'az vm start' failed: no. manager-2 is stopped: 'make wake' starts it."
+    )
+    assert switch.log == [
+        "start manager-0 manager-1 manager-2",
+        "start worker-0 worker-1",
+    ]
+    assert {machine.state for machine in machines.all.values() if machine.up} == {
+        "active"
+    }
 
 
-def test_nobody_waits_for_managers_that_did_not_start(switch: Switch) -> None:
-    switch.stopped, switch.broken = {"manager-0", "worker-0", "worker-1"}, {"manager-0"}
-    machines, began = make_machines(), virtual_time.get_time()
+def test_nobody_waits_for_managers_that_did_not_start(switch):
+    switch.stopped = {"manager-0", "worker-0", "worker-1"}
+    switch.broken = {"manager-0"}
+    machines = make_machines()
+    began = virtual_time.get_time()
 
     with pytest.raises(tools.ToolError, match="manager-0 is stopped"):
         wake(machines)
@@ -185,7 +230,7 @@ def test_nobody_waits_for_managers_that_did_not_start(switch: Switch) -> None:
     assert virtual_time.get_time() == began
 
 
-def test_a_manager_that_boots_late_is_unlocked_too(switch: Switch) -> None:
+def test_a_manager_that_boots_late_is_unlocked_too(switch):
     machines = start("manager-0", "manager-1", "manager-2", key="SWMKEY")
     machines.all["manager-2"].booted_at = virtual_time.get_time() + 60
     switch.stopped = {*machines.all}
@@ -195,44 +240,50 @@ def test_a_manager_that_boots_late_is_unlocked_too(switch: Switch) -> None:
     assert list_states(machines) == {"active"}
 
 
-def test_a_host_that_does_not_come_back_is_named(switch: Switch) -> None:
+def test_a_host_that_does_not_come_back_is_named(switch):
     machines = start("manager-0")
     machines.kill("worker-1")
     switch.stopped = {*machines.all}
 
-    with pytest.raises(tools.ToolError, match="for the hosts to be back in the swarm; last seen: without worker-1"):
+    with pytest.raises(
+        tools.ToolError,
+        match="for the hosts to be back in the swarm; last seen: without worker-1",
+    ):
         wake(machines)
 
 
-def test_workers_stop_before_managers_and_the_jump_host(switch: Switch) -> None:
+def test_workers_stop_before_managers_and_the_jump_host(switch):
     switch.stopped = {"worker-0"}
 
     assert commands.sleep(make_stack(), Cloud.SANDBOX) == 0
     assert switch.log == ["stop worker-1", "stop jump manager-0"]
 
 
-def test_a_worker_that_does_not_stop_keeps_nothing_else_awake(switch: Switch) -> None:
+def test_a_worker_that_does_not_stop_keeps_nothing_else_awake(switch):
     switch.broken = {"worker-0"}
 
-    with pytest.raises(tools.ToolError, match=r"no\. What still runs costs money: 'make sleep'"):
+    with pytest.raises(
+        tools.ToolError, match=r"no\. What still runs costs money: 'make sleep'"
+    ):
         commands.sleep(make_stack(), Cloud.SANDBOX)
 
     assert switch.log == ["stop worker-0 worker-1", "stop jump manager-0"]
 
 
-def test_a_protected_stack_is_not_stopped(switch: Switch) -> None:
+def test_a_protected_stack_is_not_stopped(switch):
     protected = {"type": "azure-native:resources:ResourceGroup", "protect": True}
 
-    with pytest.raises(tools.ToolError, match="Stack dev is protected: set protect to false, then make up"):
+    with pytest.raises(
+        tools.ToolError,
+        match="Stack dev is protected: set protect to false, then make up",
+    ):
         commands.sleep(make_stack(protected), Cloud.SANDBOX)
 
     assert switch.log == []
 
 
 @pytest.mark.parametrize(("answer", "stops"), [("yes", 2), ("", 0)])
-def test_stopping_machines_on_azure_needs_a_yes(
-    switch: Switch, monkeypatch: pytest.MonkeyPatch, answer: str, stops: int
-) -> None:
+def test_stopping_machines_on_azure_needs_a_yes(switch, monkeypatch, answer, stops):
     monkeypatch.delenv("PULUMI_SKIP_CONFIRMATIONS", raising=False)
     monkeypatch.setattr("builtins.input", lambda _question: answer)
 
@@ -241,8 +292,8 @@ def test_stopping_machines_on_azure_needs_a_yes(
     assert len(switch.log) == stops
 
 
-def test_a_question_without_a_terminal_is_explained(monkeypatch: pytest.MonkeyPatch) -> None:
-    def ask(_question: str) -> str:
+def test_a_question_without_a_terminal_is_explained(monkeypatch):
+    def ask(_question):
         raise EOFError
 
     monkeypatch.setattr("builtins.input", ask)
@@ -254,15 +305,13 @@ def test_a_question_without_a_terminal_is_explained(monkeypatch: pytest.MonkeyPa
 
 
 @pytest.mark.parametrize("command", ["wake", "sleep"])
-def test_a_stack_without_machines_is_explained(command: str) -> None:
+def test_a_stack_without_machines_is_explained(command):
     with pytest.raises(tools.ToolError, match="Stack dev is not deployed"):
         getattr(commands, command)(FakePulumi({}, []), Cloud.SANDBOX)
 
 
-def test_up_refresh_status_and_doctor_name_the_command_at_once(
-    switch: Switch, capsys: pytest.CaptureFixture[str]
-) -> None:
-    def connect(*_: object) -> None:
+def test_up_refresh_status_and_doctor_name_the_command_at_once(switch, capsys):
+    def connect(*_):
         raise AssertionError("nothing can answer")
 
     switch.stopped = {"manager-0"}
@@ -278,24 +327,27 @@ def test_up_refresh_status_and_doctor_name_the_command_at_once(
     assert advice in capsys.readouterr().out
 
 
-def test_up_continues_without_a_stopped_worker(switch: Switch, capsys: pytest.CaptureFixture[str]) -> None:
+def test_up_continues_without_a_stopped_worker(switch, capsys):
     switch.stopped = {"worker-0"}
 
     assert commands.up(make_stack(), Cloud.SANDBOX) == 0
     assert "worker-0 is stopped: 'make wake' starts it.\n" in capsys.readouterr().err
 
 
-def test_a_refresh_needs_the_stopped_worker_and_must_be_forced(switch: Switch, monkeypatch: pytest.MonkeyPatch) -> None:
+def test_a_refresh_needs_the_stopped_worker_and_must_be_forced(switch, monkeypatch):
     monkeypatch.setenv("AZURE_SWARM_FORCE", "")
     switch.stopped = {"worker-0"}
 
-    with pytest.raises(tools.ToolError, match=r"worker-0 is stopped: .* a refresh cannot say what runs there"):
+    with pytest.raises(
+        tools.ToolError,
+        match=r"worker-0 is stopped: .* a refresh cannot say what runs there",
+    ):
         commands.refresh(make_stack(), Cloud.SANDBOX)
     assert commands.refresh(make_stack(), Cloud.SANDBOX, force=True) == 0
 
 
 @pytest.fixture
-def az(tmp_path: pathlib.Path, monkeypatch: pytest.MonkeyPatch) -> pathlib.Path:
+def az(tmp_path, monkeypatch):
     """Azure's CLI, which logs its arguments and prints the file `page` and then the file `next`."""
     answer = f'case "$*" in *rest*next*) cat {tmp_path}/next;; *rest*) cat {tmp_path}/page;; esac'
     (tmp_path / "az").write_text(f'#!/bin/sh\necho "$*" >> {tmp_path}/log\n{answer}\n')
@@ -304,27 +356,48 @@ def az(tmp_path: pathlib.Path, monkeypatch: pytest.MonkeyPatch) -> pathlib.Path:
     return tmp_path
 
 
-def make_status(name: str, state: str) -> dict[str, Any]:
+def make_status(name, state):
     """Return a machine as `statusOnly=true` describes it, with an id in capitals."""
-    statuses = [{"code": "ProvisioningState/succeeded"}, {"code": f"PowerState/{state}"}]
-    return {"id": make_id(name).upper(), "name": name, "properties": {"instanceView": {"statuses": statuses}}}
+    statuses = [
+        {"code": "ProvisioningState/succeeded"},
+        {"code": f"PowerState/{state}"},
+    ]
+    return {
+        "id": make_id(name).upper(),
+        "name": name,
+        "properties": {"instanceView": {"statuses": statuses}},
+    }
 
 
-def test_azure_lists_the_stopped_machines_of_the_subscription(az: pathlib.Path) -> None:
-    first = [make_status("worker-0", "running"), make_status("worker-1", "deallocated"), {"id": "x", "properties": {}}]
-    (az / "page").write_text(json.dumps({"value": first, "nextLink": "https://management.azure.com/next"}))
+def test_azure_lists_the_stopped_machines_of_the_subscription(az):
+    first = [
+        make_status("worker-0", "running"),
+        make_status("worker-1", "deallocated"),
+        {"id": "x", "properties": {}},
+    ]
+    (az / "page").write_text(
+        json.dumps({"value": first, "nextLink": "https://management.azure.com/next"})
+    )
     (az / "next").write_text(
-        json.dumps({"value": [make_status("manager-0", "stopped"), make_status("other", "stopped")]})
+        json.dumps(
+            {
+                "value": [
+                    make_status("manager-0", "stopped"),
+                    make_status("other", "stopped"),
+                ]
+            }
+        )
     )
 
     assert list(find(make_stack()).names) == ["manager-0", "worker-1"]
     assert (az / "log").read_text().splitlines()[0] == (
-        "rest --url /subscriptions/sub/providers/Microsoft.Compute/virtualMachines?api-version=2024-11-01"
+        "rest --url "
+        "/subscriptions/sub/providers/Microsoft.Compute/virtualMachines?api-version=2024-11-01"
         "&statusOnly=true --output json"
     )
 
 
-def test_azure_starts_and_deallocates_all_machines_with_one_command(az: pathlib.Path) -> None:
+def test_azure_starts_and_deallocates_all_machines_with_one_command(az):
     switch = power.choose_switch("azure")
 
     tools.run(switch.start(["a", "b"]))
@@ -336,25 +409,44 @@ def test_azure_starts_and_deallocates_all_machines_with_one_command(az: pathlib.
     ]
 
 
-def test_azures_cli_only_warns_if_some_machines_do_not_start(az: pathlib.Path) -> None:
-    warnings = f'WARNING: {make_id("b")}: "(AllocationFailed) No room.\nCode: AllocationFailed"\nWARNING: Encountered'
-    (az / "az").write_text(f"#!/bin/sh\ncat >&2 <<'END'\n{warnings} more than one exception.\nEND\n")
+def test_azures_cli_only_warns_if_some_machines_do_not_start(az):
+    warnings = (
+        f'WARNING: {make_id("b")}: "(AllocationFailed) No room.\nCode: '
+        'AllocationFailed"\nWARNING: Encountered'
+    )
+    (az / "az").write_text(
+        f"#!/bin/sh\ncat >&2 <<'END'\n{warnings} more than one exception.\nEND\n"
+    )
 
     with pytest.raises(tools.ToolError) as caught:
         tools.run(power.choose_switch("azure").start(["a", "b"]))
 
-    assert str(caught.value) == "'az vm start' failed: \"(AllocationFailed) No room. Code: AllocationFailed\""
+    assert (
+        str(caught.value)
+        == "'az vm start' failed: \"(AllocationFailed) No room. Code: AllocationFailed\""
+    )
 
 
-def test_a_missing_login_stops_only_the_commands_that_need_it(az: pathlib.Path) -> None:
-    (az / "az").write_text("#!/bin/sh\necho \"ERROR: Please run 'az login' to setup account.\" >&2\nexit 1\n")
+def test_a_missing_login_stops_only_the_commands_that_need_it(az):
+    (az / "az").write_text(
+        "#!/bin/sh\necho \"ERROR: Please run 'az login' to setup account.\" >&2\nexit 1\n"
+    )
 
     assert find(make_stack()) == power.Stopped()
-    with pytest.raises(tools.ToolError, match="'az rest --url' failed: Please run 'az login' to setup account"):
-        power.wake(make_stack().read("stack", "export"), AZURE, "", lambda _line: None, connect_to(make_machines()))
+    with pytest.raises(
+        tools.ToolError,
+        match="'az rest --url' failed: Please run 'az login' to setup account",
+    ):
+        power.wake(
+            make_stack().read("stack", "export"),
+            AZURE,
+            "",
+            lambda _line: None,
+            connect_to(make_machines()),
+        )
 
 
-def test_a_missing_cli_is_named(monkeypatch: pytest.MonkeyPatch) -> None:
+def test_a_missing_cli_is_named(monkeypatch):
     monkeypatch.setenv("PATH", "/nowhere")
 
     with pytest.raises(tools.ToolError, match="Azure's CLI 'az' must be installed"):

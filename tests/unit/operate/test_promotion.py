@@ -23,84 +23,121 @@ _WEB = {
     "urn": "urn:pulumi:prod::azure-swarm::swarm:index:Service::shop_store",
     "inputs": {
         "name": "shop_store",
-        "spec": {"TaskTemplate": {"ContainerSpec": {"Mounts": [{"Type": "volume", "Source": "shop_data"}]}}},
+        "spec": {
+            "TaskTemplate": {
+                "ContainerSpec": {"Mounts": [{"Type": "volume", "Source": "shop_data"}]}
+            }
+        },
     },
 }
-_PUSHED = {"urn": "urn::shop_web-push", "type": "docker:x", "modified": "2020-01-01T00:00:00.123456789Z"}
+_PUSHED = {
+    "urn": "urn::shop_web-push",
+    "type": "docker:x",
+    "modified": "2020-01-01T00:00:00.123456789Z",
+}
 
 
-def make_outputs(digest: str, *services: str) -> dict[str, Any]:
+def make_outputs(digest, *services):
     """Return the outputs of a stack that runs one digest for all services."""
     names = services or _SERVICES
-    return {"nodes": [], "ingress": {}, "images": dict.fromkeys(names, f"cr.io/shop/x@{digest}")}
+    return {
+        "nodes": [],
+        "ingress": {},
+        "images": dict.fromkeys(names, f"cr.io/shop/x@{digest}"),
+    }
 
 
-def make_update(digest: str, result: str = "succeeded", **settings: str) -> dict[str, Any]:
+def make_update(digest, result="succeeded", **settings):
     """Return an update as `pulumi stack history --json` prints it."""
-    digests = {"imageDigests": json.dumps(dict.fromkeys(_SERVICES, digest))} if digest else {}
-    config = {f"azure-swarm:{key}": {"value": value} for key, value in (digests | settings).items()}
-    return {"kind": "update", "result": result, "endTime": "2026-12-01T10:00:00.000Z", "config": config}
+    digests = (
+        {"imageDigests": json.dumps(dict.fromkeys(_SERVICES, digest))} if digest else {}
+    )
+    config = {
+        f"azure-swarm:{key}": {"value": value}
+        for key, value in (digests | settings).items()
+    }
+    return {
+        "kind": "update",
+        "result": result,
+        "endTime": "2026-12-01T10:00:00.000Z",
+        "config": config,
+    }
 
 
 class Stack:
     """A stack, and what `pulumi` says about it. Settings are written to its file as Pulumi does."""
 
-    def __init__(self, stack: str, outputs: dict[str, Any] | None = None, *history: dict[str, Any]) -> None:
+    def __init__(self, stack, outputs=None, *history):
         self.stack = stack
         self.commands: list[str] = []
         self.code = 0
         self.previewed: dict[str, Any] = {}
         export = {"deployment": {"resources": [_WEB, _PUSHED]}}
-        self._answers: dict[str, Any] = {"output": outputs, "history": list(history), "export": export}
+        self._answers: dict[str, Any] = {
+            "output": outputs,
+            "history": list(history),
+            "export": export,
+        }
 
     @property
-    def file(self) -> pathlib.Path:
+    def file(self):
         return settings_files.ROOT / f"Pulumi.{self.stack}.yaml"
 
     @property
-    def digests(self) -> Any:
+    def digests(self):
         """The digests in the settings."""
         return settings_files.read(self.stack, settings_files.ROOT).get("imageDigests")
 
-    def set_digests(self, digest: str) -> "Stack":
+    def set_digests(self, digest):
         """Write one digest for all services into the settings."""
         digests = json.dumps(dict.fromkeys(_SERVICES, digest))
         self.file.write_text(f"config:\n  azure-swarm:imageDigests: {digests}\n")
         return self
 
-    def run(self, *arguments: str) -> int:
+    def run(self, *arguments):
         self.commands.append(" ".join(arguments[:2]))
         if arguments[:3] == ("config", "set-all", "--json"):
             values = json.loads(arguments[3])
-            lines = [f"  azure-swarm:{key}: {entry['value']}\n" for key, entry in values.items()]
+            lines = [
+                f"  azure-swarm:{key}: {entry['value']}\n"
+                for key, entry in values.items()
+            ]
             self.file.write_text("".join(["config:\n", *lines]))
         if arguments[0] != "preview":
             return 0
-        self.previewed = yaml.safe_load(pathlib.Path(arguments[2]).read_text())["config"]
+        self.previewed = yaml.safe_load(pathlib.Path(arguments[2]).read_text())[
+            "config"
+        ]
         return self.code
 
-    def run_with_report(self, *arguments: str) -> pulumi_cli.Report:
+    def run_with_report(self, *arguments):
         self.commands.append(" ".join(arguments))
         return pulumi_cli.Report(0)
 
-    def read(self, *arguments: str) -> Any:
+    def read(self, *arguments):
         if arguments[0] == "preview":
-            return {"steps": [{"op": "update", "urn": "urn:service"}, {"op": "same", "urn": "urn:other"}]}
+            return {
+                "steps": [
+                    {"op": "update", "urn": "urn:service"},
+                    {"op": "same", "urn": "urn:other"},
+                ]
+            }
         if arguments[1] == "history":
             options = dict(itertools.pairwise(arguments))
-            size, page = int(options["--page-size"]), int(options.get("--page", "1"))
+            size = int(options["--page-size"])
+            page = int(options.get("--page", "1"))
             return self._answers["history"][size * (page - 1) : size * page]
         return self._answers[arguments[1]]
 
-    def read_plan(self) -> Any:
+    def read_plan(self):
         raise NotImplementedError
 
-    def write(self, data: Any, *arguments: str) -> None:
+    def write(self, data, *arguments):
         raise NotImplementedError
 
 
 @pytest.fixture(autouse=True)
-def _checkout(tmp_path: pathlib.Path, monkeypatch: pytest.MonkeyPatch) -> None:
+def _checkout(tmp_path, monkeypatch):
     """Let the commands write settings elsewhere. Compose files are relative to the checkout."""
     for file in environments.ROOT.glob("Pulumi*.yaml"):
         shutil.copy(file, tmp_path)
@@ -109,36 +146,48 @@ def _checkout(tmp_path: pathlib.Path, monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.chdir(environments.ROOT)
 
 
-def test_a_promotion_records_the_digests_and_deploys_them(capsys: pytest.CaptureFixture[str]) -> None:
-    test, prod = Stack("test", make_outputs(_B)), Stack("prod", make_outputs(_A))
+def test_a_promotion_records_the_digests_and_deploys_them(capsys):
+    test = Stack("test", make_outputs(_B))
+    prod = Stack("prod", make_outputs(_A))
 
     assert promotion.promote(prod, Cloud.SANDBOX, test, False) == 0
 
     assert prod.digests == dict.fromkeys(_SERVICES, _B)
     assert settings_files.read("prod", settings_files.ROOT)["imagesFrom"] == "test"
-    wanted = {"azure-swarm:imagesFrom": "test", "azure-swarm:imageDigests": prod.digests, "azure-swarm:managers": "3"}
+    wanted = {
+        "azure-swarm:imagesFrom": "test",
+        "azure-swarm:imageDigests": prod.digests,
+        "azure-swarm:managers": "3",
+    }
     assert wanted.items() <= prod.previewed.items()
     previews = [command.split()[0] for command in prod.commands]
     assert previews.index("preview") < previews.index("up")
-    row = next(line for line in capsys.readouterr().out.splitlines() if line.startswith("shop_web"))
+    row = next(
+        line
+        for line in capsys.readouterr().out.splitlines()
+        if line.startswith("shop_web")
+    )
     assert row.split()[:3] == ["shop_web", "a" * 12, "b" * 12]
     assert row.endswith("days")
 
 
-def test_the_plan_says_if_the_newest_images_failed_where_they_come_from(capsys: pytest.CaptureFixture[str]) -> None:
+def test_the_plan_says_if_the_newest_images_failed_where_they_come_from(capsys):
     test = Stack("test", make_outputs(_B), make_update("", "failed"), make_update(""))
 
     promotion.promote(Stack("prod", make_outputs(_A)), Cloud.SANDBOX, test, False)
 
-    assert "The last 'up' of stack test failed, so these are the images of the one before." in capsys.readouterr().out
+    assert (
+        "The last 'up' of stack test failed, so these are the images of the one before."
+        in capsys.readouterr().out
+    )
 
 
 @pytest.mark.parametrize(("code", "answer"), [(1, "yes"), (0, "no")])
-def test_a_plan_that_fails_or_is_refused_changes_nothing(
-    code: int, answer: str, monkeypatch: pytest.MonkeyPatch
-) -> None:
-    test, prod = Stack("test", make_outputs(_B)), Stack("prod", make_outputs(_A))
-    before, prod.code = prod.file.read_text(), code
+def test_a_plan_that_fails_or_is_refused_changes_nothing(code, answer, monkeypatch):
+    test = Stack("test", make_outputs(_B))
+    prod = Stack("prod", make_outputs(_A))
+    before = prod.file.read_text()
+    prod.code = code
     monkeypatch.delenv("PULUMI_SKIP_CONFIRMATIONS", raising=False)
     monkeypatch.setattr("builtins.input", lambda _question: answer)
 
@@ -148,10 +197,11 @@ def test_a_plan_that_fails_or_is_refused_changes_nothing(
     assert not any(command.startswith("up") for command in prod.commands)
 
 
-def test_settings_that_are_edited_while_the_question_is_open_stay(monkeypatch: pytest.MonkeyPatch) -> None:
-    test, prod = Stack("test", make_outputs(_B)), Stack("prod", make_outputs(_A))
+def test_settings_that_are_edited_while_the_question_is_open_stay(monkeypatch):
+    test = Stack("test", make_outputs(_B))
+    prod = Stack("prod", make_outputs(_A))
 
-    def edit(_question: str) -> str:
+    def edit(_question):
         prod.file.write_text("config: {}  # edited")
         return "no"
 
@@ -162,8 +212,9 @@ def test_settings_that_are_edited_while_the_question_is_open_stay(monkeypatch: p
     assert prod.file.read_text() == "config: {}  # edited"
 
 
-def test_on_azure_a_plan_is_agreed_to_once(monkeypatch: pytest.MonkeyPatch) -> None:
-    test, prod = Stack("test", make_outputs(_B)), Stack("prod", make_outputs(_A))
+def test_on_azure_a_plan_is_agreed_to_once(monkeypatch):
+    test = Stack("test", make_outputs(_B))
+    prod = Stack("prod", make_outputs(_A))
     monkeypatch.setattr("builtins.input", lambda _question: "yes")
 
     assert promotion.promote(prod, Cloud.AZURE, test, False) == 0
@@ -173,22 +224,30 @@ def test_on_azure_a_plan_is_agreed_to_once(monkeypatch: pytest.MonkeyPatch) -> N
     ]
 
 
-def test_the_plan_as_json_changes_nothing(capsys: pytest.CaptureFixture[str]) -> None:
-    test, prod = Stack("test", make_outputs(_B)), Stack("prod", make_outputs(_A))
+def test_the_plan_as_json_changes_nothing(capsys):
+    test = Stack("test", make_outputs(_B))
+    prod = Stack("prod", make_outputs(_A))
     before = prod.file.read_text()
 
     assert promotion.promote(prod, Cloud.SANDBOX, test, True) == 0
 
     plan = json.loads(capsys.readouterr().out)
-    assert plan["images"]["shop_web"] == {"now": _A, "wanted": _B, "since": _PUSHED["modified"]}
+    assert plan["images"]["shop_web"] == {
+        "now": _A,
+        "wanted": _B,
+        "since": _PUSHED["modified"],
+    }
     assert plan["changes"] == [{"operation": "update", "resource": "urn:service"}]
     assert prod.file.read_text() == before
 
 
-def test_what_runs_already_is_not_deployed_again() -> None:
+def test_what_runs_already_is_not_deployed_again():
     prod = Stack("prod", make_outputs(_A)).set_digests(_A)
 
-    assert promotion.promote(prod, Cloud.SANDBOX, Stack("test", make_outputs(_A)), False) == 0
+    assert (
+        promotion.promote(prod, Cloud.SANDBOX, Stack("test", make_outputs(_A)), False)
+        == 0
+    )
     assert prod.commands == []
 
 
@@ -196,24 +255,38 @@ def test_what_runs_already_is_not_deployed_again() -> None:
     ("source", "expected"),
     [
         (Stack("test"), "The last 'up' of stack test did not finish"),
-        (Stack("test", make_outputs(_A, "shop_api")), "Stack test runs no image of shop_edge, shop_store, shop_web"),
-        (Stack("prod", make_outputs(_A)), "images come from another stack than prod; got FROM=prod"),
+        (
+            Stack("test", make_outputs(_A, "shop_api")),
+            "Stack test runs no image of shop_edge, shop_store, shop_web",
+        ),
+        (
+            Stack("prod", make_outputs(_A)),
+            "images come from another stack than prod; got FROM=prod",
+        ),
     ],
 )
-def test_a_source_that_cannot_be_one_is_refused(source: Stack, expected: str) -> None:
+def test_a_source_that_cannot_be_one_is_refused(source, expected):
     with pytest.raises(tools.ToolError, match=expected):
         promotion.promote(Stack("prod", make_outputs(_A)), Cloud.SANDBOX, source, False)
 
 
-def test_a_rollback_goes_back_to_what_ran_before_and_names_what_stays(capsys: pytest.CaptureFixture[str]) -> None:
-    history = [make_update(_B, workers="5"), make_update(_C, "failed"), make_update(_A, workers="3"), make_update("")]
+def test_a_rollback_goes_back_to_what_ran_before_and_names_what_stays(capsys):
+    history = [
+        make_update(_B, workers="5"),
+        make_update(_C, "failed"),
+        make_update(_A, workers="3"),
+        make_update(""),
+    ]
     prod = Stack("prod", make_outputs(_B), *history).set_digests(_B)
 
     assert promotion.rollback(prod, Cloud.SANDBOX, False) == 0
 
     assert prod.digests == dict.fromkeys(_SERVICES, _A)
     output = capsys.readouterr().out
-    assert "the data in shop_data, secrets, compose files and settings stay as they are. " in output
+    assert (
+        "the data in shop_data, secrets, compose files and settings stay as they are. "
+        in output
+    )
     assert "Settings that have changed since then: workers." in output
 
 
@@ -228,7 +301,7 @@ def test_a_rollback_goes_back_to_what_ran_before_and_names_what_stays(capsys: py
         (_B, [*[make_update(_B)] * 200, make_update(_A)], _A),
     ],
 )
-def test_a_rollback_finds_its_way(present: str, history: list[dict[str, Any]], expected: str) -> None:
+def test_a_rollback_finds_its_way(present, history, expected):
     prod = Stack("prod", make_outputs(present), *history).set_digests(present)
 
     promotion.rollback(prod, Cloud.SANDBOX, False)
@@ -236,17 +309,29 @@ def test_a_rollback_finds_its_way(present: str, history: list[dict[str, Any]], e
     assert prod.digests == dict.fromkeys(_SERVICES, expected)
 
 
-def test_a_rollback_knows_the_services_of_today() -> None:
+def test_a_rollback_knows_the_services_of_today():
     before = make_update(_A)
-    before["config"]["azure-swarm:imageDigests"]["value"] = json.dumps({"shop_web": _A, "shop_gone": _A})
+    before["config"]["azure-swarm:imageDigests"]["value"] = json.dumps(
+        {"shop_web": _A, "shop_gone": _A}
+    )
     prod = Stack("prod", make_outputs(_B), make_update(_B), before).set_digests(_B)
 
     promotion.rollback(prod, Cloud.SANDBOX, False)
 
-    assert prod.digests == {"shop_api": _B, "shop_edge": _B, "shop_store": _B, "shop_web": _A}
+    assert prod.digests == {
+        "shop_api": _B,
+        "shop_edge": _B,
+        "shop_store": _B,
+        "shop_web": _A,
+    }
 
 
 @pytest.mark.parametrize("history", [[], [make_update("")]])
-def test_without_an_earlier_promotion_there_is_nothing_to_go_back_to(history: list[dict[str, Any]]) -> None:
-    with pytest.raises(tools.ToolError, match="Stack prod has run no earlier images that 'make promote' has recorded"):
-        promotion.rollback(Stack("prod", make_outputs(_A), *history), Cloud.SANDBOX, False)
+def test_without_an_earlier_promotion_there_is_nothing_to_go_back_to(history):
+    with pytest.raises(
+        tools.ToolError,
+        match="Stack prod has run no earlier images that 'make promote' has recorded",
+    ):
+        promotion.rollback(
+            Stack("prod", make_outputs(_A), *history), Cloud.SANDBOX, False
+        )

@@ -1,13 +1,13 @@
-"""How a swarm comes back whose managers have slept until their certificates expired, or have lost their quorum."""
-
-from typing import Any
+"""How a swarm comes back whose managers have slept until their certificates expired, or
+have lost their quorum.
+"""
 
 import pytest
 
 import tools
 from tests.unit.operate import samples, test_power
 from tests.unit.operate.test_inspection import Machines
-from tests.unit.operate.test_power import Switch, start, wake
+from tests.unit.operate.test_power import start, wake
 from tests.unit.operate.test_swarm_checks import take_only
 from tools.operate.health import doctor, swarm_checks
 from tools.operate.health.observations import Host
@@ -17,20 +17,22 @@ from tools.operate.stack import state
 
 
 @pytest.fixture
-def switch(monkeypatch: pytest.MonkeyPatch) -> Switch:
+def switch(monkeypatch):
     return test_power.replace_switch(monkeypatch)
 
 
 class Sleepers(Machines):
     """Machines that slept until their certificates had expired."""
 
-    async def run(self, host: str, command: str, *, seconds: float = 60) -> str:
+    async def run(self, host, command, *, seconds=60):
         if command == recovery.make_renewal_command(self.all[host].address):
             self.all[host].state = "active"
         return await super().run(host, command, seconds=seconds)
 
 
-def test_the_only_manager_gets_a_new_certificate_and_workers_join_again_with_an_up(switch: Switch) -> None:
+def test_the_only_manager_gets_a_new_certificate_and_workers_join_again_with_an_up(
+    switch,
+):
     machines = start("manager-0")
     machines.__class__ = Sleepers
     machines.expire(*machines.all)
@@ -41,12 +43,13 @@ def test_the_only_manager_gets_a_new_certificate_and_workers_join_again_with_an_
 
     assert machines.all["manager-0"].state == "active"
     assert str(caught.value) == (
-        "The certificates of worker-0, worker-1 expired while they were stopped: 'make up' lets them join the swarm "
+        "The certificates of worker-0, worker-1 expired while they were stopped: "
+        "'make up' lets them join the swarm "
         "again."
     )
 
 
-def test_once_a_manager_continues_alone_the_others_join_again_with_an_up(switch: Switch) -> None:
+def test_once_a_manager_continues_alone_the_others_join_again_with_an_up(switch):
     machines = start("manager-0")
     for name in ("manager-1", "manager-2"):
         machines.boot(name)
@@ -59,13 +62,18 @@ def test_once_a_manager_continues_alone_the_others_join_again_with_an_up(switch:
 
 
 @pytest.mark.parametrize(("managers", "key"), [(3, ""), (1, "SWMKEY")])
-def test_which_of_several_managers_continues_is_for_people_to_decide(switch: Switch, managers: int, key: str) -> None:
+def test_which_of_several_managers_continues_is_for_people_to_decide(
+    switch, managers, key
+):
     names = [f"manager-{number}" for number in range(managers)]
     machines = start(*names, key=key)
     machines.expire(*names)
     switch.stopped = {*machines.all}
 
-    with pytest.raises(tools.ToolError, match=rf"{names[-1]} expired while .*: 'make doctor' names the way out"):
+    with pytest.raises(
+        tools.ToolError,
+        match=rf"{names[-1]} expired while .*: 'make doctor' names the way out",
+    ):
         wake(machines, managers=managers, key=key)
 
     assert switch.log[-1] == "start worker-0 worker-1"
@@ -74,24 +82,32 @@ def test_which_of_several_managers_continues_is_for_people_to_decide(switch: Swi
 LEAVE = "make ssh HOST=manager-{} CMD='docker swarm leave --force' && "
 
 
-def find_way_out(hosts: list[Host], **changes: Any) -> Finding:
+def find_way_out(hosts, **changes):
     managers = {f"manager-{index}": {"role": "manager"} for index in range(len(hosts))}
     desired = state.DesiredSwarm(managers)
     return take_only(
-        swarm_checks.check_quorum(samples.make_snapshot(desired=desired, hosts=hosts, swarm=None, **changes))
+        swarm_checks.check_quorum(
+            samples.make_snapshot(desired=desired, hosts=hosts, swarm=None, **changes)
+        )
     )
 
 
-def test_with_autolock_a_swarm_without_a_quorum_starts_anew() -> None:
-    hosts = [samples.make_host("manager-0"), *(Host(f"manager-{index}", error="Gone.") for index in (1, 2))]
+def test_with_autolock_a_swarm_without_a_quorum_starts_anew():
+    hosts = [
+        samples.make_host("manager-0"),
+        *(Host(f"manager-{index}", error="Gone.") for index in (1, 2)),
+    ]
 
     finding = find_way_out(hosts, autolock=True)
 
-    assert "If they are lost for good, give this swarm up, since no manager with autolock can continue" in finding.why
+    assert (
+        "If they are lost for good, give this swarm up, since no manager with autolock can continue"
+        in finding.why
+    )
     assert finding.command == f"{LEAVE.format(0)}make refresh FORCE=1 && make up"
 
 
-def test_the_only_manager_gets_a_new_certificate() -> None:
+def test_the_only_manager_gets_a_new_certificate():
     assert find_way_out([samples.make_expired_host("manager-0")]) == Finding(
         "The swarm certificate of manager-0 has expired.",
         "Its host was stopped for too long to return by itself. This renews the certificate.",
@@ -99,31 +115,42 @@ def test_the_only_manager_gets_a_new_certificate() -> None:
     )
 
 
-def test_one_of_several_managers_continues_after_all_certificates_have_expired() -> None:
+def test_one_of_several_managers_continues_after_all_certificates_have_expired():
     hosts = [samples.make_expired_host(f"manager-{index}") for index in range(3)]
 
     finding = find_way_out(hosts)
 
     assert finding.why == (
-        "The certificates of manager-0, manager-1, manager-2 expired while they were stopped, so they cannot return by "
+        "The certificates of manager-0, manager-1, "
+        "manager-2 expired while they were stopped, so they cannot return by "
         "themselves. To go on, let manager-0 continue alone, then up."
     )
     assert finding.command == (
         "make ssh HOST=manager-0 CMD='sudo systemctl stop docker.socket docker && sudo mv "
-        "/var/lib/docker/swarm/docker-state.json /var/tmp/ && sudo systemctl start docker && docker swarm init "
+        "/var/lib/docker/swarm/docker-state.json /var/tmp/ && sudo systemctl start "
+        "docker && docker swarm init "
         "--force-new-cluster --advertise-addr 10.0.0.1 > /dev/null'"
     )
 
 
-def test_with_autolock_nothing_brings_managers_with_expired_certificates_back() -> None:
-    finding = find_way_out([samples.make_expired_host(f"manager-{index}") for index in range(2)], autolock=True)
+def test_with_autolock_nothing_brings_managers_with_expired_certificates_back():
+    finding = find_way_out(
+        [samples.make_expired_host(f"manager-{index}") for index in range(2)],
+        autolock=True,
+    )
 
     assert "To go on, give this swarm up" in finding.why
-    assert finding.command == f"{LEAVE.format(0)}{LEAVE.format(1)}make refresh FORCE=1 && make up"
+    assert (
+        finding.command
+        == f"{LEAVE.format(0)}{LEAVE.format(1)}make refresh FORCE=1 && make up"
+    )
 
 
-def test_an_up_lets_a_worker_with_an_expired_certificate_join_again() -> None:
-    nodes = [samples.make_node("manager-0", "manager"), samples.make_node("worker-0", state="down")]
+def test_an_up_lets_a_worker_with_an_expired_certificate_join_again():
+    nodes = [
+        samples.make_node("manager-0", "manager"),
+        samples.make_node("worker-0", state="down"),
+    ]
     hosts = [samples.make_host("manager-0"), samples.make_expired_host("worker-0")]
     snapshot = samples.make_snapshot(hosts=hosts, swarm=samples.make_swarm(nodes=nodes))
 

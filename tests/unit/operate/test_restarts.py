@@ -1,9 +1,10 @@
-"""Hosts are restarted one at a time, drained, on machines in memory. An interrupted run can continue."""
+"""Hosts are restarted one at a time, drained, on machines in memory.
+
+An interrupted run can continue.
+"""
 
 import asyncio
 import dataclasses
-from collections.abc import Callable
-from typing import Any
 
 import pytest
 
@@ -13,8 +14,14 @@ from tests.doubles import memory_swarm, swarm_provider, virtual_time
 from tools.operate.hosts import restarts
 from tools.operate.stack import state
 
-_SPEC = {"TaskTemplate": {"ContainerSpec": {"Image": "web@sha256:1"}}, "Mode": {"Replicated": {"Replicas": 5}}}
-_GLOBAL = {"TaskTemplate": {"ContainerSpec": {"Image": "edge@sha256:1"}}, "Mode": {"Global": {}}}
+_SPEC = {
+    "TaskTemplate": {"ContainerSpec": {"Image": "web@sha256:1"}},
+    "Mode": {"Replicated": {"Replicas": 5}},
+}
+_GLOBAL = {
+    "TaskTemplate": {"ContainerSpec": {"Image": "edge@sha256:1"}},
+    "Mode": {"Global": {}},
+}
 _BOOT_SECONDS = 30
 
 
@@ -34,12 +41,15 @@ class _Machines(memory_swarm.Machines):
     disks: dict[str, _Disk]
     login_seconds = 0
 
-    async def run(self, host: str, command: str, *, seconds: float = 60) -> str:
+    async def run(self, host, command, *, seconds=60):
         await asyncio.sleep(self.login_seconds)
-        machine, disk = self._reach(host), self.disks[host]
+        machine = self._reach(host)
+        disk = self.disks[host]
         if "systemctl reboot" in command:
             with self.changed(f"restart {host}"):
-                disk.boot, disk.wants_restart, machine.leaving_since = disk.boot + 1, False, None
+                disk.boot = disk.boot + 1
+                disk.wants_restart = False
+                machine.leaving_since = None
                 machine.booted_at = asyncio.get_running_loop().time() + _BOOT_SECONDS
                 self.restart(host)
             raise HostUnreachable("gone")
@@ -53,16 +63,22 @@ class _Machines(memory_swarm.Machines):
         if "reboot-required" in command:
             mark = f"{disk.mark}\n{disk.marked_at:.0f}" if disk.mark else ""
             return f"boot-{disk.boot}\n{'yes' if disk.wants_restart else 'no'}\n{mark}"
-        return f"boot-{disk.boot}\n" if "boot_id" in command else await super().run(host, command, seconds=seconds)
+        return (
+            f"boot-{disk.boot}\n"
+            if "boot_id" in command
+            else await super().run(host, command, seconds=seconds)
+        )
 
 
-def _make_machines(*names: str) -> _Machines:
+def _make_machines(*names):
     provider = swarm_provider.SwarmProvider(*names)
     provider.join_all()
     provider.create("Service", {"name": "shop_web", "spec": _SPEC})
     provider.create("Service", {"name": "shop_edge", "spec": _GLOBAL})
     machines = _Machines()
-    vars(machines).update({**vars(provider.machines), "disks": {name: _Disk() for name in names}})
+    vars(machines).update(
+        {**vars(provider.machines), "disks": {name: _Disk() for name in names}}
+    )
     for swarm in machines.swarms:
         swarm.machines = machines
     machines.changes.clear()
@@ -70,41 +86,52 @@ def _make_machines(*names: str) -> _Machines:
 
 
 @pytest.fixture
-def machines() -> _Machines:
+def machines():
     """A swarm of three managers and two workers."""
     return _make_machines("manager-0", "manager-1", "manager-2", "worker-0", "worker-1")
 
 
-async def _start(machines: _Machines, only: str = "", report: Callable[[str], None] = print) -> Any:
-    nodes = {name: {"host": name, "role": name.partition("-")[0], "drainSeconds": 10} for name in machines.disks}
-    return await restarts.restart_hosts(machines, state.DesiredSwarm(nodes), only, report)
+async def _start(machines, only="", report=print):
+    nodes = {
+        name: {"host": name, "role": name.partition("-")[0], "drainSeconds": 10}
+        for name in machines.disks
+    }
+    return await restarts.restart_hosts(
+        machines, state.DesiredSwarm(nodes), only, report
+    )
 
 
-def _restart(machines: _Machines, only: str = "", report: Callable[[str], None] = print) -> Any:
+def _restart(machines, only="", report=print):
     return virtual_time.run(_start(machines, only, report))
 
 
-def _require_restart(machines: _Machines, *names: str) -> None:
+def _require_restart(machines, *names):
     for name in names:
         machines.disks[name].wants_restart = True
 
 
-def _list_leftovers(machines: _Machines) -> list[str]:
+def _list_leftovers(machines):
     """List the nodes that are not back in service."""
     swarm = machines.swarm
     names = [
-        node["Description"]["Hostname"] for node in swarm.nodes.values() if node["Spec"]["Availability"] != "active"
+        node["Description"]["Hostname"]
+        for node in swarm.nodes.values()
+        if node["Spec"]["Availability"] != "active"
     ]
-    names += [name for name, machine in machines.all.items() if machine.leaving_since is not None]
+    names += [
+        name
+        for name, machine in machines.all.items()
+        if machine.leaving_since is not None
+    ]
     return names + [name for name, disk in machines.disks.items() if disk.mark]
 
 
-def test_hosts_that_need_no_restart_are_left_alone(machines: _Machines) -> None:
+def test_hosts_that_need_no_restart_are_left_alone(machines):
     assert _restart(machines) == []
     assert machines.changes == []
 
 
-def test_workers_come_first_and_the_leader_last(machines: _Machines) -> None:
+def test_workers_come_first_and_the_leader_last(machines):
     _require_restart(machines, *machines.disks)
 
     names = _restart(machines)
@@ -114,11 +141,11 @@ def test_workers_come_first_and_the_leader_last(machines: _Machines) -> None:
     assert _list_leftovers(machines) == []
 
 
-def test_a_named_host_is_restarted_even_if_it_needs_none(machines: _Machines) -> None:
+def test_a_named_host_is_restarted_even_if_it_needs_none(machines):
     assert _restart(machines, "worker-1") == ["worker-1"]
 
 
-def test_a_host_is_drained_before_it_restarts(machines: _Machines) -> None:
+def test_a_host_is_drained_before_it_restarts(machines):
     log: list[str] = []
 
     _restart(machines, "worker-0", log.append)
@@ -147,7 +174,7 @@ def test_a_host_is_drained_before_it_restarts(machines: _Machines) -> None:
     ]
 
 
-def test_no_manager_is_restarted_while_another_is_down(machines: _Machines) -> None:
+def test_no_manager_is_restarted_while_another_is_down(machines):
     _require_restart(machines, "manager-1")
     machines.swarm.nodes[machines.all["manager-2"].node_id]["silence"] = 0
     machines.kill("manager-2")
@@ -158,39 +185,48 @@ def test_no_manager_is_restarted_while_another_is_down(machines: _Machines) -> N
     assert [change for change in machines.changes if change.startswith("restart")] == []
 
 
-def test_dead_workers_do_not_keep_the_others_from_their_restart(machines: _Machines) -> None:
+def test_dead_workers_do_not_keep_the_others_from_their_restart(machines):
     _require_restart(machines, "worker-0", "manager-1")
     machines.kill("worker-1")
 
-    with pytest.raises(kit.ResourceError, match=r"worker-1 was left out: .* cannot be reached"):
+    with pytest.raises(
+        kit.ResourceError, match=r"worker-1 was left out: .* cannot be reached"
+    ):
         _restart(machines)
 
     assert [disk.boot for disk in machines.disks.values()] == [1, 2, 1, 2, 1]
 
 
-def test_a_worker_that_is_not_in_the_swarm_is_left_out(machines: _Machines) -> None:
+def test_a_worker_that_is_not_in_the_swarm_is_left_out(machines):
     _require_restart(machines, "worker-0", "worker-1")
     machines.all["worker-0"].reaches_managers = False
-    machines.swarm.nodes[machines.all["worker-0"].node_id]["silence"] = memory_swarm.NOTICE_STEPS
+    machines.swarm.nodes[machines.all["worker-0"].node_id]["silence"] = (
+        memory_swarm.NOTICE_STEPS
+    )
 
-    with pytest.raises(kit.ResourceError, match="worker-0 was left out: The managers do not hear from it"):
+    with pytest.raises(
+        kit.ResourceError,
+        match="worker-0 was left out: The managers do not hear from it",
+    ):
         _restart(machines)
 
     assert machines.disks["worker-1"].boot == 2
 
 
-def test_a_missing_manager_is_noticed_before_any_host_is_drained(machines: _Machines) -> None:
+def test_a_missing_manager_is_noticed_before_any_host_is_drained(machines):
     _require_restart(machines, "worker-0", "manager-1")
     _lock(machines)
     machines.restart("manager-2")
 
-    with pytest.raises(kit.ResourceError, match="manager-2 is missing; bring it back first"):
+    with pytest.raises(
+        kit.ResourceError, match="manager-2 is missing; bring it back first"
+    ):
         _restart(machines)
 
     assert machines.changes == []
 
 
-def test_hosts_are_asked_at_the_same_time(machines: _Machines) -> None:
+def test_hosts_are_asked_at_the_same_time(machines):
     machines.login_seconds = 10
     started = virtual_time.get_time()
 
@@ -199,10 +235,10 @@ def test_hosts_are_asked_at_the_same_time(machines: _Machines) -> None:
     assert virtual_time.get_time() - started < 20
 
 
-def test_a_host_that_is_not_restarted_serves_again(machines: _Machines) -> None:
+def test_a_host_that_is_not_restarted_serves_again(machines):
     """A manager dies while another one is being drained."""
 
-    def report(line: str) -> None:
+    def report(line):
         if "set availability drain" in line:
             machines.kill("manager-0")
 
@@ -213,18 +249,23 @@ def test_a_host_that_is_not_restarted_serves_again(machines: _Machines) -> None:
     assert _list_leftovers(machines) == []
 
 
-def test_a_second_run_leaves_the_hosts_of_the_first_alone(machines: _Machines) -> None:
+def test_a_second_run_leaves_the_hosts_of_the_first_alone(machines):
     _require_restart(machines, "worker-0", "worker-1")
 
-    async def run_both() -> Any:
+    async def run_both():
         begun = asyncio.Event()
-        first = asyncio.ensure_future(_start(machines, report=lambda _line: begun.set()))
+        first = asyncio.ensure_future(
+            _start(machines, report=lambda _line: begun.set())
+        )
         await begun.wait()
         return await asyncio.gather(_start(machines), first, return_exceptions=True)
 
     second, first = virtual_time.run(run_both())
 
-    assert str(second) == "Another 'make reboot' works on host 'worker-0': wait for its end."
+    assert (
+        str(second)
+        == "Another 'make reboot' works on host 'worker-0': wait for its end."
+    )
     assert first == ["worker-0", "worker-1"]
     assert [change for change in machines.changes if change.startswith("restart")] == [
         "restart worker-0",
@@ -232,7 +273,7 @@ def test_a_second_run_leaves_the_hosts_of_the_first_alone(machines: _Machines) -
     ]
 
 
-def test_the_restart_of_the_only_manager_comes_with_a_warning() -> None:
+def test_the_restart_of_the_only_manager_comes_with_a_warning():
     machines = _make_machines("manager-0", "worker-0")
     log: list[str] = []
 
@@ -242,31 +283,43 @@ def test_the_restart_of_the_only_manager_comes_with_a_warning() -> None:
     assert _list_leftovers(machines) == []
 
 
-def _lock(machines: _Machines) -> None:
+def _lock(machines):
     """Switch autolock on."""
-    machines.swarm.spec["EncryptionConfig"], machines.swarm.unlock_key = {"AutoLockManagers": True}, "SWMKEY"
+    machines.swarm.spec["EncryptionConfig"] = {"AutoLockManagers": True}
+    machines.swarm.unlock_key = "SWMKEY"
     machines.step()
 
 
 @pytest.mark.parametrize("managers", [1, 3])
-def test_every_manager_is_unlocked_before_the_next_one_restarts(managers: int) -> None:
-    machines = _make_machines(*(f"manager-{index}" for index in range(managers)), "worker-0")
+def test_every_manager_is_unlocked_before_the_next_one_restarts(managers):
+    machines = _make_machines(
+        *(f"manager-{index}" for index in range(managers)), "worker-0"
+    )
     _lock(machines)
     _require_restart(machines, *machines.disks)
 
     _restart(machines)
 
-    steps = [change for change in machines.changes if change.startswith(("restart manager", "POST /swarm"))]
-    assert [step.partition(" manager")[0] for step in steps] == ["restart", "POST /swarm/unlock"] * managers
+    steps = [
+        change
+        for change in machines.changes
+        if change.startswith(("restart manager", "POST /swarm"))
+    ]
+    assert [step.partition(" manager")[0] for step in steps] == [
+        "restart",
+        "POST /swarm/unlock",
+    ] * managers
     assert _list_leftovers(machines) == []
 
 
-def test_no_manager_is_restarted_while_another_is_locked(machines: _Machines) -> None:
+def test_no_manager_is_restarted_while_another_is_locked(machines):
     _lock(machines)
     _require_restart(machines, "manager-1")
     machines.restart("manager-2")
 
-    with pytest.raises(kit.ResourceError, match="manager-2 is missing; bring it back first"):
+    with pytest.raises(
+        kit.ResourceError, match="manager-2 is missing; bring it back first"
+    ):
         _restart(machines)
 
     assert [change for change in machines.changes if change.startswith("restart")] == []
@@ -274,9 +327,10 @@ def test_no_manager_is_restarted_while_another_is_locked(machines: _Machines) ->
 
 @pytest.mark.parametrize("before", [True, False])
 @pytest.mark.parametrize("change", range(1, 11))
-def test_an_interrupted_run_can_continue(machines: _Machines, change: int, before: bool) -> None:
+def test_an_interrupted_run_can_continue(machines, change, before):
     _require_restart(machines, "worker-0")
-    machines.interrupt_at, machines.interrupt_before = change, before
+    machines.interrupt_at = change
+    machines.interrupt_before = before
     with pytest.raises(asyncio.CancelledError):
         _restart(machines)
 

@@ -1,4 +1,6 @@
-"""What the commands for shells, logs and contexts run and refuse. tests/e2e/test_everyday.py runs them for real."""
+"""What the commands for shells, logs and contexts run and refuse.
+tests/e2e/test_everyday.py runs them for real.
+"""
 
 import json
 import os
@@ -17,7 +19,6 @@ from tests.unit.operate.test_commands import PROVIDER
 from tests.unit.operate.test_inspection import connect_to
 from tools import settings_files
 from tools.operate import commands, sessions
-from tools.operate.access import connections
 
 HOSTS = "manager-0, manager-1, worker-0"
 # An `ssh` that runs the command on this machine.
@@ -27,21 +28,24 @@ RUN_HERE = 'for last; do :; done\nexec sh -c "$last"'
 class Deployed(test_inspection.FakePulumi):
     """Two managers, a worker and a service, and the provider that reaches them."""
 
-    def _make_resources(self) -> list[dict[str, object]]:
+    def _make_resources(self):
         return [*super()._make_resources(), PROVIDER]
 
 
 class DeployedOnAzure(test_inspection.FakePulumi):
     """Another stack of the same name. Each has an authority of its own."""
 
-    def _make_resources(self) -> list[dict[str, object]]:
+    def _make_resources(self):
         inputs = {"user": "u", "operatorPrivateKey": "k", "caPublicKey": "azure"}
         return [*super()._make_resources(), {**PROVIDER, "inputs": inputs}]
 
 
 @pytest.fixture
-def home(tmp_path: pathlib.Path, monkeypatch: pytest.MonkeyPatch) -> pathlib.Path:
-    """A home with an own ~/.ssh/config. `ssh` and `docker` are programs that print their arguments."""
+def home(tmp_path, monkeypatch):
+    """A home with an own ~/.ssh/config.
+
+    `ssh` and `docker` are programs that print their arguments.
+    """
     (tmp_path / "bin").mkdir()
     for name in ("ssh", "docker"):
         write_program(tmp_path, name, f'echo {name} "$@" >> {tmp_path}/commands')
@@ -52,56 +56,76 @@ def home(tmp_path: pathlib.Path, monkeypatch: pytest.MonkeyPatch) -> pathlib.Pat
     return tmp_path
 
 
-def write_program(home: pathlib.Path, name: str, body: str) -> None:
+def write_program(home, name, body):
     """Put a program on PATH."""
     (home / "bin" / name).write_text(f"#!/bin/sh\n{body}\n")
     (home / "bin" / name).chmod(0o755)
 
 
-def deploy() -> connections.Connect:
+def deploy():
     """Return the connection to a swarm with the service, which has no tasks."""
     connect = connect_to(test_inspection.make_machines())
     spec = {"Name": "shop_web", **samples.make_spec(0)}
     connect(
         test_inspection.DIRECT,
-        lambda hosts: SwarmClient(hosts, ["manager-0"]).request("POST", "/services/create", body=spec),
+        lambda hosts: SwarmClient(hosts, ["manager-0"]).request(
+            "POST", "/services/create", body=spec
+        ),
     )
     return connect
 
 
-def read_commands(home: pathlib.Path) -> list[str]:
+def read_commands(home):
     return (home / "commands").read_text().splitlines()
 
 
-def test_a_command_goes_to_the_named_host(home: pathlib.Path) -> None:
+def test_a_command_goes_to_the_named_host(home):
     assert sessions.open_shell(Deployed(), "worker-0", "docker ps") == 0
 
     words = read_commands(home)[0].split(" ", 3)
-    assert (words[:2], words[3]) == (["ssh", "-F"], "worker-0.azure-swarm-dev docker ps")
+    assert (words[:2], words[3]) == (
+        ["ssh", "-F"],
+        "worker-0.azure-swarm-dev docker ps",
+    )
     # The key was there for this command alone.
     assert not pathlib.Path(words[2]).parent.exists()
 
 
-def test_no_key_is_left_when_the_terminal_is_closed(home: pathlib.Path) -> None:
+def test_no_key_is_left_when_the_terminal_is_closed(home):
     (home / "state").write_text(json.dumps(Deployed().read("stack", "export")))
     write_program(home, "pulumi", f"cat {home}/state")
     write_program(home, "ssh", f'echo "$2" > {home}/config\nkill -HUP $PPID')
-    command = [sys.executable, "-m", "tools.operate", "ssh", "--stack", "dev", "--host", "worker-0"]
+    command = [
+        sys.executable,
+        "-m",
+        "tools.operate",
+        "ssh",
+        "--stack",
+        "dev",
+        "--host",
+        "worker-0",
+    ]
 
-    done = subprocess.run(command, cwd=settings_files.ROOT, env={**os.environ, "TMPDIR": str(home)})
+    done = subprocess.run(
+        command, cwd=settings_files.ROOT, env={**os.environ, "TMPDIR": str(home)}
+    )
 
     assert done.returncode == 128 + signal.SIGHUP
     assert not pathlib.Path((home / "config").read_text().strip()).exists()
 
 
-def test_unknown_names_are_refused_with_the_known_ones() -> None:
-    with pytest.raises(tools.ToolError, match=f"^HOST must be one of {HOSTS}; got 'w'.$"):
+def test_unknown_names_are_refused_with_the_known_ones():
+    with pytest.raises(
+        tools.ToolError, match=f"^HOST must be one of {HOSTS}; got 'w'.$"
+    ):
         sessions.open_shell(Deployed(), "w", "uptime")
-    with pytest.raises(tools.ToolError, match=r"^SERVICE must be one of shop_web; got 'wob'\.$"):
+    with pytest.raises(
+        tools.ToolError, match=r"^SERVICE must be one of shop_web; got 'wob'\.$"
+    ):
         sessions.print_logs(Deployed(), "wob", "", False, False)
 
 
-def test_a_service_without_tasks_has_no_shell() -> None:
+def test_a_service_without_tasks_has_no_shell():
     with pytest.raises(tools.ToolError, match=r"^Service shop_web has no running task"):
         sessions.run_in_service(Deployed(), "web", "", deploy())
 
@@ -118,64 +142,97 @@ def test_a_service_without_tasks_has_no_shell() -> None:
         ("a\nb", "sh -c a\nb"),
     ],
 )
-def test_no_part_of_a_command_for_a_container_runs_on_its_host(home: pathlib.Path, command: str, words: str) -> None:
+def test_no_part_of_a_command_for_a_container_runs_on_its_host(home, command, words):
     write_program(home, "ssh", RUN_HERE)
 
-    sessions.run_in_service(Deployed(), "web", command, lambda _way, _work: ("manager-0", [("worker-0", "1a2b")]))
+    sessions.run_in_service(
+        Deployed(),
+        "web",
+        command,
+        lambda _way, _work: ("manager-0", [("worker-0", "1a2b")]),
+    )
 
-    assert (home / "commands").read_text() == f"docker exec --interactive 1a2b {words}\n"
+    assert (
+        home / "commands"
+    ).read_text() == f"docker exec --interactive 1a2b {words}\n"
 
 
 @pytest.mark.parametrize(("into_a_file", "option"), [(False, "--tty "), (True, "")])
 def test_a_container_has_a_terminal_unless_the_output_goes_elsewhere(
-    home: pathlib.Path, monkeypatch: pytest.MonkeyPatch, into_a_file: bool, option: str
-) -> None:
+    home, monkeypatch, into_a_file, option
+):
     monkeypatch.setattr("sys.stdin.isatty", lambda: True)
     monkeypatch.setattr("sys.stdout.isatty", lambda: not into_a_file)
 
-    sessions.run_in_service(Deployed(), "web", "pg_dump", lambda _way, _work: ("manager-0", [("worker-0", "1a2b")]))
+    sessions.run_in_service(
+        Deployed(),
+        "web",
+        "pg_dump",
+        lambda _way, _work: ("manager-0", [("worker-0", "1a2b")]),
+    )
 
-    assert read_commands(home)[0].endswith(f"docker exec --interactive {option}1a2b pg_dump")
+    assert read_commands(home)[0].endswith(
+        f"docker exec --interactive {option}1a2b pg_dump"
+    )
 
 
 @pytest.mark.parametrize("port", ["", "web", "8080:", "80:80:80"])
-def test_a_port_that_is_none_is_refused(port: str) -> None:
-    with pytest.raises(tools.ToolError, match=f"^PORT must be a port of the container, .*; got '{port}'.$"):
+def test_a_port_that_is_none_is_refused(port):
+    with pytest.raises(
+        tools.ToolError,
+        match=f"^PORT must be a port of the container, .*; got '{port}'.$",
+    ):
         sessions.forward_port(Deployed(), "web", port)
 
 
 @pytest.mark.parametrize("since", ["", "10m"])
-def test_logs_come_from_the_leader(home: pathlib.Path, since: str) -> None:
+def test_logs_come_from_the_leader(home, since):
     sessions.print_logs(Deployed(), "web", since, True, False, deploy())
 
-    wanted = f"docker service logs --timestamps {'--since 10m ' if since else ''}--follow shop_web 2>&1"
+    wanted = (
+        f"docker service logs --timestamps {'--since 10m ' if since else ''}--follow "
+        "shop_web 2>&1"
+    )
     assert " manager-0.azure-swarm-dev " in read_commands(home)[0]
     assert read_commands(home)[0].endswith(f" exec {wanted}")
 
 
-def test_logs_as_json_name_time_task_and_host(home: pathlib.Path, capsys: pytest.CaptureFixture[str]) -> None:
-    write_program(home, "ssh", "echo '2026-12-23T10:00:00.1Z shop_web.1.0ab@worker-0    | a | \"b\"'\necho")
+def test_logs_as_json_name_time_task_and_host(home, capsys):
+    write_program(
+        home,
+        "ssh",
+        "echo '2026-12-23T10:00:00.1Z shop_web.1.0ab@worker-0    | a | \"b\"'\necho",
+    )
 
     sessions.print_logs(Deployed(), "web", "", False, True, deploy())
 
-    wanted = {"time": "2026-12-23T10:00:00.1Z", "task": "shop_web.1.0ab", "host": "worker-0", "text": 'a | "b"'}
-    assert [json.loads(line) for line in capsys.readouterr().out.splitlines()] == [wanted]
+    wanted = {
+        "time": "2026-12-23T10:00:00.1Z",
+        "task": "shop_web.1.0ab",
+        "host": "worker-0",
+        "text": 'a | "b"',
+    }
+    assert [json.loads(line) for line in capsys.readouterr().out.splitlines()] == [
+        wanted
+    ]
 
 
-def test_logs_are_sorted_by_time_and_keep_progress_bars(home: pathlib.Path, capsys: pytest.CaptureFixture[str]) -> None:
+def test_logs_are_sorted_by_time_and_keep_progress_bars(home, capsys):
     lines = "2 shop_web.1.0ab@worker-0    | 10%\r50%\n1 shop_web.2.0cd@worker-1    | first\n"
     (home / "log").write_text(lines, newline="")
     write_program(home, "ssh", f"cat {home}/log; exit 1")
 
     assert sessions.print_logs(Deployed(), "web", "", False, True, deploy()) == 1
 
-    assert [json.loads(line)["text"] for line in capsys.readouterr().out.splitlines()] == ["first", "10%\r50%"]
+    assert [
+        json.loads(line)["text"] for line in capsys.readouterr().out.splitlines()
+    ] == ["first", "10%\r50%"]
 
 
 @pytest.mark.parametrize("follow", [False, True])
 def test_logs_as_json_have_what_a_service_writes_to_stderr_and_the_rest_is_said(
-    home: pathlib.Path, follow: bool, capfd: pytest.CaptureFixture[str]
-) -> None:
+    home, follow, capfd
+):
     write_program(home, "ssh", RUN_HERE)
     write_program(
         home,
@@ -187,26 +244,36 @@ def test_logs_as_json_have_what_a_service_writes_to_stderr_and_the_rest_is_said(
     sessions.print_logs(Deployed(), "web", "", follow, True, deploy())
 
     printed = capfd.readouterr()
-    assert [json.loads(line)["text"] for line in printed.out.splitlines()] == ["refused"]
-    assert printed.err == "warning: incomplete log stream: node worker-1 is not available\n"
+    assert [json.loads(line)["text"] for line in printed.out.splitlines()] == [
+        "refused"
+    ]
+    assert (
+        printed.err
+        == "warning: incomplete log stream: node worker-1 is not available\n"
+    )
 
 
-def test_the_configuration_of_ssh_keeps_what_was_there(home: pathlib.Path, capsys: pytest.CaptureFixture[str]) -> None:
+def test_the_configuration_of_ssh_keeps_what_was_there(home, capsys):
     own = (home / ".ssh/config").read_text()
     for _ in range(2):
         sessions.write_ssh_config(Deployed())
 
     names = ("config", "key", "known_hosts")
     files = [home / ".ssh/azure-swarm/azure-swarm-dev" / name for name in names]
-    assert (home / ".ssh/config").read_text() == f'Include "{home}/.ssh/azure-swarm/*/config"\n{own}'
+    assert (
+        home / ".ssh/config"
+    ).read_text() == f'Include "{home}/.ssh/azure-swarm/*/config"\n{own}'
     assert {stat.S_IMODE(file.stat().st_mode) for file in files} == {0o600}
     assert capsys.readouterr().out.splitlines()[:1] == ["ssh manager-0.azure-swarm-dev"]
 
     sessions.remove_context(Deployed())
-    assert ((home / ".ssh/config").read_text(), (home / ".ssh/azure-swarm").exists()) == (own, False)
+    assert (
+        (home / ".ssh/config").read_text(),
+        (home / ".ssh/azure-swarm").exists(),
+    ) == (own, False)
 
 
-def test_a_configuration_of_ssh_in_another_encoding_keeps_its_lines(home: pathlib.Path) -> None:
+def test_a_configuration_of_ssh_in_another_encoding_keeps_its_lines(home):
     own = "# Büro\n".encode("latin-1")
     (home / ".ssh/config").write_bytes(own)
 
@@ -217,7 +284,7 @@ def test_a_configuration_of_ssh_in_another_encoding_keeps_its_lines(home: pathli
     assert (home / ".ssh/config").read_bytes() == own
 
 
-def test_a_configuration_of_ssh_that_is_gone_stays_away(home: pathlib.Path) -> None:
+def test_a_configuration_of_ssh_that_is_gone_stays_away(home):
     sessions.write_ssh_config(Deployed())
     (home / ".ssh/config").unlink()
 
@@ -226,14 +293,17 @@ def test_a_configuration_of_ssh_that_is_gone_stays_away(home: pathlib.Path) -> N
     assert list((home / ".ssh").iterdir()) == []
 
 
-def test_a_docker_context_of_somebody_else_stays(home: pathlib.Path) -> None:
+def test_a_docker_context_of_somebody_else_stays(home):
     answers = (
-        f"case $2 in ls) echo azure-swarm-dev ;; inspect) cat {home}/engine ;; *) echo $2 >> {home}/commands ;; esac"
+        f"case $2 in ls) echo azure-swarm-dev ;; inspect) cat {home}/engine ;; "
+        f"*) echo $2 >> {home}/commands ;; esac"
     )
     write_program(home, "docker", answers)
     (home / "engine").write_text("tcp://build.example.org:2376\n")
 
-    with pytest.raises(tools.ToolError, match="azure-swarm-dev exists already and leads to tcp:"):
+    with pytest.raises(
+        tools.ToolError, match="azure-swarm-dev exists already and leads to tcp:"
+    ):
         sessions.create_context(Deployed())
     sessions.write_ssh_config(Deployed())
     sessions.remove_context(Deployed())
@@ -245,7 +315,7 @@ def test_a_docker_context_of_somebody_else_stays(home: pathlib.Path) -> None:
     assert read_commands(home) == ["rm"]
 
 
-def test_without_docker_the_names_can_be_removed(home: pathlib.Path, monkeypatch: pytest.MonkeyPatch) -> None:
+def test_without_docker_the_names_can_be_removed(home, monkeypatch):
     monkeypatch.setenv("PATH", str(home / "bin"))
     (home / "bin/docker").unlink()
 
@@ -257,20 +327,25 @@ def test_without_docker_the_names_can_be_removed(home: pathlib.Path, monkeypatch
     assert not (home / ".ssh/azure-swarm").exists()
 
 
-def test_docker_notices_that_a_removed_context_was_selected(
-    home: pathlib.Path, monkeypatch: pytest.MonkeyPatch
-) -> None:
+def test_docker_notices_that_a_removed_context_was_selected(home, monkeypatch):
     monkeypatch.setenv("DOCKER_HOST", "unix:///var/run/docker.sock")
-    answers = "case $2 in ls) echo azure-swarm-dev ;; inspect) echo ssh://manager-0.azure-swarm-dev ;; esac"
-    write_program(home, "docker", f'echo "$* ${{DOCKER_HOST-}}" >>{home}/calls\n{answers}')
+    answers = (
+        "case $2 in ls) echo azure-swarm-dev ;; inspect) echo "
+        "ssh://manager-0.azure-swarm-dev ;; esac"
+    )
+    write_program(
+        home, "docker", f'echo "$* ${{DOCKER_HOST-}}" >>{home}/calls\n{answers}'
+    )
     sessions.write_ssh_config(Deployed())
 
     sessions.remove_context(Deployed())
 
-    assert (home / "calls").read_text().splitlines()[-1] == "context rm --force azure-swarm-dev "
+    assert (home / "calls").read_text().splitlines()[
+        -1
+    ] == "context rm --force azure-swarm-dev "
 
 
-def test_an_up_updates_only_a_configuration_that_exists(home: pathlib.Path) -> None:
+def test_an_up_updates_only_a_configuration_that_exists(home):
     config = home / ".ssh/azure-swarm/azure-swarm-dev/config"
 
     sessions.update_ssh_config(Deployed())
@@ -282,7 +357,9 @@ def test_an_up_updates_only_a_configuration_that_exists(home: pathlib.Path) -> N
     assert "worker-0" in config.read_text()
 
 
-def test_the_sandbox_leaves_the_names_to_azure_if_both_have_a_stack_that_is_called_the_same(home: pathlib.Path) -> None:
+def test_the_sandbox_leaves_the_names_to_azure_if_both_have_a_stack_that_is_called_the_same(
+    home,
+):
     known = home / ".ssh/azure-swarm/azure-swarm-dev/known_hosts"
     sessions.write_ssh_config(DeployedOnAzure())
     before = known.read_text()
@@ -295,7 +372,7 @@ def test_the_sandbox_leaves_the_names_to_azure_if_both_have_a_stack_that_is_call
     assert not known.exists()
 
 
-def test_a_configuration_that_held_nothing_else_is_deleted(home: pathlib.Path) -> None:
+def test_a_configuration_that_held_nothing_else_is_deleted(home):
     (home / ".ssh/config").unlink()
     sessions.write_ssh_config(Deployed())
 

@@ -1,7 +1,5 @@
 """What `make up` suggests for a host that Azure has no capacity for."""
 
-from typing import Any
-
 import pytest
 
 from azure_swarm.arm import sizes
@@ -16,7 +14,7 @@ AGAIN = "then make up STACK=prod CLOUD=azure"
 
 
 @pytest.fixture(autouse=True)
-def _project_folder(monkeypatch: pytest.MonkeyPatch) -> None:
+def _project_folder(monkeypatch):
     monkeypatch.chdir(environments.ROOT)
 
 
@@ -31,36 +29,48 @@ def _project_folder(monkeypatch: pytest.MonkeyPatch) -> None:
         "QuotaExceeded",
     ],
 )
-def test_azures_codes_for_missing_capacity_are_known(code: str) -> None:
-    errors = [pulumi_cli.Error(f"{HOST_URN}worker-2-0a1b2c", f'Status=409 Code="{code}" Message="no"')]
+def test_azures_codes_for_missing_capacity_are_known(code):
+    errors = [
+        pulumi_cli.Error(
+            f"{HOST_URN}worker-2-0a1b2c", f'Status=409 Code="{code}" Message="no"'
+        )
+    ]
 
     assert shortages.find_shortages(errors) == {"worker-2": code}
 
 
-def make_quota_error(quota: str) -> pulumi_cli.Error:
-    """Return the error of a quota that is used up, as https://github.com/Azure/karpenter-provider-azure/issues/192."""
+def make_quota_error(quota):
+    """Return the error of a quota that is used up, as
+    https://github.com/Azure/karpenter-provider-azure/issues/192.
+    """
     text = (
         "RESPONSE 409: 409 Conflict\nERROR CODE: OperationNotAllowed\n"
-        f"Operation could not be completed as it results in exceeding approved {quota} quota. Additional details - "
-        "Deployment Model: Resource Manager, Location: westeurope, Current Limit: 0, Current Usage: 0, Additional "
-        "Required: 2, (Minimum) New Limit Required: 2. Submit a request for Quota increase at https://aka.ms/x"
+        "Operation could not be completed as it results in exceeding approved "
+        f"{quota} quota. Additional details - "
+        "Deployment Model: Resource Manager, Location: westeurope, Current Limit: 0, "
+        "Current Usage: 0, Additional "
+        "Required: 2, (Minimum) New Limit Required: 2. "
+        "Submit a request for Quota increase at https://aka.ms/x"
     )
     return pulumi_cli.Error(f"{HOST_URN}worker-0-0a1b2c", text)
 
 
-def test_a_family_without_quota_leads_to_another_family() -> None:
+def test_a_family_without_quota_leads_to_another_family():
     (suggestion,) = shortages.suggest_sizes(
-        [make_quota_error("standardBasv2Family Cores")], messages.MakeCommands("dev", "azure")
+        [make_quota_error("standardBasv2Family Cores")],
+        messages.MakeCommands("dev", "azure"),
     )
 
     assert suggestion == (
-        "Azure has no quota for worker-0, Standard_B2als_v2 in westeurope (OperationNotAllowed). Standard_D2as_v5 is "
-        "as large or larger: pulumi config set --path hostSizes.worker-0 Standard_D2as_v5 --stack dev, "
+        "Azure has no quota for worker-0, Standard_B2als_v2 in westeurope "
+        "(OperationNotAllowed). Standard_D2as_v5 is "
+        "as large or larger: pulumi config set --path hostSizes.worker-0 "
+        "Standard_D2as_v5 --stack dev, "
         "then make up CLOUD=azure"
     )
 
 
-def test_no_size_is_suggested_if_the_quota_of_the_region_is_used_up() -> None:
+def test_no_size_is_suggested_if_the_quota_of_the_region_is_used_up():
     errors = [make_quota_error("Total Regional Cores")] * 2
 
     (suggestion,) = shortages.suggest_sizes(errors, AZURE)
@@ -71,13 +81,19 @@ def test_no_size_is_suggested_if_the_quota_of_the_region_is_used_up() -> None:
 @pytest.mark.parametrize(
     ("urn", "message"),
     [
-        (f"{HOST_URN}worker-2-0a1b2c", 'Code="OperationNotAllowed" Message="The server is stopped"'),
+        (
+            f"{HOST_URN}worker-2-0a1b2c",
+            'Code="OperationNotAllowed" Message="The server is stopped"',
+        ),
         (f"{HOST_URN}worker-2-0a1b2c", 'Code="NotSkuNotAvailableAtAll"'),
-        ("urn:pulumi:prod::azure-swarm::azure-native:network:NetworkInterface::n", 'Code="SkuNotAvailable"'),
+        (
+            "urn:pulumi:prod::azure-swarm::azure-native:network:NetworkInterface::n",
+            'Code="SkuNotAvailable"',
+        ),
         ("", "SkuNotAvailable"),
     ],
 )
-def test_other_errors_are_no_missing_capacity(urn: str, message: str) -> None:
+def test_other_errors_are_no_missing_capacity(urn, message):
     assert shortages.find_shortages([pulumi_cli.Error(urn, message)]) == {}
 
 
@@ -87,38 +103,47 @@ def test_other_errors_are_no_missing_capacity(urn: str, message: str) -> None:
         (
             "worker-2",
             {},
-            "Azure has no capacity for worker-2, Standard_D4as_v5 in zone 3 of westeurope (AllocationFailed). "
-            "Standard_D4s_v5 is as large or larger: pulumi config set --path hostSizes.worker-2 Standard_D4s_v5 "
+            "Azure has no capacity for worker-2, Standard_D4as_v5 in zone 3 of "
+            "westeurope (AllocationFailed). "
+            "Standard_D4s_v5 is as large or larger: "
+            "pulumi config set --path hostSizes.worker-2 Standard_D4s_v5 "
             f"--stack prod, {AGAIN}",
         ),
         (
             "manager-0",
             {"hostSizes": {"manager-0": "Standard_E2as_v5"}},
-            "Azure has no capacity for manager-0, Standard_E2as_v5 in zone 1 of westeurope (AllocationFailed). Set "
+            "Azure has no capacity for manager-0, "
+            "Standard_E2as_v5 in zone 1 of westeurope (AllocationFailed). Set "
             f"hostSizes.manager-0 to another size, or choose another zone or region, {AGAIN}",
         ),
         (
             "net-jump",
             {},
-            "Azure has no capacity for net-jump, Standard_B2ats_v2 in westeurope (AllocationFailed). Standard_D2as_v5 "
-            f"is as large or larger: pulumi config set --path jumpSize Standard_D2as_v5 --stack prod, {AGAIN}",
+            "Azure has no capacity for net-jump, Standard_B2ats_v2 in westeurope "
+            "(AllocationFailed). Standard_D2as_v5 "
+            "is as large or larger: pulumi config set --path jumpSize "
+            f"Standard_D2as_v5 --stack prod, {AGAIN}",
         ),
         (
             "registry",
             {"registryKind": "blob"},
-            "Azure has no capacity for registry, Standard_B2als_v2 in westeurope (AllocationFailed). Standard_D2as_v5 "
-            f"is as large or larger: pulumi config set --path registrySize Standard_D2as_v5 --stack prod, {AGAIN}",
+            "Azure has no capacity for registry, Standard_B2als_v2 in westeurope "
+            "(AllocationFailed). Standard_D2as_v5 "
+            "is as large or larger: pulumi config set --path registrySize "
+            f"Standard_D2as_v5 --stack prod, {AGAIN}",
         ),
     ],
     ids=["own size", "last size", "jump host", "registry"],
 )
-def test_the_size_after_the_failed_one_is_suggested(name: str, changes: dict[str, Any], suggestion: str) -> None:
+def test_the_size_after_the_failed_one_is_suggested(name, changes, suggestion):
     settings = environments.load_settings("prod", **changes)
 
-    assert shortages.suggest_size(name, "AllocationFailed", settings, AZURE) == suggestion
+    assert (
+        shortages.suggest_size(name, "AllocationFailed", settings, AZURE) == suggestion
+    )
 
 
-def test_no_size_is_suggested_twice() -> None:
+def test_no_size_is_suggested_twice():
     suggested = ["Standard_B2als_v2"]
     while size := sizes.find_alternative(suggested[-1]):
         suggested.append(size)

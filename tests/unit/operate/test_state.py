@@ -8,105 +8,165 @@ import pytest
 import tools
 from tools.operate.stack import state
 
-ACCESS = {"user": "azureuser", "caPublicKey": "ssh-ed25519 CA", "jumpHost": "127.0.0.2", "jumpName": "jump-0"}
+ACCESS = {
+    "user": "azureuser",
+    "caPublicKey": "ssh-ed25519 CA",
+    "jumpHost": "127.0.0.2",
+    "jumpName": "jump-0",
+}
 SECRET = {"4dabf18193072939515e22adb298388d": "1b47061264138c4ac30d75fd1eb44270"}
 SUBSCRIPTION = "11111111-2222-3333-4444-555555555555"
 GROUP = f"/subscriptions/{SUBSCRIPTION}/resourceGroups/shop"
 UP = "'make up' with the same STACK and CLOUD"
 
 
-def make_export(*resources: dict[str, Any]) -> dict[str, Any]:
+def make_export(*resources):
     return {"deployment": {"resources": list(resources)}}
 
 
-def make_resource(kind: str, **inputs: Any) -> dict[str, Any]:
-    return {"urn": f"urn:pulumi:dev::azure-swarm::{kind}::one", "type": kind, "inputs": inputs}
+def make_resource(kind, **inputs):
+    return {
+        "urn": f"urn:pulumi:dev::azure-swarm::{kind}::one",
+        "type": kind,
+        "inputs": inputs,
+    }
 
 
-def make_node(host: str, role: str = "worker") -> dict[str, Any]:
+def make_node(host, role="worker"):
     return make_resource("swarm:index:SwarmNode", host=host, role=role)
 
 
-def make_service(name: str, **inputs: Any) -> dict[str, Any]:
+def make_service(name, **inputs):
     spec = {"TaskTemplate": {"ContainerSpec": {"Image": "web"}}}
-    return make_resource("swarm:index:Service", **{"name": name, "spec": spec, **inputs})
+    return make_resource(
+        "swarm:index:Service", **{"name": name, "spec": spec, **inputs}
+    )
 
 
-def make_secret(value: Any) -> dict[str, str]:
+def make_secret(value):
     return {**SECRET, "plaintext": json.dumps(value)}
 
 
-def test_nodes_and_services_are_read() -> None:
-    swarm = state.read_swarm(make_export(make_node("manager-0", "manager"), make_service("shop_web")))
+def test_nodes_and_services_are_read():
+    swarm = state.read_swarm(
+        make_export(make_node("manager-0", "manager"), make_service("shop_web"))
+    )
 
-    assert (list(swarm.nodes), list(swarm.services), swarm.managers) == (["manager-0"], ["shop_web"], ["manager-0"])
-
-
-def test_hosts_outside_the_swarm_are_listed_too() -> None:
-    hosts = [make_resource("swarm:index:HostReady", host=host) for host in ("box", "manager-0")]
-
-    assert state.list_hosts(make_export(*hosts, make_node("manager-0"))) == ["box", "manager-0"]
-
-
-@pytest.mark.parametrize("change", [{"delete": True}, {"inputs": {"name": "shop_web", "spec": make_secret({})}}])
-def test_services_that_are_being_deleted_or_are_secret_are_ignored(change: dict[str, Any]) -> None:
-    assert state.read_swarm(make_export({**make_service("shop_web"), **change})).services == {}
+    assert (list(swarm.nodes), list(swarm.services), swarm.managers) == (
+        ["manager-0"],
+        ["shop_web"],
+        ["manager-0"],
+    )
 
 
-@pytest.mark.parametrize("export", [None, {}, {"deployment": {}}, make_export(make_resource("pulumi:pulumi:Stack"))])
-def test_an_empty_state_has_no_nodes_and_means_that_nothing_is_deployed(export: Any) -> None:
+def test_hosts_outside_the_swarm_are_listed_too():
+    hosts = [
+        make_resource("swarm:index:HostReady", host=host)
+        for host in ("box", "manager-0")
+    ]
+
+    assert state.list_hosts(make_export(*hosts, make_node("manager-0"))) == [
+        "box",
+        "manager-0",
+    ]
+
+
+@pytest.mark.parametrize(
+    "change",
+    [{"delete": True}, {"inputs": {"name": "shop_web", "spec": make_secret({})}}],
+)
+def test_services_that_are_being_deleted_or_are_secret_are_ignored(change):
+    assert (
+        state.read_swarm(make_export({**make_service("shop_web"), **change})).services
+        == {}
+    )
+
+
+@pytest.mark.parametrize(
+    "export",
+    [None, {}, {"deployment": {}}, make_export(make_resource("pulumi:pulumi:Stack"))],
+)
+def test_an_empty_state_has_no_nodes_and_means_that_nothing_is_deployed(export):
     assert state.read_swarm(export).nodes == {}
-    assert state.explain_absence("dev", None, export) == f"Stack dev is not deployed: {UP} deploys it."
+    assert (
+        state.explain_absence("dev", None, export)
+        == f"Stack dev is not deployed: {UP} deploys it."
+    )
 
 
-def test_an_unfinished_up_is_explained_by_its_resources() -> None:
-    virtual = ("pulumi:pulumi:Stack", "pulumi:providers:docker", "azure-swarm:components:Ingress")
+def test_an_unfinished_up_is_explained_by_its_resources():
+    virtual = (
+        "pulumi:pulumi:Stack",
+        "pulumi:providers:docker",
+        "azure-swarm:components:Ingress",
+    )
     export = make_export(*map(make_resource, (*virtual, "a:b:C", "d:e:F")))
 
     assert state.explain_absence("dev", {}, export) == (
-        f"The last 'up' of stack dev did not finish and left 2 resources: {UP} continues it, 'make down' cleans up."
+        "The last 'up' of stack dev did not finish and left 2 resources: "
+        f"{UP} continues it, 'make down' cleans up."
     )
 
 
-def test_pending_creates_count_as_resources() -> None:
-    operations = [{"type": kind, "resource": {"type": "a:b:C"}} for kind in ("creating", "deleting")]
+def test_pending_creates_count_as_resources():
+    operations = [
+        {"type": kind, "resource": {"type": "a:b:C"}}
+        for kind in ("creating", "deleting")
+    ]
 
-    assert "left 1 resource:" in state.explain_absence("dev", {}, {"deployment": {"pending_operations": operations}})
+    assert "left 1 resource:" in state.explain_absence(
+        "dev", {}, {"deployment": {"pending_operations": operations}}
+    )
 
 
-def test_a_state_that_lost_the_swarm_is_explained_by_the_outputs() -> None:
+def test_a_state_that_lost_the_swarm_is_explained_by_the_outputs():
     outputs = {"nodes": [{"name": "manager-0", "role": "manager"}]}
 
-    assert state.explain_absence("dev", outputs, make_export(make_resource("a:b:C"))) == (
-        f"The state of stack dev has no swarm, but its outputs list 1 node: {UP} takes over a running swarm."
+    assert state.explain_absence(
+        "dev", outputs, make_export(make_resource("a:b:C"))
+    ) == (
+        "The state of stack dev has no swarm, but its outputs list 1 node: "
+        f"{UP} takes over a running swarm."
     )
 
 
-def test_nodes_that_only_the_outputs_have_are_listed() -> None:
+def test_nodes_that_only_the_outputs_have_are_listed():
     outputs = {"nodes": [{"name": name, "role": "worker"} for name in ("w-0", "w-1")]}
     ready = make_resource("swarm:index:HostReady", host="w-1")
 
-    assert state.list_lost_nodes(make_export(make_node("w-0"), ready), outputs) == ["w-1"]
+    assert state.list_lost_nodes(make_export(make_node("w-0"), ready), outputs) == [
+        "w-1"
+    ]
 
 
 @pytest.mark.parametrize("name", ["worker-0-0a1b2c", "worker-0"])
-def test_a_host_is_named_with_or_without_its_generation(name: str) -> None:
-    assert state.require_host(name, ["worker-0-0a1b2c", "worker-1-0a1b2c"]) == "worker-0-0a1b2c"
+def test_a_host_is_named_with_or_without_its_generation(name):
+    assert (
+        state.require_host(name, ["worker-0-0a1b2c", "worker-1-0a1b2c"])
+        == "worker-0-0a1b2c"
+    )
 
 
 @pytest.mark.parametrize("name", ["worker-1", "worker", ""])
-def test_an_unknown_or_ambiguous_host_is_refused(name: str) -> None:
+def test_an_unknown_or_ambiguous_host_is_refused(name):
     with pytest.raises(tools.ToolError) as caught:
         state.require_host(name, ["worker-1-3d4e5f", "worker-1-0a1b2c"])
 
-    assert str(caught.value) == f"HOST must be one of worker-1-0a1b2c, worker-1-3d4e5f; got '{name}'."
+    assert (
+        str(caught.value)
+        == f"HOST must be one of worker-1-0a1b2c, worker-1-3d4e5f; got '{name}'."
+    )
 
 
-def test_every_registry_login_is_listed_once() -> None:
+def test_every_registry_login_is_listed_once():
     login = {"username": "u", "password": "p", "serveraddress": "registry"}
-    services = [make_service(name, registryAuth=make_secret(login)) for name in ("a", "b")]
+    services = [
+        make_service(name, registryAuth=make_secret(login)) for name in ("a", "b")
+    ]
 
-    assert state.list_registry_logins(make_export(*services, make_service("c"))) == [login]
+    assert state.list_registry_logins(make_export(*services, make_service("c"))) == [
+        login
+    ]
 
 
 @pytest.mark.parametrize(
@@ -117,12 +177,15 @@ def test_every_registry_login_is_listed_once() -> None:
         ({"jumpHost": "", "proxyCommand": "gate"}, None, "gate"),
     ],
 )
-def test_outputs_have_the_connection_settings(
-    changes: dict[str, str], jump_host: str | None, proxy_command: str | None
-) -> None:
+def test_outputs_have_the_connection_settings(changes, jump_host, proxy_command):
     access = state.make_access({"access": {**ACCESS, **changes}, "operatorKey": "key"})
 
-    assert (access.jump_host, access.jump_name, access.user, access.operator_private_key) == (
+    assert (
+        access.jump_host,
+        access.jump_name,
+        access.user,
+        access.operator_private_key,
+    ) == (
         jump_host,
         "jump-0",
         "azureuser",
@@ -132,7 +195,7 @@ def test_outputs_have_the_connection_settings(
 
 
 @pytest.mark.parametrize("outputs", [{}, {"operatorKey": "key"}, {"access": ACCESS}])
-def test_outputs_without_connection_settings_are_refused(outputs: dict[str, Any]) -> None:
+def test_outputs_without_connection_settings_are_refused(outputs):
     with pytest.raises(tools.ToolError) as caught:
         state.make_access(outputs)
 
@@ -141,27 +204,60 @@ def test_outputs_without_connection_settings_are_refused(outputs: dict[str, Any]
     )
 
 
-def test_the_provider_has_the_connection_settings_of_an_unfinished_up() -> None:
-    inputs: dict[str, Any] = {"user": "u", "caPublicKey": "CA", "jumpHost": "127.0.0.2", "jumpPort": "22"}
+def test_the_provider_has_the_connection_settings_of_an_unfinished_up():
+    inputs: dict[str, Any] = {
+        "user": "u",
+        "caPublicKey": "CA",
+        "jumpHost": "127.0.0.2",
+        "jumpPort": "22",
+    }
     inputs["operatorPrivateKey"] = make_secret("key")
     # Another stack, whose registry only its hosts reach.
-    other = {**inputs, "jumpHost": "127.0.0.3", "jumpName": "other", "forwards": {"127.0.0.1:2000": "registry:5000"}}
-    providers = [make_resource("pulumi:providers:swarm", **config) for config in ({}, other, inputs)]
+    other = {
+        **inputs,
+        "jumpHost": "127.0.0.3",
+        "jumpName": "other",
+        "forwards": {"127.0.0.1:2000": "registry:5000"},
+    }
+    providers = [
+        make_resource("pulumi:providers:swarm", **config)
+        for config in ({}, other, inputs)
+    ]
 
     access = state.find_access(make_export(*providers))
 
     assert access is not None
-    assert (access.jump_host, access.jump_port, access.operator_private_key) == ("127.0.0.2", 22, "key")
+    assert (access.jump_host, access.jump_port, access.operator_private_key) == (
+        "127.0.0.2",
+        22,
+        "key",
+    )
     assert state.find_access(make_export()) is None
-    assert state.make_access({"access": ACCESS, "operatorKey": "old"}, make_export(*providers)) == access
+    assert (
+        state.make_access(
+            {"access": ACCESS, "operatorKey": "old"}, make_export(*providers)
+        )
+        == access
+    )
 
 
-def test_the_providers_have_the_addresses_of_this_stack() -> None:
-    inputs: dict[str, Any] = {"user": "u", "operatorPrivateKey": "key", "caPublicKey": "CA"}
+def test_the_providers_have_the_addresses_of_this_stack():
+    inputs: dict[str, Any] = {
+        "user": "u",
+        "operatorPrivateKey": "key",
+        "caPublicKey": "CA",
+    }
     swarm = {**inputs, "addresses": {"manager-0": "10.80.0.4"}}
-    registry = {**inputs, "addresses": {"registry": "10.80.0.5"}, "forwards": {"127.0.0.1:2000": "registry:5000"}}
+    registry = {
+        **inputs,
+        "addresses": {"registry": "10.80.0.5"},
+        "forwards": {"127.0.0.1:2000": "registry:5000"},
+    }
     other = {**registry, "caPublicKey": "other", "addresses": {"registry": "10.80.0.9"}}
-    providers = [make_resource("pulumi:providers:swarm", **config) for config in (registry, swarm, other)]
+    providers = [
+        make_resource("pulumi:providers:swarm", **config)
+        for config in (registry, swarm, other)
+    ]
 
     access = state.find_access(make_export(*providers))
 
@@ -169,8 +265,10 @@ def test_the_providers_have_the_addresses_of_this_stack() -> None:
     assert access.addresses == {"manager-0": "10.80.0.4", "registry": "10.80.0.5"}
 
 
-def test_the_swarm_has_the_unlock_key_of_an_unfinished_up() -> None:
-    swarm = make_resource("swarm:index:Swarm") | {"outputs": {"unlockKey": make_secret("new")}}
+def test_the_swarm_has_the_unlock_key_of_an_unfinished_up():
+    swarm = make_resource("swarm:index:Swarm") | {
+        "outputs": {"unlockKey": make_secret("new")}
+    }
 
     assert state.find_unlock_key({"unlockKey": "old"}, make_export(swarm)) == "new"
     assert state.find_unlock_key({"unlockKey": "old"}, make_export()) == "old"
@@ -180,23 +278,41 @@ def test_the_swarm_has_the_unlock_key_of_an_unfinished_up() -> None:
 @pytest.mark.parametrize(
     ("kind", "found", "declared"),
     [
-        ("network:PublicIPAddress", {"natGateway": {"id": "nat"}, "zones": ["1"]}, {"zones": ["1"]}),
+        (
+            "network:PublicIPAddress",
+            {"natGateway": {"id": "nat"}, "zones": ["1"]},
+            {"zones": ["1"]},
+        ),
         (
             "network:LoadBalancer",
-            {"backendAddressPools": [{"name": "hosts", "loadBalancerBackendAddresses": [{"name": "a"}]}]},
+            {
+                "backendAddressPools": [
+                    {"name": "hosts", "loadBalancerBackendAddresses": [{"name": "a"}]}
+                ]
+            },
             {"backendAddressPools": [{"name": "hosts"}]},
         ),
         ("compute:AvailabilitySet", {"virtualMachines": [{"id": "vm"}]}, {}),
         (
             "network:NetworkSecurityGroup",
-            {"securityRules": [{"name": "ssh", "etag": "2", "provisioningState": "Succeeded"}]},
+            {
+                "securityRules": [
+                    {"name": "ssh", "etag": "2", "provisioningState": "Succeeded"}
+                ]
+            },
             {"securityRules": [{"name": "ssh"}]},
         ),
         ("consumption:Budget", {"amount": 5, "eTag": "2"}, {"amount": 5}),
-        ("network:Subnet", {"natGateway": {"id": "nat"}}, {"natGateway": {"id": "nat"}}),
+        (
+            "network:Subnet",
+            {"natGateway": {"id": "nat"}},
+            {"natGateway": {"id": "nat"}},
+        ),
     ],
 )
-def test_what_only_azure_maintains_is_no_input(kind: str, found: dict[str, Any], declared: dict[str, Any]) -> None:
-    kept = state.drop_back_references(make_export(make_resource(f"azure-native:{kind}", **found)))
+def test_what_only_azure_maintains_is_no_input(kind, found, declared):
+    kept = state.drop_back_references(
+        make_export(make_resource(f"azure-native:{kind}", **found))
+    )
 
     assert kept == make_export(make_resource(f"azure-native:{kind}", **declared))

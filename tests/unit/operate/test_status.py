@@ -2,15 +2,29 @@
 
 from tests.unit.operate import samples
 from tools.operate.health import endpoints, status
-from tools.operate.health.observations import Swarm
 from tools.operate.stack import pulumi_cli, state
 
 OUTPUTS = {
     "nodes": [
-        {"name": "worker-0-aa", "role": "worker", "privateIp": "10.80.1.6", "zone": "2"},
-        {"name": "manager-0-bb", "role": "manager", "privateIp": "10.80.1.5", "zone": None},
+        {
+            "name": "worker-0-aa",
+            "role": "worker",
+            "privateIp": "10.80.1.6",
+            "zone": "2",
+        },
+        {
+            "name": "manager-0-bb",
+            "role": "manager",
+            "privateIp": "10.80.1.5",
+            "zone": None,
+        },
     ],
-    "stacks": {"shop": {"web": "127.64.0.1/shop-web@sha256:0123456789abcdef0123", "api": "api:1"}},
+    "stacks": {
+        "shop": {
+            "web": "127.64.0.1/shop-web@sha256:0123456789abcdef0123",
+            "api": "api:1",
+        }
+    },
     "ingress": {"shop_edge:80": "http://127.64.0.2/"},
     "registry": "127.64.0.1",
 }
@@ -22,14 +36,22 @@ GOOD = endpoints.Answer("200 in 3 ms", True)
 BAD = endpoints.Answer("no answer: timed out", False)
 
 
-def test_changes_name_hosts_and_services_and_count_the_rest() -> None:
+def test_changes_name_hosts_and_services_and_count_the_rest():
     urns = {
         "p:components:ContainerHost$azure-native:compute:VirtualMachine::worker-0-aa": "created",
         "swarm:index:SwarmNode::worker-0-aa": "created",
-        **{f"p:components:ComposeStack$swarm:index:Service::shop_{number}": "updated" for number in range(7)},
+        **{
+            f"p:components:ComposeStack$swarm:index:Service::shop_{number}": "updated"
+            for number in range(7)
+        },
     }
 
-    text = status.make_changes([pulumi_cli.Change(verb, f"urn:pulumi:dev::p::{urn}") for urn, verb in urns.items()])
+    text = status.make_changes(
+        [
+            pulumi_cli.Change(verb, f"urn:pulumi:dev::p::{urn}")
+            for urn, verb in urns.items()
+        ]
+    )
 
     assert [line.split() for line in text.splitlines()[1:]] == [
         ["created", "worker-0-aa", "-", "1"],
@@ -37,10 +59,12 @@ def test_changes_name_hosts_and_services_and_count_the_rest() -> None:
     ]
 
 
-def test_the_text_shows_nodes_services_and_addresses() -> None:
+def test_the_text_shows_nodes_services_and_addresses():
     deployed = status.make_status("dev", OUTPUTS)
 
-    text = status.make_text(deployed, {"shop_edge:80": GOOD}, state.DesiredSwarm(), None, "")
+    text = status.make_text(
+        deployed, {"shop_edge:80": GOOD}, state.DesiredSwarm(), None, ""
+    )
 
     assert text == (
         "NODE          ROLE     ADDRESS    ZONE\n"
@@ -56,30 +80,45 @@ def test_the_text_shows_nodes_services_and_addresses() -> None:
     )
 
 
-def test_the_json_has_full_digests() -> None:
+def test_the_json_has_full_digests():
     deployed = status.make_status("dev", OUTPUTS)
 
-    report = status.make_report(deployed, {"shop_edge:80": BAD}, state.DesiredSwarm(), None, "gone")
+    report = status.make_report(
+        deployed, {"shop_edge:80": BAD}, state.DesiredSwarm(), None, "gone"
+    )
 
-    assert report["services"]["shop_web"] == "127.64.0.1/shop-web@sha256:0123456789abcdef0123"
+    assert (
+        report["services"]["shop_web"]
+        == "127.64.0.1/shop-web@sha256:0123456789abcdef0123"
+    )
     assert report["urls"] == [
-        {"name": "shop_edge:80", "url": "http://127.64.0.2/", "answer": "no answer: timed out", "succeeded": False}
+        {
+            "name": "shop_edge:80",
+            "url": "http://127.64.0.2/",
+            "answer": "no answer: timed out",
+            "succeeded": False,
+        }
     ]
     assert (report["swarm"], report["trouble"]) == (None, "gone")
 
 
-def test_a_stack_without_applications_shows_its_nodes() -> None:
+def test_a_stack_without_applications_shows_its_nodes():
     deployed = status.make_status("dev", {"nodes": OUTPUTS["nodes"]})
 
-    assert status.make_text(deployed, {}, state.DesiredSwarm(), None, "").count("\n\n") == 0
+    assert (
+        status.make_text(deployed, {}, state.DesiredSwarm(), None, "").count("\n\n")
+        == 0
+    )
 
 
-def show(swarm: Swarm) -> str:
+def show(swarm):
     deployed = status.make_status("dev", {**OUTPUTS, "nodes": NODES})
-    return status.make_text(deployed, {"shop_edge:80": GOOD}, samples.make_snapshot().desired, swarm, "")
+    return status.make_text(
+        deployed, {"shop_edge:80": GOOD}, samples.make_snapshot().desired, swarm, ""
+    )
 
 
-def test_the_text_of_a_swarm_shows_nodes_services_tasks_quorum_and_drift() -> None:
+def test_the_text_of_a_swarm_shows_nodes_services_tasks_quorum_and_drift():
     assert show(samples.make_swarm()) == (
         "NODE       ROLE     AVAILABILITY  STATE  MANAGER  ENGINE    ADDRESS   ZONE\n"
         "manager-0  manager  active        ready  leader   20.10.24  10.0.0.1  1\n"
@@ -100,53 +139,97 @@ def test_the_text_of_a_swarm_shows_nodes_services_tasks_quorum_and_drift() -> No
     )
 
 
-def test_a_missing_node_is_shown_in_the_table_and_as_drift() -> None:
+def test_a_missing_node_is_shown_in_the_table_and_as_drift():
     text = show(samples.make_swarm(nodes=[samples.make_node("manager-0", "manager")]))
 
-    assert "worker-0   worker   -             missing  -        -         10.80.1.6  -" in text
+    assert (
+        "worker-0   worker   -             missing  -        -         10.80.1.6  -"
+        in text
+    )
     assert "DRIFT   node worker-0: expected worker, found nothing" in text
 
 
-def test_a_task_without_a_node_is_shown_with_its_error() -> None:
-    error = "no suitable node (scheduling constraints not satisfied on 4 nodes) and so on"
-    task = samples.make_task("pending", NodeID="", Slot=None, Status={"State": "pending", "Err": error})
+def test_a_task_without_a_node_is_shown_with_its_error():
+    error = (
+        "no suitable node (scheduling constraints not satisfied on 4 nodes) and so on"
+    )
+    task = samples.make_task(
+        "pending", NodeID="", Slot=None, Status={"State": "pending", "Err": error}
+    )
     service = samples.make_service(
-        samples.make_spec(), UpdateStatus={"State": "updating"}, UpdatedAt="2025-11-24T15:00:00Z"
+        samples.make_spec(),
+        UpdateStatus={"State": "updating"},
+        UpdatedAt="2025-11-24T15:00:00Z",
     )
 
-    text = show(samples.make_swarm(tasks=[task, samples.make_task("failed")], services=[service]))
+    text = show(
+        samples.make_swarm(
+            tasks=[task, samples.make_task("failed")], services=[service]
+        )
+    )
 
-    assert f"shop_web  -     pending  sha256:0123456789ab  -      {error[:60]}..." in text
+    assert (
+        f"shop_web  -     pending  sha256:0123456789ab  -      {error[:60]}..." in text
+    )
     assert "sha256:0123456789ab  updating  2025-11-24T15:00:00Z" in text
     assert "failed" not in text
 
 
-def test_without_a_manager_the_text_shows_the_outputs_and_the_reason() -> None:
+def test_without_a_manager_the_text_shows_the_outputs_and_the_reason():
     deployed = status.make_status("dev", OUTPUTS)
 
-    text = status.make_text(deployed, {"shop_edge:80": BAD}, state.DesiredSwarm(), None, "manager-0-bb: no leader")
+    text = status.make_text(
+        deployed,
+        {"shop_edge:80": BAD},
+        state.DesiredSwarm(),
+        None,
+        "manager-0-bb: no leader",
+    )
 
     assert text.startswith(
-        "No manager answers, so these are the outputs of the last up. manager-0-bb: no leader.\n\nNODE          ROLE"
+        "No manager answers, so these are the outputs of the last up. manager-0-bb: "
+        "no leader.\n\nNODE          ROLE"
     )
     assert "no answer: timed out" in text
 
 
-def test_a_manager_that_does_not_answer_is_shown_beneath_the_tables() -> None:
-    deployed, desired = status.make_status("dev", OUTPUTS), samples.make_snapshot().desired
+def test_a_manager_that_does_not_answer_is_shown_beneath_the_tables():
+    deployed = status.make_status("dev", OUTPUTS)
+    desired = samples.make_snapshot().desired
 
-    text = status.make_text(deployed, {"shop_edge:80": GOOD}, desired, samples.make_swarm(), "manager-1 is locked")
+    text = status.make_text(
+        deployed,
+        {"shop_edge:80": GOOD},
+        desired,
+        samples.make_swarm(),
+        "manager-1 is locked",
+    )
 
     assert "\n\nTROUBLE manager-1 is locked\n\n" in text
 
 
-def test_the_json_of_a_swarm_has_the_rows_the_quorum_and_the_drift() -> None:
+def test_the_json_of_a_swarm_has_the_rows_the_quorum_and_the_drift():
     deployed = status.make_status("dev", {**OUTPUTS, "nodes": NODES})
-    swarm = samples.make_swarm(services=[samples.make_service(samples.make_spec(replicas=2))])
+    swarm = samples.make_swarm(
+        services=[samples.make_service(samples.make_spec(replicas=2))]
+    )
 
-    report = status.make_report(deployed, {"shop_edge:80": GOOD}, samples.make_snapshot().desired, swarm, "")["swarm"]
+    report = status.make_report(
+        deployed, {"shop_edge:80": GOOD}, samples.make_snapshot().desired, swarm, ""
+    )["swarm"]
 
     assert report["nodes"][1]["node"] == "worker-0"
     assert report["tasks"][0]["digest"] == "sha256:0123456789abcdef"
-    assert report["quorum"] == {"managers": 1, "reachable": 1, "leader": "manager-0", "spare": 0}
-    assert report["drift"] == [{"what": "service shop_web Mode.Replicated.Replicas", "recorded": "1", "found": "2"}]
+    assert report["quorum"] == {
+        "managers": 1,
+        "reachable": 1,
+        "leader": "manager-0",
+        "spare": 0,
+    }
+    assert report["drift"] == [
+        {
+            "what": "service shop_web Mode.Replicated.Replicas",
+            "recorded": "1",
+            "found": "2",
+        }
+    ]

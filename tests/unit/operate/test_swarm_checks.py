@@ -1,13 +1,12 @@
 """The checks of `make doctor` on the swarm: each with a snapshot in which one thing is wrong."""
 
 import datetime
-from typing import Any
 
 import pytest
 
 from tests.unit.operate import samples
 from tools.operate.health import doctor, swarm_checks
-from tools.operate.health.observations import Host, Snapshot
+from tools.operate.health.observations import Host
 from tools.operate.messages import Finding
 from tools.operate.stack import state
 
@@ -15,38 +14,48 @@ RECREATE = "make refresh && make up"
 FILES = {"shop": "examples/shop/compose.yaml"}
 
 
-def take_only(findings: list[Finding]) -> Finding:
+def take_only(findings):
     (finding,) = findings
     return finding
 
 
-def change_swarm(**changes: Any) -> Snapshot:
+def change_swarm(**changes):
     return samples.make_snapshot(swarm=samples.make_swarm(**changes))
 
 
-def test_nodes_that_the_state_has_lost_are_taken_over_by_an_up() -> None:
+def test_nodes_that_the_state_has_lost_are_taken_over_by_an_up():
     snapshot = samples.make_snapshot(lost_nodes=["manager-0", "worker-0"])
 
     assert take_only(swarm_checks.check_state(snapshot)) == Finding(
         "The state does not contain manager-0, worker-0, but the outputs do.",
-        "A refresh removes nodes that it cannot reach. An up takes over those that still run, and creates the others.",
+        "A refresh removes nodes that it cannot reach. "
+        "An up takes over those that still run, and creates the others.",
         "make up",
     )
 
 
-def test_a_lost_quorum_is_recovered_on_a_surviving_manager() -> None:
+def test_a_lost_quorum_is_recovered_on_a_surviving_manager():
     nodes = {f"manager-{index}": {"role": "manager"} for index in range(3)}
-    hosts = [samples.make_host("manager-0"), *(Host(f"manager-{index}", error="Gone.") for index in (1, 2))]
+    hosts = [
+        samples.make_host("manager-0"),
+        *(Host(f"manager-{index}", error="Gone.") for index in (1, 2)),
+    ]
     snapshot = samples.make_snapshot(
-        desired=state.DesiredSwarm(nodes), hosts=hosts, swarm=None, swarm_error="no leader"
+        desired=state.DesiredSwarm(nodes),
+        hosts=hosts,
+        swarm=None,
+        swarm_error="no leader",
     )
 
     assert take_only(swarm_checks.check_quorum(snapshot)) == Finding(
         "The swarm has lost its quorum.",
-        "1 of 3 managers can be reached (no leader). Without a majority nothing can be changed, but tasks keep "
-        "running. Bring manager-1 or manager-2 back. If they are lost for good, let manager-0 continue alone, then "
+        "1 of 3 managers can be reached (no leader). "
+        "Without a majority nothing can be changed, but tasks keep "
+        "running. Bring manager-1 or manager-2 back. If they are lost for good, "
+        "let manager-0 continue alone, then "
         "refresh and up.",
-        "make ssh HOST=manager-0 CMD='docker swarm init --force-new-cluster --advertise-addr 10.0.0.1 > /dev/null'",
+        "make ssh HOST=manager-0 CMD='docker swarm init --force-new-cluster "
+        "--advertise-addr 10.0.0.1 > /dev/null'",
     )
     assert doctor.check_connections(snapshot) == []
 
@@ -54,12 +63,15 @@ def test_a_lost_quorum_is_recovered_on_a_surviving_manager() -> None:
 @pytest.mark.parametrize(
     ("hosts", "command"),
     [
-        ([Host("manager-0", error="Gone."), samples.make_host("worker-0")], "make refresh"),
+        (
+            [Host("manager-0", error="Gone."), samples.make_host("worker-0")],
+            "make refresh",
+        ),
         ([samples.make_host("manager-0", info={}, error="Gone.")], "make doctor"),
     ],
     ids=["unreachable", "engine does not answer"],
 )
-def test_managers_that_do_not_answer_are_no_lost_quorum(hosts: list[Host], command: str) -> None:
+def test_managers_that_do_not_answer_are_no_lost_quorum(hosts, command):
     snapshot = samples.make_snapshot(hosts=hosts, swarm=None, swarm_error="Gone")
 
     finding = take_only(swarm_checks.check_quorum(snapshot))
@@ -67,13 +79,16 @@ def test_managers_that_do_not_answer_are_no_lost_quorum(hosts: list[Host], comma
     assert (finding.what, finding.command) == ("No manager answers: Gone.", command)
 
 
-def test_an_unreachable_manager_is_found_with_the_remaining_quorum() -> None:
+def test_an_unreachable_manager_is_found_with_the_remaining_quorum():
     managers = [samples.make_node(f"manager-{index}", "manager") for index in range(3)]
     managers[2]["ManagerStatus"]["Reachability"] = "unreachable"
 
-    assert take_only(swarm_checks.check_managers(change_swarm(nodes=managers))) == Finding(
+    assert take_only(
+        swarm_checks.check_managers(change_swarm(nodes=managers))
+    ) == Finding(
         "The other managers cannot reach manager-2.",
-        "Quorum: 3 managers, 2 reachable, leader manager-0; 0 may be lost. If the machine is gone, a refresh removes "
+        "Quorum: 3 managers, 2 reachable, leader manager-0; 0 may be lost. "
+        "If the machine is gone, a refresh removes "
         "it from the state, and an up creates a new one.",
         RECREATE,
     )
@@ -88,12 +103,18 @@ ELECTED = "A leader has just been elected and has not heard from it yet."
         (
             samples.make_host("worker-0"),
             "down",
-            "Its machine answers over SSH. Its engine, or its connection to the managers, has failed.",
+            "Its machine answers over SSH. Its engine, "
+            "or its connection to the managers, has failed.",
             "make ssh HOST=worker-0 CMD='sudo systemctl restart docker'",
         ),
         (samples.make_host("worker-0"), "unknown", ELECTED, "make doctor"),
         (samples.make_host("worker-1"), "unknown", ELECTED, "make doctor"),
-        (Host("worker-0", error="Gone."), "down", "Its machine is unreachable. Gone.", RECREATE),
+        (
+            Host("worker-0", error="Gone."),
+            "down",
+            "Its machine is unreachable. Gone.",
+            RECREATE,
+        ),
         (
             samples.make_host("worker-1"),
             "down",
@@ -102,49 +123,77 @@ ELECTED = "A leader has just been elected and has not heard from it yet."
         ),
     ],
 )
-def test_a_node_that_is_down_is_found(host: Host, node_state: str, why: str, command: str) -> None:
-    nodes = [samples.make_node("manager-0", "manager"), samples.make_node("worker-0", state=node_state)]
-    snapshot = samples.make_snapshot(swarm=samples.make_swarm(nodes=nodes), hosts=[host])
+def test_a_node_that_is_down_is_found(host, node_state, why, command):
+    nodes = [
+        samples.make_node("manager-0", "manager"),
+        samples.make_node("worker-0", state=node_state),
+    ]
+    snapshot = samples.make_snapshot(
+        swarm=samples.make_swarm(nodes=nodes), hosts=[host]
+    )
 
     finding = take_only(swarm_checks.check_nodes(snapshot))
 
-    assert finding == Finding(f"Node worker-0 is {node_state}: the managers do not hear from it.", why, command)
+    assert finding == Finding(
+        f"Node worker-0 is {node_state}: the managers do not hear from it.",
+        why,
+        command,
+    )
 
 
 @pytest.mark.parametrize(
     ("status", "command"),
     [
-        ({"Reachability": "unknown"}, "docker node demote id-manager-1 && docker node rm --force id-manager-1"),
+        (
+            {"Reachability": "unknown"},
+            "docker node demote id-manager-1 && docker node rm --force id-manager-1",
+        ),
         (None, "docker node rm --force id-manager-1"),
     ],
 )
-def test_a_lost_manager_is_demoted_only_if_it_is_in_the_raft(status: dict[str, str] | None, command: str) -> None:
-    node = {**samples.make_node("manager-1", "manager", state="down"), "ManagerStatus": status}
+def test_a_lost_manager_is_demoted_only_if_it_is_in_the_raft(status, command):
+    node = {
+        **samples.make_node("manager-1", "manager", state="down"),
+        "ManagerStatus": status,
+    }
 
     finding = take_only(swarm_checks.check_nodes(change_swarm(nodes=[node])))
 
     assert finding.command == f"make ssh HOST=manager-0 CMD='{command}'"
 
 
-def test_an_up_removes_a_node_that_never_finished_joining() -> None:
+def test_an_up_removes_a_node_that_never_finished_joining():
     node = {**samples.make_node("worker-1", state="unknown"), "Description": None}
 
-    assert take_only(swarm_checks.check_nodes(change_swarm(nodes=[node]))).command == "make up"
+    assert (
+        take_only(swarm_checks.check_nodes(change_swarm(nodes=[node]))).command
+        == "make up"
+    )
 
 
-def test_drift_is_reverted_by_refresh_and_up() -> None:
-    snapshot = change_swarm(services=[samples.make_service(samples.make_spec(replicas=3))])
+def test_drift_is_reverted_by_refresh_and_up():
+    snapshot = change_swarm(
+        services=[samples.make_service(samples.make_spec(replicas=3))]
+    )
 
     assert take_only(swarm_checks.check_drift(snapshot)) == Finding(
         "Drift of service shop_web Mode.Replicated.Replicas: expected 1, found 3.",
-        "Someone changed it by hand, or an up was interrupted. A refresh records it, and an up reverts it.",
+        "Someone changed it by hand, or an up was interrupted. A refresh records it, "
+        "and an up reverts it.",
         RECREATE,
     )
 
 
-def test_nodes_and_services_that_the_state_does_not_contain_are_removed() -> None:
-    services = [samples.make_service(samples.make_spec(), name) for name in ("shop_web", "extra")]
-    nodes = [samples.make_node("manager-0", "manager"), samples.make_node("worker-0"), samples.make_node("extra-0")]
+def test_nodes_and_services_that_the_state_does_not_contain_are_removed():
+    services = [
+        samples.make_service(samples.make_spec(), name)
+        for name in ("shop_web", "extra")
+    ]
+    nodes = [
+        samples.make_node("manager-0", "manager"),
+        samples.make_node("worker-0"),
+        samples.make_node("extra-0"),
+    ]
 
     findings = swarm_checks.check_drift(change_swarm(services=services, nodes=nodes))
 
@@ -153,11 +202,14 @@ def test_nodes_and_services_that_the_state_does_not_contain_are_removed() -> Non
             "The state does not contain node extra-0.",
             "make ssh HOST=manager-0 CMD='docker node update --availability drain extra-0'",
         ),
-        ("The state does not contain service extra.", "make ssh HOST=manager-0 CMD='docker service rm extra'"),
+        (
+            "The state does not contain service extra.",
+            "make ssh HOST=manager-0 CMD='docker service rm extra'",
+        ),
     ]
 
 
-def test_living_services_and_nodes_that_the_state_has_lost_are_taken_over() -> None:
+def test_living_services_and_nodes_that_the_state_has_lost_are_taken_over():
     spec = {**samples.make_spec(), "Labels": {"com.docker.stack.namespace": "shop"}}
     snapshot = samples.make_snapshot(
         desired=state.DesiredSwarm(),
@@ -168,25 +220,35 @@ def test_living_services_and_nodes_that_the_state_has_lost_are_taken_over() -> N
 
     assert take_only(swarm_checks.check_drift(snapshot)) == Finding(
         "The state does not contain service shop_web.",
-        "It belongs to an application of this environment. An up takes it over if examples/shop/compose.yaml has it.",
+        "It belongs to an application of this environment. "
+        "An up takes it over if examples/shop/compose.yaml has it.",
         "make up",
     )
 
 
-def _make_member(name: str, local_state: str) -> Host:
+def _make_member(name, local_state):
     return samples.make_host(name, info={"Swarm": {"LocalNodeState": local_state}})
 
 
-def test_a_locked_manager_is_unlocked() -> None:
-    nodes = [samples.make_node("manager-0", "manager"), samples.make_node("manager-1", "manager")]
+def test_a_locked_manager_is_unlocked():
+    nodes = [
+        samples.make_node("manager-0", "manager"),
+        samples.make_node("manager-1", "manager"),
+    ]
     nodes[1]["ManagerStatus"]["Reachability"] = "unreachable"
     hosts = [samples.make_host("manager-0"), _make_member("manager-1", "locked")]
     desired = state.DesiredSwarm({host.name: {"role": "manager"} for host in hosts})
-    one_left = samples.make_snapshot(hosts=hosts, swarm=samples.make_swarm(nodes=nodes), desired=desired)
+    one_left = samples.make_snapshot(
+        hosts=hosts, swarm=samples.make_swarm(nodes=nodes), desired=desired
+    )
     none_left = samples.make_snapshot(hosts=hosts[1:], swarm=None, desired=desired)
 
     for snapshot in (one_left, none_left):
-        findings = [finding for finding in doctor.examine(snapshot) if "manager-1" in finding.what]
+        findings = [
+            finding
+            for finding in doctor.examine(snapshot)
+            if "manager-1" in finding.what
+        ]
         assert findings == [
             Finding(
                 "Manager manager-1 is locked.",
@@ -196,21 +258,32 @@ def test_a_locked_manager_is_unlocked() -> None:
         ]
 
 
-def test_a_manager_that_is_cut_off_is_not_recreated() -> None:
-    nodes = [samples.make_node("manager-0", "manager"), samples.make_node("manager-1", "manager")]
+def test_a_manager_that_is_cut_off_is_not_recreated():
+    nodes = [
+        samples.make_node("manager-0", "manager"),
+        samples.make_node("manager-1", "manager"),
+    ]
     nodes[1]["ManagerStatus"]["Reachability"] = "unreachable"
     hosts = [samples.make_host("manager-0"), _make_member("manager-1", "active")]
 
     finding = take_only(
-        swarm_checks.check_managers(samples.make_snapshot(hosts=hosts, swarm=samples.make_swarm(nodes=nodes)))
+        swarm_checks.check_managers(
+            samples.make_snapshot(hosts=hosts, swarm=samples.make_swarm(nodes=nodes))
+        )
     )
 
-    assert finding.command == "make ssh HOST=manager-1 CMD='sudo journalctl --unit docker --lines 20 --no-pager'"
+    assert (
+        finding.command
+        == "make ssh HOST=manager-1 CMD='sudo journalctl --unit docker --lines 20 --no-pager'"
+    )
 
 
 @pytest.mark.parametrize("node_state", ["ready", "down"])
-def test_a_host_that_left_by_hand_joins_again(node_state: str) -> None:
-    nodes = [samples.make_node("manager-0", "manager"), samples.make_node("worker-0", state=node_state)]
+def test_a_host_that_left_by_hand_joins_again(node_state):
+    nodes = [
+        samples.make_node("manager-0", "manager"),
+        samples.make_node("worker-0", state=node_state),
+    ]
     hosts = [samples.make_host("manager-0"), _make_member("worker-0", "inactive")]
     snapshot = samples.make_snapshot(hosts=hosts, swarm=samples.make_swarm(nodes=nodes))
 
@@ -219,22 +292,37 @@ def test_a_host_that_left_by_hand_joins_again(node_state: str) -> None:
     )
 
 
-def test_the_constraint_of_an_interrupted_leave_is_removed() -> None:
-    snapshot = change_swarm(services=[samples.make_service(samples.make_spec(Constraints=["node.id!=id-worker-0"]))])
+def test_the_constraint_of_an_interrupted_leave_is_removed():
+    snapshot = change_swarm(
+        services=[
+            samples.make_service(
+                samples.make_spec(Constraints=["node.id!=id-worker-0"])
+            )
+        ]
+    )
 
     assert take_only(swarm_checks.check_constraints(snapshot)) == Finding(
         "Service shop_web is kept off worker-0.",
-        "A node's leave was interrupted, and the constraint that moved its tasks away was left behind.",
+        "A node's leave was interrupted, and the constraint that moved its tasks away "
+        "was left behind.",
         r"make ssh HOST=manager-0 CMD='docker service update -d --constraint-rm '\''node.id!=id-worker-0'\'' shop_web'",
     )
     assert swarm_checks.check_drift(snapshot) == []
 
 
-def test_the_constraint_of_a_leave_under_way_is_fine() -> None:
-    services = [samples.make_service(samples.make_spec(Constraints=["node.id!=id-worker-0"]))]
-    nodes = [samples.make_node("manager-0", "manager"), samples.make_node("worker-0", Availability="pause")]
+def test_the_constraint_of_a_leave_under_way_is_fine():
+    services = [
+        samples.make_service(samples.make_spec(Constraints=["node.id!=id-worker-0"]))
+    ]
+    nodes = [
+        samples.make_node("manager-0", "manager"),
+        samples.make_node("worker-0", Availability="pause"),
+    ]
 
-    assert swarm_checks.check_constraints(change_swarm(services=services, nodes=nodes)) == []
+    assert (
+        swarm_checks.check_constraints(change_swarm(services=services, nodes=nodes))
+        == []
+    )
 
 
 @pytest.mark.parametrize(
@@ -248,37 +336,52 @@ def test_the_constraint_of_a_leave_under_way_is_fine() -> None:
         ),
     ],
 )
-def test_a_failed_update_is_found_with_the_swarms_message(files: dict[str, str], source: str, command: str) -> None:
+def test_a_failed_update_is_found_with_the_swarms_message(files, source, command):
     update = {"State": "rollback_completed", "Message": "rollback completed."}
-    swarm = samples.make_swarm(services=[samples.make_service(samples.make_spec(), UpdateStatus=update)])
+    swarm = samples.make_swarm(
+        services=[samples.make_service(samples.make_spec(), UpdateStatus=update)]
+    )
 
-    assert take_only(swarm_checks.check_updates(samples.make_snapshot(swarm=swarm, compose_files=files))) == Finding(
+    assert take_only(
+        swarm_checks.check_updates(
+            samples.make_snapshot(swarm=swarm, compose_files=files)
+        )
+    ) == Finding(
         "The update of service shop_web is rollback_completed.",
         f"The swarm says: rollback completed. Fix the image or the file{source}.",
         command,
     )
 
 
-def make_failures(count: int, error: str = "task: non-zero exit (3)") -> list[dict[str, Any]]:
+def make_failures(count, error="task: non-zero exit (3)"):
     return [
         samples.make_task(
-            "failed", number, Status={"State": "failed", "Timestamp": f"2025-11-24T15:0{number}:00Z", "Err": error}
+            "failed",
+            number,
+            Status={
+                "State": "failed",
+                "Timestamp": f"2025-11-24T15:0{number}:00Z",
+                "Err": error,
+            },
         )
         for number in range(count)
     ]
 
 
-def test_a_restart_loop_is_found_with_the_last_output() -> None:
+def test_a_restart_loop_is_found_with_the_last_output():
     swarm = samples.make_swarm(tasks=make_failures(3))
     logs = {"task-2": [], "task-1": ["no database"]}
 
     finding = take_only(
-        swarm_checks.check_restart_loops(samples.make_snapshot(swarm=swarm, logs=logs, compose_files=FILES))
+        swarm_checks.check_restart_loops(
+            samples.make_snapshot(swarm=swarm, logs=logs, compose_files=FILES)
+        )
     )
 
     assert finding == Finding(
         "Task shop_web.1 keeps restarting: it has failed 3 times.",
-        "The last one ended with: task: non-zero exit (3). Fix the image, the file (services.web in "
+        "The last one ended with: task: non-zero exit (3). Fix the image, "
+        "the file (services.web in "
         "examples/shop/compose.yaml), or what the service depends on.",
         "${EDITOR:-vi} examples/shop/compose.yaml && make up",
         ("no database",),
@@ -288,18 +391,23 @@ def test_a_restart_loop_is_found_with_the_last_output() -> None:
 @pytest.mark.parametrize(
     ("error", "explanation"),
     [
-        ("task: non-zero exit (137)", "It was killed: its memory limit may be too low, or its health check failed."),
+        (
+            "task: non-zero exit (137)",
+            "It was killed: its memory limit may be too low, or its health check failed.",
+        ),
         ("task: non-zero exit (137): dockerexec: unhealthy container", "It was killed"),
         ("unhealthy container", "Its health check failed."),
     ],
 )
-def test_an_exit_is_explained(error: str, explanation: str) -> None:
-    finding = take_only(swarm_checks.check_restart_loops(change_swarm(tasks=make_failures(3, error))))
+def test_an_exit_is_explained(error, explanation):
+    finding = take_only(
+        swarm_checks.check_restart_loops(change_swarm(tasks=make_failures(3, error)))
+    )
 
     assert explanation in finding.why
 
 
-def test_the_restart_loop_of_a_global_service_names_the_node() -> None:
+def test_the_restart_loop_of_a_global_service_names_the_node():
     tasks = [{**task, "Slot": None} for task in make_failures(3)]
 
     finding = take_only(swarm_checks.check_restart_loops(change_swarm(tasks=tasks)))
@@ -307,10 +415,14 @@ def test_the_restart_loop_of_a_global_service_names_the_node() -> None:
     assert finding.what.startswith("Task shop_web on worker-0 keeps restarting")
 
 
-def start_task(seconds: float, **changes: Any) -> dict[str, Any]:
+def start_task(seconds, **changes):
     """Return a task that has run for some seconds."""
-    started = datetime.datetime.fromtimestamp(samples.NOW - seconds, datetime.UTC).isoformat()
-    return samples.make_task(Status={"State": "running", "Timestamp": started}, **changes)
+    started = datetime.datetime.fromtimestamp(
+        samples.NOW - seconds, datetime.UTC
+    ).isoformat()
+    return samples.make_task(
+        Status={"State": "running", "Timestamp": started}, **changes
+    )
 
 
 @pytest.mark.parametrize(
@@ -318,40 +430,62 @@ def start_task(seconds: float, **changes: Any) -> dict[str, Any]:
     [
         pytest.param(make_failures(2), False, id="two failures"),
         pytest.param([*make_failures(3), start_task(60)], True, id="has just started"),
-        pytest.param([*make_failures(3), start_task(600)], False, id="has run for a while"),
-        pytest.param([*make_failures(3), start_task(60, Spec={"new": 1})], False, id="runs another spec"),
-        pytest.param([{**task, "ServiceID": "gone"} for task in make_failures(3)], False, id="service was removed"),
+        pytest.param(
+            [*make_failures(3), start_task(600)], False, id="has run for a while"
+        ),
+        pytest.param(
+            [*make_failures(3), start_task(60, Spec={"new": 1})],
+            False,
+            id="runs another spec",
+        ),
+        pytest.param(
+            [{**task, "ServiceID": "gone"} for task in make_failures(3)],
+            False,
+            id="service was removed",
+        ),
     ],
 )
-def test_what_counts_as_a_restart_loop(tasks: list[dict[str, Any]], loops: bool) -> None:
+def test_what_counts_as_a_restart_loop(tasks, loops):
     assert bool(swarm_checks.check_restart_loops(change_swarm(tasks=tasks))) is loops
 
 
-def test_a_task_that_cannot_be_scheduled_is_found_with_the_reason_of_every_node() -> None:
+def test_a_task_that_cannot_be_scheduled_is_found_with_the_reason_of_every_node():
     spec = {
         "ContainerSpec": {"Image": samples.IMAGE},
         "Resources": {"Reservations": {"NanoCPUs": 64_000_000_000}},
         "Placement": {"Constraints": ["node.role != manager"]},
     }
     error = "no suitable node (insufficient resources on 3 nodes)"
-    task = samples.make_task("pending", NodeID="", Spec=spec, Status={"State": "pending", "Err": error})
+    task = samples.make_task(
+        "pending", NodeID="", Spec=spec, Status={"State": "pending", "Err": error}
+    )
     nodes = [
         samples.make_node("manager-0", "manager"),
         samples.make_node("worker-0"),
         samples.make_node("worker-1", Availability="drain"),
     ]
 
-    assert take_only(swarm_checks.check_pending_tasks(change_swarm(tasks=[task], nodes=nodes))) == Finding(
+    assert take_only(
+        swarm_checks.check_pending_tasks(change_swarm(tasks=[task], nodes=nodes))
+    ) == Finding(
         "1 task of service shop_web cannot be scheduled.",
-        f"The scheduler says: {error}. manager-0: role is 'manager'; worker-0: has 2 CPUs, the task reserves 64; "
-        "worker-1: is ready with availability drain. Change the service's requirements, or add nodes.",
+        f"The scheduler says: {error}. manager-0: role is 'manager'; worker-0: "
+        "has 2 CPUs, the task reserves 64; "
+        "worker-1: is ready with availability drain. "
+        "Change the service's requirements, or add nodes.",
         "make up",
     )
 
 
-def test_a_pending_task_that_would_fit_on_an_empty_node_lacks_room() -> None:
-    status = {"State": "pending", "Err": "no suitable node (host-mode port already in use on 1 node)"}
-    snapshot = change_swarm(tasks=[samples.make_task("pending", Status=status)], nodes=[samples.make_node("worker-0")])
+def test_a_pending_task_that_would_fit_on_an_empty_node_lacks_room():
+    status = {
+        "State": "pending",
+        "Err": "no suitable node (host-mode port already in use on 1 node)",
+    }
+    snapshot = change_swarm(
+        tasks=[samples.make_task("pending", Status=status)],
+        nodes=[samples.make_node("worker-0")],
+    )
 
     finding = take_only(swarm_checks.check_pending_tasks(snapshot))
 

@@ -1,6 +1,7 @@
-"""`make restart` replaces the tasks of a service and changes no setting. `make unlock` asks for a key if it must."""
+"""`make restart` replaces the tasks of a service and changes no setting.
 
-from typing import Any
+`make unlock` asks for a key if it must.
+"""
 
 import pytest
 
@@ -8,36 +9,50 @@ from tests.doubles import swarm_provider, virtual_time
 from tests.unit.operate import test_inspection, test_power
 from tests.unit.operate.test_state import ACCESS
 from tools.operate import upkeep
-from tools.operate.access import connections
 
 PORTS = {"Ports": [{"PublishedPort": 80, "TargetPort": 80, "PublishMode": "host"}]}
-ONE, TWO = {"Replicated": {"Replicas": 1}}, {"Replicated": {"Replicas": 2}}
+ONE = {"Replicated": {"Replicas": 1}}
+TWO = {"Replicated": {"Replicas": 2}}
 STOPS = "each old task stops before the new one starts"
 
 
-def deploy(order: str, mode: dict[str, Any], **rest: Any) -> tuple[swarm_provider.SwarmProvider, Any]:
+def deploy(order, mode, **rest):
     """Return a swarm of two managers and a worker, and its service shop_web."""
     provider = swarm_provider.SwarmProvider("manager-0", "manager-1", "worker-0")
     provider.join_all()
     template = {"ContainerSpec": {"Image": "web@sha256:1"}}
-    spec = {"TaskTemplate": template, "Mode": mode, "UpdateConfig": {"Parallelism": 1, "Order": order}, **rest}
+    spec = {
+        "TaskTemplate": template,
+        "Mode": mode,
+        "UpdateConfig": {"Parallelism": 1, "Order": order},
+        **rest,
+    }
     return provider, provider.create("Service", {"name": "shop_web", "spec": spec})
 
 
-def connect_to(provider: swarm_provider.SwarmProvider) -> connections.Connect:
+def connect_to(provider):
     return lambda _access, work: virtual_time.run(work(provider.machines))
 
 
-def list_running(provider: swarm_provider.SwarmProvider) -> set[str]:
+def list_running(provider):
     tasks = provider.swarm.objects.tasks.values()
-    return {task["ID"] for task in tasks if task["Status"]["State"] == task["DesiredState"] == "running"}
+    return {
+        task["ID"]
+        for task in tasks
+        if task["Status"]["State"] == task["DesiredState"] == "running"
+    }
 
 
-def test_all_tasks_are_replaced_and_neither_a_preview_nor_a_refresh_sees_it() -> None:
+def test_all_tasks_are_replaced_and_neither_a_preview_nor_a_refresh_sees_it():
     provider, service = deploy("start-first", TWO)
     before = list_running(provider)
 
-    assert upkeep.restart_service(test_inspection.FakePulumi(), "sandbox", "web", connect_to(provider)) == 0
+    assert (
+        upkeep.restart_service(
+            test_inspection.FakePulumi(), "sandbox", "web", connect_to(provider)
+        )
+        == 0
+    )
 
     assert (len(list_running(provider)), list_running(provider) & before) == (2, set())
     assert provider.find_drift(service) == {}
@@ -54,30 +69,35 @@ def test_all_tasks_are_replaced_and_neither_a_preview_nor_a_refresh_sees_it() ->
         ("stop-first", {"Global": {}}, PORTS, f"{STOPS}, and requests fail in between"),
     ],
 )
-def test_the_plan_says_whether_requests_fail(
-    order: str, mode: dict[str, Any], endpoint: dict[str, Any], expected: str, capsys: pytest.CaptureFixture[str]
-) -> None:
+def test_the_plan_says_whether_requests_fail(order, mode, endpoint, expected, capsys):
     provider, _ = deploy(order, mode, EndpointSpec=endpoint)
 
-    upkeep.restart_service(test_inspection.FakePulumi(), "sandbox", "web", connect_to(provider))
+    upkeep.restart_service(
+        test_inspection.FakePulumi(), "sandbox", "web", connect_to(provider)
+    )
 
     plan = capsys.readouterr().out.splitlines()[0]
     assert plan.startswith("shop_web restarts its tasks on manager-0")
     assert plan.endswith(f", 1 at a time: {expected}.")
 
 
-def test_nothing_restarts_on_azure_without_a_yes(monkeypatch: pytest.MonkeyPatch) -> None:
+def test_nothing_restarts_on_azure_without_a_yes(monkeypatch):
     provider, _ = deploy("start-first", TWO)
     before = list_running(provider)
     monkeypatch.setattr("builtins.input", lambda _question: "no")
     monkeypatch.delenv("PULUMI_SKIP_CONFIRMATIONS", raising=False)
 
-    assert upkeep.restart_service(test_inspection.FakePulumi(), "azure", "web", connect_to(provider)) == 1
+    assert (
+        upkeep.restart_service(
+            test_inspection.FakePulumi(), "azure", "web", connect_to(provider)
+        )
+        == 1
+    )
 
     assert list_running(provider) == before
 
 
-def _lock(machines: test_inspection.Machines, *names: str) -> None:
+def _lock(machines, *names):
     """Restart managers whose swarm has autolock."""
     machines.swarm.unlock_key = "SWMKEY"
     for name in names:
@@ -85,34 +105,44 @@ def _lock(machines: test_inspection.Machines, *names: str) -> None:
         machines.restart(name)
 
 
-@pytest.mark.parametrize(("recorded", "asked"), [("SWMKEY", 0), ("SWMKEY-old", 1), (None, 1)])
-def test_a_key_is_asked_for_only_if_none_fits(
-    recorded: str | None, asked: int, capsys: pytest.CaptureFixture[str]
-) -> None:
+@pytest.mark.parametrize(
+    ("recorded", "asked"), [("SWMKEY", 0), ("SWMKEY-old", 1), (None, 1)]
+)
+def test_a_key_is_asked_for_only_if_none_fits(recorded, asked, capsys):
     machines = test_inspection.make_machines()
     _lock(machines, "manager-0", "manager-1")
     questions: list[str] = []
 
-    def ask(question: str) -> str:
+    def ask(question):
         questions.append(question)
         return "SWMKEY\n"
 
-    pulumi = test_inspection.FakePulumi({"access": ACCESS, "operatorKey": "key", "unlockKey": recorded})
+    pulumi = test_inspection.FakePulumi(
+        {"access": ACCESS, "operatorKey": "key", "unlockKey": recorded}
+    )
     for output in ("Unlocked manager-0, manager-1.\n", "No manager is locked.\n"):
-        assert upkeep.unlock_managers(pulumi, test_inspection.connect_to(machines), ask) == 0
+        assert (
+            upkeep.unlock_managers(pulumi, test_inspection.connect_to(machines), ask)
+            == 0
+        )
         assert capsys.readouterr().out == output
 
     assert questions == ["Unlock key: "] * asked
     assert {machine.state for machine in machines.all.values()} == {"active"}
 
 
-def test_after_a_failed_up_the_key_in_the_state_is_newer_than_the_output() -> None:
+def test_after_a_failed_up_the_key_in_the_state_is_newer_than_the_output():
     machines = test_inspection.make_machines()
     _lock(machines, "manager-0", "manager-1")
     swarm = {"type": "swarm:index:Swarm", "outputs": {"unlockKey": "SWMKEY"}}
     outputs = {"access": ACCESS, "operatorKey": "key", "unlockKey": "old"}
     pulumi = test_power.make_stack(swarm, managers=2, outputs=outputs)
 
-    assert upkeep.unlock_managers(pulumi, test_inspection.connect_to(machines), lambda _: "") == 0
+    assert (
+        upkeep.unlock_managers(
+            pulumi, test_inspection.connect_to(machines), lambda _: ""
+        )
+        == 0
+    )
 
     assert {machine.state for machine in machines.all.values()} == {"active"}

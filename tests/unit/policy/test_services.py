@@ -1,13 +1,13 @@
 """The rules about the registry, key vaults, role assignments, and the services of the swarm."""
 
-from typing import Any
-
 import pytest
 
-from tools import policy
 from tools.policy import services
 
-_ROLE = {"principalType": "ServicePrincipal", "roleAssignmentName": "7f951dda-4ed3-4680-a7ca-43fe172d538d"}
+_ROLE = {
+    "principalType": "ServicePrincipal",
+    "roleAssignmentName": "7f951dda-4ed3-4680-a7ca-43fe172d538d",
+}
 _VAULT = {
     "enablePurgeProtection": True,
     "enableSoftDelete": True,
@@ -23,7 +23,7 @@ _STORAGE = {
 _SECRET = {"contentType": "password", "attributes": {"expires": 1_827_532_800}}
 
 
-def _container(**spec: Any) -> dict[str, Any]:
+def _container(**spec):
     return {"spec": {"TaskTemplate": {"ContainerSpec": spec}}}
 
 
@@ -31,23 +31,35 @@ def _container(**spec: Any) -> dict[str, Any]:
     ("rule", "inputs"),
     [
         (services.no_registry_admin, {"adminUserEnabled": False}),
-        (services.closed_registries, {"sku": {"name": "Premium"}, "networkRuleSet": {"defaultAction": "Deny"}}),
+        (
+            services.closed_registries,
+            {"sku": {"name": "Premium"}, "networkRuleSet": {"defaultAction": "Deny"}},
+        ),
         (services.closed_registries, {"sku": {"name": "Basic"}}),
         (services.no_anonymous_pull, {"anonymousPullEnabled": False}),
         (services.storage_for_identities, _STORAGE),
         (services.lasting_role_assignments, _ROLE),
         (services.odd_managers, {"managers": ["a", "b", "c"]}),
-        (services.no_engine_in_containers, _container(CapabilityAdd=["NET_ADMIN"], Mounts=[{"Source": "data"}])),
+        (
+            services.no_engine_in_containers,
+            _container(CapabilityAdd=["NET_ADMIN"], Mounts=[{"Source": "data"}]),
+        ),
         (services.images_with_digest, _container(Image=f"redis:8@sha256:{'0' * 64}")),
-        (services.memory_limits, {"spec": {"TaskTemplate": {"Resources": {"Limits": {"MemoryBytes": 1}}}}}),
+        (
+            services.memory_limits,
+            {"spec": {"TaskTemplate": {"Resources": {"Limits": {"MemoryBytes": 1}}}}},
+        ),
         (services.nothing_is_purged, {"properties": _VAULT}),
         (services.vaults_are_closed, {"properties": _VAULT}),
-        (services.vaults_are_closed, {"properties": {"publicNetworkAccess": "Disabled"}}),
+        (
+            services.vaults_are_closed,
+            {"properties": {"publicNetworkAccess": "Disabled"}},
+        ),
         (services.vaults_with_roles, {"properties": _VAULT}),
         (services.secrets_end, {"properties": _SECRET}),
     ],
 )
-def test_a_service_that_keeps_a_rule_passes(rule: policy.Rule, inputs: dict[str, Any]) -> None:
+def test_a_service_that_keeps_a_rule_passes(rule, inputs):
     assert list(rule.find(inputs)) == []
 
 
@@ -98,12 +110,14 @@ def test_a_service_that_keeps_a_rule_passes(rule: policy.Rule, inputs: dict[str,
         (
             services.images_with_digest,
             _container(Image="redis:8"),
-            "Use an image with its digest, such as 'redis:8@sha256:…', since a tag can move; got 'redis:8'.",
+            "Use an image with its digest, such as 'redis:8@sha256:…', "
+            "since a tag can move; got 'redis:8'.",
         ),
         (
             services.memory_limits,
             _container(Image="nginx"),
-            "Set deploy.resources.limits.memory: without it, one task can use all of the host's memory.",
+            "Set deploy.resources.limits.memory: without it, "
+            "one task can use all of the host's memory.",
         ),
         (
             services.nothing_is_purged,
@@ -132,5 +146,5 @@ def test_a_service_that_keeps_a_rule_passes(rule: policy.Rule, inputs: dict[str,
         ),
     ],
 )
-def test_a_service_that_breaks_a_rule_is_reported(rule: policy.Rule, inputs: dict[str, Any], sentence: str) -> None:
+def test_a_service_that_breaks_a_rule_is_reported(rule, inputs, sentence):
     assert list(rule.find(inputs)) == [sentence]

@@ -15,13 +15,26 @@ from tests.doubles.swarm_provider import Resource
 _KINDS = [type_.token.rpartition(":")[2] for type_ in plugin.make_plugin().types]
 _LOGIN = {"username": "u", "password": "p", "serveraddress": "127.0.0.1:1"}
 _NAMED = {"name": "shop_it", "labels": {"com.docker.stack.namespace": "shop"}}
-_SPEC = {"Labels": _NAMED["labels"], "TaskTemplate": {"ContainerSpec": {"Image": "web@sha256:1"}}}
+_SPEC = {
+    "Labels": _NAMED["labels"],
+    "TaskTemplate": {"ContainerSpec": {"Image": "web@sha256:1"}},
+}
 # What Pulumi's state has of a resource of each type.
 _STATES: dict[str, dict[str, Any]] = {
     "SshAuthority": {"comment": "c", "caPublicKey": "k"},
-    "HostIdentity": {"name": "h", "principals": ["h"], "caPrivateKey": "k", "publicKey": "k"},
+    "HostIdentity": {
+        "name": "h",
+        "principals": ["h"],
+        "caPrivateKey": "k",
+        "publicKey": "k",
+    },
     "RandomToken": {"length": 32, "value": "v"},
-    "RegistryPassword": {"tokenId": "t", "rotation": "", "name": "password1", "creationTime": "now"},
+    "RegistryPassword": {
+        "tokenId": "t",
+        "rotation": "",
+        "name": "password1",
+        "creationTime": "now",
+    },
     "ImageCopy": {
         "source": "a/b@sha256:1",
         "repository": "b",
@@ -32,30 +45,53 @@ _STATES: dict[str, dict[str, Any]] = {
     "ServerCertificate": {"address": "10.0.0.4", "certificate": "c"},
     "HostReady": {"host": "worker-0", "engineVersion": "28"},
     "HostSoftware": {"host": "worker-0", "version": "1"},
-    "AttachedDisk": {"diskId": "/d", "host": "worker-0", "machineId": "/m", "sizeGib": 64, "services": {}},
+    "AttachedDisk": {
+        "diskId": "/d",
+        "host": "worker-0",
+        "machineId": "/m",
+        "sizeGib": 64,
+        "services": {},
+    },
     "HostText": {"host": "worker-0", "path": "/f", "text": "t"},
-    "Container": {"host": "worker-0", "name": "c", "spec": {"Image": "i"}, "containerId": "id"},
+    "Container": {
+        "host": "worker-0",
+        "name": "c",
+        "spec": {"Image": "i"},
+        "containerId": "id",
+    },
     "Swarm": {"managers": ["manager-0"], "addressBook": ["manager-0"], "swarmId": "id"},
-    "SwarmNode": {"host": "worker-0", "role": "worker", "nodeId": "id", "address": "10.0.0.4"},
-    "Network": {"name": "shop_it", "spec": {}, "networkId": "id", "objectName": "shop_it"},
+    "SwarmNode": {
+        "host": "worker-0",
+        "role": "worker",
+        "nodeId": "id",
+        "address": "10.0.0.4",
+    },
+    "Network": {
+        "name": "shop_it",
+        "spec": {},
+        "networkId": "id",
+        "objectName": "shop_it",
+    },
     "Config": {**_NAMED, "data": "YQ==", "configId": "id", "objectName": "shop_it"},
     "Secret": {**_NAMED, "data": "YQ==", "secretId": "id", "objectName": "shop_it"},
     "Service": {"name": "shop_it", "spec": _SPEC, "serviceId": "id"},
 }
 
 
-async def _refuse(*_arguments: Any) -> Any:
+async def _refuse(*_arguments):
     raise resource_manager.RequestRefused(0, "no answer")
 
 
 @pytest.mark.parametrize("kind", _KINDS)
-def test_what_does_not_answer_stays_in_the_state(kind: str, monkeypatch: pytest.MonkeyPatch) -> None:
+def test_what_does_not_answer_stays_in_the_state(kind, monkeypatch):
     monkeypatch.setattr(resource_manager.ResourceManager, "send", _refuse)
     resource = Resource(kind, "id", _STATES[kind])
 
-    async def refresh() -> str:
+    async def refresh():
         try:
-            found = await ProviderProcess(SwarmClient(memory_swarm.Machines(), ["manager-0"])).read(resource)
+            found = await ProviderProcess(
+                SwarmClient(memory_swarm.Machines(), ["manager-0"])
+            ).read(resource)
         except kit.InitializationFailed as kept:
             return kept.resource_id
         except kit.ResourceError:
@@ -66,14 +102,16 @@ def test_what_does_not_answer_stays_in_the_state(kind: str, monkeypatch: pytest.
 
 
 @pytest.mark.parametrize("kind", _KINDS)
-def test_what_another_resource_has_is_not_deleted(kind: str, monkeypatch: pytest.MonkeyPatch) -> None:
-    resource, deleted = Resource(kind, "id", _STATES[kind]), list[str]()
+def test_what_another_resource_has_is_not_deleted(kind, monkeypatch):
+    resource = Resource(kind, "id", _STATES[kind])
+    deleted = list[str]()
 
-    async def delete(_context: kit.Context, resource_id: str, _state: kit.Plain) -> None:
+    async def delete(_context, resource_id, _state):
         deleted.append(resource_id)
 
-    async def run() -> None:
-        old, new = ProviderProcess(), ProviderProcess()
+    async def run():
+        old = ProviderProcess()
+        new = ProviderProcess()
         for type_ in old.plugin.types:
             monkeypatch.setattr(type_, "delete", delete)
         await old.delete(resource)

@@ -1,8 +1,9 @@
-"""The schema, the classes of the SDK and the tables in ARCHITECTURE.md agree; what the classes register."""
+"""The schema, the classes of the SDK and the tables in ARCHITECTURE.md agree; what the
+classes register.
+"""
 
 import pathlib
 import re
-from collections.abc import Iterable
 from typing import Any
 
 import pulumi
@@ -14,52 +15,73 @@ from azure_swarm.providers.kit import sdk_source
 from azure_swarm.providers.swarm import plugin, sdk
 
 _SCHEMA = plugin.make_plugin().schema()
-_KINDS = {token.rsplit(":", 1)[1]: shape for token, shape in _SCHEMA["resources"].items()}
+_KINDS = {
+    token.rsplit(":", 1)[1]: shape for token, shape in _SCHEMA["resources"].items()
+}
 _ARCHITECTURE = pathlib.Path(__file__).parents[3] / "ARCHITECTURE.md"
 _MENTION = re.compile(r"`([a-z]\w*)(\*?)`(?: \(([^)]*)\))?")
 
 
-def _wire_names(names: Any) -> set[str]:
+def _wire_names(names):
     return {base.make_wire_name(name) for name in names}
 
 
-def _outputs_of(kind: str) -> set[str]:
+def _outputs_of(kind):
     return set(_KINDS[kind]["properties"]) - set(_KINDS[kind]["inputProperties"])
 
 
-def _secrets_of(kind: str, names: set[str]) -> set[str]:
+def _secrets_of(kind, names):
     return {name for name in names if _KINDS[kind]["properties"][name].get("secret")}
 
 
-def _rows(names: Iterable[str]) -> list[list[str]]:
-    lines = [line for line in _ARCHITECTURE.read_text(encoding="utf-8").splitlines() if line.startswith("| `")]
+def _rows(names):
+    lines = [
+        line
+        for line in _ARCHITECTURE.read_text(encoding="utf-8").splitlines()
+        if line.startswith("| `")
+    ]
     cells = [[cell.strip() for cell in line.strip("|").split(" | ")] for line in lines]
-    return [[row[0].strip("`"), *row[1:]] for row in cells if row[0].strip("`") in names]
+    return [
+        [row[0].strip("`"), *row[1:]] for row in cells if row[0].strip("`") in names
+    ]
 
 
-def _mentions(cell: str) -> dict[str, tuple[bool, bool]]:
-    mentions = [(name, bool(star), note or "") for name, star, note in _MENTION.findall(cell)]
-    return {name: (star, "secret" in note) for name, star, note in mentions if not note.startswith("none")}
+def _mentions(cell):
+    mentions = [
+        (name, bool(star), note or "") for name, star, note in _MENTION.findall(cell)
+    ]
+    return {
+        name: (star, "secret" in note)
+        for name, star, note in mentions
+        if not note.startswith("none")
+    }
 
 
-def test_the_classes_are_those_of_the_schema() -> None:
-    assert pathlib.Path(sdk.__file__).read_text(encoding="utf-8") == sdk_source.write_sdk(_SCHEMA)
+def test_the_classes_are_those_of_the_schema():
+    assert pathlib.Path(sdk.__file__).read_text(
+        encoding="utf-8"
+    ) == sdk_source.write_sdk(_SCHEMA)
 
 
 @pytest.mark.parametrize("row", _rows(_KINDS), ids=lambda row: row[0])
-def test_the_table_of_resources_is_the_schema(row: list[str]) -> None:
-    kind, inputs, outputs = row[0], _mentions(row[1]), _mentions(row[2])
+def test_the_table_of_resources_is_the_schema(row):
+    kind = row[0]
+    inputs = _mentions(row[1])
+    outputs = _mentions(row[2])
 
     shape = _KINDS[kind]["inputProperties"]
     assert inputs == {
-        name: (bool(prop.get("willReplaceOnChanges")), bool(prop.get("secret"))) for name, prop in shape.items()
+        name: (bool(prop.get("willReplaceOnChanges")), bool(prop.get("secret")))
+        for name, prop in shape.items()
     }
     assert set(outputs) == _outputs_of(kind)
-    assert {name for name, (_, secret) in outputs.items() if secret} == _secrets_of(kind, _outputs_of(kind))
+    assert {name for name, (_, secret) in outputs.items() if secret} == _secrets_of(
+        kind, _outputs_of(kind)
+    )
 
 
 @pytest.mark.parametrize("row", _rows(plugin.CONFIG), ids=lambda row: row[0])
-def test_the_table_of_the_configuration_is_the_schema(row: list[str]) -> None:
+def test_the_table_of_the_configuration_is_the_schema(row):
     kinds = {"str": "string", "int": "integer", "list": "array", "map": "object"}
     words = re.findall(r"\w+", row[1])
 
@@ -68,7 +90,7 @@ def test_the_table_of_the_configuration_is_the_schema(row: list[str]) -> None:
     assert ("secret" in words) is bool(shape.get("secret"))
 
 
-def test_the_tables_name_every_type_and_every_key() -> None:
+def test_the_tables_name_every_type_and_every_key():
     named = {row[0] for row in _rows({*_KINDS, *plugin.CONFIG})}
 
     # RandomToken came after the table.
@@ -89,7 +111,13 @@ _ARGS: dict[str, dict[str, Any]] = {
         "login": {"username": "u", "password": "p"},
     },
     "HostSoftware": {"host": "h", "version": "1"},
-    "AttachedDisk": {"disk_id": "d", "host": "h", "machine_id": "m", "size_gib": 64, "services": {}},
+    "AttachedDisk": {
+        "disk_id": "d",
+        "host": "h",
+        "machine_id": "m",
+        "size_gib": 64,
+        "services": {},
+    },
     "HostText": {"host": "h", "path": "/f", "text": "t"},
     "Container": {"host": "h", "name": "c", "spec": {}},
     "Swarm": {"managers": ["m"]},
@@ -97,16 +125,20 @@ _ARGS: dict[str, dict[str, Any]] = {
     "Network": {"name": "n", "spec": {}},
     "Config": {"name": "c", "data": "YQ=="},
     "Secret": {"name": "s", "data": "YQ=="},
-    "Service": {"name": "s", "spec": {}, "registry_auth": {"username": "u", "password": "p"}},
+    "Service": {
+        "name": "s",
+        "spec": {},
+        "registry_auth": {"username": "u", "password": "p"},
+    },
 }
 
 
-def _declare(kind: str, opts: pulumi.ResourceOptions | None = None) -> Any:
+def _declare(kind, opts=None):
     return getattr(sdk, kind)("it", _ARGS[kind], opts)
 
 
 @pytest.mark.parametrize("kind", _KINDS)
-def test_a_class_registers_its_wire_names_secrets_and_no_version(kind: str) -> None:
+def test_a_class_registers_its_wire_names_secrets_and_no_version(kind):
     (resource,) = testing.deploy(lambda: _declare(kind)).resources
 
     assert set(resource.inputs) == _wire_names(_ARGS[kind])
@@ -115,55 +147,73 @@ def test_a_class_registers_its_wire_names_secrets_and_no_version(kind: str) -> N
 
 
 @pytest.mark.parametrize("kind", _KINDS)
-def test_a_resource_has_its_outputs_as_attributes(kind: str) -> None:
+def test_a_resource_has_its_outputs_as_attributes(kind):
     names = getattr(sdk, kind).__annotations__
 
-    def export() -> None:
+    def export():
         resource = _declare(kind)
         for name in names:
             pulumi.export(base.make_wire_name(name), getattr(resource, name))
 
     deployed = testing.deploy(export)
 
-    assert deployed.outputs == {name: deployed.resources[0].outputs[name] for name in _outputs_of(kind)}
+    assert deployed.outputs == {
+        name: deployed.resources[0].outputs[name] for name in _outputs_of(kind)
+    }
     assert None not in deployed.outputs.values()
 
 
-def test_whole_numbers_are_integers() -> None:
+def test_whole_numbers_are_integers():
     deployed = testing.deploy(lambda: pulumi.export("cpus", _declare("HostReady").cpus))
 
     assert type(deployed.outputs["cpus"]) is int
 
 
 @pytest.mark.parametrize(
-    ("kind", "field"), [("HostIdentity", "caPrivateKey"), ("Secret", "data"), ("Service", "registryAuth")]
+    ("kind", "field"),
+    [("HostIdentity", "caPrivateKey"), ("Secret", "data"), ("Service", "registryAuth")],
 )
-def test_secret_inputs_are_always_secret(kind: str, field: str) -> None:
+def test_secret_inputs_are_always_secret(kind, field):
     assert field in testing.deploy(lambda: _declare(kind)).resources[0].secrets
 
 
-def test_the_keys_of_nested_values_stay_and_outputs_in_them_are_resolved() -> None:
+def test_the_keys_of_nested_values_stay_and_outputs_in_them_are_resolved():
     labels = {"timeout_seconds": "1", "network_id": "2"}
 
-    def declare() -> None:
+    def declare():
         network = sdk.Network("net", {"name": "n", "spec": {"Labels": labels}})
-        template = {"Networks": [{"Target": network.network_id}], "ContainerSpec": {"Labels": labels}}
-        sdk.Service("web", {"name": "web", "spec": {"TaskTemplate": template}, "timeout_seconds": 5})
+        template = {
+            "Networks": [{"Target": network.network_id}],
+            "ContainerSpec": {"Labels": labels},
+        }
+        sdk.Service(
+            "web",
+            {"name": "web", "spec": {"TaskTemplate": template}, "timeout_seconds": 5},
+        )
 
     deployed = testing.deploy(declare)
 
     assert deployed.one("swarm:index:Network").inputs["spec"] == {"Labels": labels}
     assert deployed.one("swarm:index:Service").inputs == {
         "name": "web",
-        "spec": {"TaskTemplate": {"Networks": [{"Target": "id-of-n"}], "ContainerSpec": {"Labels": labels}}},
+        "spec": {
+            "TaskTemplate": {
+                "Networks": [{"Target": "id-of-n"}],
+                "ContainerSpec": {"Labels": labels},
+            }
+        },
         "timeoutSeconds": 5,
     }
 
 
-def test_the_options_of_the_caller_are_kept() -> None:
+def test_the_options_of_the_caller_are_kept():
     opts = pulumi.ResourceOptions(additional_secret_outputs=["caPublicKey"])
 
     (resource,) = testing.deploy(lambda: _declare("SshAuthority", opts)).resources
 
-    assert set(resource.secret_outputs) == {"caPublicKey", "caPrivateKey", "operatorPrivateKey"}
+    assert set(resource.secret_outputs) == {
+        "caPublicKey",
+        "caPrivateKey",
+        "operatorPrivateKey",
+    }
     assert opts.additional_secret_outputs == ["caPublicKey"]

@@ -26,7 +26,12 @@ SUBNET: dict[str, Any] = {
     "defaultOutboundAccess": False,
 }
 STANDARD = {"sku": {"name": "Standard"}}
-ADDRESS = {**GROUP, **STANDARD, "publicIpAddressName": "ip", "publicIPAllocationMethod": "Static"}
+ADDRESS = {
+    **GROUP,
+    **STANDARD,
+    "publicIpAddressName": "ip",
+    "publicIPAllocationMethod": "Static",
+}
 INTERFACE: dict[str, Any] = {
     **GROUP,
     "networkInterfaceName": "nic",
@@ -36,7 +41,9 @@ MACHINE: dict[str, Any] = {
     **GROUP,
     "vmName": "vm",
     "hardwareProfile": {"vmSize": "Standard_B2als_v2"},
-    "networkProfile": {"networkInterfaces": [{"id": f"{NETWORK}/networkInterfaces/nic"}]},
+    "networkProfile": {
+        "networkInterfaces": [{"id": f"{NETWORK}/networkInterfaces/nic"}]
+    },
     "osProfile": {
         "computerName": "vm",
         "adminUsername": "azureuser",
@@ -50,26 +57,51 @@ CONTEXT = kit.Context("it", "urn", 0, lambda _text: None, lambda _text: None)
 class Azure:
     """The types by their short names, on one store."""
 
-    def __init__(self, folder: pathlib.Path, driver: Driver | None = None, unavailable_sizes: str = "") -> None:
-        place = home.Home(folder, "azsw-test", "/nowhere", tuple(unavailable_sizes.split()))
-        types = make_types(Store(folder / "resources.json"), driver or NullDriver(), place)
-        self.types: dict[str, arm.ArmType] = {type(covered).__name__: covered for covered in types}
+    def __init__(
+        self,
+        folder: pathlib.Path,
+        driver: Driver | None = None,
+        unavailable_sizes: str = "",
+    ) -> None:
+        place = home.Home(
+            folder, "azsw-test", "/nowhere", tuple(unavailable_sizes.split())
+        )
+        types = make_types(
+            Store(folder / "resources.json"), driver or NullDriver(), place
+        )
+        self.types: dict[str, arm.ArmType] = {
+            type(covered).__name__: covered for covered in types
+        }
 
-    def create(self, name: str, inputs: dict[str, Any], context: kit.Context = CONTEXT) -> kit.CreateResult:
+    def create(
+        self, name: str, inputs: dict[str, Any], context: kit.Context = CONTEXT
+    ) -> kit.CreateResult:
         checked = self.types[name].check(inputs, {})
         assert checked.failures == ()
-        return virtual_time.run_in_real_time(self.types[name].create(context, checked.inputs))
-
-    def update(self, name: str, resource_id: str, inputs: dict[str, Any]) -> dict[str, Any]:
         return virtual_time.run_in_real_time(
-            self.types[name].update(CONTEXT, resource_id, {}, self.types[name].check(inputs, {}).inputs)
+            self.types[name].create(context, checked.inputs)
+        )
+
+    def update(
+        self, name: str, resource_id: str, inputs: dict[str, Any]
+    ) -> dict[str, Any]:
+        return virtual_time.run_in_real_time(
+            self.types[name].update(
+                CONTEXT, resource_id, {}, self.types[name].check(inputs, {}).inputs
+            )
         )
 
     def read(
-        self, name: str, resource_id: str, state: dict[str, Any], inputs: dict[str, Any] | None = None
+        self,
+        name: str,
+        resource_id: str,
+        state: dict[str, Any],
+        inputs: dict[str, Any] | None = None,
     ) -> kit.ReadResult | None:
         context = dataclasses.replace(CONTEXT, inputs=inputs or {})
-        return virtual_time.run_in_real_time(self.types[name].read(context, resource_id, state))
+        return virtual_time.run_in_real_time(
+            self.types[name].read(context, resource_id, state)
+        )
 
     def delete(self, name: str, resource_id: str) -> None:
         virtual_time.run_in_real_time(self.types[name].delete(CONTEXT, resource_id, {}))

@@ -1,10 +1,10 @@
-"""Snapshots of the disk with the volumes, against the server that answers for Azure in the sandbox."""
+"""Snapshots of the disk with the volumes, against the server that answers for Azure in
+the sandbox.
+"""
 
 import asyncio
 import datetime
 import json
-import pathlib
-from typing import Any
 
 import pytest
 
@@ -25,53 +25,64 @@ from tools.operate.stack import state
 _PLACED = {"resourceGroupName": "azure-swarm-prod-net", "location": "westeurope"}
 _GROUP = f"/subscriptions/{home.SUBSCRIPTION}/resourceGroups/azure-swarm-prod-net"
 _DISK = f"{_GROUP}/providers/Microsoft.Compute/disks/volumes"
-_PLACE = {"diskId": _DISK, "host": "worker-0-a", "machineId": "/m", "services": {"shop_store": ["shop_data"]}}
+_PLACE = {
+    "diskId": _DISK,
+    "host": "worker-0-a",
+    "machineId": "/m",
+    "services": {"shop_store": ["shop_data"]},
+}
 _PROTECTED = state.DesiredSwarm(disk=_PLACE, is_protected=True)
 
 
 @pytest.fixture
-def sandbox(tmp_path: pathlib.Path, monkeypatch: pytest.MonkeyPatch) -> azure.Azure:
+def sandbox(tmp_path, monkeypatch):
     """A sandbox that only records, with a disk."""
     monkeypatch.setenv("SANDBOX_HOME", str(tmp_path))
     monkeypatch.setenv("SANDBOX_PREFIX", f"unit-{tmp_path.name}")
     monkeypatch.setenv("SANDBOX_RECORD_ONLY", "1")
     sandbox = azure.Azure(tmp_path)
     sandbox.create("ResourceGroup", _PLACED)
-    empty = {"diskSizeGB": 2, "creationData": {"createOption": "Empty"}, "sku": {"name": "Premium_ZRS"}}
+    empty = {
+        "diskSizeGB": 2,
+        "creationData": {"createOption": "Empty"},
+        "sku": {"name": "Premium_ZRS"},
+    }
     sandbox.create("Disk", {**_PLACED, "diskName": "volumes", **empty})
     return sandbox
 
 
 @pytest.fixture
-def stack(sandbox: azure.Azure) -> FakePulumi:
+def stack(sandbox):
     """The stack of that disk."""
     return FakePulumi(states.make_resource("swarm:index:AttachedDisk", **_PLACE))
 
 
-def run(capsys: pytest.CaptureFixture[str], function: Any, *arguments: Any) -> Any:
+def run(capsys, function, *arguments):
     """Return what a command prints as JSON."""
     assert function(*arguments, True) == 0
     return json.loads(capsys.readouterr().out)
 
 
-def ask(request: Any) -> Any:
+def ask(request):
     """Run a coroutine function on the sandbox's resource manager."""
 
-    async def main() -> Any:
+    async def main():
         async with azure_requests.open_manager("sandbox") as manager:
             return await request(manager)
 
     return tools.run(main())
 
 
-def add_snapshots(sandbox: azure.Azure, group: str, *names: str) -> None:
+def add_snapshots(sandbox, group, *names):
     placed = {**_PLACED, "resourceGroupName": group}
     for name in names:
         copy = {"createOption": "Copy", "sourceResourceId": _DISK}
-        sandbox.create("Snapshot", {**placed, "snapshotName": name, "creationData": copy})
+        sandbox.create(
+            "Snapshot", {**placed, "snapshotName": name, "creationData": copy}
+        )
 
 
-def test_backups_are_taken_and_listed(stack: FakePulumi, capsys: pytest.CaptureFixture[str]) -> None:
+def test_backups_are_taken_and_listed(stack, capsys):
     assert run(capsys, backups.print_backups, stack, "sandbox") == []
 
     (taken,) = run(capsys, backups.back_up, stack, "sandbox", "")
@@ -80,33 +91,60 @@ def test_backups_are_taken_and_listed(stack: FakePulumi, capsys: pytest.CaptureF
     assert f"{_GROUP}-backups/" in taken["id"]
 
 
-def test_only_older_backups_of_the_stack_are_deleted(sandbox, stack, capsys) -> None:
-    sandbox.create("ResourceGroup", {**_PLACED, "resourceGroupName": "azure-swarm-prod-net-backups"})
-    add_snapshots(sandbox, "azure-swarm-prod-net-backups", "prod-for-audit", "prod-20260101-0", "prod-20260102-0")
+def test_only_older_backups_of_the_stack_are_deleted(sandbox, stack, capsys):
+    sandbox.create(
+        "ResourceGroup",
+        {**_PLACED, "resourceGroupName": "azure-swarm-prod-net-backups"},
+    )
+    add_snapshots(
+        sandbox,
+        "azure-swarm-prod-net-backups",
+        "prod-for-audit",
+        "prod-20260101-0",
+        "prod-20260102-0",
+    )
 
     (taken,) = run(capsys, backups.back_up, stack, "sandbox", "2")
 
-    names = [backup["name"] for backup in run(capsys, backups.print_backups, stack, "sandbox")]
+    names = [
+        backup["name"]
+        for backup in run(capsys, backups.print_backups, stack, "sandbox")
+    ]
     assert names == [taken["name"], "prod-20260102-0", "prod-for-audit"]
 
 
-def test_a_run_takes_one_snapshot_and_keeps_five(sandbox, stack, capsys) -> None:
-    add_snapshots(sandbox, "azure-swarm-prod-net", *(f"before-up-2026010{day}-0" for day in range(1, 6)))
+def test_a_run_takes_one_snapshot_and_keeps_five(sandbox, stack, capsys):
+    add_snapshots(
+        sandbox,
+        "azure-swarm-prod-net",
+        *(f"before-up-2026010{day}-0" for day in range(1, 6)),
+    )
     messages = list[str]()
-    context = kit.Context("it", "urn", 0, lambda _line: None, messages.append, messages.append)
+    context = kit.Context(
+        "it", "urn", 0, lambda _line: None, messages.append, messages.append
+    )
 
-    async def take_twice(manager: resource_manager.ResourceManager) -> None:
+    async def take_twice(manager):
         precaution = snapshots.Precaution(manager)
-        await asyncio.gather(precaution.take(context, _DISK), precaution.take(context, _DISK))
+        await asyncio.gather(
+            precaution.take(context, _DISK), precaution.take(context, _DISK)
+        )
 
     ask(take_twice)
 
-    newest, *older = [backup["name"] for backup in run(capsys, backups.print_backups, stack, "sandbox")]
-    assert messages == [f"Snapshot {newest} has the volumes as they were before this update."]
+    newest, *older = [
+        backup["name"]
+        for backup in run(capsys, backups.print_backups, stack, "sandbox")
+    ]
+    assert messages == [
+        f"Snapshot {newest} has the volumes as they were before this update."
+    ]
     assert older == [f"before-up-2026010{day}-0" for day in (5, 4, 3, 2)]
 
 
-def test_backups_are_found_after_the_loss_of_environment_and_state(sandbox, stack, capsys) -> None:
+def test_backups_are_found_after_the_loss_of_environment_and_state(
+    sandbox, stack, capsys
+):
     (taken,) = run(capsys, backups.back_up, stack, "sandbox", "")
     sandbox.delete("ResourceGroup", _GROUP)
 
@@ -115,22 +153,24 @@ def test_backups_are_found_after_the_loss_of_environment_and_state(sandbox, stac
     assert capsys.readouterr().out.splitlines()[-1] == f"storageSource: {taken['id']}"
 
 
-def test_a_stack_without_a_disk_takes_no_backup() -> None:
+def test_a_stack_without_a_disk_takes_no_backup():
     with pytest.raises(tools.ToolError, match="is not deployed"):
         backups.back_up(FakePulumi(), "sandbox", "", True)
 
 
-def test_a_backup_needs_a_right_on_its_disk(stack, tmp_path, monkeypatch) -> None:
+def test_a_backup_needs_a_right_on_its_disk(stack, tmp_path, monkeypatch):
     take_right(monkeypatch, tmp_path, "Microsoft.Compute/disks/beginGetAccess/action")
 
-    with pytest.raises(resource_manager.RequestRefused, match="disks/beginGetAccess/action"):
+    with pytest.raises(
+        resource_manager.RequestRefused, match="disks/beginGetAccess/action"
+    ):
         backups.back_up(stack, "sandbox", "", True)
 
 
-def test_a_disk_from_a_backup_can_go_where_the_present_one_can(sandbox, stack, capsys) -> None:
+def test_a_disk_from_a_backup_can_go_where_the_present_one_can(sandbox, stack, capsys):
     (taken,) = run(capsys, backups.back_up, stack, "sandbox", "")
 
-    async def copy(manager: resource_manager.ResourceManager) -> str:
+    async def copy(manager):
         restored = ManagedDisk(manager, f"{_DISK}-restore")
         await restored.create_from(taken["id"], ManagedDisk(manager, _DISK))
         return await restored.explain_zone("2")
@@ -138,16 +178,21 @@ def test_a_disk_from_a_backup_can_go_where_the_present_one_can(sandbox, stack, c
     assert ask(copy) == ""
 
 
-def test_a_disk_is_not_smaller_than_its_source(sandbox: azure.Azure) -> None:
+def test_a_disk_is_not_smaller_than_its_source(sandbox):
     copy = {"createOption": "Copy", "sourceResourceId": _DISK}
 
     with pytest.raises(arm.ArmError, match="less than that of the source"):
-        sandbox.create("Disk", {**_PLACED, "diskName": "small", "diskSizeGB": 1, "creationData": copy})
+        sandbox.create(
+            "Disk",
+            {**_PLACED, "diskName": "small", "diskSizeGB": 1, "creationData": copy},
+        )
 
 
-def test_the_last_backup_is_one_that_outlives_the_environment(sandbox, stack, capsys) -> None:
+def test_the_last_backup_is_one_that_outlives_the_environment(sandbox, stack, capsys):
     add_snapshots(sandbox, "azure-swarm-prod-net", "before-up-20260101-0")
-    assert str(backups.find_last(_PROTECTED, "sandbox")) == "none: 'make backup' takes one"
+    assert (
+        str(backups.find_last(_PROTECTED, "sandbox")) == "none: 'make backup' takes one"
+    )
 
     (taken,) = run(capsys, backups.back_up, stack, "sandbox", "")
 
@@ -156,8 +201,17 @@ def test_the_last_backup_is_one_that_outlives_the_environment(sandbox, stack, ca
     assert last.age < datetime.timedelta(minutes=5)
 
 
-def test_all_pages_of_a_list_are_read(monkeypatch: pytest.MonkeyPatch) -> None:
-    pages = {"/list?api-version=1": {"value": [1], "nextLink": "https://next"}, "https://next": {"value": [2]}}
-    monkeypatch.setattr(resource_manager.ResourceManager, "_ask", lambda _self, _method, url: (200, {}, pages[url]))
+def test_all_pages_of_a_list_are_read(monkeypatch):
+    pages = {
+        "/list?api-version=1": {"value": [1], "nextLink": "https://next"},
+        "https://next": {"value": [2]},
+    }
+    monkeypatch.setattr(
+        resource_manager.ResourceManager,
+        "_ask",
+        lambda _self, _method, url: (200, {}, pages[url]),
+    )
 
-    assert tools.run(resource_manager.ResourceManager().list_all("/list", version="1")) == [1, 2]
+    assert tools.run(
+        resource_manager.ResourceManager().list_all("/list", version="1")
+    ) == [1, 2]

@@ -1,13 +1,19 @@
 """Virtual machines and availability sets."""
 
 import base64
-import pathlib
-from typing import Any
 
 import pytest
 
 from sandbox import arm, home
-from tests.unit.sandbox.azure import ARM_GROUP, GROUP, INTERFACE, MACHINE, NETWORK, Azure, code_of
+from tests.unit.sandbox.azure import (
+    ARM_GROUP,
+    GROUP,
+    INTERFACE,
+    MACHINE,
+    NETWORK,
+    Azure,
+    code_of,
+)
 
 SET = {
     **GROUP,
@@ -22,7 +28,7 @@ IN_SET = {**MACHINE, "availabilitySet": {"id": SET_ID}}
 
 
 @pytest.fixture
-def azure(network: Azure) -> Azure:
+def azure(network):
     """A network with an interface for the machine."""
     network.create("NetworkInterface", INTERFACE)
     return network
@@ -36,18 +42,23 @@ def azure(network: Azure) -> Azure:
         ("adminUsername", "other"),
     ],
 )
-def test_a_change_that_azure_refuses_is_refused_in_its_words(azure: Azure, path: str, value: str) -> None:
+def test_a_change_that_azure_refuses_is_refused_in_its_words(azure, path, value):
     created = azure.create("VirtualMachine", MACHINE)
 
     with pytest.raises(arm.ArmError) as caught:
-        azure.update("VirtualMachine", created.id, {**MACHINE, "osProfile": {**MACHINE["osProfile"], path: value}})
+        azure.update(
+            "VirtualMachine",
+            created.id,
+            {**MACHINE, "osProfile": {**MACHINE["osProfile"], path: value}},
+        )
 
     assert str(caught.value) == (
-        f'Status=409 Code="PropertyChangeNotAllowed" Message="Changing property \'osProfile.{path}\' is not allowed."'
+        'Status=409 Code="PropertyChangeNotAllowed" Message="Changing property '
+        f"'osProfile.{path}' is not allowed.\""
     )
 
 
-def test_only_the_state_has_the_user_data(azure: Azure, tmp_path: pathlib.Path) -> None:
+def test_only_the_state_has_the_user_data(azure, tmp_path):
     created = azure.create("VirtualMachine", MACHINE)
 
     observed = azure.read("VirtualMachine", created.id, created.outputs, MACHINE)
@@ -55,7 +66,9 @@ def test_only_the_state_has_the_user_data(azure: Azure, tmp_path: pathlib.Path) 
     assert "customData" not in (tmp_path / "resources.json").read_text()
     assert (tmp_path / "resources.json").stat().st_mode & 0o777 == 0o600
     assert observed is not None
-    assert observed.inputs["osProfile"]["customData"] == MACHINE["osProfile"]["customData"]
+    assert (
+        observed.inputs["osProfile"]["customData"] == MACHINE["osProfile"]["customData"]
+    )
 
 
 @pytest.mark.parametrize(
@@ -66,22 +79,30 @@ def test_only_the_state_has_the_user_data(azure: Azure, tmp_path: pathlib.Path) 
         {"offer": "debian-13", "version": "0.2026.1"},
     ],
 )
-def test_every_version_of_debian_boots(azure: Azure, reference: dict[str, str]) -> None:
+def test_every_version_of_debian_boots(azure, reference):
     profile = {"imageReference": reference}
 
-    assert azure.types["VirtualMachine"].check({**MACHINE, "storageProfile": profile}, {}).failures == ()
+    assert (
+        azure.types["VirtualMachine"]
+        .check({**MACHINE, "storageProfile": profile}, {})
+        .failures
+        == ()
+    )
 
 
 @pytest.mark.parametrize(
     ("reference", "image"),
     [
         ({"offer": "debian-14", "publisher": "Debian"}, "debian-14"),
-        ({"offer": "flatcar-container-linux-corevm-amd64"}, "flatcar-container-linux-corevm-amd64"),
+        (
+            {"offer": "flatcar-container-linux-corevm-amd64"},
+            "flatcar-container-linux-corevm-amd64",
+        ),
         ({"id": "/images/host"}, "/images/host"),
         ({}, "none"),
     ],
 )
-def test_other_images_are_refused_in_one_sentence(azure: Azure, reference: dict[str, str], image: str) -> None:
+def test_other_images_are_refused_in_one_sentence(azure, reference, image):
     inputs = {**MACHINE, "storageProfile": {"imageReference": reference}}
 
     (failure,) = azure.types["VirtualMachine"].check(inputs, {}).failures
@@ -93,32 +114,46 @@ def test_other_images_are_refused_in_one_sentence(azure: Azure, reference: dict[
     )
 
 
-def test_a_size_without_trusted_launch_is_refused(azure: Azure) -> None:
+def test_a_size_without_trusted_launch_is_refused(azure):
     machine = {**MACHINE, "hardwareProfile": {"vmSize": "Standard_D2_v3"}}
 
-    with pytest.raises(arm.ArmError, match="'Standard_D2_v3' is not supported for creation of VMs"):
-        azure.create("VirtualMachine", {**machine, "securityProfile": {"securityType": "TrustedLaunch"}})
+    with pytest.raises(
+        arm.ArmError, match="'Standard_D2_v3' is not supported for creation of VMs"
+    ):
+        azure.create(
+            "VirtualMachine",
+            {**machine, "securityProfile": {"securityType": "TrustedLaunch"}},
+        )
     azure.create("VirtualMachine", machine)
 
 
-def test_a_size_that_is_not_available_is_refused_in_azures_words(azure: Azure, tmp_path: pathlib.Path) -> None:
+def test_a_size_that_is_not_available_is_refused_in_azures_words(azure, tmp_path):
     with pytest.raises(arm.ArmError) as caught:
-        Azure(tmp_path, unavailable_sizes="Standard_B2als_v2").create("VirtualMachine", MACHINE)
+        Azure(tmp_path, unavailable_sizes="Standard_B2als_v2").create(
+            "VirtualMachine", MACHINE
+        )
 
     assert str(caught.value) == (
-        'Status=409 Code="SkuNotAvailable" Message="The requested VM size for resource \'Following SKUs have failed '
-        "for Capacity Restrictions: Standard_B2als_v2' is currently not available in location 'westeurope'. Please try "
-        "another size or deploy to a different location or different zone. See https://aka.ms/azureskunotavailable for "
+        'Status=409 Code="SkuNotAvailable" Message="The requested VM size for '
+        "resource 'Following SKUs have failed "
+        "for Capacity Restrictions: Standard_B2als_v2' is currently not available in "
+        "location 'westeurope'. Please try "
+        "another size or deploy to a different location or different zone. "
+        "See https://aka.ms/azureskunotavailable for "
         'details."'
     )
 
 
-def test_a_size_can_be_unavailable_in_one_zone_only(azure: Azure, tmp_path: pathlib.Path) -> None:
+def test_a_size_can_be_unavailable_in_one_zone_only(azure, tmp_path):
     in_zone = {**MACHINE, "zones": ["2"]}
 
     with pytest.raises(arm.ArmError, match="SkuNotAvailable"):
-        Azure(tmp_path, unavailable_sizes="Standard_B2als_v2@2").create("VirtualMachine", in_zone)
-    Azure(tmp_path, unavailable_sizes="Standard_B2als_v2@3 Standard_D2as_v5").create("VirtualMachine", in_zone)
+        Azure(tmp_path, unavailable_sizes="Standard_B2als_v2@2").create(
+            "VirtualMachine", in_zone
+        )
+    Azure(tmp_path, unavailable_sizes="Standard_B2als_v2@3 Standard_D2as_v5").create(
+        "VirtualMachine", in_zone
+    )
 
 
 @pytest.mark.parametrize(
@@ -129,21 +164,28 @@ def test_a_size_can_be_unavailable_in_one_zone_only(azure: Azure, tmp_path: path
         ("Standard_D2ads_v5", "standardDADSv5Family"),
     ],
 )
-def test_a_family_can_have_no_quota(azure: Azure, tmp_path: pathlib.Path, size: str, family: str) -> None:
+def test_a_family_can_have_no_quota(azure, tmp_path, size, family):
     machine = {**MACHINE, "hardwareProfile": {"vmSize": size}}
 
-    with pytest.raises(arm.ArmError, match=f'"OperationNotAllowed" .* exceeding approved {family} Cores quota'):
+    with pytest.raises(
+        arm.ArmError,
+        match=f'"OperationNotAllowed" .* exceeding approved {family} Cores quota',
+    ):
         Azure(tmp_path, unavailable_sizes=family).create("VirtualMachine", machine)
-    Azure(tmp_path, unavailable_sizes="standardDASv5Family").create("VirtualMachine", machine)
+    Azure(tmp_path, unavailable_sizes="standardDASv5Family").create(
+        "VirtualMachine", machine
+    )
 
 
-def test_the_unavailable_sizes_are_read_from_the_environment(tmp_path: pathlib.Path) -> None:
-    sandbox = home.find_home({"SANDBOX_UNAVAILABLE_SIZES": "Standard_D4as_v5 Standard_D2as_v5@3"}, tmp_path)
+def test_the_unavailable_sizes_are_read_from_the_environment(tmp_path):
+    sandbox = home.find_home(
+        {"SANDBOX_UNAVAILABLE_SIZES": "Standard_D4as_v5 Standard_D2as_v5@3"}, tmp_path
+    )
 
     assert sandbox.unavailable_sizes == ("Standard_D4as_v5", "Standard_D2as_v5@3")
 
 
-def test_a_machine_needs_an_existing_availability_set(azure: Azure) -> None:
+def test_a_machine_needs_an_existing_availability_set(azure):
     with pytest.raises(arm.ArmError) as caught:
         azure.create("VirtualMachine", IN_SET)
     assert code_of(caught) == "InvalidResourceReference"
@@ -152,7 +194,7 @@ def test_a_machine_needs_an_existing_availability_set(azure: Azure) -> None:
     assert azure.create("VirtualMachine", IN_SET).outputs["name"] == "vm"
 
 
-def test_a_machine_has_either_a_zone_or_an_availability_set(azure: Azure) -> None:
+def test_a_machine_has_either_a_zone_or_an_availability_set(azure):
     azure.create("AvailabilitySet", SET)
 
     with pytest.raises(arm.ArmError) as caught:
@@ -161,7 +203,7 @@ def test_a_machine_has_either_a_zone_or_an_availability_set(azure: Azure) -> Non
     assert code_of(caught) == "InvalidParameter"
 
 
-def test_a_machine_and_its_availability_set_stay_together(azure: Azure) -> None:
+def test_a_machine_and_its_availability_set_stay_together(azure):
     azure.create("AvailabilitySet", SET)
     created = azure.create("VirtualMachine", IN_SET)
 
@@ -182,7 +224,7 @@ def test_a_machine_and_its_availability_set_stay_together(azure: Azure) -> None:
         ({"platformFaultDomainCount": 3}, "PropertyChangeNotAllowed"),
     ],
 )
-def test_an_availability_set_keeps_its_domain_counts(azure: Azure, change: dict[str, Any], code: str) -> None:
+def test_an_availability_set_keeps_its_domain_counts(azure, change, code):
     created = azure.create("AvailabilitySet", SET)
 
     with pytest.raises(arm.ArmError) as caught:
@@ -191,11 +233,18 @@ def test_an_availability_set_keeps_its_domain_counts(azure: Azure, change: dict[
     assert code_of(caught) == code
 
 
-def test_an_old_size_has_no_accelerated_networking(azure: Azure) -> None:
-    azure.update("NetworkInterface", INTERFACE_ID, {**INTERFACE, "enableAcceleratedNetworking": True})
+def test_an_old_size_has_no_accelerated_networking(azure):
+    azure.update(
+        "NetworkInterface",
+        INTERFACE_ID,
+        {**INTERFACE, "enableAcceleratedNetworking": True},
+    )
 
     with pytest.raises(arm.ArmError) as caught:
-        azure.create("VirtualMachine", {**MACHINE, "hardwareProfile": {"vmSize": "Standard_B2ms"}})
+        azure.create(
+            "VirtualMachine",
+            {**MACHINE, "hardwareProfile": {"vmSize": "Standard_B2ms"}},
+        )
 
     assert code_of(caught) == "VMSizeIsNotPermittedToEnableAcceleratedNetworking"
     assert azure.create("VirtualMachine", MACHINE).outputs["name"] == "vm"

@@ -9,39 +9,44 @@ from azure_swarm.providers import kit
 from sandbox import arm, machines
 from tests.doubles import host_keys
 
-CONTAINER = machines.Container("c", "image", {}, "network", "10.0.0.4", "volume", "shared")
+CONTAINER = machines.Container(
+    "c", "image", {}, "network", "10.0.0.4", "volume", "shared"
+)
 
 
-def make_user_data(version: str) -> bytes:
-    return boot.make_container_host(host_keys.KEYS, "azureuser", boot.Software(version)).encode()
+def make_user_data(version):
+    return boot.make_container_host(
+        host_keys.KEYS, "azureuser", boot.Software(version)
+    ).encode()
 
 
-def test_user_data_that_installs_another_engine_is_refused() -> None:
+def test_user_data_that_installs_another_engine_is_refused():
     machines.refuse_other_engine("worker-0", make_user_data(""))
 
     with pytest.raises(kit.ResourceError) as caught:
         machines.refuse_other_engine("worker-0", make_user_data("28.5.1"))
 
     assert str(caught.value) == (
-        "Machine 'worker-0': a host of the sandbox has Debian's engine in its image and installs none from "
+        "Machine 'worker-0': a host of the sandbox has Debian's engine in its image "
+        "and installs none from "
         "download.docker.com; set dockerVersion to '' here."
     )
 
 
-def test_a_machine_that_reboots_itself_comes_back() -> None:
+def test_a_machine_that_reboots_itself_comes_back():
     host = machines.container_body("worker-0", CONTAINER)["HostConfig"]
 
     assert host["RestartPolicy"] == {"Name": "on-failure"}
 
 
-def test_docker_does_not_know_the_name_of_a_machine() -> None:
+def test_docker_does_not_know_the_name_of_a_machine():
     body = machines.container_body("worker-0", CONTAINER)
 
     assert "Hostname" not in body
     assert "Aliases" not in body["NetworkingConfig"]["EndpointsConfig"]["network"]
 
 
-def test_a_machine_boots_on_a_kernel_without_a_folder_of_modules() -> None:
+def test_a_machine_boots_on_a_kernel_without_a_folder_of_modules():
     host = machines.container_body("worker-0", CONTAINER)["HostConfig"]
 
     assert host["Binds"] == ["/lib/modules:/lib/modules:ro"]
@@ -49,13 +54,15 @@ def test_a_machine_boots_on_a_kernel_without_a_folder_of_modules() -> None:
     assert {mount["Type"] for mount in host["Mounts"]} == {"volume"}
 
 
-@pytest.mark.parametrize("text", ["no base64!", base64.b64encode(b"x" * 65_536).decode()])
-def test_user_data_that_azure_would_refuse_is_refused(text: str) -> None:
+@pytest.mark.parametrize(
+    "text", ["no base64!", base64.b64encode(b"x" * 65_536).decode()]
+)
+def test_user_data_that_azure_would_refuse_is_refused(text):
     with pytest.raises(arm.ArmError) as caught:
         machines.decode_user_data({"osProfile": {"customData": text}})
 
     assert caught.value.code == "InvalidParameter"
 
 
-def test_user_data_is_optional() -> None:
+def test_user_data_is_optional():
     assert machines.decode_user_data({"osProfile": {}}) == b""

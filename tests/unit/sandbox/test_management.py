@@ -6,12 +6,24 @@ from typing import Any
 import pytest
 
 from sandbox import arm
-from tests.unit.sandbox.azure import ADDRESS, ARM_GROUP, GROUP, INTERFACE, NETWORK, SUBNET_ID, Azure, code_of
+from tests.unit.sandbox.azure import (
+    ADDRESS,
+    ARM_GROUP,
+    GROUP,
+    INTERFACE,
+    NETWORK,
+    SUBNET_ID,
+    code_of,
+)
 
-LOCK = {"scope": f"{NETWORK}/publicIPAddresses/ip", "lockName": "ip-lock", "level": "CanNotDelete"}
+LOCK = {
+    "scope": f"{NETWORK}/publicIPAddresses/ip",
+    "lockName": "ip-lock",
+    "level": "CanNotDelete",
+}
 
 
-def test_deleting_a_group_deletes_everything_in_it(network: Azure) -> None:
+def test_deleting_a_group_deletes_everything_in_it(network):
     network.create("NetworkInterface", INTERFACE)
     budget = network.create("Budget", BUDGET)
 
@@ -21,23 +33,30 @@ def test_deleting_a_group_deletes_everything_in_it(network: Azure) -> None:
     assert network.read("Budget", budget.id, {}) is None
 
 
-def test_the_id_of_a_lock_begins_with_the_id_of_the_locked_resource(azure: Azure) -> None:
+def test_the_id_of_a_lock_begins_with_the_id_of_the_locked_resource(azure):
     azure.create("PublicIPAddress", ADDRESS)
     created = azure.create("ManagementLock", LOCK)
 
-    assert created.id == f"{NETWORK}/publicIPAddresses/ip/providers/Microsoft.Authorization/locks/ip-lock"
+    assert (
+        created.id
+        == f"{NETWORK}/publicIPAddresses/ip/providers/Microsoft.Authorization/locks/ip-lock"
+    )
     assert created.outputs["type"] == "Microsoft.Authorization/locks"
 
 
 @pytest.mark.parametrize(
     ("scope", "name", "resource_id"),
     [
-        pytest.param(LOCK["scope"], "PublicIPAddress", LOCK["scope"], id="on the resource"),
+        pytest.param(
+            LOCK["scope"], "PublicIPAddress", LOCK["scope"], id="on the resource"
+        ),
         pytest.param(LOCK["scope"], "ResourceGroup", ARM_GROUP, id="in the group"),
-        pytest.param(ARM_GROUP, "PublicIPAddress", LOCK["scope"], id="on the resource's group"),
+        pytest.param(
+            ARM_GROUP, "PublicIPAddress", LOCK["scope"], id="on the resource's group"
+        ),
     ],
 )
-def test_a_lock_prevents_deletion(azure: Azure, scope: str, name: str, resource_id: str) -> None:
+def test_a_lock_prevents_deletion(azure, scope, name, resource_id):
     azure.create("PublicIPAddress", ADDRESS)
     lock = azure.create("ManagementLock", {**LOCK, "scope": scope})
 
@@ -51,9 +70,10 @@ def test_a_lock_prevents_deletion(azure: Azure, scope: str, name: str, resource_
 
 
 @pytest.mark.parametrize(
-    ("scope", "code"), [(LOCK["scope"], "InvalidResourceReference"), ("/subscriptions/x", "InvalidScope")]
+    ("scope", "code"),
+    [(LOCK["scope"], "InvalidResourceReference"), ("/subscriptions/x", "InvalidScope")],
 )
-def test_a_lock_needs_an_existing_resource_in_a_group(azure: Azure, scope: str, code: str) -> None:
+def test_a_lock_needs_an_existing_resource_in_a_group(azure, scope, code):
     with pytest.raises(arm.ArmError) as caught:
         azure.create("ManagementLock", {**LOCK, "scope": scope})
 
@@ -71,17 +91,25 @@ BUDGET: dict[str, Any] = {
 }
 
 
-def test_a_budget_starts_this_month(azure: Azure) -> None:
-    with pytest.raises(arm.ArmError, match="Start date must be the first of this month"):
-        azure.create("Budget", {**BUDGET, "timePeriod": {"startDate": "2020-01-01T00:00:00Z"}})
+def test_a_budget_starts_this_month(azure):
+    with pytest.raises(
+        arm.ArmError, match="Start date must be the first of this month"
+    ):
+        azure.create(
+            "Budget", {**BUDGET, "timePeriod": {"startDate": "2020-01-01T00:00:00Z"}}
+        )
 
 
-def test_a_budget_keeps_its_start_date(azure: Azure) -> None:
+def test_a_budget_keeps_its_start_date(azure):
     created = azure.create("Budget", BUDGET)
     azure.update("Budget", created.id, {**BUDGET, "amount": 200})
 
     with pytest.raises(arm.ArmError, match="does not change"):
-        azure.update("Budget", created.id, {**BUDGET, "timePeriod": {"startDate": "2020-01-01T00:00:00Z"}})
+        azure.update(
+            "Budget",
+            created.id,
+            {**BUDGET, "timePeriod": {"startDate": "2020-01-01T00:00:00Z"}},
+        )
 
 
 SETTING: dict[str, Any] = {
@@ -92,16 +120,19 @@ SETTING: dict[str, Any] = {
 }
 
 
-def test_a_diagnostic_setting_belongs_to_its_resource(azure: Azure) -> None:
+def test_a_diagnostic_setting_belongs_to_its_resource(azure):
     azure.create("PublicIPAddress", ADDRESS)
     azure.create("Workspace", {**GROUP, "workspaceName": "logs"})
 
     created = azure.create("DiagnosticSetting", SETTING)
 
-    assert created.id == f"{LOCK['scope']}/providers/Microsoft.Insights/diagnosticSettings/ip"
+    assert (
+        created.id
+        == f"{LOCK['scope']}/providers/Microsoft.Insights/diagnosticSettings/ip"
+    )
 
 
-def test_a_diagnostic_setting_needs_a_workspace(azure: Azure) -> None:
+def test_a_diagnostic_setting_needs_a_workspace(azure):
     azure.create("PublicIPAddress", ADDRESS)
 
     with pytest.raises(arm.ArmError) as caught:
@@ -110,15 +141,17 @@ def test_a_diagnostic_setting_needs_a_workspace(azure: Azure) -> None:
     assert code_of(caught) == "InvalidResourceReference"
 
 
-def test_a_security_group_has_no_metrics(azure: Azure) -> None:
+def test_a_security_group_has_no_metrics(azure):
     azure.create("Workspace", {**GROUP, "workspaceName": "logs"})
-    group = azure.create("NetworkSecurityGroup", {**GROUP, "networkSecurityGroupName": "nsg"})
+    group = azure.create(
+        "NetworkSecurityGroup", {**GROUP, "networkSecurityGroupName": "nsg"}
+    )
 
     with pytest.raises(arm.ArmError, match="Metrics are not supported"):
         azure.create("DiagnosticSetting", {**SETTING, "resourceUri": group.id})
 
 
-def test_a_deleted_workspace_keeps_its_name_in_its_region(azure: Azure) -> None:
+def test_a_deleted_workspace_keeps_its_name_in_its_region(azure):
     workspace = {**GROUP, "workspaceName": "logs"}
     azure.delete("Workspace", azure.create("Workspace", workspace).id)
 

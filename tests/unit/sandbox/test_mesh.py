@@ -1,26 +1,33 @@
 """The replacement for IPVS: from the engine's services and tasks to iptables rules."""
 
-from typing import Any
-
 import pytest
 
 from sandbox.images.node import mesh
 
-APP, INGRESS = "app-id", "ingress-id"
+APP = "app-id"
+INGRESS = "ingress-id"
 PORTS = [
-    {"Protocol": "tcp", "PublishedPort": 8080, "TargetPort": 80, "PublishMode": "ingress"},
+    {
+        "Protocol": "tcp",
+        "PublishedPort": 8080,
+        "TargetPort": 80,
+        "PublishMode": "ingress",
+    },
     {"Protocol": "tcp", "PublishedPort": 9090, "TargetPort": 90, "PublishMode": "host"},
 ]
 SERVICE = {
     "ID": "web",
     "Endpoint": {
         "Ports": PORTS,
-        "VirtualIPs": [{"NetworkID": INGRESS, "Addr": "10.0.0.4/24"}, {"NetworkID": APP, "Addr": "10.0.1.2/24"}],
+        "VirtualIPs": [
+            {"NetworkID": INGRESS, "Addr": "10.0.0.4/24"},
+            {"NetworkID": APP, "Addr": "10.0.1.2/24"},
+        ],
     },
 }
 
 
-def make_task(last: int, wanted: str = "running", state: str = "running") -> dict[str, Any]:
+def make_task(last, wanted="running", state="running"):
     attachments = [
         {"Network": {"ID": network}, "Addresses": [f"{prefix}.{last}/24"]}
         for network, prefix in ((INGRESS, "10.0.0"), (APP, "10.0.1"))
@@ -33,7 +40,7 @@ def make_task(last: int, wanted: str = "running", state: str = "running") -> dic
     }
 
 
-def test_a_service_is_balanced_over_its_tasks_on_each_network() -> None:
+def test_a_service_is_balanced_over_its_tasks_on_each_network():
     ports = [("tcp", 8080, 80)]
 
     assert mesh.list_virtual_services([SERVICE], [make_task(8), make_task(7)]) == [
@@ -45,40 +52,60 @@ def test_a_service_is_balanced_over_its_tasks_on_each_network() -> None:
 @pytest.mark.parametrize(
     "task",
     [
-        pytest.param(make_task(8, wanted="shutdown"), id="will stop, and is still running"),
+        pytest.param(
+            make_task(8, wanted="shutdown"), id="will stop, and is still running"
+        ),
         pytest.param(make_task(8, state="starting"), id="is not running yet"),
-        pytest.param({**make_task(8), "ServiceID": "api"}, id="belongs to another service"),
-        pytest.param({**make_task(8), "NetworksAttachments": None}, id="is on no network"),
+        pytest.param(
+            {**make_task(8), "ServiceID": "api"}, id="belongs to another service"
+        ),
+        pytest.param(
+            {**make_task(8), "NetworksAttachments": None}, id="is on no network"
+        ),
     ],
 )
-def test_a_task_gets_no_connections_if_it(task: dict[str, Any]) -> None:
+def test_a_task_gets_no_connections_if_it(task):
     services = mesh.list_virtual_services([SERVICE], [make_task(7), task])
 
     assert [service.tasks for service in services] == [["10.0.0.7"], ["10.0.1.7"]]
 
 
-def test_a_service_without_virtual_addresses_is_not_balanced() -> None:
-    assert mesh.list_virtual_services([{"ID": "web", "Endpoint": {}}], [make_task(7)]) == []
+def test_a_service_without_virtual_addresses_is_not_balanced():
+    assert (
+        mesh.list_virtual_services([{"ID": "web", "Endpoint": {}}], [make_task(7)])
+        == []
+    )
 
 
-def test_the_tasks_behind_a_virtual_address_take_turns() -> None:
-    script = mesh.render_network([mesh.VirtualService(APP, "10.0.1.2", ["10.0.1.7", "10.0.1.8"])])
+def test_the_tasks_behind_a_virtual_address_take_turns():
+    script = mesh.render_network(
+        [mesh.VirtualService(APP, "10.0.1.2", ["10.0.1.7", "10.0.1.8"])]
+    )
 
     assert "ip address replace 10.0.1.2/32 dev eth0\n" in script
     assert [line for line in script.splitlines() if line.startswith("-A MESH")] == [
-        "-A MESH -d 10.0.1.2 -m statistic --mode nth --every 2 --packet 0 -j DNAT --to-destination 10.0.1.7",
+        "-A MESH -d 10.0.1.2 -m statistic --mode nth --every 2 --packet 0 -j DNAT "
+        "--to-destination 10.0.1.7",
         "-A MESH -d 10.0.1.2 -j DNAT --to-destination 10.0.1.8",
     ]
 
 
-def test_a_published_port_leads_to_the_port_of_the_tasks() -> None:
-    balanced = [mesh.VirtualService(INGRESS, "10.0.0.4", ["10.0.0.7"], [("tcp", 8080, 80)])]
+def test_a_published_port_leads_to_the_port_of_the_tasks():
+    balanced = [
+        mesh.VirtualService(INGRESS, "10.0.0.4", ["10.0.0.7"], [("tcp", 8080, 80)])
+    ]
 
-    assert "-A MESH -p tcp --dport 8080 -j DNAT --to-destination 172.18.0.2\n" in mesh.render_host(
-        balanced, "172.18.0.2"
+    assert (
+        "-A MESH -p tcp --dport 8080 -j DNAT --to-destination 172.18.0.2\n"
+        in mesh.render_host(balanced, "172.18.0.2")
     )
-    assert "-A MESH -i eth1 -p tcp --dport 8080 -j DNAT --to-destination 10.0.0.7:80\n" in mesh.render_ingress(balanced)
+    assert (
+        "-A MESH -i eth1 -p tcp --dport 8080 -j DNAT --to-destination 10.0.0.7:80\n"
+        in mesh.render_ingress(balanced)
+    )
 
 
-def test_a_published_port_without_tasks_has_no_rule() -> None:
-    assert "dport" not in mesh.render_ingress([mesh.VirtualService(INGRESS, "10.0.0.4", [], [("tcp", 8080, 80)])])
+def test_a_published_port_without_tasks_has_no_rule():
+    assert "dport" not in mesh.render_ingress(
+        [mesh.VirtualService(INGRESS, "10.0.0.4", [], [("tcp", 8080, 80)])]
+    )

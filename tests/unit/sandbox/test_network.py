@@ -4,36 +4,59 @@ import pytest
 
 from azure_swarm.providers import kit
 from sandbox import arm
-from tests.unit.sandbox.azure import GROUP, INTERFACE, NETWORK, SUBNET, SUBNET_ID, Azure, code_of
+from tests.unit.sandbox.azure import (
+    GROUP,
+    INTERFACE,
+    NETWORK,
+    SUBNET,
+    SUBNET_ID,
+    code_of,
+)
 
 GUARDED = {"networkSecurityGroup": {"id": f"{NETWORK}/networkSecurityGroups/nsg"}}
 
 
-def test_a_subnet_must_be_inside_its_network(network: Azure) -> None:
+def test_a_subnet_must_be_inside_its_network(network):
     with pytest.raises(arm.ArmError) as caught:
         network.update("Subnet", SUBNET_ID, {**SUBNET, "addressPrefix": "10.90.1.0/24"})
 
     assert code_of(caught) == "NetcfgInvalidSubnet"
 
 
-def test_a_network_has_one_subnet(network: Azure) -> None:
-    with pytest.raises(kit.ResourceError, match="one subnet per virtual network; 'net' has 'hosts' already"):
-        network.create("Subnet", {**SUBNET, "subnetName": "others", "addressPrefix": "10.80.2.0/29"})
+def test_a_network_has_one_subnet(network):
+    with pytest.raises(
+        kit.ResourceError,
+        match="one subnet per virtual network; 'net' has 'hosts' already",
+    ):
+        network.create(
+            "Subnet",
+            {**SUBNET, "subnetName": "others", "addressPrefix": "10.80.2.0/29"},
+        )
 
 
-def test_two_rules_with_the_same_priority_conflict(azure: Azure) -> None:
-    rule = {"name": "a", "direction": "Inbound", "access": "Allow", "protocol": "Tcp", "priority": 100}
+def test_two_rules_with_the_same_priority_conflict(azure):
+    rule = {
+        "name": "a",
+        "direction": "Inbound",
+        "access": "Allow",
+        "protocol": "Tcp",
+        "priority": 100,
+    }
 
     with pytest.raises(arm.ArmError) as caught:
         azure.create(
             "NetworkSecurityGroup",
-            {**GROUP, "networkSecurityGroupName": "nsg", "securityRules": [rule, {**rule, "name": "b"}]},
+            {
+                **GROUP,
+                "networkSecurityGroupName": "nsg",
+                "securityRules": [rule, {**rule, "name": "b"}],
+            },
         )
 
     assert code_of(caught) == "SecurityRuleConflict"
 
 
-def test_an_interface_can_have_the_security_group_if_its_subnet_has_none(network: Azure) -> None:
+def test_an_interface_can_have_the_security_group_if_its_subnet_has_none(network):
     network.create("NetworkSecurityGroup", {**GROUP, "networkSecurityGroupName": "nsg"})
     network.create("NetworkInterface", {**INTERFACE, **GUARDED})
 
@@ -43,7 +66,7 @@ def test_an_interface_can_have_the_security_group_if_its_subnet_has_none(network
     assert code_of(caught) == "InUseNetworkSecurityGroupCannotBeDeleted"
 
 
-def test_security_groups_on_both_interface_and_subnet_are_not_covered(network: Azure) -> None:
+def test_security_groups_on_both_interface_and_subnet_are_not_covered(network):
     network.create("NetworkSecurityGroup", {**GROUP, "networkSecurityGroupName": "nsg"})
     network.update("Subnet", SUBNET_ID, {**SUBNET, **GUARDED})
 
@@ -51,12 +74,15 @@ def test_security_groups_on_both_interface_and_subnet_are_not_covered(network: A
         network.create("NetworkInterface", {**INTERFACE, **GUARDED})
 
     assert str(caught.value) == (
-        "The sandbox covers a security group on an interface or on its subnet, not on both; 'nic' has one, and so has "
+        "The sandbox covers a security group on an interface or on its subnet, "
+        "not on both; 'nic' has one, and so has "
         "'hosts'."
     )
 
 
-def test_a_preview_refuses_bastion_too(azure: Azure) -> None:
-    (failure,) = azure.types["BastionHost"].check({**GROUP, "bastionHostName": "b"}, {}).failures
+def test_a_preview_refuses_bastion_too(azure):
+    (failure,) = (
+        azure.types["BastionHost"].check({**GROUP, "bastionHostName": "b"}, {}).failures
+    )
 
     assert failure.reason.startswith("the sandbox has no Azure Bastion")

@@ -1,7 +1,5 @@
 """Which passphrase a sandbox keeps whose secrets may have been encrypted with the user's own."""
 
-import pathlib
-
 import pytest
 
 from sandbox import passphrase
@@ -12,13 +10,19 @@ SALT = "v1:ZRSpazywuRA=:v1:NT6rD3K1+1cLbMcD:jQnJoOGexfHlmwV+bjlu3Xi/F7ozgg=="
 
 @pytest.mark.parametrize(
     ("own", "users", "kept"),
-    [("random", "for-azure", "for-azure"), ("for-azure", "another", "for-azure"), ("random", "another", "random")],
+    [
+        ("random", "for-azure", "for-azure"),
+        ("for-azure", "another", "for-azure"),
+        ("random", "another", "random"),
+    ],
 )
 def test_a_sandbox_keeps_the_passphrase_that_fits_its_secrets(
-    tmp_path: pathlib.Path, monkeypatch: pytest.MonkeyPatch, own: str, users: str, kept: str
-) -> None:
+    tmp_path, monkeypatch, own, users, kept
+):
     (tmp_path / "project").mkdir()
-    (tmp_path / "project/Pulumi.dev.yaml").write_text(f"config: {{}}\nencryptionsalt: {SALT}\n")
+    (tmp_path / "project/Pulumi.dev.yaml").write_text(
+        f"config: {{}}\nencryptionsalt: {SALT}\n"
+    )
     (tmp_path / "passphrase").write_text(f"{own}\n")
     monkeypatch.setenv("PULUMI_CONFIG_PASSPHRASE", users)
 
@@ -28,7 +32,7 @@ def test_a_sandbox_keeps_the_passphrase_that_fits_its_secrets(
     assert (tmp_path / "passphrase-fits").exists() is (kept == "for-azure")
 
 
-def test_a_sandbox_without_secrets_keeps_its_own(tmp_path: pathlib.Path, monkeypatch: pytest.MonkeyPatch) -> None:
+def test_a_sandbox_without_secrets_keeps_its_own(tmp_path, monkeypatch):
     (tmp_path / "passphrase").write_text("random\n")
     monkeypatch.setenv("PULUMI_CONFIG_PASSPHRASE", "for-azure")
 

@@ -1,13 +1,19 @@
 """The sandbox allows what docs/azure-role.json allows, and refuses the rest in Azure's words."""
 
 import json
-import pathlib
 
 import pytest
 
 from azure_swarm.providers import kit
 from sandbox import arm, rights
-from tests.unit.sandbox.azure import ADDRESS, ARM_GROUP, GROUP, INTERFACE, NETWORK, Azure, code_of
+from tests.unit.sandbox.azure import (
+    ADDRESS,
+    ARM_GROUP,
+    GROUP,
+    INTERFACE,
+    NETWORK,
+    code_of,
+)
 
 _REGISTRY = f"{ARM_GROUP}/providers/Microsoft.ContainerRegistry/registries/images"
 _SCOPE_MAP = {
@@ -22,14 +28,26 @@ _SCOPE_MAP = {
     ("method", "path", "action"),
     [
         ("PUT", ARM_GROUP, "Microsoft.Resources/subscriptions/resourceGroups/write"),
-        ("GET", f"{NETWORK}/virtualNetworks/net/subnets/hosts", "Microsoft.Network/virtualNetworks/subnets/read"),
-        ("PATCH", f"{_REGISTRY}/tokens/pull", "Microsoft.ContainerRegistry/registries/tokens/write"),
+        (
+            "GET",
+            f"{NETWORK}/virtualNetworks/net/subnets/hosts",
+            "Microsoft.Network/virtualNetworks/subnets/read",
+        ),
+        (
+            "PATCH",
+            f"{_REGISTRY}/tokens/pull",
+            "Microsoft.ContainerRegistry/registries/tokens/write",
+        ),
         (
             "POST",
             f"{_REGISTRY}/generateCredentials",
             "Microsoft.ContainerRegistry/registries/generateCredentials/action",
         ),
-        ("DELETE", f"{_REGISTRY}/providers/Microsoft.Authorization/locks/l", "Microsoft.Authorization/locks/delete"),
+        (
+            "DELETE",
+            f"{_REGISTRY}/providers/Microsoft.Authorization/locks/l",
+            "Microsoft.Authorization/locks/delete",
+        ),
         (
             "PUT",
             f"{ARM_GROUP}/providers/Microsoft.Storage/storageAccounts/a/blobServices/default/containers/c",
@@ -37,11 +55,11 @@ _SCOPE_MAP = {
         ),
     ],
 )
-def test_the_right_follows_from_method_and_path(method: str, path: str, action: str) -> None:
+def test_the_right_follows_from_method_and_path(method, path, action):
     assert rights.find_action(method, path) == action
 
 
-def take_right(monkeypatch: pytest.MonkeyPatch, folder: pathlib.Path, action: str) -> None:
+def take_right(monkeypatch, folder, action):
     """Give the operator a role without an action of the documented one."""
     role = json.loads(rights.ROLE.read_text(encoding="utf-8"))
     role["Actions"].remove(action)
@@ -50,9 +68,7 @@ def take_right(monkeypatch: pytest.MonkeyPatch, folder: pathlib.Path, action: st
     monkeypatch.setattr(rights, "ROLE", file)
 
 
-def test_a_request_without_its_right_is_refused(
-    azure: Azure, tmp_path: pathlib.Path, monkeypatch: pytest.MonkeyPatch
-) -> None:
+def test_a_request_without_its_right_is_refused(azure, tmp_path, monkeypatch):
     take_right(monkeypatch, tmp_path, "Microsoft.Network/publicIPAddresses/write")
 
     with pytest.raises(arm.ArmError) as caught:
@@ -60,38 +76,55 @@ def test_a_request_without_its_right_is_refused(
 
     assert (caught.value.status, caught.value.code) == (403, "AuthorizationFailed")
     assert (
-        "does not have authorization to perform action 'Microsoft.Network/publicIPAddresses/write' over scope "
+        "does not have authorization to perform action "
+        "'Microsoft.Network/publicIPAddresses/write' over scope "
         f"'{NETWORK}/publicIPAddresses/ip' or the scope is invalid."
     ) in caught.value.message
 
 
-def test_a_reference_needs_a_right_on_its_target(
-    network: Azure, tmp_path: pathlib.Path, monkeypatch: pytest.MonkeyPatch
-) -> None:
-    take_right(monkeypatch, tmp_path, "Microsoft.Network/virtualNetworks/subnets/join/action")
+def test_a_reference_needs_a_right_on_its_target(network, tmp_path, monkeypatch):
+    take_right(
+        monkeypatch, tmp_path, "Microsoft.Network/virtualNetworks/subnets/join/action"
+    )
 
-    with pytest.raises(arm.ArmError, match="virtualNetworks/subnets/join/action") as caught:
+    with pytest.raises(
+        arm.ArmError, match="virtualNetworks/subnets/join/action"
+    ) as caught:
         network.create("NetworkInterface", INTERFACE)
 
     assert code_of(caught) == "LinkedAuthorizationFailed"
 
 
 @pytest.fixture
-def registry(azure: Azure) -> Azure:
-    azure.create("Registry", {**GROUP, "registryName": "images", "sku": {"name": "Basic"}})
+def registry(azure):
+    azure.create(
+        "Registry", {**GROUP, "registryName": "images", "sku": {"name": "Basic"}}
+    )
     return azure
 
 
-def test_a_creation_is_polled(registry: Azure, tmp_path: pathlib.Path, monkeypatch: pytest.MonkeyPatch) -> None:
-    take_right(monkeypatch, tmp_path, "Microsoft.ContainerRegistry/registries/scopeMaps/operationStatuses/read")
+def test_a_creation_is_polled(registry, tmp_path, monkeypatch):
+    take_right(
+        monkeypatch,
+        tmp_path,
+        "Microsoft.ContainerRegistry/registries/scopeMaps/operationStatuses/read",
+    )
 
-    with pytest.raises(kit.InitializationFailed, match="registries/scopeMaps/operationStatuses/read"):
+    with pytest.raises(
+        kit.InitializationFailed, match="registries/scopeMaps/operationStatuses/read"
+    ):
         registry.create("ScopeMap", _SCOPE_MAP)
 
 
-def test_a_deletion_is_polled(registry: Azure, tmp_path: pathlib.Path, monkeypatch: pytest.MonkeyPatch) -> None:
+def test_a_deletion_is_polled(registry, tmp_path, monkeypatch):
     created = registry.create("ScopeMap", _SCOPE_MAP)
-    take_right(monkeypatch, tmp_path, "Microsoft.ContainerRegistry/registries/scopeMaps/operationStatuses/read")
+    take_right(
+        monkeypatch,
+        tmp_path,
+        "Microsoft.ContainerRegistry/registries/scopeMaps/operationStatuses/read",
+    )
 
-    with pytest.raises(arm.ArmError, match="registries/scopeMaps/operationStatuses/read"):
+    with pytest.raises(
+        arm.ArmError, match="registries/scopeMaps/operationStatuses/read"
+    ):
         registry.delete("ScopeMap", created.id)

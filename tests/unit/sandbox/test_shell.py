@@ -9,16 +9,24 @@ import pytest
 ROOT = pathlib.Path(__file__).parents[3]
 
 
-@pytest.mark.parametrize(("selected", "commands"), [(0, []), (1, ["stack select --create dev"])])
+@pytest.mark.parametrize(
+    ("selected", "commands"), [(0, []), (1, ["stack select --create dev"])]
+)
 def test_the_users_own_settings_keep_neither_path_nor_prompt(
-    tmp_path: pathlib.Path, selected: int, commands: str
-) -> None:
-    (tmp_path / ".bashrc").write_text("PATH=/mine:$PATH PS1='mine$ '; alias hello='echo hi'\n")
+    tmp_path, selected, commands
+):
+    (tmp_path / ".bashrc").write_text(
+        "PATH=/mine:$PATH PS1='mine$ '; alias hello='echo hi'\n"
+    )
     program = tmp_path / "bin/pulumi"
     program.parent.mkdir()
     program.write_text(f'#!/bin/sh\necho "$@" >>{tmp_path}/commands\nexit {selected}\n')
     program.chmod(0o755)
-    variables = {"HOME": str(tmp_path), "PATH": f"{program.parent}:{os.environ['PATH']}", "SANDBOX_PROJECT": str(ROOT)}
+    variables = {
+        "HOME": str(tmp_path),
+        "PATH": f"{program.parent}:{os.environ['PATH']}",
+        "SANDBOX_PROJECT": str(ROOT),
+    }
 
     shell = subprocess.run(
         ["bash", "--rcfile", "sandbox/shell.bash", "-i"],
@@ -31,11 +39,14 @@ def test_the_users_own_settings_keep_neither_path_nor_prompt(
     )
 
     assert shell.stdout.splitlines() == [variables["PATH"], "(sandbox) mine$ ", "hi"]
-    assert (tmp_path / "commands").read_text().splitlines() == ["stack --show-name", *commands]
+    assert (tmp_path / "commands").read_text().splitlines() == [
+        "stack --show-name",
+        *commands,
+    ]
 
 
 @pytest.mark.parametrize("command", [[], ["bash"]])
-def test_a_shell_reads_the_users_files_before_the_sandboxs(tmp_path: pathlib.Path, command: list[str]) -> None:
+def test_a_shell_reads_the_users_files_before_the_sandboxs(tmp_path, command):
     shell = tmp_path / "bin/bash"
     shell.parent.mkdir()
     shell.write_text('#!/bin/sh\necho "$@"\n')
@@ -43,8 +54,18 @@ def test_a_shell_reads_the_users_files_before_the_sandboxs(tmp_path: pathlib.Pat
     # The sandbox puts the folder of a pulumi with its language host before the others.
     for name in ("pulumi", "pulumi-language-python"):
         (shell.parent / name).symlink_to("bash")
-    variables = {"HOME": str(tmp_path), "PATH": f"{shell.parent}:{os.environ['PATH']}", "SANDBOX_HOME": str(tmp_path)}
+    variables = {
+        "HOME": str(tmp_path),
+        "PATH": f"{shell.parent}:{os.environ['PATH']}",
+        "SANDBOX_HOME": str(tmp_path),
+    }
 
-    done = subprocess.run(["sandbox/run", *command], cwd=ROOT, env=variables, capture_output=True, text=True)
+    done = subprocess.run(
+        ["sandbox/run", *command],
+        cwd=ROOT,
+        env=variables,
+        capture_output=True,
+        text=True,
+    )
 
     assert done.stdout == "--rcfile sandbox/shell.bash\n"

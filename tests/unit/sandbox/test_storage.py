@@ -1,6 +1,5 @@
 """Key vaults, their secrets, and container registries."""
 
-import pathlib
 from typing import Any
 
 import pytest
@@ -8,9 +7,13 @@ import pytest
 from sandbox import arm
 from sandbox.types import storage
 from tests.doubles import virtual_time
-from tests.unit.sandbox.azure import ARM_GROUP, GROUP, Azure, code_of
+from tests.unit.sandbox.azure import ARM_GROUP, GROUP, code_of
 
-VAULT: dict[str, Any] = {**GROUP, "vaultName": "keys", "properties": {"softDeleteRetentionInDays": 90}}
+VAULT: dict[str, Any] = {
+    **GROUP,
+    "vaultName": "keys",
+    "properties": {"softDeleteRetentionInDays": 90},
+}
 SECRET: dict[str, Any] = {
     "resourceGroupName": "rg",
     "vaultName": "keys",
@@ -19,18 +22,20 @@ SECRET: dict[str, Any] = {
 }
 
 
-def test_no_file_of_the_sandbox_has_a_vaults_secret(azure: Azure, tmp_path: pathlib.Path) -> None:
+def test_no_file_of_the_sandbox_has_a_vaults_secret(azure, tmp_path):
     azure.create("Vault", VAULT)
     created = azure.create("VaultSecret", SECRET)
 
     assert created.id.endswith("/vaults/keys/secrets/pass")
-    assert "hidden-value" not in (tmp_path / "resources.json").read_text(encoding="utf-8")
+    assert "hidden-value" not in (tmp_path / "resources.json").read_text(
+        encoding="utf-8"
+    )
     observed = azure.read("VaultSecret", created.id, created.outputs, SECRET)
     assert observed is not None
     assert observed.inputs["properties"] == SECRET["properties"]
 
 
-def test_a_secret_needs_its_vault(azure: Azure) -> None:
+def test_a_secret_needs_its_vault(azure):
     with pytest.raises(arm.ArmError) as caught:
         azure.create("VaultSecret", SECRET)
 
@@ -44,20 +49,29 @@ def test_a_secret_needs_its_vault(azure: Azure) -> None:
         ({"properties": {"enablePurgeProtection": False}}, "cannot be set to false"),
     ],
 )
-def test_an_invalid_vault_is_refused(azure: Azure, change: dict[str, Any], message: str) -> None:
+def test_an_invalid_vault_is_refused(azure, change, message):
     with pytest.raises(arm.ArmError, match=message):
         azure.create("Vault", {**VAULT, **change})
 
 
-def test_the_retention_of_a_vault_is_fixed_at_creation(azure: Azure) -> None:
+def test_the_retention_of_a_vault_is_fixed_at_creation(azure):
     created = azure.create("Vault", VAULT)
 
     with pytest.raises(arm.ArmError, match="can't be modified"):
-        azure.update("Vault", created.id, {**VAULT, "properties": {"softDeleteRetentionInDays": 7}})
+        azure.update(
+            "Vault",
+            created.id,
+            {**VAULT, "properties": {"softDeleteRetentionInDays": 7}},
+        )
 
 
 REGISTRY = {**GROUP, "registryName": "images", "sku": {"name": "Basic"}}
-ACCOUNT = {**GROUP, "accountName": "images", "kind": "StorageV2", "sku": {"name": "Standard_LRS"}}
+ACCOUNT = {
+    **GROUP,
+    "accountName": "images",
+    "kind": "StorageV2",
+    "sku": {"name": "Standard_LRS"},
+}
 
 
 @pytest.mark.parametrize(
@@ -68,7 +82,7 @@ ACCOUNT = {**GROUP, "accountName": "images", "kind": "StorageV2", "sku": {"name"
         ("StorageAccount", ACCOUNT, "StorageAccountAlreadyTaken"),
     ],
 )
-def test_somebody_else_can_have_a_name(azure: Azure, name: str, inputs: dict[str, Any], code: str) -> None:
+def test_somebody_else_can_have_a_name(azure, name, inputs, code):
     azure.create("ResourceGroup", {**GROUP, "resourceGroupName": "theirs"})
     azure.create(name, {**inputs, "resourceGroupName": "theirs"})
 
@@ -79,7 +93,7 @@ def test_somebody_else_can_have_a_name(azure: Azure, name: str, inputs: dict[str
 
 
 @pytest.mark.parametrize("deleted", ["Vault", "ResourceGroup"])
-def test_a_deleted_vault_keeps_its_name(azure: Azure, deleted: str) -> None:
+def test_a_deleted_vault_keeps_its_name(azure, deleted):
     vault = azure.create("Vault", VAULT)
     azure.delete(deleted, {"Vault": vault.id, "ResourceGroup": ARM_GROUP}[deleted])
     azure.create("ResourceGroup", {**GROUP, "resourceGroupName": "other"})
@@ -88,23 +102,40 @@ def test_a_deleted_vault_keeps_its_name(azure: Azure, deleted: str) -> None:
         azure.create("Vault", {**VAULT, "resourceGroupName": "other"})
 
 
-def test_the_zone_redundancy_of_a_registry_is_fixed_at_creation(azure: Azure) -> None:
-    registry = {**GROUP, "registryName": "images", "sku": {"name": "Premium"}, "zoneRedundancy": "Enabled"}
+def test_the_zone_redundancy_of_a_registry_is_fixed_at_creation(azure):
+    registry = {
+        **GROUP,
+        "registryName": "images",
+        "sku": {"name": "Premium"},
+        "zoneRedundancy": "Enabled",
+    }
     created = azure.create("Registry", registry)
 
     with pytest.raises(arm.ArmError) as caught:
         azure.update("Registry", created.id, {**registry, "zoneRedundancy": "Disabled"})
 
     assert code_of(caught) == "PropertyChangeNotAllowed"
-    assert azure.update("Registry", created.id, {**registry, "sku": {"name": "Standard"}})["name"] == "images"
+    assert (
+        azure.update("Registry", created.id, {**registry, "sku": {"name": "Standard"}})[
+            "name"
+        ]
+        == "images"
+    )
 
 
-def test_an_account_stays_in_one_zone_or_in_several(azure: Azure) -> None:
-    account = {**GROUP, "accountName": "images", "kind": "StorageV2", "sku": {"name": "Standard_LRS"}}
+def test_an_account_stays_in_one_zone_or_in_several(azure):
+    account = {
+        **GROUP,
+        "accountName": "images",
+        "kind": "StorageV2",
+        "sku": {"name": "Standard_LRS"},
+    }
     created = azure.create("StorageAccount", account)
 
     with pytest.raises(arm.ArmError) as caught:
-        azure.update("StorageAccount", created.id, {**account, "sku": {"name": "Standard_ZRS"}})
+        azure.update(
+            "StorageAccount", created.id, {**account, "sku": {"name": "Standard_ZRS"}}
+        )
 
     assert code_of(caught) == "PropertyChangeNotAllowed"
 
@@ -115,27 +146,40 @@ _OTHER = {**GROUP, "registryName": "other", "sku": {"name": "Basic"}}
 
 
 @pytest.fixture
-def token(azure: Azure) -> storage.Token:
+def token(azure):
     """The type of tokens. The registry has one, with a password."""
-    registry = azure.create("Registry", {**GROUP, **_REGISTRY, "sku": {"name": "Basic"}})
-    scope = azure.create("ScopeMap", {**_REGISTRY, "scopeMapName": "pulls", "actions": ["repositories/*/content/read"]})
+    registry = azure.create(
+        "Registry", {**GROUP, **_REGISTRY, "sku": {"name": "Basic"}}
+    )
+    scope = azure.create(
+        "ScopeMap",
+        {
+            **_REGISTRY,
+            "scopeMapName": "pulls",
+            "actions": ["repositories/*/content/read"],
+        },
+    )
     azure.create("Token", {**_TOKEN, "scopeMapId": scope.id})
     type_ = azure.types["Token"]
     assert isinstance(type_, storage.Token)
-    virtual_time.run_in_real_time(type_.generate_password(f"{registry.id}/tokens/images-pull", "password1"))
+    virtual_time.run_in_real_time(
+        type_.generate_password(f"{registry.id}/tokens/images-pull", "password1")
+    )
     return type_
 
 
-def _list_passwords(token: storage.Token) -> list[str]:
+def _list_passwords(token):
     return list(token.require(token.make_id(_TOKEN)).facts["passwords"])
 
 
-def test_an_update_of_a_token_deletes_the_passwords_that_it_does_not_name(azure: Azure, token: storage.Token) -> None:
+def test_an_update_of_a_token_deletes_the_passwords_that_it_does_not_name(azure, token):
     id_ = token.make_id(_TOKEN)
     inputs = {**_TOKEN, "scopeMapId": token.require(id_).inputs["scopeMapId"]}
     observed = azure.read("Token", id_, inputs, inputs)
     assert observed is not None
-    assert [password["name"] for password in observed.inputs["credentials"]["passwords"]] == ["password1"]
+    assert [
+        password["name"] for password in observed.inputs["credentials"]["passwords"]
+    ] == ["password1"]
 
     azure.update("Token", id_, observed.inputs)
     assert _list_passwords(token) == ["password1"]
@@ -147,15 +191,27 @@ def test_an_update_of_a_token_deletes_the_passwords_that_it_does_not_name(azure:
 @pytest.mark.parametrize(
     ("name", "inputs", "code"),
     [
-        ("ScopeMap", {"scopeMapName": "other", "actions": ["repositories/a*/content/read"]}, "InvalidScopeMapAction"),
+        (
+            "ScopeMap",
+            {"scopeMapName": "other", "actions": ["repositories/a*/content/read"]},
+            "InvalidScopeMapAction",
+        ),
         ("ScopeMap", {"scopeMapName": "pull", "actions": []}, "InvalidResourceName"),
-        ("Token", {"tokenName": "other", "scopeMapId": "/none"}, "InvalidResourceReference"),
-        ("Registry", {**_OTHER, "networkRuleSet": {"defaultAction": "Deny"}}, "NetworkRuleSetNotSupported"),
+        (
+            "Token",
+            {"tokenName": "other", "scopeMapId": "/none"},
+            "InvalidResourceReference",
+        ),
+        (
+            "Registry",
+            {**_OTHER, "networkRuleSet": {"defaultAction": "Deny"}},
+            "NetworkRuleSetNotSupported",
+        ),
     ],
 )
 def test_what_azure_refuses_of_a_registrys_accounts_is_refused(
-    azure: Azure, token: storage.Token, name: str, inputs: dict[str, Any], code: str
-) -> None:
+    azure, token, name, inputs, code
+):
     with pytest.raises(arm.ArmError) as caught:
         azure.create(name, {**_REGISTRY, **inputs})
 

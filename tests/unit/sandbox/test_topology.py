@@ -1,7 +1,5 @@
 """From records to a machine's packet filter: which security group and which range apply."""
 
-from typing import Any
-
 import pytest
 
 from sandbox import addresses, topology
@@ -12,7 +10,7 @@ SUBNET = f"{NETWORK}/virtualNetworks/net/subnets/hosts"
 INTERFACE = f"{NETWORK}/networkInterfaces/nic"
 
 
-def make_group(name: str, port: int) -> Record:
+def make_group(name, port):
     rule = {
         "name": f"port-{port}",
         "direction": "Inbound",
@@ -26,43 +24,68 @@ def make_group(name: str, port: int) -> Record:
     return Record(f"{NETWORK}/nsg/{name}", token, "g", {"securityRules": [rule]})
 
 
-def render_filter(subnet: dict[str, Any], interface: dict[str, Any]) -> str:
+def render_filter(subnet, interface):
     machine = Record("/vm", topology.MACHINE, "g", {}, {"interface": INTERFACE})
     configurations = [{"name": "p", "subnet": {"id": SUBNET}}]
     records = [
         machine,
         make_group("subnets", 1111),
         make_group("own", 2222),
-        Record(SUBNET, topology.SUBNET, "g", {"addressPrefix": "10.0.1.0/24", **subnet}),
-        Record(INTERFACE, topology.INTERFACE, "g", {"ipConfigurations": configurations, **interface}),
+        Record(
+            SUBNET, topology.SUBNET, "g", {"addressPrefix": "10.0.1.0/24", **subnet}
+        ),
+        Record(
+            INTERFACE,
+            topology.INTERFACE,
+            "g",
+            {"ipConfigurations": configurations, **interface},
+        ),
     ]
     script = topology.Topology(records).filter_of(machine)
     assert script is not None
     return script
 
 
-def refer_to(name: str) -> dict[str, Any]:
+def refer_to(name):
     return {"networkSecurityGroup": {"id": f"{NETWORK}/nsg/{name}"}}
 
 
 @pytest.mark.parametrize(
-    ("subnet", "interface", "port"), [(refer_to("subnets"), {}, "1111"), ({}, refer_to("own"), "2222")]
+    ("subnet", "interface", "port"),
+    [(refer_to("subnets"), {}, "1111"), ({}, refer_to("own"), "2222")],
 )
-def test_the_security_group_of_subnet_or_interface_applies(
-    subnet: dict[str, Any], interface: dict[str, Any], port: str
-) -> None:
-    opened = [line for line in render_filter(subnet, interface).splitlines() if "--dports" in line]
+def test_the_security_group_of_subnet_or_interface_applies(subnet, interface, port):
+    opened = [
+        line
+        for line in render_filter(subnet, interface).splitlines()
+        if "--dports" in line
+    ]
 
-    assert [line.rpartition("--dports ")[2] for line in opened] == [f"{port} -j ACCEPT"] * 3
+    assert [line.rpartition("--dports ")[2] for line in opened] == [
+        f"{port} -j ACCEPT"
+    ] * 3
 
 
-def test_without_a_security_group_there_are_no_rules() -> None:
+def test_without_a_security_group_there_are_no_rules():
     assert "--dports" not in render_filter({}, {})
 
 
-def test_rules_follow_a_subnet_to_its_range_on_this_machine() -> None:
-    subnet = Record("/hosts", topology.SUBNET, "g", {"addressPrefix": "10.80.1.0/24"}, {"range": "172.16.3.0/24"})
-    sources = ["10.80.1.0/24", "10.80.1.8/32", "0.0.0.0/0", "198.51.100.0/24", "Internet", "*"]
+def test_rules_follow_a_subnet_to_its_range_on_this_machine():
+    subnet = Record(
+        "/hosts",
+        topology.SUBNET,
+        "g",
+        {"addressPrefix": "10.80.1.0/24"},
+        {"range": "172.16.3.0/24"},
+    )
+    sources = [
+        "10.80.1.0/24",
+        "10.80.1.8/32",
+        "0.0.0.0/0",
+        "198.51.100.0/24",
+        "Internet",
+        "*",
+    ]
 
     assert addresses.translate(subnet, sources) == [
         "172.16.3.0/24",
@@ -75,23 +98,50 @@ def test_rules_follow_a_subnet_to_its_range_on_this_machine() -> None:
     ]
 
 
-def test_an_account_may_push_or_delete_if_its_scope_map_says_so() -> None:
+def test_an_account_may_push_or_delete_if_its_scope_map_says_so():
     registry = Record("/registries/images", topology.REGISTRY, "g", {})
     records = [registry]
-    rights = {"reader": ["read"], "writer": ["write"], "former": ["write"], "cleaner": ["write", "delete"]}
+    rights = {
+        "reader": ["read"],
+        "writer": ["write"],
+        "former": ["write"],
+        "cleaner": ["write", "delete"],
+    }
     for name, verbs in rights.items():
         actions = [f"repositories/*/content/{verb}" for verb in verbs]
         scope_map = Record(f"/scopeMaps/{name}", "scope", "g", {"actions": actions})
-        inputs = {"scopeMapId": scope_map.id, "status": "disabled" if name == "former" else "enabled"}
+        inputs = {
+            "scopeMapId": scope_map.id,
+            "status": "disabled" if name == "former" else "enabled",
+        }
         facts = {"passwords": {"password1": {"hash": name.upper()}}}
-        records += [scope_map, Record(f"{registry.id}/tokens/{name}", topology.REGISTRY_TOKEN, "g", inputs, facts)]
+        records += [
+            scope_map,
+            Record(
+                f"{registry.id}/tokens/{name}",
+                topology.REGISTRY_TOKEN,
+                "g",
+                inputs,
+                facts,
+            ),
+        ]
 
-    assert topology.Topology(records).accounts_of(registry) == ["READER pull", "WRITER push", "CLEANER push-and-delete"]
+    assert topology.Topology(records).accounts_of(registry) == [
+        "READER pull",
+        "WRITER push",
+        "CLEANER push-and-delete",
+    ]
 
 
-def make_store() -> list[Record]:
-    """Return a subnet with another range than requested, a storage account, and a balancer with a private address."""
-    frontend = {"name": "private", "subnet": {"id": SUBNET}, "privateIPAddress": "10.0.1.254"}
+def make_store():
+    """Return a subnet with another range than requested, a storage account, and a
+    balancer with a private address.
+    """
+    frontend = {
+        "name": "private",
+        "subnet": {"id": SUBNET},
+        "privateIPAddress": "10.0.1.254",
+    }
     rule = {
         "frontendIPConfiguration": {"id": "/lb/frontendIPConfigurations/private"},
         "backendAddressPool": {"id": "/lb/backendAddressPools/hosts"},
@@ -100,29 +150,52 @@ def make_store() -> list[Record]:
     }
     balancer = {"frontendIPConfigurations": [frontend], "loadBalancingRules": [rule]}
     return [
-        Record(SUBNET, topology.SUBNET, "g", {"addressPrefix": "10.0.1.0/24"}, {"range": "172.16.3.0/24"}),
+        Record(
+            SUBNET,
+            topology.SUBNET,
+            "g",
+            {"addressPrefix": "10.0.1.0/24"},
+            {"range": "172.16.3.0/24"},
+        ),
         Record("/store", topology.STORAGE, "g", {}, {"address": "127.70.1.9"}),
         Record("/lb", topology.BALANCER, "g", balancer),
         Record("/vm", topology.MACHINE, "g", {}, {"interface": INTERFACE}),
-        Record(INTERFACE, topology.INTERFACE, "g", {"ipConfigurations": [{"name": "p", "subnet": {"id": SUBNET}}]}),
+        Record(
+            INTERFACE,
+            topology.INTERFACE,
+            "g",
+            {"ipConfigurations": [{"name": "p", "subnet": {"id": SUBNET}}]},
+        ),
     ]
 
 
-def test_a_machine_gets_tokens_from_the_storage_account_and_reaches_private_addresses() -> None:
+def test_a_machine_gets_tokens_from_the_storage_account_and_reaches_private_addresses():
     snapshot = topology.Topology(make_store())
 
     script = snapshot.filter_of(snapshot.list_of(topology.MACHINE)[0]) or ""
 
-    assert "-A REGISTRY -d 169.254.169.254 -p tcp --dport 80 -j DNAT --to-destination 172.16.3.1:22009" in script
-    assert "-A REGISTRY -d 10.0.1.254 -p tcp --dport 443 -j DNAT --to-destination 172.16.3.254:443" in script
+    assert (
+        "-A REGISTRY -d 169.254.169.254 -p tcp --dport 80 -j DNAT --to-destination 172.16.3.1:22009"
+        in script
+    )
+    assert (
+        "-A REGISTRY -d 10.0.1.254 -p tcp --dport 443 -j DNAT --to-destination 172.16.3.254:443"
+        in script
+    )
     assert "-t nat -A OUTPUT -d 169.254.169.254/32 -j REGISTRY" in script
 
 
-def test_a_private_load_balancer_connects_from_the_subnet_and_is_not_public() -> None:
+def test_a_private_load_balancer_connects_from_the_subnet_and_is_not_public():
     snapshot = topology.Topology(make_store())
 
-    (forward,) = (found for found in snapshot.forwards() if found.name.startswith("balancer-"))
+    (forward,) = (
+        found for found in snapshot.forwards() if found.name.startswith("balancer-")
+    )
 
-    assert (forward.address, forward.source, forward.public) == ("172.16.3.254", "172.16.3.254", False)
+    assert (forward.address, forward.source, forward.public) == (
+        "172.16.3.254",
+        "172.16.3.254",
+        False,
+    )
     assert snapshot.published() == [("127.70.1.9", 443)]
     assert [address for _, address in snapshot.list_private()] == ["172.16.3.254"]

@@ -1,10 +1,10 @@
-"""The sandbox, Azure and the sandboxes of other checkouts share no variable, whatever a user's shell has.
+"""The sandbox, Azure and the sandboxes of other checkouts share no variable, whatever a
+user's shell has.
 
 The variables come from `sandbox/run` itself, so the tests cover those that it will set one day.
 """
 
 import os
-import pathlib
 import subprocess
 
 import pytest
@@ -12,7 +12,8 @@ import pytest
 from tests import checkout
 from tools.operate.stack import pulumi_cli
 
-# Logins, and what chooses a state, a stack, a passphrase or an engine elsewhere. The sandbox has none of them.
+# Logins, and what chooses a state, a stack, a passphrase or an engine elsewhere. The
+# sandbox has none of them.
 ABSENT = {
     "ARM_CLIENT_SECRET",
     "ARM_SUBSCRIPTION_ID",
@@ -38,30 +39,38 @@ Variables = dict[str, str]
 class Machine:
     """A machine with two checkouts, and a `pulumi` that notes on which state it works."""
 
-    def __init__(self, folder: pathlib.Path) -> None:
+    def __init__(self, folder):
         self.folder = folder
         self.states = folder / "states"
         self.states.touch()
         (folder / "bin").mkdir()
         for name in ("pulumi", "pulumi-language-python"):
             program = folder / "bin" / name
-            program.write_text(f'#!/bin/sh\necho "$PULUMI_BACKEND_URL" >>{self.states}\n')
+            program.write_text(
+                f'#!/bin/sh\necho "$PULUMI_BACKEND_URL" >>{self.states}\n'
+            )
             program.chmod(0o755)
         self.checkout = self._clone("checkout")
         self.other = self._clone("other")
 
-    def _clone(self, name: str) -> pathlib.Path:
+    def _clone(self, name):
         folder = self.folder / name
         checkout.copy(folder)
         (folder / ".venv").symlink_to(checkout.ROOT / ".venv")
         return folder
 
-    def run(self, *command: str | pathlib.Path, **variables: str) -> "subprocess.CompletedProcess[str]":
+    def run(self, *command, **variables):
         """Run a command in the first checkout."""
-        outside = {"HOME": str(self.folder), "PATH": f"{self.folder}/bin:{os.environ['PATH']}", **variables}
-        return subprocess.run(command, cwd=self.checkout, env=outside, capture_output=True, text=True)
+        outside = {
+            "HOME": str(self.folder),
+            "PATH": f"{self.folder}/bin:{os.environ['PATH']}",
+            **variables,
+        }
+        return subprocess.run(
+            command, cwd=self.checkout, env=outside, capture_output=True, text=True
+        )
 
-    def read(self, *command: str | pathlib.Path, **variables: str) -> Variables:
+    def read(self, *command, **variables):
         """Return the variables that a command has."""
         done = self.run(*command, **variables)
         assert done.returncode == 0, done.stderr
@@ -69,19 +78,19 @@ class Machine:
 
 
 @pytest.fixture(scope="module")
-def machine(tmp_path_factory: pytest.TempPathFactory) -> Machine:
+def machine(tmp_path_factory):
     return Machine(tmp_path_factory.mktemp("machine"))
 
 
 @pytest.fixture(scope="module")
-def sandbox(machine: Machine) -> Variables:
+def sandbox(machine):
     """What `sandbox/run` sets for every command."""
     outside = machine.read("env", "-0")
     inside = machine.read("sandbox/run", "env", "-0")
     return {name: value for name, value in inside.items() if outside.get(name) != value}
 
 
-def test_the_users_environment_changes_nothing_in_the_sandbox(machine: Machine, sandbox: Variables) -> None:
+def test_the_users_environment_changes_nothing_in_the_sandbox(machine, sandbox):
     foreign = dict.fromkeys((sandbox.keys() | ABSENT) - EXTENDED - CHOSEN, FOREIGN)
 
     inside = machine.read("sandbox/run", "env", "-0", **foreign)
@@ -90,19 +99,23 @@ def test_the_users_environment_changes_nothing_in_the_sandbox(machine: Machine, 
     assert ABSENT & inside.keys() == set()
 
 
-def test_the_users_shell_files_change_nothing_in_the_sandbox(machine: Machine, sandbox: Variables) -> None:
+def test_the_users_shell_files_change_nothing_in_the_sandbox(machine, sandbox):
     foreign = (f"export {name}={FOREIGN}\n" for name in sandbox.keys() | ABSENT)
     (machine.folder / ".bashrc").write_text("".join(foreign) + "export EDITOR=mine\n")
 
-    inside = machine.read("sandbox/run", "bash", "--rcfile", "sandbox/shell.bash", "-ic", "env -0")
+    inside = machine.read(
+        "sandbox/run", "bash", "--rcfile", "sandbox/shell.bash", "-ic", "env -0"
+    )
 
     assert {name: inside.get(name) for name in sandbox} == sandbox
     assert ABSENT & inside.keys() == set()
     assert inside["EDITOR"] == "mine"
-    assert set(machine.states.read_text().splitlines()) == {sandbox["PULUMI_BACKEND_URL"]}
+    assert set(machine.states.read_text().splitlines()) == {
+        sandbox["PULUMI_BACKEND_URL"]
+    }
 
 
-def test_the_shell_of_one_checkout_changes_nothing_in_the_sandbox_of_another(machine: Machine) -> None:
+def test_the_shell_of_one_checkout_changes_nothing_in_the_sandbox_of_another(machine):
     command = (machine.other / "sandbox/run", "env", "-0")
     alone = machine.read(*command)
 
@@ -112,16 +125,23 @@ def test_the_shell_of_one_checkout_changes_nothing_in_the_sandbox_of_another(mac
     assert inside == alone
 
 
-def test_another_checkout_uses_the_folder_that_is_chosen_for_it(machine: Machine) -> None:
+def test_another_checkout_uses_the_folder_that_is_chosen_for_it(machine):
     chosen = machine.folder / "chosen"
 
-    inside = machine.read("sandbox/run", "env", f"SANDBOX_HOME={chosen}", machine.other / "sandbox/run", "env", "-0")
+    inside = machine.read(
+        "sandbox/run",
+        "env",
+        f"SANDBOX_HOME={chosen}",
+        machine.other / "sandbox/run",
+        "env",
+        "-0",
+    )
 
     assert inside["SANDBOX_HOME"] == str(chosen)
     assert inside["SANDBOX_PROJECT"] == str(machine.other)
 
 
-def test_a_sandbox_may_be_in_a_folder_of_any_name(machine: Machine) -> None:
+def test_a_sandbox_may_be_in_a_folder_of_any_name(machine):
     folder = machine.folder / "C# a%20b?"
 
     inside = machine.read("sandbox/run", "env", "-0", SANDBOX_HOME=str(folder))
@@ -133,10 +153,13 @@ def test_a_sandbox_may_be_in_a_folder_of_any_name(machine: Machine) -> None:
     assert pulumi_cli.find_lock_folder(inside, "dev") == locks
 
 
-def test_no_command_for_azure_has_the_sandboxs_variables(machine: Machine) -> None:
+def test_no_command_for_azure_has_the_sandboxs_variables(machine):
     machine.states.write_text("")
 
     done = machine.run("sandbox/run", "make", "preview", "CLOUD=azure")
 
-    assert "This shell works on the sandbox: leave it with 'exit' before you use CLOUD=azure" in done.stderr
+    assert (
+        "This shell works on the sandbox: leave it with 'exit' before you use CLOUD=azure"
+        in done.stderr
+    )
     assert machine.states.read_text() == ""

@@ -6,9 +6,6 @@ import os
 import pathlib
 import signal
 import subprocess
-import types
-from collections.abc import Iterator
-from typing import Any
 
 import pytest
 import yaml
@@ -17,15 +14,17 @@ _WRAPPER = pathlib.Path(__file__).parents[3] / "sandbox/bin/pulumi"
 
 
 @pytest.fixture(autouse=True)
-def _same_handlers() -> Iterator[None]:
-    before = {number: signal.getsignal(number) for number in (signal.SIGINT, signal.SIGTERM)}
+def _same_handlers():
+    before = {
+        number: signal.getsignal(number) for number in (signal.SIGINT, signal.SIGTERM)
+    }
     yield
     for number, handler in before.items():
         signal.signal(number, handler)
 
 
 @pytest.fixture
-def wrapper(tmp_path: pathlib.Path, monkeypatch: pytest.MonkeyPatch) -> types.ModuleType:
+def wrapper(tmp_path, monkeypatch):
     """The script as a module, with its own checkout and home."""
     monkeypatch.setenv("SANDBOX_HOME", str(tmp_path / "home"))
     monkeypatch.setenv("SANDBOX_PULUMI", str(tmp_path / "pulumi"))
@@ -45,16 +44,16 @@ def wrapper(tmp_path: pathlib.Path, monkeypatch: pytest.MonkeyPatch) -> types.Mo
     return module
 
 
-def write_pulumi(script: str, tmp_path: pathlib.Path) -> None:
+def write_pulumi(script, tmp_path):
     (tmp_path / "pulumi").write_text(f"#!/bin/sh\n{script}\n")
     (tmp_path / "pulumi").chmod(0o755)
 
 
-def signal_while_starting(number: signal.Signals, monkeypatch: pytest.MonkeyPatch) -> None:
+def signal_while_starting(number, monkeypatch):
     """Send a signal after pulumi has started and before `Popen` returns."""
     start = subprocess.Popen
 
-    def signalled(*arguments: Any, **options: Any) -> Any:
+    def signalled(*arguments, **options):
         process = start(*arguments, **options)
         os.kill(os.getpid(), number)
         return process
@@ -63,8 +62,8 @@ def signal_while_starting(number: signal.Signals, monkeypatch: pytest.MonkeyPatc
 
 
 def test_changes_are_copied_back_after_an_early_interrupt(
-    wrapper: types.ModuleType, tmp_path: pathlib.Path, monkeypatch: pytest.MonkeyPatch
-) -> None:
+    wrapper, tmp_path, monkeypatch
+):
     write_pulumi("echo 'config: {a: b}' >Pulumi.dev.yaml; exit 3", tmp_path)
     signal_while_starting(signal.SIGINT, monkeypatch)
 
@@ -72,9 +71,7 @@ def test_changes_are_copied_back_after_an_early_interrupt(
     assert (tmp_path / "checkout/Pulumi.dev.yaml").read_text() == "config: {a: b}\n"
 
 
-def test_a_kill_during_the_start_reaches_pulumi(
-    wrapper: types.ModuleType, tmp_path: pathlib.Path, monkeypatch: pytest.MonkeyPatch
-) -> None:
+def test_a_kill_during_the_start_reaches_pulumi(wrapper, tmp_path, monkeypatch):
     # Reading from a pipe without a writer blocks for ever.
     os.mkfifo(tmp_path / "never")
     write_pulumi(f"exec cat {tmp_path}/never", tmp_path)
@@ -83,16 +80,14 @@ def test_a_kill_during_the_start_reaches_pulumi(
     assert wrapper.main() == 128 + signal.SIGTERM
 
 
-def test_pulumi_handles_interrupts_itself(wrapper: types.ModuleType, tmp_path: pathlib.Path) -> None:
+def test_pulumi_handles_interrupts_itself(wrapper, tmp_path):
     write_pulumi("kill -INT $$", tmp_path)
 
     assert wrapper.main() == 128 + signal.SIGINT
 
 
-def test_changes_are_copied_back_after_an_error(
-    wrapper: types.ModuleType, tmp_path: pathlib.Path, monkeypatch: pytest.MonkeyPatch
-) -> None:
-    def fail(*_arguments: Any, **options: Any) -> Any:
+def test_changes_are_copied_back_after_an_error(wrapper, tmp_path, monkeypatch):
+    def fail(*_arguments, **options):
         pathlib.Path(options["cwd"], "Pulumi.dev.yaml").write_text("config: {a: b}\n")
         raise OSError("no more")
 
@@ -103,10 +98,13 @@ def test_changes_are_copied_back_after_an_error(
     assert (tmp_path / "checkout/Pulumi.dev.yaml").read_text() == "config: {a: b}\n"
 
 
-AZURE = "# Ours.\nsecretsprovider: azurekeyvault://v/k\nencryptedkey: abc=\nconfig:\n  a: b\nencryptionsalt: v1:s\n"
+AZURE = (
+    "# Ours.\nsecretsprovider: azurekeyvault://v/k\nencryptedkey: abc=\nconfig:\n  a: "
+    "b\nencryptionsalt: v1:s\n"
+)
 
 
-def test_pulumi_does_not_see_the_checkouts_secrets_provider(wrapper: types.ModuleType, tmp_path: pathlib.Path) -> None:
+def test_pulumi_does_not_see_the_checkouts_secrets_provider(wrapper, tmp_path):
     (tmp_path / "checkout/Pulumi.dev.yaml").write_text(AZURE)
     write_pulumi(f"cat Pulumi.dev.yaml >{tmp_path}/seen", tmp_path)
 
@@ -115,22 +113,25 @@ def test_pulumi_does_not_see_the_checkouts_secrets_provider(wrapper: types.Modul
     assert (tmp_path / "seen").read_text() == "# Ours.\nconfig:\n  a: b\n"
 
 
-def test_copying_a_setting_back_keeps_the_checkouts_secrets_provider(
-    wrapper: types.ModuleType, tmp_path: pathlib.Path
-) -> None:
+def test_copying_a_setting_back_keeps_the_checkouts_secrets_provider(wrapper, tmp_path):
     (tmp_path / "checkout/Pulumi.dev.yaml").write_text(AZURE)
-    write_pulumi("echo '  c: d' >>Pulumi.dev.yaml; echo 'encryptionsalt: v1:sandbox' >>Pulumi.dev.yaml", tmp_path)
+    write_pulumi(
+        "echo '  c: d' >>Pulumi.dev.yaml; echo 'encryptionsalt: v1:sandbox' >>Pulumi.dev.yaml",
+        tmp_path,
+    )
 
     wrapper.main()
 
-    assert (tmp_path / "checkout/Pulumi.dev.yaml").read_text() == AZURE.replace("  a: b\n", "  a: b\n  c: d\n")
+    assert (tmp_path / "checkout/Pulumi.dev.yaml").read_text() == AZURE.replace(
+        "  a: b\n", "  a: b\n  c: d\n"
+    )
 
 
-def test_the_mirror_keeps_its_salt_and_no_other_line_about_secrets(
-    wrapper: types.ModuleType, tmp_path: pathlib.Path
-) -> None:
+def test_the_mirror_keeps_its_salt_and_no_other_line_about_secrets(wrapper, tmp_path):
     (tmp_path / "home/project").mkdir()
-    (tmp_path / "home/project/Pulumi.dev.yaml").write_text("secretsprovider: x\nencryptionsalt: v1:sandbox\n")
+    (tmp_path / "home/project/Pulumi.dev.yaml").write_text(
+        "secretsprovider: x\nencryptionsalt: v1:sandbox\n"
+    )
     write_pulumi(f"cat Pulumi.dev.yaml >{tmp_path}/seen", tmp_path)
 
     wrapper.main()
@@ -139,9 +140,7 @@ def test_the_mirror_keeps_its_salt_and_no_other_line_about_secrets(
     assert (tmp_path / "checkout/Pulumi.dev.yaml").read_text() == "config: {}\n"
 
 
-def test_a_folder_of_the_program_may_exist_in_the_checkout_later(
-    wrapper: types.ModuleType, tmp_path: pathlib.Path
-) -> None:
+def test_a_folder_of_the_program_may_exist_in_the_checkout_later(wrapper, tmp_path):
     wrapper.mirror(tmp_path / "mirror")
     for folder in ("mirror", "checkout"):
         (tmp_path / folder / ".dockerfiles").mkdir()
@@ -151,21 +150,23 @@ def test_a_folder_of_the_program_may_exist_in_the_checkout_later(
     assert not (tmp_path / "mirror/.dockerfiles").is_symlink()
 
 
-def test_a_last_line_without_a_newline_stays_a_line(wrapper: types.ModuleType, tmp_path: pathlib.Path) -> None:
-    (tmp_path / "checkout/Pulumi.dev.yaml").write_text("config: {}\nencryptionsalt: v1:s")
+def test_a_last_line_without_a_newline_stays_a_line(wrapper, tmp_path):
+    (tmp_path / "checkout/Pulumi.dev.yaml").write_text(
+        "config: {}\nencryptionsalt: v1:s"
+    )
     write_pulumi("echo 'config: {a: b}' >Pulumi.dev.yaml", tmp_path)
 
     wrapper.main()
 
-    assert (tmp_path / "checkout/Pulumi.dev.yaml").read_text() == "config: {a: b}\nencryptionsalt: v1:s"
+    assert (
+        tmp_path / "checkout/Pulumi.dev.yaml"
+    ).read_text() == "config: {a: b}\nencryptionsalt: v1:s"
 
 
-def test_an_edit_during_a_command_stays(
-    wrapper: types.ModuleType, tmp_path: pathlib.Path, monkeypatch: pytest.MonkeyPatch
-) -> None:
+def test_an_edit_during_a_command_stays(wrapper, tmp_path, monkeypatch):
     file = tmp_path / "checkout/Pulumi.dev.yaml"
 
-    def edit_twice(project: pathlib.Path) -> int:
+    def edit_twice(project):
         file.write_text("config: {a: 1}\n")
         # Any other command brings the first edit into the mirror.
         wrapper.synchronize(project)
@@ -179,21 +180,23 @@ def test_an_edit_during_a_command_stays(
     assert file.read_text() == "config: {a: 2}\n"
 
 
-def test_an_edit_wins_over_what_pulumi_changed_meanwhile(
-    wrapper: types.ModuleType, tmp_path: pathlib.Path, capsys: pytest.CaptureFixture[str]
-) -> None:
+def test_an_edit_wins_over_what_pulumi_changed_meanwhile(wrapper, tmp_path, capsys):
     file = tmp_path / "checkout/Pulumi.dev.yaml"
-    write_pulumi(f"echo 'config: {{a: 1}}' >Pulumi.dev.yaml; echo 'config: {{a: 2}}' >{file}", tmp_path)
+    write_pulumi(
+        f"echo 'config: {{a: 1}}' >Pulumi.dev.yaml; echo 'config: {{a: 2}}' >{file}",
+        tmp_path,
+    )
 
     wrapper.main()
 
     assert file.read_text() == "config: {a: 2}\n"
-    assert "Pulumi.dev.yaml keeps your edit, and not what pulumi changed meanwhile." in capsys.readouterr().err
+    assert (
+        "Pulumi.dev.yaml keeps your edit, and not what pulumi changed meanwhile."
+        in capsys.readouterr().err
+    )
 
 
-def test_a_command_does_not_undo_what_another_one_is_changing(
-    wrapper: types.ModuleType, tmp_path: pathlib.Path
-) -> None:
+def test_a_command_does_not_undo_what_another_one_is_changing(wrapper, tmp_path):
     write_pulumi("true", tmp_path)
     wrapper.main()
     (tmp_path / "home/project/Pulumi.dev.yaml").write_text("config: {a: b}\n")
@@ -204,13 +207,16 @@ def test_a_command_does_not_undo_what_another_one_is_changing(
 
 
 def test_settings_that_another_pulumi_is_writing_are_read_when_they_are_complete(
-    wrapper: types.ModuleType, tmp_path: pathlib.Path, monkeypatch: pytest.MonkeyPatch
-) -> None:
+    wrapper, tmp_path, monkeypatch
+):
     write_pulumi("true", tmp_path)
     wrapper.main()
     copy = tmp_path / "home/project/Pulumi.dev.yaml"
     copy.write_text("")
-    monkeypatch.setattr("time.sleep", lambda _seconds: copy.write_text("config: {a: b}\nencryptionsalt: v1:s\n"))
+    monkeypatch.setattr(
+        "time.sleep",
+        lambda _seconds: copy.write_text("config: {a: b}\nencryptionsalt: v1:s\n"),
+    )
 
     wrapper.main()
 
@@ -218,9 +224,7 @@ def test_settings_that_another_pulumi_is_writing_are_read_when_they_are_complete
     assert copy.read_text() == "config: {a: b}\nencryptionsalt: v1:s\n"
 
 
-def test_settings_that_a_killed_pulumi_has_not_completed_are_dropped(
-    wrapper: types.ModuleType, tmp_path: pathlib.Path
-) -> None:
+def test_settings_that_a_killed_pulumi_has_not_completed_are_dropped(wrapper, tmp_path):
     write_pulumi("true", tmp_path)
     wrapper.main()
     copy = tmp_path / "home/project/Pulumi.dev.yaml"
@@ -228,12 +232,14 @@ def test_settings_that_a_killed_pulumi_has_not_completed_are_dropped(
 
     wrapper.main()
 
-    assert (tmp_path / "checkout/Pulumi.dev.yaml").read_text() == copy.read_text() == "config: {}\n"
+    assert (
+        (tmp_path / "checkout/Pulumi.dev.yaml").read_text()
+        == copy.read_text()
+        == "config: {}\n"
+    )
 
 
-def test_settings_in_another_encoding_do_not_concern_other_stacks(
-    wrapper: types.ModuleType, tmp_path: pathlib.Path
-) -> None:
+def test_settings_in_another_encoding_do_not_concern_other_stacks(wrapper, tmp_path):
     text = "# Für Tests\nconfig: {}\n".encode("latin-1")
     (tmp_path / "checkout/Pulumi.test.yaml").write_bytes(text)
     write_pulumi("echo '# new' >>Pulumi.test.yaml", tmp_path)
@@ -242,7 +248,7 @@ def test_settings_in_another_encoding_do_not_concern_other_stacks(
     assert (tmp_path / "checkout/Pulumi.test.yaml").read_bytes() == text + b"# new\n"
 
 
-def test_changed_settings_keep_their_place_and_mode(wrapper: types.ModuleType, tmp_path: pathlib.Path) -> None:
+def test_changed_settings_keep_their_place_and_mode(wrapper, tmp_path):
     shared = tmp_path / "shared.yaml"
     shared.write_text("config: {}\n")
     shared.chmod(0o664)
@@ -259,7 +265,7 @@ def test_changed_settings_keep_their_place_and_mode(wrapper: types.ModuleType, t
 PROJECT = "name: p\nplugins:\n  providers:\n    - name: swarm\n      path: bin\n"
 
 
-def test_the_project_file_names_the_sandboxs_plugins(wrapper: types.ModuleType, tmp_path: pathlib.Path) -> None:
+def test_the_project_file_names_the_sandboxs_plugins(wrapper, tmp_path):
     (tmp_path / "checkout/Pulumi.yaml").write_text(PROJECT)
     (tmp_path / "checkout/sandbox/bin").mkdir(parents=True)
     (tmp_path / "checkout/sandbox/bin/pulumi-resource-azure-native").touch()
@@ -274,11 +280,13 @@ def test_the_project_file_names_the_sandboxs_plugins(wrapper: types.ModuleType, 
 
 
 def test_an_older_mirrors_link_does_not_change_the_checkouts_project_file(
-    wrapper: types.ModuleType, tmp_path: pathlib.Path
-) -> None:
+    wrapper, tmp_path
+):
     (tmp_path / "checkout/Pulumi.yaml").write_text(PROJECT)
     (tmp_path / "home/project").mkdir()
-    (tmp_path / "home/project/Pulumi.yaml").symlink_to(tmp_path / "checkout/Pulumi.yaml")
+    (tmp_path / "home/project/Pulumi.yaml").symlink_to(
+        tmp_path / "checkout/Pulumi.yaml"
+    )
     (tmp_path / "pulumi-resource-docker").touch()
     write_pulumi("grep -q docker Pulumi.yaml", tmp_path)
 
@@ -286,17 +294,22 @@ def test_an_older_mirrors_link_does_not_change_the_checkouts_project_file(
     assert (tmp_path / "checkout/Pulumi.yaml").read_text() == PROJECT
 
 
-def test_a_project_without_plugins_gets_those_of_the_sandbox(wrapper: types.ModuleType) -> None:
+def test_a_project_without_plugins_gets_those_of_the_sandbox(wrapper):
     (wrapper.SANDBOX / "bin").mkdir(parents=True)
     (wrapper.SANDBOX / "bin/pulumi-resource-azure-native").touch()
 
     project = yaml.safe_load(wrapper.with_plugins("name: web\nruntime: python"))
 
-    assert [provider["name"] for provider in project["plugins"]["providers"]] == ["azure-native"]
+    assert [provider["name"] for provider in project["plugins"]["providers"]] == [
+        "azure-native"
+    ]
 
 
-@pytest.mark.parametrize(("text", "main"), [("name: web", ".program"), ("name: web\nmain: src\n", ".program/src")])
-def test_the_program_of_another_project_runs_in_its_own_folder(wrapper: types.ModuleType, text: str, main: str) -> None:
+@pytest.mark.parametrize(
+    ("text", "main"),
+    [("name: web", ".program"), ("name: web\nmain: src\n", ".program/src")],
+)
+def test_the_program_of_another_project_runs_in_its_own_folder(wrapper, text, main):
     assert yaml.safe_load(wrapper.with_program(text)) == {"name": "web", "main": main}
 
 
@@ -314,8 +327,8 @@ def test_the_program_of_another_project_runs_in_its_own_folder(wrapper: types.Mo
     ],
 )
 def test_a_stack_that_has_settings_is_created_before_it_is_needed(
-    wrapper: types.ModuleType, tmp_path: pathlib.Path, monkeypatch: pytest.MonkeyPatch, arguments: str, created: bool
-) -> None:
+    wrapper, tmp_path, monkeypatch, arguments, created
+):
     monkeypatch.setattr("sys.argv", ["pulumi", *arguments.split()])
     write_pulumi(f'echo "$@" >>{tmp_path}/commands', tmp_path)
 
@@ -325,9 +338,7 @@ def test_a_stack_that_has_settings_is_created_before_it_is_needed(
     assert (tmp_path / "commands").read_text().splitlines() == [*init, arguments]
 
 
-def test_a_stack_that_exists_is_not_created(
-    wrapper: types.ModuleType, tmp_path: pathlib.Path, monkeypatch: pytest.MonkeyPatch
-) -> None:
+def test_a_stack_that_exists_is_not_created(wrapper, tmp_path, monkeypatch):
     monkeypatch.setattr("sys.argv", ["pulumi", "config", "-s", "dev"])
     state = tmp_path / "home/state/.pulumi/stacks/azure-swarm/dev.json"
     state.parent.mkdir(parents=True)
@@ -338,8 +349,8 @@ def test_a_stack_that_exists_is_not_created(
 
 
 def test_pulumi_gets_a_login_to_the_sandbox_and_not_to_azure(
-    wrapper: types.ModuleType, tmp_path: pathlib.Path, monkeypatch: pytest.MonkeyPatch
-) -> None:
+    wrapper, tmp_path, monkeypatch
+):
     monkeypatch.setenv("ARM_CLIENT_SECRET", "real")
     monkeypatch.setenv("ARM_OIDC_TOKEN", "real")
     write_pulumi(f"env >{tmp_path}/environment", tmp_path)
@@ -363,33 +374,41 @@ def test_pulumi_gets_a_login_to_the_sandbox_and_not_to_azure(
         ("config set --path a[0] b", "config set --path a[0] b"),
         ("env set --file - a", "env set --file - a"),
         # The mirror has these.
-        ("preview --config-file Pulumi.test.yaml", "preview --config-file Pulumi.test.yaml"),
+        (
+            "preview --config-file Pulumi.test.yaml",
+            "preview --config-file Pulumi.test.yaml",
+        ),
     ],
 )
-def test_files_are_where_the_user_is(
-    wrapper: types.ModuleType, monkeypatch: pytest.MonkeyPatch, typed: str, passed: str
-) -> None:
+def test_files_are_where_the_user_is(wrapper, monkeypatch, typed, passed):
     monkeypatch.setattr("os.getcwd", lambda: "/here")
 
     assert wrapper.make_arguments(typed.split()) == passed.split()
 
 
 def test_a_state_that_the_users_shell_has_chosen_is_refused(
-    wrapper: types.ModuleType, tmp_path: pathlib.Path, monkeypatch: pytest.MonkeyPatch
-) -> None:
+    wrapper, tmp_path, monkeypatch
+):
     monkeypatch.setenv("PULUMI_BACKEND_URL", "azblob://team")
     write_pulumi(f"touch {tmp_path}/called", tmp_path)
 
-    with pytest.raises(SystemExit, match=f"must lead to the sandbox in {tmp_path}/home; got 'azblob://team'"):
+    with pytest.raises(
+        SystemExit,
+        match=f"must lead to the sandbox in {tmp_path}/home; got 'azblob://team'",
+    ):
         wrapper.main()
     assert not (tmp_path / "called").exists()
 
 
-def test_only_the_sandboxs_pulumi_may_use_the_stand_in_for_azure() -> None:
+def test_only_the_sandboxs_pulumi_may_use_the_stand_in_for_azure():
     plugin = _WRAPPER.with_name("pulumi-resource-azure-native")
 
     variables = {**os.environ, "SANDBOX_PULUMI": "/usr/bin/pulumi"}
-    done = subprocess.run([plugin], env=variables, capture_output=True, text=True, timeout=60)
+    done = subprocess.run(
+        [plugin], env=variables, capture_output=True, text=True, timeout=60
+    )
 
     assert done.returncode == 1
-    assert done.stderr.startswith("azure-swarm: Only the sandbox's own pulumi may use its stand-in for Azure")
+    assert done.stderr.startswith(
+        "azure-swarm: Only the sandbox's own pulumi may use its stand-in for Azure"
+    )

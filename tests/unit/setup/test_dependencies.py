@@ -1,6 +1,7 @@
-"""Every Python package is pinned by hash, and the audit of packages passes only if it has checked them."""
+"""Every Python package is pinned by hash, and the audit of packages passes only if it
+has checked them.
+"""
 
-import pathlib
 import re
 
 import pytest
@@ -9,41 +10,54 @@ from tests.unit.setup import test_scripts
 
 ROOT = test_scripts.CHECKOUT
 LISTS = [
-    file for folder in ("", "tests/", "tests/azure/", "tools/*/") for file in ROOT.glob(f"{folder}*requirements.in")
+    file
+    for folder in ("", "tests/", "tests/azure/", "tools/*/")
+    for file in ROOT.glob(f"{folder}*requirements.in")
 ]
 
 
-def read_pinned(file: pathlib.Path) -> dict[str, str]:
+def read_pinned(file):
     """Return the requirements of a pip file by name, each with its hashes."""
     text = re.sub(r"\\\n|#.*", " ", file.read_text())
-    return {line.split()[0].lower(): line for line in text.splitlines() if line.strip() and not line.startswith("-")}
+    return {
+        line.split()[0].lower(): line
+        for line in text.splitlines()
+        if line.strip() and not line.startswith("-")
+    }
 
 
 @pytest.mark.parametrize("file", LISTS, ids=lambda file: str(file.relative_to(ROOT)))
-def test_every_package_is_pinned_by_hash(file: pathlib.Path) -> None:
+def test_every_package_is_pinned_by_hash(file):
     pinned = read_pinned(file.with_suffix(".txt"))
 
     assert read_pinned(file).keys() <= pinned.keys(), "run `make lock`"
     assert [name for name, line in pinned.items() if "--hash=sha256:" not in line] == []
 
 
-def test_no_lock_names_a_registry() -> None:
-    assert [file.name for file in LISTS if "://" in file.with_suffix(".txt").read_text()] == []
+def test_no_lock_names_a_registry():
+    assert [
+        file.name for file in LISTS if "://" in file.with_suffix(".txt").read_text()
+    ] == []
 
 
 @pytest.mark.parametrize(
     ("auditor", "status", "sentence"),
     [
         ("exit 0", 0, "requirements.txt: no known vulnerabilities\n"),
-        ("echo pulumi; exit 1", 1, "azure-swarm: requirements.txt has known vulnerabilities:\n"),
+        (
+            "echo pulumi; exit 1",
+            1,
+            "azure-swarm: requirements.txt has known vulnerabilities:\n",
+        ),
         (
             "echo no such host >&2; exit 1",
             1,
-            "azure-swarm: No database of vulnerabilities answered for the packages of requirements.txt, ",
+            "azure-swarm: No database of vulnerabilities answered for the packages of "
+            "requirements.txt, ",
         ),
     ],
 )
-def test_an_audit_without_an_answer_fails(auditor: str, status: int, sentence: str, tmp_path: pathlib.Path) -> None:
+def test_an_audit_without_an_answer_fails(auditor, status, sentence, tmp_path):
     machine = test_scripts.Machine(tmp_path)
     machine.add("go", auditor)
     judge = machine.checkout / "tools/setup/judge"

@@ -1,6 +1,8 @@
-"""The commands for Azure on a Mac: with the programs that macOS has, and without what only Linux's Python can do.
+"""The commands for Azure on a Mac: with the programs that macOS has, and without what
+only Linux's Python can do.
 
-Pulumi, Azure's CLI, Docker and ssh are stand-ins. The environment is one that a release has deployed; no host answers.
+Pulumi, Azure's CLI, Docker and ssh are stand-ins. The environment is one that a release
+has deployed; no host answers.
 """
 
 import json
@@ -19,7 +21,8 @@ PROGRAMS = (
     "awk", "basename", "cat", "chmod", "cp", "cut", "date", "dirname", "env", "grep", "head", "ln", "ls", "make",
     "mkdir", "mktemp", "mv", "readlink", "rm", "sed", "sh", "shasum", "sleep", "sort", "tail", "touch", "tr",
 )  # fmt: skip
-# BSD's programs have no long options, no -T for mv, no -V for sort, and their sed knows neither \t nor \w.
+# BSD's programs have no long options, no -T for mv, no -V for sort, and their sed knows
+# neither \t nor \w.
 BSD = """#!/bin/sh
 for word; do
     case {name}:$word in
@@ -46,7 +49,10 @@ os.process_cpu_count = os.cpu_count
 """
 STANDINS = {
     "uname": '[ "${1:-}" = -m ] && echo arm64 || echo Darwin',
-    "pulumi": 'case "$1 ${2:-}" in "stack output") cat "$HOME/outputs" ;; "stack export") cat "$HOME/state" ;; esac',
+    "pulumi": (
+        'case "$1 ${2:-}" in "stack output") cat "$HOME/outputs" ;; '
+        '"stack export") cat "$HOME/state" ;; esac'
+    ),
     "pulumi-language-python": "exit 1",
     "az": "echo '{\"value\": []}'",
     "docker": "echo desktop-linux",
@@ -57,7 +63,7 @@ STANDINS = {
 class Mac:
     """A Mac whose user has deployed `dev`."""
 
-    def __init__(self, folder: pathlib.Path) -> None:
+    def __init__(self, folder):
         self.folder = folder
         for name in PROGRAMS:
             self.add(name, BSD.format(name=name, program=shutil.which(name)))
@@ -67,42 +73,61 @@ class Mac:
         (folder / "sitecustomize.py").write_text(WITHOUT_LINUX)
         environment = releases.read("6c9ab74/dev")
         # Nothing answers there, so `up` would wait for it.
-        (folder / "outputs").write_text(json.dumps({**environment.outputs, "ingress": {}}))
+        (folder / "outputs").write_text(
+            json.dumps({**environment.outputs, "ingress": {}})
+        )
         (folder / "state").write_text(json.dumps(environment.state))
 
-    def add(self, name: str, text: str) -> None:
+    def add(self, name, text):
         """Install a program."""
         (self.folder / name).write_text(text)
         (self.folder / name).chmod(0o755)
 
-    def make(self, *words: str) -> subprocess.CompletedProcess[str]:
+    def make(self, *words):
         """Run make in this checkout."""
-        variables = {"PATH": str(self.folder), "HOME": str(self.folder), "PYTHONPATH": str(self.folder)}
+        variables = {
+            "PATH": str(self.folder),
+            "HOME": str(self.folder),
+            "PYTHONPATH": str(self.folder),
+        }
         command = ["make", "CLOUD=azure", *words]
-        return subprocess.run(command, cwd=test_make.ROOT, env=variables, capture_output=True, text=True)
+        return subprocess.run(
+            command, cwd=test_make.ROOT, env=variables, capture_output=True, text=True
+        )
 
 
 @pytest.fixture(scope="module")
-def mac(tmp_path_factory: pytest.TempPathFactory) -> Mac:
+def mac(tmp_path_factory):
     return Mac(tmp_path_factory.mktemp("mac"))
 
 
-def test_the_commands_for_azure_work(mac: Mac) -> None:
+def test_the_commands_for_azure_work(mac):
     done = mac.make(
-        "setup", "preview", "up", "url", "names", "context", "context-rm", "ssh-config", "completion", "down"
+        "setup",
+        "preview",
+        "up",
+        "url",
+        "names",
+        "context",
+        "context-rm",
+        "ssh-config",
+        "completion",
+        "down",
     )
 
     assert done.returncode == 0, done.stderr
 
 
-def test_a_shell_opens(mac: Mac) -> None:
+def test_a_shell_opens(mac):
     done = mac.make("ssh", "HOST=manager-0", "CMD=echo $HOSTNAME")
 
     assert done.stdout.endswith("azure-swarm-dev echo $HOSTNAME\n"), done.stderr
 
 
-@pytest.mark.parametrize("words", [["status"], ["doctor"], ["logs", "SERVICE=web"]], ids=" ".join)
-def test_a_command_that_asks_the_hosts_says_that_none_answers(words: list[str], mac: Mac) -> None:
+@pytest.mark.parametrize(
+    "words", [["status"], ["doctor"], ["logs", "SERVICE=web"]], ids=" ".join
+)
+def test_a_command_that_asks_the_hosts_says_that_none_answers(words, mac):
     done = mac.make(*words)
 
     # The address of the jump host.

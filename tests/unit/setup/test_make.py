@@ -1,4 +1,6 @@
-"""What make accepts, and what it starts: the real Makefile, with stubs for the set-up and the commands."""
+"""What make accepts, and what it starts: the real Makefile, with stubs for the set-up
+and the commands.
+"""
 
 import os
 import pathlib
@@ -16,7 +18,7 @@ MAKE = ("MAKEFLAGS", "MAKELEVEL", "MFLAGS", "MAKEOVERRIDES")
 class Checkout:
     """A checkout whose programs only note how they were called."""
 
-    def __init__(self, folder: pathlib.Path) -> None:
+    def __init__(self, folder):
         self.folder = folder
         self.notes = folder / "notes"
         self.notes.touch()
@@ -30,60 +32,87 @@ class Checkout:
         self.write("sandbox/run", 'exec "$@"')
         self.write(".venv/bin/python", 'shift 2; echo "$@" >>notes')
 
-    def write(self, name: str, body: str) -> None:
+    def write(self, name, body):
         """Write a program."""
         file = self.folder / name
         file.parent.mkdir(parents=True, exist_ok=True)
         file.write_text(f"#!/bin/sh\n{body}\n")
         file.chmod(0o755)
 
-    def make(self, *words: str, **variables: str) -> subprocess.CompletedProcess[str]:
+    def make(self, *words, **variables):
         """Run make."""
-        inherited = {name: value for name, value in os.environ.items() if name not in MAKE}
+        inherited = {
+            name: value for name, value in os.environ.items() if name not in MAKE
+        }
         return subprocess.run(
-            ["make", *words], cwd=self.folder, env={**inherited, **variables}, capture_output=True, text=True
+            ["make", *words],
+            cwd=self.folder,
+            env={**inherited, **variables},
+            capture_output=True,
+            text=True,
         )
 
 
 @pytest.fixture
-def checkout(tmp_path: pathlib.Path) -> Checkout:
+def checkout(tmp_path):
     return Checkout(tmp_path)
 
 
-def test_every_environment_with_a_settings_file_is_accepted(checkout: Checkout) -> None:
+def test_every_environment_with_a_settings_file_is_accepted(checkout):
     refused = checkout.make("up", "STACK=staging")
 
     assert refused.returncode != 0
-    assert "STACK must be one of dev prod, which have a Pulumi.<stack>.yaml; got 'staging'" in refused.stderr
+    assert (
+        "STACK must be one of dev prod, which have a Pulumi.<stack>.yaml; got 'staging'"
+        in refused.stderr
+    )
     assert checkout.make("up", "STACK=prod").returncode == 0
     assert checkout.notes.read_text() == "up --stack prod --cloud sandbox\n"
 
 
-def test_pulumi_cloud_may_have_the_settings_of_an_environment(checkout: Checkout) -> None:
+def test_pulumi_cloud_may_have_the_settings_of_an_environment(checkout):
     assert checkout.make("up", "STACK=staging", "CLOUD=azure").returncode == 0
     assert checkout.notes.read_text().endswith("up --stack staging --cloud azure\n")
 
 
-def test_an_organization_is_chosen_elsewhere(checkout: Checkout) -> None:
+def test_an_organization_is_chosen_elsewhere(checkout):
     refused = checkout.make("up", "STACK=acme/prod", "CLOUD=azure")
 
-    assert "choose its organization with 'pulumi org set-default'; got 'acme/prod'" in refused.stderr
+    assert (
+        "choose its organization with 'pulumi org set-default'; got 'acme/prod'"
+        in refused.stderr
+    )
 
 
-def test_another_cloud_is_refused(checkout: Checkout) -> None:
-    assert "CLOUD must be one of sandbox, azure; got 'aws'" in checkout.make("up", "CLOUD=aws").stderr
+def test_another_cloud_is_refused(checkout):
+    assert (
+        "CLOUD must be one of sandbox, azure; got 'aws'"
+        in checkout.make("up", "CLOUD=aws").stderr
+    )
     assert checkout.notes.read_text() == ""
 
 
-def test_make_alone_lists_every_target() -> None:
+def test_make_alone_lists_every_target():
     done = subprocess.run(["make"], cwd=ROOT, capture_output=True, text=True)
 
     targets = {line.split()[0] for line in done.stdout.splitlines()[1:]}
-    assert {"up", "preview", "refresh", "down", "status", "url", "test", "check", "bench", "mutants", "help"} <= targets
+    assert {
+        "up",
+        "preview",
+        "refresh",
+        "down",
+        "status",
+        "url",
+        "test",
+        "check",
+        "bench",
+        "mutants",
+        "help",
+    } <= targets
 
 
 @pytest.mark.parametrize("value", ["0", "no", "No", "false", "False", "FALSE", ""])
-def test_a_flag_can_be_off(checkout: Checkout, value: str) -> None:
+def test_a_flag_can_be_off(checkout, value):
     checkout.make("refresh", f"FORCE={value}")
     checkout.make("refresh", FORCE=value)
 
@@ -91,7 +120,7 @@ def test_a_flag_can_be_off(checkout: Checkout, value: str) -> None:
 
 
 @pytest.mark.parametrize("value", ["1", "yes", "true"])
-def test_a_flag_can_be_on(checkout: Checkout, value: str) -> None:
+def test_a_flag_can_be_on(checkout, value):
     checkout.make("refresh", f"FORCE={value}")
 
     assert checkout.notes.read_text() == "refresh --stack dev --cloud sandbox --force\n"
@@ -110,15 +139,20 @@ def test_a_flag_can_be_on(checkout: Checkout, value: str) -> None:
         ("stack=prod", "STACK"),
     ],
 )
-def test_a_misspelt_variable_is_refused(checkout: Checkout, typed: str, meant: str) -> None:
+def test_a_misspelt_variable_is_refused(checkout, typed, meant):
     done = checkout.make("reboot", typed)
 
-    assert f"{typed.partition('=')[0]} is no setting here: did you mean {meant}?" in done.stderr
+    assert (
+        f"{typed.partition('=')[0]} is no setting here: did you mean {meant}?"
+        in done.stderr
+    )
     assert checkout.notes.read_text() == ""
 
 
-@pytest.mark.parametrize("name", ["CI", "REPORT", "PATCH", "DEVICE", "TOP", "PULUMI_PARALLEL", "NODE_ENV"])
-def test_other_variables_reach_the_programs(checkout: Checkout, name: str) -> None:
+@pytest.mark.parametrize(
+    "name", ["CI", "REPORT", "PATCH", "DEVICE", "TOP", "PULUMI_PARALLEL", "NODE_ENV"]
+)
+def test_other_variables_reach_the_programs(checkout, name):
     checkout.write(".venv/bin/python", "env >>notes")
 
     checkout.make("up", f"{name}=7")
@@ -126,7 +160,7 @@ def test_other_variables_reach_the_programs(checkout: Checkout, name: str) -> No
     assert f"{name}=7\n" in checkout.notes.read_text()
 
 
-def test_python_reads_utf_8_in_every_locale(checkout: Checkout) -> None:
+def test_python_reads_utf_8_in_every_locale(checkout):
     checkout.write(".venv/bin/python", 'echo "$PYTHONUTF8" >>notes')
 
     checkout.make("up", LC_ALL="de_DE")
@@ -143,38 +177,46 @@ def test_python_reads_utf_8_in_every_locale(checkout: Checkout) -> None:
     ],
 )
 def test_images_are_built_where_the_user_builds_but_never_on_a_manager(
-    checkout: Checkout, monkeypatch: pytest.MonkeyPatch, cloud: str, context: str, engine: str
-) -> None:
+    checkout, monkeypatch, cloud, context, engine
+):
     monkeypatch.delenv("DOCKER_HOST", raising=False)
     checkout.write("bin/docker", f"echo {context}")
     checkout.write(".venv/bin/python", 'echo "$DOCKER_HOST" >>notes')
 
-    checkout.make("up", f"CLOUD={cloud}", PATH=f"{checkout.folder}/bin:{os.environ['PATH']}")
+    checkout.make(
+        "up", f"CLOUD={cloud}", PATH=f"{checkout.folder}/bin:{os.environ['PATH']}"
+    )
 
     assert checkout.notes.read_text() == f"{engine}\n"
 
 
-def test_a_command_reaches_the_host_as_it_was_typed(checkout: Checkout) -> None:
+def test_a_command_reaches_the_host_as_it_was_typed(checkout):
     checkout.make("ssh", "CMD=echo $HOSTNAME")
 
     assert checkout.notes.read_text().endswith("--cmd echo $HOSTNAME\n")
 
 
-def test_the_makefile_has_nothing_that_the_make_of_macos_lacks() -> None:
+def test_the_makefile_has_nothing_that_the_make_of_macos_lacks():
     """Version 3.81 does not refuse the newer syntax, but reads it as something else."""
     directives = r"^override export|^undefine|^private |^define .*=$|^\.(ONESHELL|RECIPEPREFIX)|^\w+ *(!|::+)="
 
     assert (
-        re.findall(rf"{directives}|\$\((file|guile|let|intcmp) ", (ROOT / "Makefile").read_text(), re.MULTILINE) == []
+        re.findall(
+            rf"{directives}|\$\((file|guile|let|intcmp) ",
+            (ROOT / "Makefile").read_text(),
+            re.MULTILINE,
+        )
+        == []
     )
 
 
-def test_commands_take_turns_even_if_make_may_run_jobs_at_once(checkout: Checkout) -> None:
+def test_commands_take_turns_even_if_make_may_run_jobs_at_once(checkout):
     os.mkfifo(checkout.folder / "refreshed")
     # A refresh beside the `up` would say so at once.
     checkout.write(
         ".venv/bin/python",
-        "case $3 in up) timeout 0.5 cat refreshed >>notes ;; *) timeout 0.5 sh -c 'echo early >refreshed' ;; esac",
+        "case $3 in up) timeout 0.5 cat refreshed >>notes ;; "
+        "*) timeout 0.5 sh -c 'echo early >refreshed' ;; esac",
     )
 
     checkout.make("up", "refresh", MAKEFLAGS="-j4")

@@ -1,4 +1,7 @@
-"""tools/setup/run runs its parts in parallel, reports slow ones, and ends them together. Small scripts act as parts."""
+"""tools/setup/run runs its parts in parallel, reports slow ones, and ends them together.
+
+Small scripts act as parts.
+"""
 
 import os
 import pathlib
@@ -24,9 +27,12 @@ step "Doing {name}" work
 
 
 class Checkout:
-    """A checkout in which the test's own scripts are the parts of the set-up. They run in its folder."""
+    """A checkout in which the test's own scripts are the parts of the set-up.
 
-    def __init__(self, folder: pathlib.Path) -> None:
+    They run in its folder.
+    """
+
+    def __init__(self, folder):
         self.folder = folder
         self.temporary = folder / "temporary"
         (folder / "tools/setup").mkdir(parents=True)
@@ -34,36 +40,45 @@ class Checkout:
         for name in ("run", "lib.sh"):
             shutil.copy(SETUP / name, folder / "tools/setup")
 
-    def add(self, name: str, body: str) -> None:
+    def add(self, name, body):
         """Add a part with one step."""
         self.write(f"tools/setup/{name}", PART.format(name=name, body=body))
 
-    def write(self, name: str, text: str) -> None:
+    def write(self, name, text):
         """Write a program."""
         (self.folder / name).write_text(text)
         (self.folder / name).chmod(0o755)
 
-    def start(self) -> "subprocess.Popen[str]":
+    def start(self):
         """Start the set-up of two parts."""
-        settings = {"AZURE_SWARM_CACHE": f"{self.folder}/cache", "TMPDIR": str(self.temporary)}
+        settings = {
+            "AZURE_SWARM_CACHE": f"{self.folder}/cache",
+            "TMPDIR": str(self.temporary),
+        }
         return subprocess.Popen(
             [self.folder / "tools/setup/run", "venv", "toolchain"],
-            env={**os.environ, **settings, "PATH": f"{self.folder}:{os.environ['PATH']}"},
+            env={
+                **os.environ,
+                **settings,
+                "PATH": f"{self.folder}:{os.environ['PATH']}",
+            },
             stderr=subprocess.PIPE,
             text=True,
         )
 
 
 @pytest.fixture
-def checkout(tmp_path: pathlib.Path) -> Checkout:
+def checkout(tmp_path):
     os.mkfifo(tmp_path / "begun")
     os.mkfifo(tmp_path / "over")
     return Checkout(tmp_path)
 
 
-def is_running(checkout: Checkout) -> bool:
+def is_running(checkout):
     """True if the process whose id a part has written still runs. A dead one has no arguments."""
-    arguments = pathlib.Path(f"/proc/{(checkout.folder / 'pid').read_text().strip()}/cmdline")
+    arguments = pathlib.Path(
+        f"/proc/{(checkout.folder / 'pid').read_text().strip()}/cmdline"
+    )
     return arguments.exists() and arguments.read_bytes() != b""
 
 
@@ -74,18 +89,24 @@ def is_running(checkout: Checkout) -> bool:
         (
             "venv2",
             1,
-            "azure-swarm: The arguments of tools/setup/run must be venv, toolchain, docker or images; got 'venv2'.\n",
+            "azure-swarm: The arguments of tools/setup/run must be venv, toolchain, "
+            "docker or images; got 'venv2'.\n",
         ),
     ],
 )
-def test_help_and_unknown_parts_run_nothing(argument: str, code: int, output: str) -> None:
-    done = subprocess.run([SETUP / "run", argument], stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True)
+def test_help_and_unknown_parts_run_nothing(argument, code, output):
+    done = subprocess.run(
+        [SETUP / "run", argument],
+        stdout=subprocess.PIPE,
+        stderr=subprocess.STDOUT,
+        text=True,
+    )
 
     assert done.returncode == code
     assert done.stdout.startswith(output)
 
 
-def test_parts_run_in_parallel(checkout: Checkout) -> None:
+def test_parts_run_in_parallel(checkout):
     checkout.add("venv", "echo >begun")
     checkout.add("toolchain", "read -r _ <begun || true")
 
@@ -96,12 +117,12 @@ def test_parts_run_in_parallel(checkout: Checkout) -> None:
     assert "Doing toolchain: done in " in output
 
 
-def test_a_slow_part_is_reported(checkout: Checkout, monkeypatch: pytest.MonkeyPatch) -> None:
+def test_a_slow_part_is_reported(checkout, monkeypatch):
     checkout.add("venv", "read -r _ <over")
     setup = runpy.run_path(str(checkout.folder / "tools/setup/run"))
     messages: list[str] = []
 
-    def record(text: str) -> None:
+    def record(text):
         messages.append(text)
         if len(messages) == 1:
             (checkout.folder / "over").write_text("\n")
@@ -120,23 +141,30 @@ def test_a_slow_part_is_reported(checkout: Checkout, monkeypatch: pytest.MonkeyP
     assert messages[0] == "  still running after 0 s: venv"
 
 
-def test_a_failing_part_shows_its_output_and_ends_the_others(checkout: Checkout) -> None:
+def test_a_failing_part_shows_its_output_and_ends_the_others(checkout):
     checkout.add("venv", "read -r _ <begun; echo no luck; false")
-    checkout.add("toolchain", "sh -c 'echo $$ >pid; echo >begun; exec tail -f /dev/null'")
+    checkout.add(
+        "toolchain", "sh -c 'echo $$ >pid; echo >begun; exec tail -f /dev/null'"
+    )
 
     run = checkout.start()
     _, output = run.communicate(timeout=SECONDS)
 
     assert run.returncode == 1
-    assert output.splitlines()[-2:] == ["no luck", "azure-swarm: this step failed: Doing venv."]
+    assert output.splitlines()[-2:] == [
+        "no luck",
+        "azure-swarm: this step failed: Doing venv.",
+    ]
     assert not is_running(checkout)
     assert list(checkout.temporary.iterdir()) == []
 
 
 @pytest.mark.parametrize("number", [signal.SIGINT, signal.SIGTERM, signal.SIGHUP])
-def test_an_interrupted_run_leaves_nothing(number: signal.Signals, checkout: Checkout) -> None:
+def test_an_interrupted_run_leaves_nothing(number, checkout):
     checkout.add("venv", "true")
-    checkout.add("toolchain", "sh -c 'echo $$ >pid; echo >begun; exec tail -f /dev/null'")
+    checkout.add(
+        "toolchain", "sh -c 'echo $$ >pid; echo >begun; exec tail -f /dev/null'"
+    )
 
     run = checkout.start()
     (checkout.folder / "begun").read_text()

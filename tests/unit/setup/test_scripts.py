@@ -18,13 +18,17 @@ COMMANDS = (
 class Machine:
     """A machine with few commands, an empty cache and a copy of the checkout's scripts."""
 
-    def __init__(self, folder: pathlib.Path) -> None:
+    def __init__(self, folder):
         self.bin = folder / "bin"
         self.checkout = folder / "checkout"
         self._cache = folder / "cache"
         self.bin.mkdir()
         self.checkout.mkdir()
-        shutil.copytree(CHECKOUT / "tools", self.checkout / "tools", ignore=shutil.ignore_patterns("__pycache__"))
+        shutil.copytree(
+            CHECKOUT / "tools",
+            self.checkout / "tools",
+            ignore=shutil.ignore_patterns("__pycache__"),
+        )
         for name in ("requirements.txt", "Pulumi.yaml"):
             shutil.copy(CHECKOUT / name, self.checkout)
         for name in COMMANDS:
@@ -32,7 +36,7 @@ class Machine:
         (self.bin / "python3").symlink_to(pathlib.Path(sys.executable).resolve())
         self.add("id", "echo 1000")
 
-    def add(self, name: str, body: str) -> None:
+    def add(self, name, body):
         """Put a command on PATH."""
         path = self.bin / name
         # Without this, a link would lead to the machine's own.
@@ -40,27 +44,37 @@ class Machine:
         path.write_text(f"#!/bin/sh\n{body}\n")
         path.chmod(0o755)
 
-    def run(self, script: str, *arguments: str, **settings: str) -> subprocess.CompletedProcess[str]:
+    def run(self, script, *arguments, **settings):
         """Run one of the scripts, with settings in its environment."""
-        environment = {"PATH": str(self.bin), "HOME": "/nowhere", "AZURE_SWARM_CACHE": str(self._cache), **settings}
+        environment = {
+            "PATH": str(self.bin),
+            "HOME": "/nowhere",
+            "AZURE_SWARM_CACHE": str(self._cache),
+            **settings,
+        }
         # With CDPATH, `cd` prints where it went.
         environment["CDPATH"] = "."
         command = [f"tools/setup/{script}", *arguments]
-        return subprocess.run(command, cwd=self.checkout, env=environment, capture_output=True, text=True)
+        return subprocess.run(
+            command, cwd=self.checkout, env=environment, capture_output=True, text=True
+        )
 
 
 @pytest.fixture
-def machine(tmp_path: pathlib.Path) -> Machine:
+def machine(tmp_path):
     return Machine(tmp_path)
 
 
-def test_an_old_python_is_refused(machine: Machine) -> None:
+def test_an_old_python_is_refused(machine):
     machine.add("python3", '[ "$1" = --version ] && echo "Python 3.9.2" || exit 1')
 
     done = machine.run("venv")
 
     assert done.returncode == 1
-    assert done.stderr == "azure-swarm: Python 3.11 or newer is needed as python3; got Python 3.9.2.\n"
+    assert (
+        done.stderr
+        == "azure-swarm: Python 3.11 or newer is needed as python3; got Python 3.9.2.\n"
+    )
 
 
 # A Python finds only the packages in the folder of its version.
@@ -72,7 +86,7 @@ case "$*" in
 esac"""
 
 
-def test_an_upgrade_of_python_renews_its_packages(machine: Machine) -> None:
+def test_an_upgrade_of_python_renews_its_packages(machine):
     machine.add("python3.11", PYTHON.format(version="3.11"))
     machine.add("python3.13", PYTHON.format(version="3.13"))
     python = machine.bin / "python3"
@@ -83,11 +97,13 @@ def test_an_upgrade_of_python_renews_its_packages(machine: Machine) -> None:
     python.symlink_to("python3.13")
 
     assert "Creating the virtual environment" in machine.run("venv").stderr
-    assert [folder.name for folder in (machine.checkout / ".venv/lib").iterdir()] == ["python3.13"]
+    assert [folder.name for folder in (machine.checkout / ".venv/lib").iterdir()] == [
+        "python3.13"
+    ]
     assert machine.run("venv").stderr == ""
 
 
-def test_a_missing_venv_module_comes_with_the_command_that_installs_it(machine: Machine) -> None:
+def test_a_missing_venv_module_comes_with_the_command_that_installs_it(machine):
     machine.add("python3", "case $2 in *ensurepip*) exit 1 ;; esac")
 
     done = machine.run("venv")
@@ -98,7 +114,7 @@ def test_a_missing_venv_module_comes_with_the_command_that_installs_it(machine: 
     )
 
 
-def test_a_missing_docker_client_comes_with_the_command_that_installs_it(machine: Machine) -> None:
+def test_a_missing_docker_client_comes_with_the_command_that_installs_it(machine):
     machine.add("dockerd", "exit 1")
 
     done = machine.run("docker")
@@ -109,18 +125,19 @@ def test_a_missing_docker_client_comes_with_the_command_that_installs_it(machine
     )
 
 
-def test_a_remote_engine_that_does_not_answer_is_named(machine: Machine) -> None:
+def test_a_remote_engine_that_does_not_answer_is_named(machine):
     machine.add("docker", "exit 1")
 
     done = machine.run("docker", DOCKER_HOST="tcp://127.0.0.9:1")
 
     assert done.stderr == (
-        "azure-swarm: Docker does not answer at DOCKER_HOST=tcp://127.0.0.9:1: start it, or unset DOCKER_HOST to use "
+        "azure-swarm: Docker does not answer at DOCKER_HOST=tcp://127.0.0.9:1: "
+        "start it, or unset DOCKER_HOST to use "
         "this machine's.\n"
     )
 
 
-def test_an_engine_that_answers_is_left_alone(machine: Machine) -> None:
+def test_an_engine_that_answers_is_left_alone(machine):
     machine.add("docker", "echo 20.10")
 
     done = machine.run("docker")
@@ -128,7 +145,7 @@ def test_an_engine_that_answers_is_left_alone(machine: Machine) -> None:
     assert (done.returncode, done.stderr) == (0, "")
 
 
-def test_a_pulumi_on_path_is_used(machine: Machine) -> None:
+def test_a_pulumi_on_path_is_used(machine):
     machine.add("pulumi", "exit 1")
     machine.add("pulumi-language-python", "exit 1")
 
@@ -136,7 +153,7 @@ def test_a_pulumi_on_path_is_used(machine: Machine) -> None:
     assert machine.run("toolchain").returncode == 0
 
 
-def test_a_pulumi_on_path_that_is_too_old_is_refused(machine: Machine) -> None:
+def test_a_pulumi_on_path_that_is_too_old_is_refused(machine):
     machine.add("pulumi", "echo v3.99.1")
     machine.add("pulumi-language-python", "exit 1")
 
@@ -144,21 +161,25 @@ def test_a_pulumi_on_path_that_is_too_old_is_refused(machine: Machine) -> None:
 
     assert done.returncode == 1
     assert done.stderr == (
-        f"azure-swarm: Pulumi 3.99.1 in {machine.bin} is older than 3.255.0, the oldest supported version: update it, "
+        f"azure-swarm: Pulumi 3.99.1 in {machine.bin} is older than 3.255.0, "
+        "the oldest supported version: update it, "
         "or remove it from PATH and run this again to download another.\n"
     )
 
 
 @pytest.mark.parametrize("version", ["v3.255.0", "v3.1000.0-alpha.1"])
-def test_a_newer_pulumi_on_path_is_used(version: str, machine: Machine) -> None:
+def test_a_newer_pulumi_on_path_is_used(version, machine):
     machine.add("pulumi", f"echo {version}")
     machine.add("pulumi-language-python", "exit 1")
 
     assert machine.run("toolchain").returncode == 0
 
 
-@pytest.mark.parametrize("script", ["venv", "toolchain", "docker", "judge", "sshd", "chromium", "lock", "audit"])
-def test_help_explains_a_script_without_running_it(script: str, machine: Machine) -> None:
+@pytest.mark.parametrize(
+    "script",
+    ["venv", "toolchain", "docker", "judge", "sshd", "chromium", "lock", "audit"],
+)
+def test_help_explains_a_script_without_running_it(script, machine):
     done = machine.run(script, "--help")
 
     assert (done.returncode, done.stderr) == (0, "")
@@ -167,32 +188,45 @@ def test_help_explains_a_script_without_running_it(script: str, machine: Machine
 
 
 @pytest.mark.parametrize("home", ["/nowhere", ""])
-def test_a_user_without_a_home_gets_one_in_the_checkout(home: str, machine: Machine) -> None:
+def test_a_user_without_a_home_gets_one_in_the_checkout(home, machine):
     done = machine.run("toolchain", "--print", HOME=home, AZURE_SWARM_CACHE="")
 
-    assert done.stdout.startswith(f"{machine.checkout}/.home/.cache/azure-swarm/toolchain/")
+    assert done.stdout.startswith(
+        f"{machine.checkout}/.home/.cache/azure-swarm/toolchain/"
+    )
 
 
-def test_a_read_only_cache_is_refused(machine: Machine) -> None:
+def test_a_read_only_cache_is_refused(machine):
     done = machine.run("toolchain", "--print", AZURE_SWARM_CACHE="/dev/null/cache")
 
     assert done.returncode == 1
     assert done.stderr == (
-        "azure-swarm: /dev/null/cache cannot be written to: set AZURE_SWARM_CACHE to a folder that can.\n"
+        "azure-swarm: /dev/null/cache cannot be written to: "
+        "set AZURE_SWARM_CACHE to a folder that can.\n"
     )
 
 
-def test_the_proxy_variables_are_set_in_lower_case_too(machine: Machine, tmp_path: pathlib.Path) -> None:
+def test_the_proxy_variables_are_set_in_lower_case_too(machine, tmp_path):
     variables = tmp_path / "variables"
-    machine.add("python3", f'echo "$http_proxy $https_proxy $no_proxy" >"{variables}"; exit 1')
+    machine.add(
+        "python3", f'echo "$http_proxy $https_proxy $no_proxy" >"{variables}"; exit 1'
+    )
 
-    machine.run("toolchain", HTTP_PROXY="http://one:1", HTTPS_PROXY="http://two:2", NO_PROXY="three")
+    machine.run(
+        "toolchain",
+        HTTP_PROXY="http://one:1",
+        HTTPS_PROXY="http://two:2",
+        NO_PROXY="three",
+    )
 
-    assert variables.read_text() == "http://one:1 http://two:2 localhost,127.0.0.1,127.0.0.0/8,three\n"
+    assert (
+        variables.read_text()
+        == "http://one:1 http://two:2 localhost,127.0.0.1,127.0.0.0/8,three\n"
+    )
 
 
 @pytest.mark.parametrize("module", ["mutants", "goldens"])
-def test_help_explains_a_command_without_running_it(module: str) -> None:
+def test_help_explains_a_command_without_running_it(module):
     command = [sys.executable, "-m", f"tests.{module}", "--help"]
     done = subprocess.run(command, cwd=CHECKOUT, capture_output=True, text=True)
 
@@ -200,7 +234,7 @@ def test_help_explains_a_command_without_running_it(module: str) -> None:
     assert done.stdout.startswith(f"usage: python -m tests.{module}")
 
 
-def test_a_release_with_another_checksum_is_refused(machine: Machine) -> None:
+def test_a_release_with_another_checksum_is_refused(machine):
     # The script calls `python3 - URL FILE` to download the release.
     machine.add("python3", '[ "$1" = -c ] || echo other >"$3"')
 
@@ -208,5 +242,6 @@ def test_a_release_with_another_checksum_is_refused(machine: Machine) -> None:
 
     assert done.returncode == 1
     assert done.stderr.splitlines()[-1] == (
-        "azure-swarm: The Pulumi release 3.258.0 that was downloaded is not the one whose checksum is pinned."
+        "azure-swarm: The Pulumi release 3.258.0 that was downloaded is not the one "
+        "whose checksum is pinned."
     )

@@ -1,4 +1,6 @@
-"""Loads the settings of the environments as Pulumi passes them to the program, and deploys them against mocks."""
+"""Loads the settings of the environments as Pulumi passes them to the program, and
+deploys them against mocks.
+"""
 
 import functools
 from collections.abc import Callable, Mapping
@@ -22,14 +24,30 @@ _EVERYTHING: Mapping[str, Any] = {
 }
 # Options of hosts that conflict with the settings of the environments.
 _HOSTS: Mapping[str, Mapping[str, Any]] = {
-    "flatcar in sets": {"zones": [], "availabilitySets": True, "hostImage": "flatcar", "hostDiskType": "Premium_LRS"},
-    "an image with a plan": {"hostImage": "kinvolk:flatcar-container-linux-free:stable-gen2:latest"},
-    "an image of one's own": {"hostImage": "/CommunityGalleries/ours-1/Images/host/Versions/1.0.0"},
-    "a flatcar of one's own": {"hostImage": "flatcar=/CommunityGalleries/ours-1/Images/flatcar/Versions/1.0.0"},
-    "ubuntu of another size": {"hostImage": "ubuntu-24.04", "hostSizes": {"worker-1": "Standard_D4s_v5"}},
+    "flatcar in sets": {
+        "zones": [],
+        "availabilitySets": True,
+        "hostImage": "flatcar",
+        "hostDiskType": "Premium_LRS",
+    },
+    "an image with a plan": {
+        "hostImage": "kinvolk:flatcar-container-linux-free:stable-gen2:latest"
+    },
+    "an image of one's own": {
+        "hostImage": "/CommunityGalleries/ours-1/Images/host/Versions/1.0.0"
+    },
+    "a flatcar of one's own": {
+        "hostImage": "flatcar=/CommunityGalleries/ours-1/Images/flatcar/Versions/1.0.0"
+    },
+    "ubuntu of another size": {
+        "hostImage": "ubuntu-24.04",
+        "hostSizes": {"worker-1": "Standard_D4s_v5"},
+    },
 }
 # The stacks that tests check as a whole: the environments, and prod with each of these options.
-_REGISTRIES: Mapping[str, Mapping[str, Any]] = {"a registry of blobs": {"registryKind": "blob"}}
+_REGISTRIES: Mapping[str, Mapping[str, Any]] = {
+    "a registry of blobs": {"registryKind": "blob"}
+}
 JUDGED = (*environments.STACKS, "everything", *_HOSTS, *_REGISTRIES)
 
 
@@ -68,7 +86,11 @@ def deploy_changed(stack: str, **changes: Any) -> testing.Deployment:
 def deploy_judged(name: str) -> testing.Deployment:
     """Deploy one of `JUDGED`, once for all tests."""
     variants = {"everything": _EVERYTHING, **_HOSTS, **_REGISTRIES}
-    return deploy_changed("prod", **variants[name]) if name in variants else deploy_environment(name)
+    return (
+        deploy_changed("prod", **variants[name])
+        if name in variants
+        else deploy_environment(name)
+    )
 
 
 def make_program(stack: str, **changes: Any) -> Callable[[], None]:

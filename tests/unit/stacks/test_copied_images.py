@@ -1,8 +1,5 @@
 """A stack that runs the images of another one."""
 
-from collections.abc import Mapping
-from typing import Any
-
 import pulumi
 import pytest
 
@@ -12,28 +9,50 @@ from azure_swarm.components.registry import copied_image
 from stacks import outputs, platform, settings
 from tests.unit.stacks import environments
 
-_COPY, _SERVICE = "swarm:index:ImageCopy", "swarm:index:Service"
+_COPY = "swarm:index:ImageCopy"
+_SERVICE = "swarm:index:Service"
 _OLD, _NEW = (f"sha256:{digit * 64}" for digit in "12")
-_LOGIN = {"username": "images-pull", "password": "hidden-1", "serveraddress": "crtest.azurecr.io"}
-_IMAGES = {f"shop_{name}": f"crtest.azurecr.io/shop/{name}@{_NEW}" for name in ("api", "edge", "store", "web")}
+_LOGIN = {
+    "username": "images-pull",
+    "password": "hidden-1",
+    "serveraddress": "crtest.azurecr.io",
+}
+_IMAGES = {
+    f"shop_{name}": f"crtest.azurecr.io/shop/{name}@{_NEW}"
+    for name in ("api", "edge", "store", "web")
+}
 
 
-def _deploy(source: Mapping[str, Any], **changes: Any) -> testing.Deployment:
+def _deploy(source, **changes):
     """Deploy prod with the images of test, which has these outputs."""
     config = environments.make_config("prod", **{"imagesFrom": "test", **changes})
-    answers = {"images-from": {"outputs": source, "secretOutputNames": [outputs.REGISTRY_LOGIN]}}
-    return testing.deploy(lambda: platform.deploy(settings.load()), stack="prod", settings=config, answers=answers)
+    answers = {
+        "images-from": {
+            "outputs": source,
+            "secretOutputNames": [outputs.REGISTRY_LOGIN],
+        }
+    }
+    return testing.deploy(
+        lambda: platform.deploy(settings.load()),
+        stack="prod",
+        settings=config,
+        answers=answers,
+    )
 
 
-def _get_images(deployed: testing.Deployment) -> dict[str, str]:
+def _get_images(deployed):
     specs = {service.name: service.inputs["spec"] for service in deployed.all(_SERVICE)}
-    return {name: spec["TaskTemplate"]["ContainerSpec"]["Image"] for name, spec in specs.items()}
+    return {
+        name: spec["TaskTemplate"]["ContainerSpec"]["Image"]
+        for name, spec in specs.items()
+    }
 
 
-def test_images_come_from_the_other_stack_and_none_is_built() -> None:
+def test_images_come_from_the_other_stack_and_none_is_built():
     deployed = _deploy({"images": _IMAGES, "registryLogin": _LOGIN})
 
-    copy, server = deployed.one(_COPY, "shop_web-copy"), deployed.outputs[outputs.REGISTRY]
+    copy = deployed.one(_COPY, "shop_web-copy")
+    server = deployed.outputs[outputs.REGISTRY]
     assert copy.inputs["source"] == _IMAGES["shop_web"]
     assert copy.inputs["sourceLogin"] == _LOGIN
     assert copy.inputs["login"]["username"] == "images-push"
@@ -42,24 +61,32 @@ def test_images_come_from_the_other_stack_and_none_is_built() -> None:
     assert deployed.names("docker:index/remoteImage:RemoteImage") == []
 
 
-def test_a_digest_that_the_other_stack_no_longer_runs_must_be_in_the_registry() -> None:
-    deployed = _deploy({"images": _IMAGES, "registryLogin": _LOGIN}, imageDigests={"shop_web": _OLD, "shop_api": _NEW})
+def test_a_digest_that_the_other_stack_no_longer_runs_must_be_in_the_registry():
+    deployed = _deploy(
+        {"images": _IMAGES, "registryLogin": _LOGIN},
+        imageDigests={"shop_web": _OLD, "shop_api": _NEW},
+    )
 
     server = deployed.outputs[outputs.REGISTRY]
-    assert deployed.one(_COPY, "shop_web-copy").inputs["source"] == f"{server}/shop/web@{_OLD}"
+    assert (
+        deployed.one(_COPY, "shop_web-copy").inputs["source"]
+        == f"{server}/shop/web@{_OLD}"
+    )
     assert deployed.one(_COPY, "shop_api-copy").inputs["source"] == _IMAGES["shop_api"]
     assert _get_images(deployed)["shop_web"] == f"{server}/shop/web@{_OLD}"
 
 
-def test_digests_alone_stand_for_builds_even_if_the_other_stack_is_gone() -> None:
+def test_digests_alone_stand_for_builds_even_if_the_other_stack_is_gone():
     deployed = _deploy({}, imagesFrom="", imageDigests={"shop_web": _OLD})
 
     assert deployed.names(_COPY) == ["shop_web-copy"]
-    assert "shop_web-build" not in deployed.names("docker:index/remoteImage:RemoteImage")
+    assert "shop_web-build" not in deployed.names(
+        "docker:index/remoteImage:RemoteImage"
+    )
     assert "shop_api-build" in deployed.names("docker:index/remoteImage:RemoteImage")
 
 
-def test_images_that_ran_in_no_successful_up_are_refused(monkeypatch: pytest.MonkeyPatch) -> None:
+def test_images_that_ran_in_no_successful_up_are_refused(monkeypatch):
     errors: list[str] = []
     monkeypatch.setattr(pulumi.log, "error", errors.append)
 
@@ -67,33 +94,55 @@ def test_images_that_ran_in_no_successful_up_are_refused(monkeypatch: pytest.Mon
     with pytest.raises(SystemExit):
         copied_image._choose("shop_web", "stack test", "", {}, "")
 
-    assert errors == ["There must be an image of shop_web that stack test runs; it has none."]
+    assert errors == [
+        "There must be an image of shop_web that stack test runs; it has none."
+    ]
 
 
-def test_a_stack_offers_its_images_and_the_login_that_pulls_them() -> None:
+def test_a_stack_offers_its_images_and_the_login_that_pulls_them():
     exported = environments.deploy_changed("dev", monitoring=True).outputs
 
     # Each stack builds the images of its monitoring itself.
-    assert sorted(exported[outputs.IMAGES]) == ["shop_api", "shop_edge", "shop_store", "shop_web"]
-    assert exported[outputs.IMAGES]["shop_web"] == f"{exported[outputs.REGISTRY]}/shop/web@{testing.DIGEST}"
+    assert sorted(exported[outputs.IMAGES]) == [
+        "shop_api",
+        "shop_edge",
+        "shop_store",
+        "shop_web",
+    ]
+    assert (
+        exported[outputs.IMAGES]["shop_web"]
+        == f"{exported[outputs.REGISTRY]}/shop/web@{testing.DIGEST}"
+    )
     assert exported[outputs.REGISTRY_LOGIN]["username"] == "images-pull"
 
 
 @pytest.mark.parametrize(
     ("setting", "value", "expected"),
     [
-        ("imagesFrom", "prod", "imagesFrom must be another stack, or empty to build the images; got 'prod'"),
+        (
+            "imagesFrom",
+            "prod",
+            "imagesFrom must be another stack, or empty to build the images; got 'prod'",
+        ),
         ("imagesFrom", "a/b", "imagesFrom must be the name of a stack"),
-        ("imageDigests", {"shop_web": "v1"}, "must be a digest such as 'sha256:…' with 64 hexadecimal digits"),
-        ("imageDigests", {"shop_wbe": _OLD}, r"a service whose image is built \(shop_.*; got 'shop_wbe'"),
+        (
+            "imageDigests",
+            {"shop_web": "v1"},
+            "must be a digest such as 'sha256:…' with 64 hexadecimal digits",
+        ),
+        (
+            "imageDigests",
+            {"shop_wbe": _OLD},
+            r"a service whose image is built \(shop_.*; got 'shop_wbe'",
+        ),
     ],
 )
-def test_wrong_settings_are_refused(setting: str, value: Any, expected: str) -> None:
+def test_wrong_settings_are_refused(setting, value, expected):
     with pytest.raises(inputs.ComponentError, match=expected):
         _deploy({"images": _IMAGES}, **{setting: value})
 
 
-def test_a_registry_that_only_hosts_reach_is_reached_through_the_other_stack() -> None:
+def test_a_registry_that_only_hosts_reach_is_reached_through_the_other_stack():
     offered = environments.deploy_changed("test", registryKind="blob").outputs
     ((address, end),) = offered[outputs.ACCESS]["forwards"].items()
     assert offered[outputs.IMAGES]["shop_web"] == f"{address}/shop/web@{testing.DIGEST}"
@@ -102,11 +151,16 @@ def test_a_registry_that_only_hosts_reach_is_reached_through_the_other_stack() -
     deployed = _deploy(offered)
 
     connection = deployed.one("pulumi:providers:swarm", "images-from").inputs
-    assert (connection["forwards"], connection["jumpHost"]) == ({address: end}, offered[outputs.ACCESS]["jumpHost"])
+    assert (connection["forwards"], connection["jumpHost"]) == (
+        {address: end},
+        offered[outputs.ACCESS]["jumpHost"],
+    )
     assert deployed.one(_COPY, "shop_web-copy").provider == "images-from"
 
 
-def test_other_registries_need_no_connection_to_the_other_stack() -> None:
+def test_other_registries_need_no_connection_to_the_other_stack():
     deployed = _deploy(environments.deploy_environment("test").outputs)
 
-    assert set(deployed.one("pulumi:providers:swarm", "images-from").inputs.values()) == {None}
+    assert set(
+        deployed.one("pulumi:providers:swarm", "images-from").inputs.values()
+    ) == {None}

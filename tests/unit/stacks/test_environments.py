@@ -5,45 +5,57 @@ import pytest
 from tests.unit.stacks import environments
 
 
-def test_dev_is_one_manager_and_two_workers() -> None:
+def test_dev_is_one_manager_and_two_workers():
     dev = environments.load_settings("dev")
 
-    assert [(host.name, host.role, host.size, host.zone) for host in dev.cluster.hosts] == [
+    assert [
+        (host.name, host.role, host.size, host.zone) for host in dev.cluster.hosts
+    ] == [
         ("manager-0", "manager", "Standard_B2als_v2", ""),
         ("worker-0", "worker", "Standard_B2als_v2", ""),
         ("worker-1", "worker", "Standard_B2als_v2", ""),
     ]
 
 
-def test_test_is_dev_with_other_sizes() -> None:
-    dev, test = (environments.load_settings(stack).cluster.hosts for stack in ("dev", "test"))
+def test_test_is_dev_with_other_sizes():
+    dev, test = (
+        environments.load_settings(stack).cluster.hosts for stack in ("dev", "test")
+    )
 
     assert [host.name for host in test] == [host.name for host in dev]
     assert {host.size for host in test} & {host.size for host in dev} == set()
 
 
-def test_prod_has_three_managers_and_workers_in_three_zones_and_is_protected() -> None:
+def test_prod_has_three_managers_and_workers_in_three_zones_and_is_protected():
     prod = environments.load_settings("prod")
 
     assert [host.zone for host in prod.cluster.hosts] == ["1", "2", "3", "1", "2", "3"]
     assert prod.stack.protect
 
 
-def test_no_two_environments_share_addresses() -> None:
-    spaces = {environments.load_settings(stack).network.address_space for stack in ("dev", "test", "prod")}
+def test_no_two_environments_share_addresses():
+    spaces = {
+        environments.load_settings(stack).network.address_space
+        for stack in ("dev", "test", "prod")
+    }
 
     assert len(spaces) == 3
 
 
-def test_a_new_host_does_not_change_the_zones_of_the_others() -> None:
-    few, more = (environments.load_settings("dev", zones=["1", "3"], workers=count).cluster.hosts for count in (3, 4))
+def test_a_new_host_does_not_change_the_zones_of_the_others():
+    few, more = (
+        environments.load_settings("dev", zones=["1", "3"], workers=count).cluster.hosts
+        for count in (3, 4)
+    )
 
     assert [host.zone for host in few] == ["1", "1", "3", "1"]
     assert more[:4] == few
 
 
-def test_a_host_can_have_its_own_size() -> None:
-    hosts = environments.load_settings("prod", hostSizes={"worker-2": "Standard_D4s_v5"}).cluster.hosts
+def test_a_host_can_have_its_own_size():
+    hosts = environments.load_settings(
+        "prod", hostSizes={"worker-2": "Standard_D4s_v5"}
+    ).cluster.hosts
 
     assert [host.size for host in hosts if host.role == "worker"] == [
         "Standard_D4as_v5",
@@ -53,9 +65,14 @@ def test_a_host_can_have_its_own_size() -> None:
 
 
 @pytest.mark.parametrize(
-    ("stack", "workers", "storage"), [("dev", 2, "manager-0"), ("dev", 0, "manager-0"), ("prod", 3, "worker-0")]
+    ("stack", "workers", "storage"),
+    [("dev", 2, "manager-0"), ("dev", 0, "manager-0"), ("prod", 3, "worker-0")],
 )
-def test_one_host_stores_the_data_whatever_the_number_of_workers(stack: str, workers: int, storage: str) -> None:
+def test_one_host_stores_the_data_whatever_the_number_of_workers(
+    stack, workers, storage
+):
     hosts = environments.load_settings(stack, workers=workers).cluster.hosts
 
-    assert {host.name: host.labels for host in hosts if host.labels} == {storage: {"storage": "true"}}
+    assert {host.name: host.labels for host in hosts if host.labels} == {
+        storage: {"storage": "true"}
+    }

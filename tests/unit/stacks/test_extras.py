@@ -3,37 +3,45 @@
 import base64
 import datetime
 
-from azure_swarm import arm, testing
+from azure_swarm import arm
 from tests.unit.stacks import environments
 
 _BUDGET = "azure-native:consumption:Budget"
 _SETTING = "azure-native:monitor:DiagnosticSetting"
 
 
-def _deploy(**changes: object) -> testing.Deployment:
+def _deploy(**changes):
     return environments.deploy_changed("dev", applications=[], **changes)
 
 
-def _list_tokens(stack: str) -> set[str]:
-    return {resource.token for resource in arm.list_azure(environments.deploy_environment(stack).resources)}
+def _list_tokens(stack):
+    return {
+        resource.token
+        for resource in arm.list_azure(environments.deploy_environment(stack).resources)
+    }
 
 
-def test_dev_has_none_of_them() -> None:
+def test_dev_has_none_of_them():
     namespaces = {"authorization", "consumption", "operationalinsights", "monitor"}
 
-    assert [token for token in _list_tokens("dev") if token.split(":")[1] in namespaces] == []
+    assert [
+        token for token in _list_tokens("dev") if token.split(":")[1] in namespaces
+    ] == []
 
 
-def test_a_budget_starts_this_month() -> None:
-    budget = _deploy(monthlyBudget=100, budgetContacts=["team@example.org"]).one(_BUDGET)
+def test_a_budget_starts_this_month():
+    budget = _deploy(monthlyBudget=100, budgetContacts=["team@example.org"]).one(
+        _BUDGET
+    )
 
     month = datetime.datetime.now(datetime.UTC).strftime("%Y-%m-01T00:00:00Z")
     assert budget.inputs["timePeriod"] == {"startDate": month}
     assert budget.inputs["amount"] == 100
 
 
-def test_existing_resources_send_their_logs() -> None:
-    prod, bare = environments.deploy_environment("prod"), _deploy(logRetentionDays=30)
+def test_existing_resources_send_their_logs():
+    prod = environments.deploy_environment("prod")
+    bare = _deploy(logRetentionDays=30)
 
     assert prod.names(_SETTING) == [
         "edge-ip-diagnostics",
@@ -44,60 +52,79 @@ def test_existing_resources_send_their_logs() -> None:
     assert bare.names(_SETTING) == ["net-nsg-diagnostics", "registry-diagnostics"]
 
 
-def test_a_lock_is_created_after_the_diagnostic_settings() -> None:
+def test_a_lock_is_created_after_the_diagnostic_settings():
     prod = environments.deploy_environment("prod")
     lock = prod.one("azure-native:authorization:ManagementLockByScope", "registry-lock")
 
     assert set(prod.names(_SETTING)) <= set(lock.depends_on)
 
 
-def test_the_images_of_a_registry_of_blobs_are_locked_before_their_parts_can_be_deleted() -> None:
+def test_the_images_of_a_registry_of_blobs_are_locked_before_their_parts_can_be_deleted():
     prod = environments.deploy_changed("prod", registryKind="blob")
     lock = prod.one("azure-native:authorization:ManagementLockByScope", "registry-lock")
 
     assert lock.inputs["scope"] == prod.one("azure-native:storage:StorageAccount").id
     # Azure deletes none of them under a lock, so it goes first.
-    assert {"registry-store", "registry-images", "registry-role"} <= set(lock.depends_on)
+    assert {"registry-store", "registry-images", "registry-role"} <= set(
+        lock.depends_on
+    )
     # An account has other categories of logs than a registry.
     assert "registry-diagnostics" not in prod.names(_SETTING)
 
 
-def test_a_vault_has_the_operators_key_and_the_registrys_password() -> None:
+def test_a_vault_has_the_operators_key_and_the_registrys_password():
     secrets = _deploy(secretExpiry="2099-11-30").all("azure-native:keyvault:Secret")
 
-    assert {secret.inputs["secretName"]: secret.inputs["properties"]["value"] for secret in secrets} == {
+    assert {
+        secret.inputs["secretName"]: secret.inputs["properties"]["value"]
+        for secret in secrets
+    } == {
         "operator-ssh-key": "operator-private",
         "registry-password": "pass-word",
     }
 
 
-def test_a_vault_has_logs_and_a_lock_like_the_registry() -> None:
+def test_a_vault_has_logs_and_a_lock_like_the_registry():
     deployment = _deploy(secretExpiry="2099-11-30", logRetentionDays=30, lock=True)
 
     assert "vault-diagnostics" in deployment.names(_SETTING)
-    assert "vault-lock" in deployment.names("azure-native:authorization:ManagementLockByScope")
+    assert "vault-lock" in deployment.names(
+        "azure-native:authorization:ManagementLockByScope"
+    )
 
 
-def test_monitoring_runs_in_the_cluster_and_is_reachable_from_nowhere_else() -> None:
-    without, watched = environments.deploy_environment("dev"), environments.deploy_changed("dev", monitoring=True)
-    specs = {service.name: service.inputs["spec"] for service in watched.all("swarm:index:Service")}
+def test_monitoring_runs_in_the_cluster_and_is_reachable_from_nowhere_else():
+    without = environments.deploy_environment("dev")
+    watched = environments.deploy_changed("dev", monitoring=True)
+    specs = {
+        service.name: service.inputs["spec"]
+        for service in watched.all("swarm:index:Service")
+    }
 
     assert {name for name in specs if name.startswith("monitoring_")} == {
         "monitoring_alertmanager",
         "monitoring_exporter",
         "monitoring_prometheus",
     }
-    assert [name for name, spec in specs.items() if spec.get("EndpointSpec", {}).get("Ports")] == ["shop_edge"]
+    assert [
+        name
+        for name, spec in specs.items()
+        if spec.get("EndpointSpec", {}).get("Ports")
+    ] == ["shop_edge"]
     assert _list_rules(watched) == _list_rules(without)
 
 
-def test_who_gets_alerts_is_a_secret_of_the_stack() -> None:
+def test_who_gets_alerts_is_a_secret_of_the_stack():
     config = "route: {receiver: team}\nreceivers: [{name: team}]"
 
-    secret = _deploy(monitoring=True, alertmanagerConfig=config).one("swarm:index:Secret", "monitoring_alertmanager")
+    secret = _deploy(monitoring=True, alertmanagerConfig=config).one(
+        "swarm:index:Secret", "monitoring_alertmanager"
+    )
 
     assert base64.b64decode(secret.inputs["data"]).decode() == config
 
 
-def _list_rules(deployment: testing.Deployment) -> object:
-    return deployment.one("azure-native:network:NetworkSecurityGroup").inputs["securityRules"]
+def _list_rules(deployment):
+    return deployment.one("azure-native:network:NetworkSecurityGroup").inputs[
+        "securityRules"
+    ]

@@ -1,7 +1,5 @@
 """The plan of the hosts."""
 
-from typing import Any
-
 import pytest
 
 from tests.unit.stacks import environments
@@ -12,12 +10,18 @@ _SETS = {"zones": [], "availabilitySets": True}
 @pytest.mark.parametrize(
     ("changes", "fix"),
     [
-        ({"zones": ["1", "2"]}, "if the region has three zones, add a third one to zones."),
-        ({"zones": ["1", "2"], "managers": 5}, "if the region has three zones, add a third one to zones."),
+        (
+            {"zones": ["1", "2"]},
+            "if the region has three zones, add a third one to zones.",
+        ),
+        (
+            {"zones": ["1", "2"], "managers": 5},
+            "if the region has three zones, add a third one to zones.",
+        ),
         (_SETS, "if the region has three fault domains, set faultDomains to 3."),
     ],
 )
-def test_managers_in_two_places_are_a_risk(changes: dict[str, Any], fix: str) -> None:
+def test_managers_in_two_places_are_a_risk(changes, fix):
     (warning,) = environments.load_settings("prod", **changes).cluster.list_warnings()
 
     assert warning.endswith(fix)
@@ -25,13 +29,22 @@ def test_managers_in_two_places_are_a_risk(changes: dict[str, Any], fix: str) ->
 
 @pytest.mark.parametrize(
     "changes",
-    [{}, {"zones": []}, {"zones": ["1"]}, {"zones": ["1", "2"], "managers": 1}, {**_SETS, "faultDomains": 3}],
+    [
+        {},
+        {"zones": []},
+        {"zones": ["1"]},
+        {"zones": ["1", "2"], "managers": 1},
+        {**_SETS, "faultDomains": 3},
+    ],
 )
-def test_other_plans_give_no_warning(changes: dict[str, Any]) -> None:
-    assert list(environments.load_settings("prod", **changes).cluster.list_warnings()) == []
+def test_other_plans_give_no_warning(changes):
+    assert (
+        list(environments.load_settings("prod", **changes).cluster.list_warnings())
+        == []
+    )
 
 
-def test_the_warning_is_shown_and_the_setting_fixes_it(caplog: pytest.LogCaptureFixture) -> None:
+def test_the_warning_is_shown_and_the_setting_fixes_it(caplog):
     environments.deploy_changed("prod", **_SETS)
     assert "set faultDomains to 3" in caplog.text
     caplog.clear()
@@ -40,4 +53,6 @@ def test_the_warning_is_shown_and_the_setting_fixes_it(caplog: pytest.LogCapture
 
     assert "faultDomains" not in caplog.text
     sets = fixed.all("azure-native:compute:AvailabilitySet")
-    assert [availability_set.inputs["platformFaultDomainCount"] for availability_set in sets] == [3, 3]
+    assert [
+        availability_set.inputs["platformFaultDomainCount"] for availability_set in sets
+    ] == [3, 3]

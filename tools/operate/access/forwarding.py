@@ -14,19 +14,23 @@ __all__ = ["forward_ports"]
 
 
 @contextlib.contextmanager
-def forward_ports(export: Mapping[str, Any], connect: connections.Connect = connections.connect) -> Iterator[None]:
+def forward_ports(
+    export: Mapping[str, Any], connect: connections.Connect = connections.connect
+) -> Iterator[None]:
     """Let local addresses end at the registry's host meanwhile, as the provider does during an `up`.
 
     The export must show secrets. There is nothing to do for other registries.
     """
-    ends, access = state.list_forwards(export), state.find_access(export)
+    ends = state.list_forwards(export)
+    access = state.find_access(export)
     if not ends or access is None:
         yield
         return
     # Imported here because `make up`, which needs no such way, would wait for it.
     from azure_swarm.providers.swarm.transport import forwards
 
-    listening, done = futures.Future[None](), threading.Event()
+    listening = futures.Future[None]()
+    done = threading.Event()
 
     async def serve(hosts: Any) -> None:
         ports = forwards.Forwards(hosts, ends)

@@ -48,14 +48,25 @@ class Environment:
     @property
     def aliases(self) -> list[str]:
         """The names that stay when a host is replaced, such as manager-0.azure-swarm-dev."""
-        return sorted({f"{host_names.strip_generation(host)}.{self.domain}" for host in self.hosts})
+        return sorted(
+            {
+                f"{host_names.strip_generation(host)}.{self.domain}"
+                for host in self.hosts
+            }
+        )
 
     def write(self, folder: pathlib.Path) -> pathlib.Path:
         """Write the configuration and the files that it names, for this user alone."""
         folder.mkdir(mode=0o700, parents=True, exist_ok=True)
         _write(folder / "key", self.access.operator_private_key.rstrip("\n") + "\n")
-        _write(folder / "known_hosts", f"{ssh.make_known_hosts(self.access.ca_public_key)}\n")
-        return _write(folder / "config", ssh.make_config(self.access, self.domain, self.hosts, folder))
+        _write(
+            folder / "known_hosts",
+            f"{ssh.make_known_hosts(self.access.ca_public_key)}\n",
+        )
+        return _write(
+            folder / "config",
+            ssh.make_config(self.access, self.domain, self.hosts, folder),
+        )
 
 
 def name_domain(stack: str) -> str:
@@ -66,17 +77,29 @@ def name_domain(stack: str) -> str:
 def read(pulumi: pulumi_cli.Pulumi) -> Environment:
     """Return the environment of a stack. Raise a `ToolError` if it has no hosts."""
     export = pulumi.read("stack", "export", "--show-secrets")
-    hosts, access = state.list_hosts(export), state.find_access(export or {})
+    hosts = state.list_hosts(export)
+    access = state.find_access(export or {})
     if not hosts or access is None:
-        raise tools.ToolError(state.explain_absence(pulumi.stack, pulumi_cli.read_outputs(pulumi), export))
-    return Environment(name_domain(pulumi.stack), hosts, access, state.read_swarm(export))
+        raise tools.ToolError(
+            state.explain_absence(pulumi.stack, pulumi_cli.read_outputs(pulumi), export)
+        )
+    return Environment(
+        name_domain(pulumi.stack), hosts, access, state.read_swarm(export)
+    )
 
 
 def run(environment: Environment, host: str, command: str) -> int:
     """Open a shell on a host, or run a command there, and return its exit code."""
     terminal = ["-t"] if command and has_terminal() else []
     with _write_temporarily(environment) as config:
-        words = ["ssh", "-F", config, *terminal, f"{host}.{environment.domain}", *([command] if command else [])]
+        words = [
+            "ssh",
+            "-F",
+            config,
+            *terminal,
+            f"{host}.{environment.domain}",
+            *([command] if command else []),
+        ]
         return pulumi_cli.run_attached(words, os.environ)
 
 
@@ -85,15 +108,24 @@ def has_terminal() -> bool:
     return sys.stdin.isatty() and sys.stdout.isatty()
 
 
-def read_lines(environment: Environment, host: str, command: str, use: Callable[[str], object]) -> int:
+def read_lines(
+    environment: Environment, host: str, command: str, use: Callable[[str], object]
+) -> int:
     """Run a command on a host, pass each line of its output to `use`, and return its exit code.
 
-    It ends with this process: sshd closes its input then, but would let it run until it writes again.
+    It ends with this process: sshd closes its input then, but would let it run until it
+    writes again.
     """
     guard = "{ cat; kill $$; } <&3 >/dev/null 2>&1 &"
     pipe = subprocess.PIPE
     with _write_temporarily(environment) as config:
-        words = ["ssh", "-F", config, f"{host}.{environment.domain}", f"exec 3<&0; {guard} exec {command}"]
+        words = [
+            "ssh",
+            "-F",
+            config,
+            f"{host}.{environment.domain}",
+            f"exec 3<&0; {guard} exec {command}",
+        ]
         with subprocess.Popen(words, stdin=pipe, stdout=pipe) as process:
             try:
                 for line in process.stdout or ():
@@ -104,16 +136,26 @@ def read_lines(environment: Environment, host: str, command: str, use: Callable[
     return process.returncode
 
 
-def forward(environment: Environment, host: str, container: str, ports: tuple[str, str]) -> int:
+def forward(
+    environment: Environment, host: str, container: str, ports: tuple[str, str]
+) -> int:
     """Forward a port of this machine's loopback to one in a container until Ctrl-C, and return the exit code.
 
-    A host cannot reach a container that is only on an internal network. So the connection ends at a second sshd, which
-    runs in the container's network and answers through the session of the first.
+    A host cannot reach a container that is only on an internal network. So the
+    connection ends at a second sshd, which runs in the container's network and answers
+    through the session of the first.
     """
-    target, (here, there) = f"{host}.{environment.domain}", ports
+    target = f"{host}.{environment.domain}"
+    here, there = ports
     process = f"$(docker inspect --format {{{{.State.Pid}}}} {container})"
     with _write_temporarily(environment) as config:
-        inner = ["ssh", "-F", config, target, f"sudo nsenter --net --target {process} /usr/sbin/sshd -i"]
+        inner = [
+            "ssh",
+            "-F",
+            config,
+            target,
+            f"sudo nsenter --net --target {process} /usr/sbin/sshd -i",
+        ]
         # Ctrl-C ends the outer session alone, which then closes this one.
         proxy = shlex.join(["sh", "-c", f"trap '' INT; exec {shlex.join(inner)}"])
         options = {
@@ -121,10 +163,22 @@ def forward(environment: Environment, host: str, container: str, ports: tuple[st
             "ExitOnForwardFailure": "yes",
             "PermitLocalCommand": "yes",
             # OpenSSH runs it once the port is open.
-            "LocalCommand": f"echo 127.0.0.1:{here} is port {there} of the container until you press Ctrl-C.",
+            "LocalCommand": (
+                f"echo 127.0.0.1:{here} is port {there} of the container until you "
+                "press Ctrl-C."
+            ),
         }
         words = [f"-o{key}={value}" for key, value in options.items()]
-        command = ["ssh", "-F", config, *words, "-N", "-L", f"127.0.0.1:{here}:localhost:{there}", target]
+        command = [
+            "ssh",
+            "-F",
+            config,
+            *words,
+            "-N",
+            "-L",
+            f"127.0.0.1:{here}:localhost:{there}",
+            target,
+        ]
         return pulumi_cli.run_attached(command, os.environ)
 
 
@@ -139,10 +193,13 @@ def _write_temporarily(environment: Environment) -> Iterator[str]:
 
 def install(environment: Environment) -> None:
     """Let every `ssh` of this user know the environment."""
-    config, include = _find_config(), _make_include()
+    config = _find_config()
+    include = _make_include()
     config.parent.mkdir(mode=0o700, exist_ok=True)
     # At the top, because after a `Host` it would apply to that host alone.
-    user_files.edit(config, lambda content: content if include in content else include + content)
+    user_files.edit(
+        config, lambda content: content if include in content else include + content
+    )
     environment.write(_find_folder(environment.domain))
 
 
@@ -156,7 +213,9 @@ def leads_elsewhere(domain: str, access: ssh.SshAccess[str] | None) -> bool:
     known_hosts = _find_folder(domain) / "known_hosts"
     if access is None or not known_hosts.exists():
         return False
-    return known_hosts.read_text(encoding="utf-8").strip() != ssh.make_known_hosts(access.ca_public_key)
+    return known_hosts.read_text(encoding="utf-8").strip() != ssh.make_known_hosts(
+        access.ca_public_key
+    )
 
 
 def uninstall(domain: str) -> None:
@@ -165,7 +224,9 @@ def uninstall(domain: str) -> None:
     parent = _find_folder(domain).parent
     if parent.exists() and not any(parent.iterdir()):
         parent.rmdir()
-        user_files.edit(_find_config(), lambda content: content.replace(_make_include(), b""))
+        user_files.edit(
+            _find_config(), lambda content: content.replace(_make_include(), b"")
+        )
 
 
 def _find_config() -> pathlib.Path:

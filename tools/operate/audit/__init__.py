@@ -1,6 +1,7 @@
 """Checks every node against the rules of docker-bench-security: what `make audit` prints.
 
-Rules that are meant to fail are in accepted.yaml, with the reason. Every other failure is a finding.
+Rules that are meant to fail are in accepted.yaml, with the reason. Every other failure
+is a finding.
 """
 
 import asyncio
@@ -38,7 +39,10 @@ _SECONDS = 120.0
 
 @dataclasses.dataclass(frozen=True)
 class Accepted:
-    """Rules that are meant to fail, and why. The message of every failing host must contain `failure`."""
+    """Rules that are meant to fail, and why.
+
+    The message of every failing host must contain `failure`.
+    """
 
     rules: tuple[str, ...]
     why: str
@@ -47,7 +51,10 @@ class Accepted:
 
 @dataclasses.dataclass(frozen=True)
 class Row:
-    """The result of a rule on all nodes. `failures` and `notes` are by host; `why` is the reason if it is accepted."""
+    """The result of a rule on all nodes.
+
+    `failures` and `notes` are by host; `why` is the reason if it is accepted.
+    """
 
     rule: str
     title: str
@@ -73,7 +80,10 @@ def read_accepted(cloud: str, file: pathlib.Path = _ACCEPTED) -> list[Accepted]:
 
 
 async def collect(hosts: Hosts, names: Iterable[str]) -> list[Host]:
-    """Return the reports of all hosts. Raise a `HostUnreachable` if one is missing: a partial audit could mislead."""
+    """Return the reports of all hosts.
+
+    Raise a `HostUnreachable` if one is missing: a partial audit could mislead.
+    """
     command = inspection.make_script_command("audit")
 
     async def collect_one(name: str) -> Host:
@@ -81,7 +91,9 @@ async def collect(hosts: Hosts, names: Iterable[str]) -> list[Host]:
         try:
             return Host(name, json.loads(output))
         except ValueError as error:
-            raise HostUnreachable(f"Host '{name}' must report JSON; got {output[:80]!r}.") from error
+            raise HostUnreachable(
+                f"Host '{name}' must report JSON; got {output[:80]!r}."
+            ) from error
 
     return list(await asyncio.gather(*map(collect_one, names)))
 
@@ -95,16 +107,32 @@ def examine(hosts: Sequence[Host], accepted: Sequence[Accepted]) -> list[Row]:
             titles[number] = title
             outcomes.setdefault(number, {})[host.name] = outcome
     rows = []
-    for number in sorted(titles, key=lambda number: [int(part) for part in number.split(".")]):
+    for number in sorted(
+        titles, key=lambda number: [int(part) for part in number.split(".")]
+    ):
         texts: dict[Verdict, dict[str, str]] = {verdict: {} for verdict in Verdict}
         for name, outcome in outcomes[number].items():
             texts[outcome.verdict][name] = outcome.text
-        verdict = next(verdict for verdict in (Verdict.FAIL, Verdict.PASS, Verdict.INFO) if texts[verdict])
-        failures, why = texts[Verdict.FAIL], ""
+        verdict = next(
+            verdict
+            for verdict in (Verdict.FAIL, Verdict.PASS, Verdict.INFO)
+            if texts[verdict]
+        )
+        failures = texts[Verdict.FAIL]
+        why = ""
         if failures:
             entries = [entry for entry in accepted if number in entry.rules]
-            why = next((entry.why for entry in entries if all(entry.failure in text for text in failures.values())), "")
-        rows.append(Row(number, titles[number], verdict, failures, texts[Verdict.INFO], why))
+            why = next(
+                (
+                    entry.why
+                    for entry in entries
+                    if all(entry.failure in text for text in failures.values())
+                ),
+                "",
+            )
+        rows.append(
+            Row(number, titles[number], verdict, failures, texts[Verdict.INFO], why)
+        )
     return rows
 
 
@@ -119,27 +147,59 @@ def list_findings(rows: Sequence[Row]) -> list[Row]:
     return [row for row in rows if row.failures and not row.why]
 
 
-def make_text(hosts: Sequence[Host], rows: Sequence[Row], outdated: Sequence[str]) -> str:
+def make_text(
+    hosts: Sequence[Host], rows: Sequence[Row], outdated: Sequence[str]
+) -> str:
     """Return a table of all rules, the failures with their reasons, and the outdated acceptances."""
-    parts = [messages.make_table(["RULE", "RESULT", "TITLE"], [[row.rule, row.result, row.title] for row in rows])]
+    parts = [
+        messages.make_table(
+            ["RULE", "RESULT", "TITLE"],
+            [[row.rule, row.result, row.title] for row in rows],
+        )
+    ]
     for row in rows:
         if row.failures:
             failures = [f"   {name}: {text}" for name, text in row.failures.items()]
             reason = [f"   > {row.why}"] if row.why else []
-            parts.append("\n".join([f"{row.rule} {row.result}: {row.title}", *failures, *reason]))
+            parts.append(
+                "\n".join([f"{row.rule} {row.result}: {row.title}", *failures, *reason])
+            )
     if outdated:
-        parts.append(f"tools/operate/audit/{_ACCEPTED.name} accepts rules that no longer fail: {', '.join(outdated)}.")
+        parts.append(
+            f"tools/operate/audit/{_ACCEPTED.name} accepts rules that no longer fail: "
+            f"{', '.join(outdated)}."
+        )
     results = [row.result for row in rows]
-    counts = ", ".join(f"{results.count(result)} {result}" for result in ("pass", "fail", "accepted", "info"))
-    scope = f"{messages.count(len(rows), 'rule')} on {messages.count(len(hosts), 'host')}"
+    counts = ", ".join(
+        f"{results.count(result)} {result}"
+        for result in ("pass", "fail", "accepted", "info")
+    )
+    scope = (
+        f"{messages.count(len(rows), 'rule')} on {messages.count(len(hosts), 'host')}"
+    )
     return "\n\n".join([*parts, f"{scope}: {counts}."])
 
 
-def make_json(hosts: Sequence[Host], rows: Sequence[Row], outdated: Sequence[str]) -> str:
+def make_json(
+    hosts: Sequence[Host], rows: Sequence[Row], outdated: Sequence[str]
+) -> str:
     """Return the JSON that `make audit JSON=1` prints."""
     rules_json: list[dict[str, Any]] = [
-        {"rule": row.rule, "title": row.title, "result": row.result, "failures": row.failures, "notes": row.notes}
+        {
+            "rule": row.rule,
+            "title": row.title,
+            "result": row.result,
+            "failures": row.failures,
+            "notes": row.notes,
+        }
         | ({"why": row.why} if row.why else {})
         for row in rows
     ]
-    return json.dumps({"hosts": [host.name for host in hosts], "rules": rules_json, "outdated": outdated}, indent=2)
+    return json.dumps(
+        {
+            "hosts": [host.name for host in hosts],
+            "rules": rules_json,
+            "outdated": outdated,
+        },
+        indent=2,
+    )

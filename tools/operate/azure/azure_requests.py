@@ -14,7 +14,11 @@ __all__ = ["find_subscription", "open_manager"]
 
 def find_subscription(stack: str, cloud: str) -> str | None:
     """Return the subscription that a stack is deployed to."""
-    return home.SUBSCRIPTION if cloud == "sandbox" else settings_files.find_subscription(stack)
+    return (
+        home.SUBSCRIPTION
+        if cloud == "sandbox"
+        else settings_files.find_subscription(stack)
+    )
 
 
 @contextlib.asynccontextmanager
@@ -28,8 +32,11 @@ async def open_manager(cloud: str) -> AsyncIterator[resource_manager.ResourceMan
 
     place = home.find_home(os.environ, settings_files.ROOT)
     certificates.ensure_bundle(place.folder / "ca")
-    record_only, before = os.environ.get("SANDBOX_RECORD_ONLY") == "1", dict(os.environ)
-    server = endpoint.Endpoint(place, plugin.make_plugin(place, record_only=record_only).types)
+    record_only = os.environ.get("SANDBOX_RECORD_ONLY") == "1"
+    before = dict(os.environ)
+    server = endpoint.Endpoint(
+        place, plugin.make_plugin(place, record_only=record_only).types
+    )
     server.start()
     # As `sandbox/bin/pulumi` does for the provider.
     os.environ.update(place.make_environment({}))

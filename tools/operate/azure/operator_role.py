@@ -8,8 +8,9 @@ from tools import settings_files
 
 __all__ = ["find_advice"]
 
-# Roles cannot read themselves. But Azure checks the right for a request before it looks for the resource, so these two
-# requests for nothing tell whether a role has the newest right, and one that it always had.
+# Roles cannot read themselves. But Azure checks the right for a request before it looks
+# for the resource, so these two requests for nothing tell whether a role has the newest
+# right, and one that it always had.
 _NEWEST = "/providers/Microsoft.Compute/locations/westeurope/diskOperations/none"
 _OLDEST = "/resourceGroups/none/providers/Microsoft.ContainerRegistry/registries/azureswarm/operationStatuses/none"
 _FORBIDDEN = 403
@@ -25,14 +26,17 @@ def find_advice(stack: str) -> str:
         "az role definition update --role-definition role.json"
     )
     return (
-        "Your role on Azure is older than this version, so an update can stop half way. An owner of the subscription "
+        "Your role on Azure is older than this version, "
+        "so an update can stop half way. An owner of the subscription "
         f"updates it: {command}"
     )
 
 
 async def _is_older(scope: str) -> bool:
     azure = resource_manager.ResourceManager()
-    return await _is_forbidden(azure, f"{scope}{_NEWEST}") and not await _is_forbidden(azure, f"{scope}{_OLDEST}")
+    return await _is_forbidden(azure, f"{scope}{_NEWEST}") and not await _is_forbidden(
+        azure, f"{scope}{_OLDEST}"
+    )
 
 
 async def _is_forbidden(azure: resource_manager.ResourceManager, path: str) -> bool:

@@ -22,19 +22,25 @@ _SHORTAGE = re.compile(
 )
 _QUOTA_CODES = ("QuotaExceeded", "OperationNotAllowed")
 # The quota of all families together, in Azure's words of today and of earlier years.
-_REGIONAL_QUOTA = re.compile(r"exceeding (approved Total Regional Cores quota|quota limits of Core)\b")
+_REGIONAL_QUOTA = re.compile(
+    r"exceeding (approved Total Regional Cores quota|quota limits of Core)\b"
+)
 _MACHINE = "azure-native:compute:VirtualMachine"
 # The host of a registry of blobs. The only other one outside the swarm is the jump host.
 _REGISTRY = "registry"
 
 
-def suggest_sizes(errors: Sequence[pulumi_cli.Error], commands: messages.MakeCommands) -> Iterator[str]:
+def suggest_sizes(
+    errors: Sequence[pulumi_cli.Error], commands: messages.MakeCommands
+) -> Iterator[str]:
     """Return what to do about each host that Azure had no capacity or quota for."""
     others = [error for error in errors if not _REGIONAL_QUOTA.search(error.message)]
     if len(others) < len(errors):
         yield (
-            "Your subscription has no quota left for processors in this region, whatever the size: ask for more of "
-            f"'Total Regional vCPUs' on the page Quotas of Azure's portal, then {commands.make('up')}"
+            "Your subscription has no quota left for processors in this region, "
+            "whatever the size: ask for more of "
+            "'Total Regional vCPUs' on the page Quotas of Azure's portal, "
+            f"then {commands.make('up')}"
         )
     shortages = find_shortages(others)
     if shortages:
@@ -42,7 +48,10 @@ def suggest_sizes(errors: Sequence[pulumi_cli.Error], commands: messages.MakeCom
         from tools.record import environments
 
         loaded = environments.load_settings(commands.stack)
-        yield from (suggest_size(name, code, loaded, commands) for name, code in shortages.items())
+        yield from (
+            suggest_size(name, code, loaded, commands)
+            for name, code in shortages.items()
+        )
 
 
 def find_shortages(errors: Iterable[pulumi_cli.Error]) -> dict[str, str]:
@@ -51,11 +60,15 @@ def find_shortages(errors: Iterable[pulumi_cli.Error]) -> dict[str, str]:
     for error in errors:
         code = _SHORTAGE.search(error.message)
         if code is not None and f"::{_MACHINE}::" in error.urn.replace("$", "::"):
-            shortages[host_names.strip_generation(error.urn.rpartition("::")[2])] = code[1]
+            shortages[host_names.strip_generation(error.urn.rpartition("::")[2])] = (
+                code[1]
+            )
     return shortages
 
 
-def suggest_size(name: str, code: str, loaded: "settings.Settings", commands: messages.MakeCommands) -> str:
+def suggest_size(
+    name: str, code: str, loaded: "settings.Settings", commands: messages.MakeCommands
+) -> str:
     """Return which size to try next for a host without capacity or quota."""
     host = next((host for host in loaded.cluster.hosts if host.name == name), None)
     if host is not None:
@@ -68,7 +81,11 @@ def suggest_size(name: str, code: str, loaded: "settings.Settings", commands: me
         setting = "jumpSize"
         size = loaded.access.jump_size
     location = loaded.network.location
-    place = f"zone {host.zone} of {location}" if host is not None and host.zone else location
+    place = (
+        f"zone {host.zone} of {location}"
+        if host is not None and host.zone
+        else location
+    )
     lack = "quota" if code in _QUOTA_CODES else "capacity"
     problem = f"Azure has no {lack} for {name}, {size} in {place} ({code})."
     again = f"then {commands.make('up')}"

@@ -1,4 +1,7 @@
-"""Finds what is wrong with a stack, and the command that fixes it. Here are the checks of hosts and endpoints. Pure."""
+"""Finds what is wrong with a stack, and the command that fixes it.
+
+Here are the checks of hosts and endpoints. Pure.
+"""
 
 import dataclasses
 import json
@@ -33,8 +36,8 @@ __all__ = [
 _DAY = 86_400.0
 # Leaving takes minutes: failing probes, moving tasks, and a drain with every grace period.
 _LONGEST_LEAVE = 900.0
-# By certificate: how long before its expiry it becomes a finding, and the command that renews it. Swarm itself renews a
-# node's certificate in the second half of its 90 days.
+# By certificate: how long before its expiry it becomes a finding, and the command that
+# renews it. Swarm itself renews a node's certificate in the second half of its 90 days.
 _RENEWALS = {
     "swarm node": (7 * _DAY, "sudo systemctl restart docker"),
     "swarm root": (60 * _DAY, "docker swarm ca --rotate"),
@@ -46,7 +49,10 @@ _CLOCK_TOLERANCE = 2.0
 def check_stopped(snapshot: Snapshot) -> list[Finding]:
     """Find stopped machines. `take_snapshot` refuses those without which nothing can be changed."""
     why = "It keeps its disk, its addresses and its place in the swarm."
-    return [Finding(f"Machine {name} is stopped.", why, snapshot.commands.make("wake")) for name in snapshot.stopped]
+    return [
+        Finding(f"Machine {name} is stopped.", why, snapshot.commands.make("wake"))
+        for name in snapshot.stopped
+    ]
 
 
 def check_connections(snapshot: Snapshot) -> list[Finding]:
@@ -55,40 +61,82 @@ def check_connections(snapshot: Snapshot) -> list[Finding]:
     if snapshot.is_blocked:
         # A refresh would see no host either.
         why = (
-            f"The first error: {snapshot.hosts[0].error} A blocked connection is more likely than the loss of every "
-            "machine: this machine's address is missing from operatorNetworks, a VPN is down, or the jump host is. The "
+            f"The first error: {snapshot.hosts[0].error} A blocked connection is more "
+            "likely than the loss of every "
+            "machine: this machine's address is missing from operatorNetworks, "
+            "a VPN is down, or the jump host is. The "
             "swarm may be fine."
         )
-        command = f"ssh-keyscan -T 5 {snapshot.jump_host}" if snapshot.jump_host else commands.make("status")
+        command = (
+            f"ssh-keyscan -T 5 {snapshot.jump_host}"
+            if snapshot.jump_host
+            else commands.make("status")
+        )
         return [Finding("No host is reachable.", why, command)]
     findings = []
     # Without a quorum, check_quorum already reports the managers.
-    reported = [*snapshot.stopped, *(snapshot.desired.managers if snapshot.swarm is None else [])]
-    for host in [host for host in snapshot.hosts if host.error and host.name not in reported]:
+    reported = [
+        *snapshot.stopped,
+        *(snapshot.desired.managers if snapshot.swarm is None else []),
+    ]
+    for host in [
+        host for host in snapshot.hosts if host.error and host.name not in reported
+    ]:
         if host.report is not None:
             what = f"The engine of host {host.name} does not answer."
-            findings.append(Finding(what, host.error, commands.on(host.name, "sudo systemctl restart docker")))
+            findings.append(
+                Finding(
+                    what,
+                    host.error,
+                    commands.on(host.name, "sudo systemctl restart docker"),
+                )
+            )
         else:
             why = f"{host.error} {swarm_checks.LOST_MACHINE}"
-            findings.append(Finding(f"Host {host.name} is unreachable.", why, commands.recreate))
+            findings.append(
+                Finding(f"Host {host.name} is unreachable.", why, commands.recreate)
+            )
     return findings
 
 
 def check_jump_host(snapshot: Snapshot) -> list[Finding]:
     """Find a jump host whose installation failed: it works, but may be less hardened and install no upgrades."""
-    why = f"{snapshot.jump_failure} Set jumpSize to another size first, which replaces the jump host."
+    why = (
+        f"{snapshot.jump_failure} Set jumpSize to another size first, "
+        "which replaces the jump host."
+    )
     command = snapshot.commands.make("up")
-    return [Finding("The jump host is not fully installed.", why, command)] if snapshot.jump_failure else []
+    return (
+        [Finding("The jump host is not fully installed.", why, command)]
+        if snapshot.jump_failure
+        else []
+    )
 
 
 def check_ports(snapshot: Snapshot) -> list[Finding]:
     """Find published ports that no host behind the load balancer serves."""
-    reports, findings = snapshot.targets, []
-    for port in dict.fromkeys(port for report in reports.values() for port in report.ports):
-        answers = {name: report.ports[port] for name, report in reports.items() if port in report.ports}
+    reports = snapshot.targets
+    findings = []
+    for port in dict.fromkeys(
+        port for report in reports.values() for port in report.ports
+    ):
+        answers = {
+            name: report.ports[port]
+            for name, report in reports.items()
+            if port in report.ports
+        }
         if "ready" not in answers.values():
-            why = f"The hosts' readiness answers: {'; '.join(f'{name}: {answer}' for name, answer in answers.items())}."
-            findings.append(Finding(f"No host serves port {port}.", why, snapshot.commands.make("status")))
+            why = (
+                "The hosts' readiness answers: "
+                f"{'; '.join(f'{name}: {answer}' for name, answer in answers.items())}."
+            )
+            findings.append(
+                Finding(
+                    f"No host serves port {port}.",
+                    why,
+                    snapshot.commands.make("status"),
+                )
+            )
     return findings
 
 
@@ -106,16 +154,26 @@ def check_answers(snapshot: Snapshot) -> list[Finding]:
 
 
 def check_leaving(snapshot: Snapshot) -> list[Finding]:
-    """Find hosts that have refused connections for longer than leaving takes. Drained hosts may refuse them forever."""
-    drained = [name for name, node in snapshot.desired.nodes.items() if node.get("availability") == "drain"]
+    """Find hosts that have refused connections for longer than leaving takes.
+
+    Drained hosts may refuse them forever.
+    """
+    drained = [
+        name
+        for name, node in snapshot.desired.nodes.items()
+        if node.get("availability") == "drain"
+    ]
     return [
         Finding(
-            f"Host {name} has refused new connections for {(snapshot.now - report.leaving_since) / 60:.0f} minutes.",
+            f"Host {name} has refused new connections for "
+            f"{(snapshot.now - report.leaving_since) / 60:.0f} minutes.",
             "Its leave was interrupted, and the file that marks it as leaving was left behind.",
             snapshot.commands.on(name, f"sudo rm {host_script.LEAVING}"),
         )
         for name, report in snapshot.reports.items()
-        if name not in drained and report.leaving_since and snapshot.now - report.leaving_since > _LONGEST_LEAVE
+        if name not in drained
+        and report.leaving_since
+        and snapshot.now - report.leaving_since > _LONGEST_LEAVE
     ]
 
 
@@ -123,7 +181,10 @@ def check_restarts(snapshot: Snapshot) -> list[Finding]:
     """Find hosts that need a restart after an upgrade, and hosts that an interrupted `make reboot` left drained."""
     reasons = {
         "pending": "An upgrade, usually of the kernel, takes effect after it.",
-        "interrupted": "'make reboot' was interrupted after it had drained the host. The same command continues it.",
+        "interrupted": (
+            "'make reboot' was interrupted after it had drained the host. "
+            "The same command continues it."
+        ),
     }
     return [
         Finding(
@@ -142,32 +203,54 @@ def check_certificates(snapshot: Snapshot) -> list[Finding]:
     manager = snapshot.swarm.manager if snapshot.swarm else ""
     for host, report in snapshot.reports.items():
         for kind, expiry in report.expiries.items():
-            # All hosts have the same root, which only a manager can renew. check_expired reports the others.
-            if (kind == "swarm root" and host != manager) or (kind == "swarm node" and host in snapshot.expired):
+            # All hosts have the same root, which only a manager can renew.
+            # check_expired reports the others.
+            if (kind == "swarm root" and host != manager) or (
+                kind == "swarm node" and host in snapshot.expired
+            ):
                 continue
-            (notice, renewal), left = _RENEWALS[kind], expiry - snapshot.now
+            notice, renewal = _RENEWALS[kind]
+            left = expiry - snapshot.now
             if left < notice:
-                when = f"expires in {left / _DAY:.1f} days" if left > 0 else f"expired {-left / _DAY:.1f} days ago"
-                why, command = "It is issued with the host: a new host has a new one.", snapshot.commands.make("up")
+                when = (
+                    f"expires in {left / _DAY:.1f} days"
+                    if left > 0
+                    else f"expired {-left / _DAY:.1f} days ago"
+                )
+                why = "It is issued with the host: a new host has a new one."
+                command = snapshot.commands.make("up")
                 if renewal:
-                    why = "The engine renews it automatically. That has failed, or the host's clock is wrong."
+                    why = (
+                        "The engine renews it automatically. That has failed, "
+                        "or the host's clock is wrong."
+                    )
                     command = snapshot.commands.on(host, renewal)
-                findings.append(Finding(f"The {kind} certificate of host {host} {when}.", why, command))
+                findings.append(
+                    Finding(
+                        f"The {kind} certificate of host {host} {when}.", why, command
+                    )
+                )
     return findings
 
 
 def check_clocks(snapshot: Snapshot) -> list[Finding]:
     """Find clocks that differ from the others by more than the network delay explains."""
-    median = statistics.median([report.clock_offset for report in snapshot.reports.values()] or [0])
+    median = statistics.median(
+        [report.clock_offset for report in snapshot.reports.values()] or [0]
+    )
     return [
         Finding(
             f"The clock of host {name} is {abs(report.clock_offset - median):.1f} s "
             f"{'ahead of' if report.clock_offset > median else 'behind'} the others.",
             "Certificates, logs and the managers' leases depend on it.",
-            snapshot.commands.on(name, "sudo systemctl restart systemd-timesyncd || sudo systemctl restart chrony"),
+            snapshot.commands.on(
+                name,
+                "sudo systemctl restart systemd-timesyncd || sudo systemctl restart chrony",
+            ),
         )
         for name, report in snapshot.reports.items()
-        if abs(report.clock_offset - median) - report.clock_uncertainty > _CLOCK_TOLERANCE
+        if abs(report.clock_offset - median) - report.clock_uncertainty
+        > _CLOCK_TOLERANCE
     ]
 
 
@@ -176,7 +259,8 @@ def check_disks(snapshot: Snapshot) -> list[Finding]:
     return [
         Finding(
             f"The disk at {path} of host {name} is {used:.0%} full.",
-            "An engine with a full disk can neither pull images nor write the swarm's log. Remove unused images first.",
+            "An engine with a full disk can neither pull images nor write the swarm's "
+            "log. Remove unused images first.",
             snapshot.commands.on(name, "docker system prune --all --force"),
         )
         for name, report in snapshot.reports.items()
@@ -190,7 +274,8 @@ def check_logins(snapshot: Snapshot) -> list[Finding]:
     return [
         Finding(
             f"Registry {server} refuses the login of the services.",
-            f"It answers: {answer}. Running tasks continue, but a node without a copy of an image cannot pull it.",
+            f"It answers: {answer}. Running tasks continue, "
+            "but a node without a copy of an image cannot pull it.",
             snapshot.commands.recreate,
         )
         for server, answer in snapshot.refused_logins.items()
@@ -234,18 +319,37 @@ def examine(snapshot: Snapshot) -> list[Finding]:
 
 def make_text(snapshot: Snapshot, findings: Sequence[Finding]) -> str:
     """Return the text that `make doctor` prints."""
-    hosts, services = len(snapshot.hosts), len(snapshot.desired.services)
-    scope = f"{len(CHECKS)} checks of {messages.count(hosts, 'host')} and {messages.count(services, 'service')}."
+    hosts = len(snapshot.hosts)
+    services = len(snapshot.desired.services)
+    scope = (
+        f"{len(CHECKS)} checks of {messages.count(hosts, 'host')} and "
+        f"{messages.count(services, 'service')}."
+    )
     if not findings:
         return f"Nothing is wrong: {scope}"
     parts = []
     for number, finding in enumerate(findings, start=1):
         quoted = [f"   | {line}" for line in finding.lines]
-        parts.append("\n".join([f"{number}. {finding.what}", f"   {finding.why}", *quoted, f"   > {finding.command}"]))
-    return "\n\n".join([*parts, f"{messages.count(len(findings), 'finding')} in {scope}"])
+        parts.append(
+            "\n".join(
+                [
+                    f"{number}. {finding.what}",
+                    f"   {finding.why}",
+                    *quoted,
+                    f"   > {finding.command}",
+                ]
+            )
+        )
+    return "\n\n".join(
+        [*parts, f"{messages.count(len(findings), 'finding')} in {scope}"]
+    )
 
 
-def make_json(snapshot: Snapshot, findings: Sequence[Finding], conditions: Sequence[local_machine.Condition]) -> str:
+def make_json(
+    snapshot: Snapshot,
+    findings: Sequence[Finding],
+    conditions: Sequence[local_machine.Condition],
+) -> str:
     """Return the JSON that `make doctor JSON=1` prints."""
     report = {
         "stack": snapshot.commands.stack,

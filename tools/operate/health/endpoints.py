@@ -1,8 +1,8 @@
 """Probes whether published addresses answer.
 
-A published port may speak any protocol. An HTTP status below 500 counts as an answer, and so does data in another
-protocol or a connection that stays open. A connection that is closed without any data does not: a load balancer without
-healthy hosts does that.
+A published port may speak any protocol. An HTTP status below 500 counts as an answer,
+and so does data in another protocol or a connection that stays open. A connection that
+is closed without any data does not: a load balancer without healthy hosts does that.
 """
 
 import asyncio
@@ -24,7 +24,10 @@ __all__ = ["TIMEOUT_SECONDS", "Answer", "probe", "probe_all", "wait_for_answers"
 TIMEOUT_SECONDS = 6.0
 _PAUSE_SECONDS = 0.5
 _LONGEST_LINE = 4096
-_REQUEST = "GET {path} HTTP/1.1\r\nHost: {host}\r\nUser-Agent: azure-swarm\r\nAccept: */*\r\nConnection: close\r\n\r\n"
+_REQUEST = (
+    "GET {path} HTTP/1.1\r\nHost: {host}\r\nUser-Agent: azure-swarm\r\nAccept: */*\r\n"
+    "Connection: close\r\n\r\n"
+)
 
 Probe = Callable[[str], Awaitable["Answer"]]
 
@@ -46,7 +49,8 @@ async def probe(url: str, seconds: float = TIMEOUT_SECONDS) -> Answer:
         async with _connect(parts, seconds) as connection:
             answer = await connection.request(parts)
         if answer is None:
-            # Servers of other protocols may close the connection on our request (PostgreSQL does), but not on silence.
+            # Servers of other protocols may close the connection on our request
+            # (PostgreSQL does), but not on silence.
             started = time.monotonic()
             async with _connect(parts, seconds) as connection:
                 data = await connection.receive()
@@ -55,18 +59,31 @@ async def probe(url: str, seconds: float = TIMEOUT_SECONDS) -> Answer:
                     answer = await connection.request(parts) or connection.accepted
                 else:
                     answer = connection.interpret(data, time.monotonic() - started)
-        return answer or Answer("no answer: the connection was closed without a response", False)
+        return answer or Answer(
+            "no answer: the connection was closed without a response", False
+        )
     except OSError as error:
         return Answer(f"no answer: {_describe(error)}", False)
 
 
-async def probe_all(urls: Mapping[str, str], probe_once: Probe = probe) -> dict[str, Answer]:
+async def probe_all(
+    urls: Mapping[str, str], probe_once: Probe = probe
+) -> dict[str, Answer]:
     """Probe addresses by name, all at once."""
-    return dict(zip(urls, await asyncio.gather(*(probe_once(url) for url in urls.values())), strict=True))
+    return dict(
+        zip(
+            urls,
+            await asyncio.gather(*(probe_once(url) for url in urls.values())),
+            strict=True,
+        )
+    )
 
 
 async def wait_for_answers(
-    urls: Mapping[str, str], seconds: float, probe_once: Probe = probe, pause: float = _PAUSE_SECONDS
+    urls: Mapping[str, str],
+    seconds: float,
+    probe_once: Probe = probe,
+    pause: float = _PAUSE_SECONDS,
 ) -> dict[str, Answer]:
     """Probe addresses by name until each one answers or the time is up.
 
@@ -75,15 +92,19 @@ async def wait_for_answers(
     deadline = time.monotonic() + seconds
 
     async def wait(url: str) -> Answer:
-        while not (answer := await probe_once(url)).succeeded and time.monotonic() < deadline:  # noqa: ASYNC110
+        answer = await probe_once(url)
+        while not answer.succeeded and time.monotonic() < deadline:
             await asyncio.sleep(pause)
+            answer = await probe_once(url)
         return answer
 
     return await probe_all(urls, wait)
 
 
 @contextlib.asynccontextmanager
-async def _connect(parts: urllib.parse.SplitResult, seconds: float) -> "AsyncIterator[_Connection]":
+async def _connect(
+    parts: urllib.parse.SplitResult, seconds: float
+) -> "AsyncIterator[_Connection]":
     started = time.monotonic()
     port = parts.port or {"https": 443}.get(parts.scheme, 80)
     async with asyncio.timeout(seconds):
@@ -96,10 +117,22 @@ async def _connect(parts: urllib.parse.SplitResult, seconds: float) -> "AsyncIte
 
 
 class _Connection:
-    """An accepted connection. Its methods return None if the other side closes it without sending data."""
+    """An accepted connection.
 
-    def __init__(self, reader: asyncio.StreamReader, writer: asyncio.StreamWriter, took: float, seconds: float) -> None:
-        self._reader, self._writer, self._took, self._seconds = reader, writer, took, seconds
+    Its methods return None if the other side closes it without sending data.
+    """
+
+    def __init__(
+        self,
+        reader: asyncio.StreamReader,
+        writer: asyncio.StreamWriter,
+        took: float,
+        seconds: float,
+    ) -> None:
+        self._reader = reader
+        self._writer = writer
+        self._took = took
+        self._seconds = seconds
         self.accepted = Answer(f"connected in {took * 1000:.0f} ms", True)
 
     async def request(self, parts: urllib.parse.SplitResult) -> Answer | None:
@@ -109,20 +142,31 @@ class _Connection:
             if parts.scheme == "https":
                 async with asyncio.timeout(self._seconds):
                     await self._writer.start_tls(_make_context())
-            self._writer.write(_REQUEST.format(path=parts.path or "/", host=parts.netloc).encode())
+            self._writer.write(
+                _REQUEST.format(path=parts.path or "/", host=parts.netloc).encode()
+            )
         except (ConnectionError, ssl.SSLEOFError):
             return None
         except (TimeoutError, ssl.SSLError):
             # The other side is there, but does not speak TLS.
             return self.accepted
-        return self.interpret(await self.receive(), self._took + time.monotonic() - started)
+        return self.interpret(
+            await self.receive(), self._took + time.monotonic() - started
+        )
 
     async def receive(self) -> bytes | None:
-        """Read the first line, or enough of it to rule out HTTP. Here None means that the other side stays silent."""
+        """Read the first line, or enough of it to rule out HTTP.
+
+        Here None means that the other side stays silent.
+        """
         data = b""
         try:
             async with asyncio.timeout(self._seconds):
-                while b"HTTP/".startswith(data[:5]) and b"\n" not in data and len(data) < _LONGEST_LINE:
+                while (
+                    b"HTTP/".startswith(data[:5])
+                    and b"\n" not in data
+                    and len(data) < _LONGEST_LINE
+                ):
                     piece = await self._reader.read(_LONGEST_LINE)
                     if not piece:
                         break
@@ -139,7 +183,9 @@ class _Connection:
             return None
         if data is None or not data.startswith(b"HTTP/"):
             return self.accepted
-        return _interpret_status(data.decode("latin-1").splitlines()[0].partition(" ")[2], seconds)
+        return _interpret_status(
+            data.decode("latin-1").splitlines()[0].partition(" ")[2], seconds
+        )
 
 
 def _interpret_status(status: str, seconds: float) -> Answer:
@@ -151,7 +197,8 @@ def _interpret_status(status: str, seconds: float) -> Answer:
 
 
 def _make_context() -> ssl.SSLContext:
-    # No certificate is valid for a bare address, and the only question is whether something answers.
+    # No certificate is valid for a bare address, and the only question is whether
+    # something answers.
     context = ssl.create_default_context()
     context.check_hostname = False
     context.verify_mode = ssl.CERT_NONE
@@ -159,13 +206,20 @@ def _make_context() -> ssl.SSLContext:
 
 
 def _uses_proxy(parts: urllib.parse.SplitResult) -> bool:
-    """True if the environment has a proxy for an address. It carries only HTTP, and no loopback traffic."""
+    """True if the environment has a proxy for an address.
+
+    It carries only HTTP, and no loopback traffic.
+    """
     host = parts.hostname or ""
     try:
         loopback = ipaddress.ip_address(host).is_loopback
     except ValueError:
         loopback = host == "localhost"
-    return not loopback and parts.scheme in urllib.request.getproxies() and not urllib.request.proxy_bypass(host)
+    return (
+        not loopback
+        and parts.scheme in urllib.request.getproxies()
+        and not urllib.request.proxy_bypass(host)
+    )
 
 
 class _NoRedirects(urllib.request.HTTPRedirectHandler):
@@ -177,12 +231,18 @@ class _NoRedirects(urllib.request.HTTPRedirectHandler):
 
 def _probe_through_proxy(url: str, seconds: float) -> Answer:
     started = time.monotonic()
-    opener = urllib.request.build_opener(_NoRedirects(), urllib.request.HTTPSHandler(context=_make_context()))
+    opener = urllib.request.build_opener(
+        _NoRedirects(), urllib.request.HTTPSHandler(context=_make_context())
+    )
     try:
         with opener.open(url, timeout=seconds) as response:
-            return _interpret_status(f"{response.status} {response.reason}", time.monotonic() - started)
+            return _interpret_status(
+                f"{response.status} {response.reason}", time.monotonic() - started
+            )
     except urllib.error.HTTPError as error:
-        return _interpret_status(f"{error.code} {error.reason}", time.monotonic() - started)
+        return _interpret_status(
+            f"{error.code} {error.reason}", time.monotonic() - started
+        )
     except urllib.error.URLError as error:
         return Answer(f"no answer: {error.reason}", False)
     except (OSError, http.client.HTTPException) as error:
@@ -190,5 +250,8 @@ def _probe_through_proxy(url: str, seconds: float) -> Answer:
 
 
 def _describe(error: Exception) -> str:
-    texts: dict[type[Exception], str] = {ConnectionRefusedError: "connection refused", TimeoutError: "timed out"}
+    texts: dict[type[Exception], str] = {
+        ConnectionRefusedError: "connection refused",
+        TimeoutError: "timed out",
+    }
     return texts.get(type(error)) or str(error) or type(error).__name__

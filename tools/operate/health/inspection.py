@@ -16,7 +16,12 @@ from azure_swarm import ssh
 from azure_swarm.providers import kit
 from azure_swarm.providers.swarm.services import convergence
 from azure_swarm.providers.swarm.transport import waiting
-from azure_swarm.providers.swarm.transport.hosts import CONNECT_SECONDS, EngineError, Hosts, HostUnreachable
+from azure_swarm.providers.swarm.transport.hosts import (
+    CONNECT_SECONDS,
+    EngineError,
+    Hosts,
+    HostUnreachable,
+)
 from azure_swarm.providers.swarm.types import host_ready
 from tools import settings_files
 from tools.operate import messages
@@ -48,17 +53,26 @@ _LOG_LINES = 5
 _LOGGED_LOOPS = 5
 _NO_EXPIRY = 2**64 - 1
 _RPC = re.compile(r"^rpc error: code = \w+ desc = ")
-_NO_PYTHON = "This host has no python3 (Flatcar has none, for example) and cannot be audited."
+_NO_PYTHON = (
+    "This host has no python3 (Flatcar has none, for example) and cannot be audited."
+)
 
 
 def inspect_swarm(
-    pulumi: pulumi_cli.Pulumi, commands: messages.MakeCommands, connect: connections.Connect = connections.connect
+    pulumi: pulumi_cli.Pulumi,
+    commands: messages.MakeCommands,
+    connect: connections.Connect = connections.connect,
 ) -> tuple[state.DesiredSwarm, Swarm | None, str]:
     """Return the swarm in the state, the real one as a manager describes it, and what is stopped or does not answer."""
-    export, outputs = pulumi.read("stack", "export", "--show-secrets"), pulumi_cli.read_outputs(pulumi)
+    export = pulumi.read("stack", "export", "--show-secrets")
+    outputs = pulumi_cli.read_outputs(pulumi)
     desired = state.read_swarm(export)
     if not desired.nodes:
-        return desired, None, state.explain_absence(pulumi.stack, outputs, export).rstrip(".")
+        return (
+            desired,
+            None,
+            state.explain_absence(pulumi.stack, outputs, export).rstrip("."),
+        )
     try:
         access = state.make_access(outputs, export)
     except tools.ToolError as error:
@@ -72,34 +86,56 @@ def inspect_swarm(
         swarm, error = await _query_swarm(hosts, inspected)
         snapshot = Snapshot(commands, desired, inspected)
         locked = swarm_checks.check_locked(snapshot)
-        trouble = [f"{item.what.rstrip('.')}: '{item.command}' unlocks it" for item in locked]
+        trouble = [
+            f"{item.what.rstrip('.')}: '{item.command}' unlocks it" for item in locked
+        ]
         if swarm is None and snapshot.expired:
-            trouble.append(f"The managers were stopped until their certificates expired: run '{commands.make('wake')}'")
-        return swarm, "; ".join([*([stopped.advice] if stopped.names else []), *trouble]) or error
+            trouble.append(
+                "The managers were stopped until their certificates expired: "
+                f"run '{commands.make('wake')}'"
+            )
+        return swarm, "; ".join(
+            [*([stopped.advice] if stopped.names else []), *trouble]
+        ) or error
 
     return desired, *connect(access, inspect)
 
 
 def take_snapshot(
-    pulumi: pulumi_cli.Pulumi, commands: messages.MakeCommands, connect: connections.Connect = connections.connect
+    pulumi: pulumi_cli.Pulumi,
+    commands: messages.MakeCommands,
+    connect: connections.Connect = connections.connect,
 ) -> Snapshot:
-    """Collect everything that `make doctor` examines. Raise a `ToolError` if the stack has no outputs."""
-    outputs, export = pulumi_cli.read_outputs(pulumi), pulumi.read("stack", "export", "--show-secrets")
+    """Collect everything that `make doctor` examines.
+
+    Raise a `ToolError` if the stack has no outputs.
+    """
+    outputs = pulumi_cli.read_outputs(pulumi)
+    export = pulumi.read("stack", "export", "--show-secrets")
     if not outputs:
         raise tools.ToolError(state.explain_absence(pulumi.stack, outputs, export))
     access = state.make_access(outputs, export)
-    snapshot: Snapshot = connect(access, make_collector(commands, outputs, export, access))
+    snapshot: Snapshot = connect(
+        access, make_collector(commands, outputs, export, access)
+    )
     return snapshot
 
 
 def make_collector(
-    commands: messages.MakeCommands, outputs: Mapping[str, Any], export: Mapping[str, Any], access: ssh.SshAccess[str]
+    commands: messages.MakeCommands,
+    outputs: Mapping[str, Any],
+    export: Mapping[str, Any],
+    access: ssh.SshAccess[str],
 ) -> Callable[[Hosts], Awaitable[Snapshot]]:
-    """Return the coroutine function that asks the hosts. Raise a `ToolError` if too many of them are stopped."""
+    """Return the coroutine function that asks the hosts.
+
+    Raise a `ToolError` if too many of them are stopped.
+    """
     stopped = power.find_stopped(export, commands)
     if stopped.blocks:
         raise tools.ToolError(f"{stopped.advice}.")
-    desired, urls = state.read_swarm(export), outputs.get("ingress", {})
+    desired = state.read_swarm(export)
+    urls = outputs.get("ingress", {})
 
     async def collect(hosts: Hosts) -> Snapshot:
         inspected = await _query_engines(hosts, state.list_hosts(export))
@@ -107,10 +143,17 @@ def make_collector(
         logs: dict[str, list[str]] = {}
         refused_logins: dict[str, str] = {}
         if swarm:
-            # The latest task may have ended before it logged anything, so read the one before it too.
+            # The latest task may have ended before it logged anything, so read the one
+            # before it too.
             loops = list(swarm.list_restart_loops(time.time()).values())[:_LOGGED_LOOPS]
-            logs = await read_logs(hosts, swarm.manager, [task["ID"] for failed in loops for task in failed[:2]])
-            refused_logins = await _list_refused_logins(hosts, swarm.manager, state.list_registry_logins(export))
+            logs = await read_logs(
+                hosts,
+                swarm.manager,
+                [task["ID"] for failed in loops for task in failed[:2]],
+            )
+            refused_logins = await _list_refused_logins(
+                hosts, swarm.manager, state.list_registry_logins(export)
+            )
         return Snapshot(
             commands=commands,
             desired=desired,
@@ -122,7 +165,9 @@ def make_collector(
             logs=logs,
             refused_logins=refused_logins,
             jump_host=access.jump_host or "",
-            jump_failure=await _find_jump_failure(hosts, access.jump_name) if swarm and access.jump_name else "",
+            jump_failure=await _find_jump_failure(hosts, access.jump_name)
+            if swarm and access.jump_name
+            else "",
             lost_nodes=state.list_lost_nodes(export, outputs),
             autolock=bool(state.find_unlock_key(outputs, export)),
             stopped=stopped.names,
@@ -134,9 +179,14 @@ def make_collector(
 
 
 async def _find_jump_failure(hosts: Hosts, name: str) -> str:
-    """Return why the jump host's installation has failed, or an empty string. It runs no other command."""
+    """Return why the jump host's installation has failed, or an empty string.
+
+    It runs no other command.
+    """
     with contextlib.suppress(HostUnreachable):
-        return host_ready.find_failure(name, await hosts.run(name, host_ready.CLOUD_INIT, seconds=_REPORT_SECONDS))
+        return host_ready.find_failure(
+            name, await hosts.run(name, host_ready.CLOUD_INIT, seconds=_REPORT_SECONDS)
+        )
     return ""
 
 
@@ -155,21 +205,33 @@ async def _get(hosts: Hosts, name: str, path: str, **query: str) -> Any:
         async with asyncio.timeout(_ENGINE_SECONDS):
             return await (await hosts.engine(name)).request("GET", path, query=query)
     except TimeoutError as error:
-        raise HostUnreachable(f"The engine of host '{name}' did not answer within {_ENGINE_SECONDS:g} s.") from error
+        raise HostUnreachable(
+            f"The engine of host '{name}' did not answer within {_ENGINE_SECONDS:g} s."
+        ) from error
 
 
 async def read_swarm(hosts: Hosts, manager: str) -> Swarm:
-    """Return the swarm as one of its managers describes it. Raise a `ResourceError` if that does not answer."""
-    nodes, services = await _get(hosts, manager, "/nodes"), await _get(hosts, manager, "/services", status="true")
-    return Swarm(manager, nodes or (), services or (), await _get(hosts, manager, "/tasks") or ())
+    """Return the swarm as one of its managers describes it.
+
+    Raise a `ResourceError` if that does not answer.
+    """
+    nodes = await _get(hosts, manager, "/nodes")
+    services = await _get(hosts, manager, "/services", status="true")
+    return Swarm(
+        manager, nodes or (), services or (), await _get(hosts, manager, "/tasks") or ()
+    )
 
 
-async def _query_swarm(hosts: Hosts, inspected: Sequence[Host]) -> tuple[Swarm | None, str]:
+async def _query_swarm(
+    hosts: Hosts, inspected: Sequence[Host]
+) -> tuple[Swarm | None, str]:
     """Return the swarm as the first manager that answers describes it, or None and the errors of all managers.
 
     During an election no manager answers, so wait for its end.
     """
-    managers = [host.name for host in inspected if host.membership.get("ControlAvailable")]
+    managers = [
+        host.name for host in inspected if host.membership.get("ControlAvailable")
+    ]
     errors: dict[str, str] = {}
 
     async def probe(_waiter: waiting.Waiter) -> Swarm | None:
@@ -182,41 +244,65 @@ async def _query_swarm(hosts: Hosts, inspected: Sequence[Host]) -> tuple[Swarm |
 
     if managers:
         with contextlib.suppress(waiting.DeadlineReached):
-            return await waiting.wait_for("a manager that answers", probe, seconds=_ELECTION_SECONDS), ""
+            return await waiting.wait_for(
+                "a manager that answers", probe, seconds=_ELECTION_SECONDS
+            ), ""
     reasons = [f"{name}: {error}" for name, error in errors.items()]
     reasons += [host.error.rstrip(".") for host in inspected if host.error]
     return None, "; ".join(reasons) or "no host is a manager"
 
 
-def make_script_command(arguments: str, without_python: str = f"echo {shlex.quote(_NO_PYTHON)} >&2; exit 1") -> str:
-    """Return the shell command that runs `host_script.py` as root. `without_python` runs on hosts without python3."""
+def make_script_command(
+    arguments: str, without_python: str = f"echo {shlex.quote(_NO_PYTHON)} >&2; exit 1"
+) -> str:
+    """Return the shell command that runs `host_script.py` as root.
+
+    `without_python` runs on hosts without python3.
+    """
     script = shlex.quote(pathlib.Path(host_script.__file__).read_text(encoding="utf-8"))
-    return f"command -v python3 >/dev/null || {{ {without_python}; }}; sudo -n python3 -c {script} {arguments}"
+    return (
+        f"command -v python3 >/dev/null || {{ {without_python}; }}; "
+        f"sudo -n python3 -c {script} {arguments}"
+    )
 
 
-async def collect_reports(hosts: Hosts, inspected: Sequence[Host], ports: Sequence[int]) -> list[Host]:
+async def collect_reports(
+    hosts: Hosts, inspected: Sequence[Host], ports: Sequence[int]
+) -> list[Host]:
     """Return the hosts with their reports, or with the reason for a missing report."""
-    # The readiness responder checks ports at the address of the request, so send it to the host's own address ($3).
+    # The readiness responder checks ports at the address of the request, so send it to
+    # the host's own address ($3).
     arguments = f'doctor "$3" {" ".join(map(str, ports))}'
     # A host without python3 is healthy: its clock and engine are checked without it.
-    command = "set -- $SSH_CONNECTION; " + make_script_command(arguments, without_python="echo '{}'; exit 0")
+    command = "set -- $SSH_CONNECTION; " + make_script_command(
+        arguments, without_python="echo '{}'; exit 0"
+    )
 
     async def collect(host: Host) -> Host:
         try:
             before = time.time()
             clock = float(await hosts.run(host.name, "date +%s.%N"))
             after = time.time()
-            report = json.loads(await hosts.run(host.name, command, seconds=_REPORT_SECONDS))
+            report = json.loads(
+                await hosts.run(host.name, command, seconds=_REPORT_SECONDS)
+            )
         except (kit.ResourceError, ValueError) as error:
             reason = host.error or f"Host '{host.name}' gives no report: {error}"
             return dataclasses.replace(host, error=reason)
-        expiries = {name: find_expiry(text) for name, text in report.pop("certificates", {}).items()}
+        expiries = {
+            name: find_expiry(text)
+            for name, text in report.pop("certificates", {}).items()
+        }
         return dataclasses.replace(
             host,
             report=HostReport(
                 clock_offset=clock - (before + after) / 2,
                 clock_uncertainty=(after - before) / 2,
-                expiries={name: expiry for name, expiry in expiries.items() if expiry is not None},
+                expiries={
+                    name: expiry
+                    for name, expiry in expiries.items()
+                    if expiry is not None
+                },
                 **report,
             ),
         )
@@ -231,32 +317,50 @@ def find_expiry(certificate: str) -> float | None:
 
     with contextlib.suppress(ValueError, exceptions.UnsupportedAlgorithm):
         if "BEGIN CERTIFICATE" in certificate:
-            return x509.load_pem_x509_certificate(certificate.encode()).not_valid_after_utc.timestamp()
+            return x509.load_pem_x509_certificate(
+                certificate.encode()
+            ).not_valid_after_utc.timestamp()
         signed = serialization.load_ssh_public_identity(certificate.encode())
-        if isinstance(signed, serialization.SSHCertificate) and signed.valid_before != _NO_EXPIRY:
+        if (
+            isinstance(signed, serialization.SSHCertificate)
+            and signed.valid_before != _NO_EXPIRY
+        ):
             return float(signed.valid_before)
     return None
 
 
-async def read_logs(hosts: Hosts, manager: str, tasks: Iterable[str]) -> dict[str, list[str]]:
+async def read_logs(
+    hosts: Hosts, manager: str, tasks: Iterable[str]
+) -> dict[str, list[str]]:
     """Return the last lines of tasks by id. Tasks on unreachable nodes have none."""
 
     async def read(task: str) -> tuple[str, list[str]]:
-        command = f"timeout 10 docker service logs --raw --tail {_LOG_LINES} {shlex.quote(task)} 2>&1 || true"
+        command = (
+            f"timeout 10 docker service logs --raw --tail {_LOG_LINES} "
+            f"{shlex.quote(task)} 2>&1 || true"
+        )
         with contextlib.suppress(kit.ResourceError):
-            lines = convergence.strip_controls(await hosts.run(manager, command)).expandtabs().splitlines()
+            lines = (
+                convergence.strip_controls(await hosts.run(manager, command))
+                .expandtabs()
+                .splitlines()
+            )
             return task, [line for line in lines if line.strip()][-_LOG_LINES:]
         return task, []
 
     return dict(await asyncio.gather(*map(read, tasks)))
 
 
-async def _list_refused_logins(hosts: Hosts, manager: str, logins: Iterable[Mapping[str, str]]) -> dict[str, str]:
+async def _list_refused_logins(
+    hosts: Hosts, manager: str, logins: Iterable[Mapping[str, str]]
+) -> dict[str, str]:
     """Try the registry logins of services on a manager, and return the refusals by server."""
     refusals: dict[str, str] = {}
     for login in logins:
         try:
-            await (await hosts.engine(manager)).request("POST", "/auth", body=dict(login))
+            await (await hosts.engine(manager)).request(
+                "POST", "/auth", body=dict(login)
+            )
         except EngineError as error:
             refusals[login.get("serveraddress", "")] = str(error).strip().rstrip(".")
         except HostUnreachable:
@@ -264,10 +368,13 @@ async def _list_refused_logins(hosts: Hosts, manager: str, logins: Iterable[Mapp
     return refusals
 
 
-async def probe_ssh(address: str, port: int, seconds: float = CONNECT_SECONDS, attempts: int = _ATTEMPTS) -> str:
+async def probe_ssh(
+    address: str, port: int, seconds: float = CONNECT_SECONDS, attempts: int = _ATTEMPTS
+) -> str:
     """Return why an SSH server does not answer, or an empty string if it does.
 
-    A machine that refuses a connection may still boot, as a new jump host does when `up` ends. So ask every second.
+    A machine that refuses a connection may still boot, as a new jump host does when
+    `up` ends. So ask every second.
     """
     error = ""
     for attempt in range(attempts):
@@ -284,7 +391,8 @@ async def probe_ssh(address: str, port: int, seconds: float = CONNECT_SECONDS, a
 async def _read_greeting(address: str, port: int) -> str:
     """Return why the server sends no greeting, or an empty string if it does.
 
-    An accepted connection proves little: a load balancer or proxy accepts it on behalf of a server that is gone.
+    An accepted connection proves little: a load balancer or proxy accepts it on behalf
+    of a server that is gone.
     """
     try:
         reader, writer = await asyncio.open_connection(address, port)
@@ -307,7 +415,10 @@ async def find_connection_error(
     if access.jump_host is not None:
         port = access.jump_port or ssh.PORT
         error = await probe(access.jump_host, port)
-        return error and f"The jump host at {access.jump_host}:{port} does not answer ({error})"
+        return (
+            error
+            and f"The jump host at {access.jump_host}:{port} does not answer ({error})"
+        )
 
     async def find_error(name: str) -> str:
         try:

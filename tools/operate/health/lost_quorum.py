@@ -12,18 +12,28 @@ __all__ = ["explain_lost_quorum"]
 _LOST = "The swarm has lost its quorum."
 # https://github.com/moby/moby/issues/36852
 _ANEW = (
-    "give this swarm up, since no manager with autolock can continue alone. An up starts a new one with the same "
+    "give this swarm up, since no manager with autolock can continue alone. "
+    "An up starts a new one with the same "
     "services and volumes, but without what was created by hand."
 )
 
 
-def explain_lost_quorum(snapshot: Snapshot, alive: Sequence[Host], expired: Sequence[Host]) -> messages.Finding:
-    """Return how a swarm continues without a majority. Some managers are alive, others have expired certificates."""
+def explain_lost_quorum(
+    snapshot: Snapshot, alive: Sequence[Host], expired: Sequence[Host]
+) -> messages.Finding:
+    """Return how a swarm continues without a majority.
+
+    Some managers are alive, others have expired certificates.
+    """
     commands = snapshot.commands
     managers = snapshot.desired.managers
     if expired and len(managers) == 1 and not snapshot.autolock:
         why = "Its host was stopped for too long to return by itself. This renews the certificate."
-        return messages.Finding(f"The swarm certificate of {managers[0]} has expired.", why, commands.make("wake"))
+        return messages.Finding(
+            f"The swarm certificate of {managers[0]} has expired.",
+            why,
+            commands.make("wake"),
+        )
     present = [*alive, *expired]
     names = [host.name for host in present]
     lost = [name for name in managers if name not in names]
@@ -36,19 +46,34 @@ def explain_lost_quorum(snapshot: Snapshot, alive: Sequence[Host], expired: Sequ
         steps = "up"
     if snapshot.autolock:
         leaves = [commands.on(name, "docker swarm leave --force") for name in names]
-        command = " && ".join([*leaves, commands.make("refresh", FORCE="1"), commands.make("up")])
+        command = " && ".join(
+            [*leaves, commands.make("refresh", FORCE="1"), commands.make("up")]
+        )
         return messages.Finding(_LOST, f"{why} {_ANEW}", command)
     make_command = make_recovery_command if alive else make_renewal_command
-    command = commands.on(names[0], make_command(str(present[0].membership.get("NodeAddr", ""))))
-    return messages.Finding(_LOST, f"{why} let {names[0]} continue alone, then {steps}.", command)
+    command = commands.on(
+        names[0], make_command(str(present[0].membership.get("NodeAddr", "")))
+    )
+    return messages.Finding(
+        _LOST, f"{why} let {names[0]} continue alone, then {steps}.", command
+    )
 
 
-def _explain_absence(snapshot: Snapshot, alive: Sequence[Host], expired: Sequence[Host]) -> str:
+def _explain_absence(
+    snapshot: Snapshot, alive: Sequence[Host], expired: Sequence[Host]
+) -> str:
     if expired:
         names = ", ".join(host.name for host in expired)
-        return f"The certificates of {names} expired while they were stopped, so they cannot return by themselves."
-    total = max(len(snapshot.desired.managers), len(alive[0].membership.get("RemoteManagers") or ()))
+        return (
+            f"The certificates of {names} expired while they were stopped, "
+            "so they cannot return by themselves."
+        )
+    total = max(
+        len(snapshot.desired.managers),
+        len(alive[0].membership.get("RemoteManagers") or ()),
+    )
     return (
-        f"{len(alive)} of {messages.count(total, 'manager')} can be reached ({snapshot.swarm_error}). Without a "
+        f"{len(alive)} of {messages.count(total, 'manager')} can be reached "
+        f"({snapshot.swarm_error}). Without a "
         "majority nothing can be changed, but tasks keep running."
     )

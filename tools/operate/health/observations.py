@@ -1,4 +1,6 @@
-"""A snapshot for `make status` and `make doctor`: hosts, swarm, endpoints, and drift from Pulumi's state. Pure.
+"""A snapshot for `make status` and `make doctor`: hosts, swarm, endpoints, and drift from Pulumi's state.
+
+Pure.
 
 Docker's objects keep the form of the Engine API (https://docs.docker.com/engine/api/v1.41/).
 """
@@ -48,9 +50,10 @@ DISK_LIMIT = 0.85
 class HostReport:
     """What a host reports about itself. Times are seconds since 1970.
 
-    `clock_offset` is how far its clock is ahead of this machine's. `leaving_since` is 0 unless the host is leaving.
-    `restart` is "pending", "interrupted" or empty. `ports` maps published ports to readiness answers, `disks` paths to
-    the used share, and `expiries` certificates to their end.
+    `clock_offset` is how far its clock is ahead of this machine's. `leaving_since` is 0
+    unless the host is leaving. `restart` is "pending", "interrupted" or empty. `ports`
+    maps published ports to readiness answers, `disks` paths to the used share, and
+    `expiries` certificates to their end.
     """
 
     clock_offset: float = 0
@@ -96,7 +99,10 @@ class Quorum:
     def __str__(self) -> str:
         leader = f"leader {self.leader}" if self.leader else "no leader"
         spare = f"{self.spare} may be lost" if self.spare >= 0 else "no quorum"
-        return f"{messages.count(self.managers, 'manager')}, {self.reachable} reachable, {leader}; {spare}"
+        return (
+            f"{messages.count(self.managers, 'manager')}, {self.reachable} reachable, "
+            f"{leader}; {spare}"
+        )
 
 
 @dataclasses.dataclass(frozen=True)
@@ -117,7 +123,9 @@ class Swarm:
     def quorum(self) -> Quorum:
         """Return the quorum of the managers that take part in the consensus."""
         managers = quorum.list_managers([read_node(node) for node in self.nodes])
-        leader = next((self.name_node(node.node_id) for node in managers if node.leader), "")
+        leader = next(
+            (self.name_node(node.node_id) for node in managers if node.leader), ""
+        )
         return Quorum(len(managers), sum(node.reachable for node in managers), leader)
 
     def list_restart_loops(self, now: float) -> dict[str, list[Plain]]:
@@ -126,12 +134,20 @@ class Swarm:
         slots: dict[str, list[Plain]] = collections.defaultdict(list)
         for task in self.tasks:
             if name := names.get(task["ServiceID"]):
-                slot = f".{task['Slot']}" if task.get("Slot") else f" on {self.name_node(task.get('NodeID', ''))}"
+                slot = (
+                    f".{task['Slot']}"
+                    if task.get("Slot")
+                    else f" on {self.name_node(task.get('NodeID', ''))}"
+                )
                 slots[name + slot].append(task)
         loops = {}
         for slot, tasks in slots.items():
             tasks.sort(key=_get_timestamp, reverse=True)
-            failed = [task for task in tasks if task["Status"]["State"] in judgement.FAILED_STATES]
+            failed = [
+                task
+                for task in tasks
+                if task["Status"]["State"] in judgement.FAILED_STATES
+            ]
             if len(failed) >= _LOOP_FAILURES and not _is_stable(tasks[0], failed, now):
                 loops[slot] = failed
         return loops
@@ -149,12 +165,17 @@ def _is_stable(newest: Plain, failed: Sequence[Plain], now: float) -> bool:
         started = datetime.datetime.fromisoformat(_get_timestamp(newest)).timestamp()
     except ValueError:
         started = now
-    return now - started > _STABLE_SECONDS or all(task["Spec"] != newest["Spec"] for task in failed)
+    return now - started > _STABLE_SECONDS or all(
+        task["Spec"] != newest["Spec"] for task in failed
+    )
 
 
 @dataclasses.dataclass(frozen=True)
 class LastBackup:
-    """The newest backup of the volumes, or why Azure does not say. Without a backup, `age` is that of the disk."""
+    """The newest backup of the volumes, or why Azure does not say.
+
+    Without a backup, `age` is that of the disk.
+    """
 
     name: str = ""
     age: datetime.timedelta = datetime.timedelta()
@@ -162,9 +183,17 @@ class LastBackup:
 
     def __str__(self) -> str:
         if not self.name:
-            return f"unknown: {self.error}" if self.error else "none: 'make backup' takes one"
+            return (
+                f"unknown: {self.error}"
+                if self.error
+                else "none: 'make backup' takes one"
+            )
         hours = self.age // datetime.timedelta(hours=1)
-        age = messages.count(hours, "hour") if hours < 48 else messages.count(self.age.days, "day")
+        age = (
+            messages.count(hours, "hour")
+            if hours < 48
+            else messages.count(self.age.days, "day")
+        )
         return f"{self.name}, {age} old"
 
 
@@ -172,10 +201,12 @@ class LastBackup:
 class Snapshot:
     """Everything that `make doctor` examines.
 
-    `swarm` is None if no manager answers, and `swarm_error` is the reason. `logs` has the last lines of tasks by id,
-    `refused_logins` the answers of registries by server, `jump_host` the jump host's address, `jump_failure` why its
-    installation failed, `lost_nodes` the nodes that are in the outputs but not in the state, `autolock` whether
-    managers need a key, `stopped` the machines that are stopped, and `compose_files` the files by application.
+    `swarm` is None if no manager answers, and `swarm_error` is the reason. `logs` has
+    the last lines of tasks by id, `refused_logins` the answers of registries by server,
+    `jump_host` the jump host's address, `jump_failure` why its installation failed,
+    `lost_nodes` the nodes that are in the outputs but not in the state, `autolock`
+    whether managers need a key, `stopped` the machines that are stopped, and
+    `compose_files` the files by application.
     """
 
     commands: messages.MakeCommands
@@ -199,13 +230,17 @@ class Snapshot:
     @property
     def paused(self) -> list[str]:
         """List the services that wait for the disk with the volumes."""
-        specs = [service["Spec"] for service in self.swarm.services] if self.swarm else []
+        specs = (
+            [service["Spec"] for service in self.swarm.services] if self.swarm else []
+        )
         return [spec["Name"] for spec in specs if disk.is_paused(spec)]
 
     @property
     def is_blocked(self) -> bool:
         """True if no host is reachable: a blocked connection is more likely than the loss of every machine."""
-        return bool(self.hosts) and all(host.error and host.report is None for host in self.hosts)
+        return bool(self.hosts) and all(
+            host.error and host.report is None for host in self.hosts
+        )
 
     @property
     def expired(self) -> list[str]:
@@ -215,14 +250,20 @@ class Snapshot:
     @property
     def reports(self) -> dict[str, HostReport]:
         """Return the reports of hosts by name."""
-        return {host.name: host.report for host in self.hosts if host.report is not None}
+        return {
+            host.name: host.report for host in self.hosts if host.report is not None
+        }
 
     @property
     def targets(self) -> dict[str, HostReport]:
         """Return the reports of the hosts behind the load balancer: the workers, or the managers if there are none."""
         managers = self.desired.managers
         alone = all(host.name in managers for host in self.hosts)
-        return {name: report for name, report in self.reports.items() if alone or name not in managers}
+        return {
+            name: report
+            for name, report in self.reports.items()
+            if alone or name not in managers
+        }
 
 
 @dataclasses.dataclass(frozen=True)
@@ -247,21 +288,39 @@ def _compare_nodes(desired: state.DesiredSwarm, swarm: Swarm) -> list[Drift]:
     for node in swarm.nodes:
         hostname = swarm.name_node(node["ID"])
         # The state may know the host by a name with a domain.
-        nodes[next((host for host in desired.nodes if host_names.matches(hostname, host)), hostname)] = node
+        nodes[
+            next(
+                (host for host in desired.nodes if host_names.matches(hostname, host)),
+                hostname,
+            )
+        ] = node
     drift = [
-        Drift(f"node {host}", str(desired.nodes[host]["role"]), NOTHING) for host in desired.nodes if host not in nodes
+        Drift(f"node {host}", str(desired.nodes[host]["role"]), NOTHING)
+        for host in desired.nodes
+        if host not in nodes
     ]
     drift += [
-        Drift(f"node {host}", NOTHING, nodes[host]["Spec"]["Role"]) for host in nodes if host not in desired.nodes
+        Drift(f"node {host}", NOTHING, nodes[host]["Spec"]["Role"])
+        for host in nodes
+        if host not in desired.nodes
     ]
     for host in [host for host in nodes if host in desired.nodes]:
-        inputs, spec = desired.nodes[host], nodes[host]["Spec"]
+        inputs = desired.nodes[host]
+        spec = nodes[host]["Spec"]
         drift += [
             Drift(f"node {host} {key}", expected, found)
             for key, expected, found in (
                 ("role", inputs.get("role", ""), spec["Role"]),
-                ("availability", inputs.get("availability", "active"), spec["Availability"]),
-                ("labels", _show_labels(inputs.get("labels")), _show_labels(spec.get("Labels"))),
+                (
+                    "availability",
+                    inputs.get("availability", "active"),
+                    spec["Availability"],
+                ),
+                (
+                    "labels",
+                    _show_labels(inputs.get("labels")),
+                    _show_labels(spec.get("Labels")),
+                ),
             )
             if expected != found
         ]
@@ -270,7 +329,12 @@ def _compare_nodes(desired: state.DesiredSwarm, swarm: Swarm) -> list[Drift]:
 
 def _show_labels(labels: Any) -> str:
     """Return the labels as text, without the one that is set where the disk is."""
-    return ", ".join(f"{key}={value}" for key, value in sorted(disk.drop_label(labels).items())) or "none"
+    return (
+        ", ".join(
+            f"{key}={value}" for key, value in sorted(disk.drop_label(labels).items())
+        )
+        or "none"
+    )
 
 
 def _compare_services(desired: state.DesiredSwarm, swarm: Swarm) -> list[Drift]:
@@ -281,25 +345,39 @@ def _compare_services(desired: state.DesiredSwarm, swarm: Swarm) -> list[Drift]:
             drift.append(Drift(f"service {name}", "a service", NOTHING))
             continue
         spec = comparison.defer_keepalive(spec, running[name])
-        live = comparison.normalize(spec, {key: value for key, value in running[name].items() if key != "Name"})
+        live = comparison.normalize(
+            spec, {key: value for key, value in running[name].items() if key != "Name"}
+        )
         if not comparison.compare(spec, live, ""):
             continue
-        before, after = _flatten(spec), _flatten(live)
+        before = _flatten(spec)
+        after = _flatten(live)
         external = any(path.startswith("TaskTemplate.Networks[net:") for path in before)
         for path in sorted(before.keys() | after.keys()):
-            expected, found = _show(path, before.get(path)), _show(path, after.get(path))
+            expected = _show(path, before.get(path))
+            found = _show(path, after.get(path))
             # The state refers to external objects by name, the engine by id.
-            refers = (external and ".Networks" in path) or expected.startswith(("config:", "secret:"))
+            refers = (external and ".Networks" in path) or expected.startswith(
+                ("config:", "secret:")
+            )
             if before.get(path) != after.get(path) and not refers:
                 drift.append(Drift(f"service {name} {path}", expected, found))
     return [
         *drift,
-        *(Drift(f"service {name}", NOTHING, "a service") for name in running if name not in desired.services),
+        *(
+            Drift(f"service {name}", NOTHING, "a service")
+            for name in running
+            if name not in desired.services
+        ),
     ]
 
 
 def _flatten(spec: Plain) -> dict[str, Any]:
-    return {path: value for path, value in comparison.flatten(spec) if not comparison.is_empty(value)}
+    return {
+        path: value
+        for path, value in comparison.flatten(spec)
+        if not comparison.is_empty(value)
+    }
 
 
 def _show(path: str, value: Any) -> str:

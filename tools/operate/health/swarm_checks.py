@@ -9,7 +9,14 @@ from azure_swarm.engine_api import constraints, names
 from azure_swarm.providers.swarm.services import judgement
 from tools.operate import messages
 from tools.operate.health import lost_quorum
-from tools.operate.health.observations import NOTHING, Host, Plain, Snapshot, Swarm, list_drift
+from tools.operate.health.observations import (
+    NOTHING,
+    Host,
+    Plain,
+    Snapshot,
+    Swarm,
+    list_drift,
+)
 from tools.operate.messages import Finding
 
 __all__ = [
@@ -27,18 +34,24 @@ __all__ = [
     "check_updates",
 ]
 
-LOST_MACHINE = "If the machine is gone, a refresh removes it from the state, and an up creates a new one."
+LOST_MACHINE = (
+    "If the machine is gone, a refresh removes it from the state, "
+    "and an up creates a new one."
+)
 # The states of an engine that belongs to a swarm, or is returning to it.
 _MEMBER = ("active", "pending")
 _CUT_OFF = (
-    "Its engine runs but does not reach the managers; its log has the reason. It returns by itself once the network "
+    "Its engine runs but does not reach the managers; its log has the reason. "
+    "It returns by itself once the network "
     "between the hosts works."
 )
 _READ_LOG = "sudo journalctl --unit docker --lines 20 --no-pager"
 _MOST_REASONS = 6
 
 
-def _needs_swarm(check: Callable[[Snapshot, Swarm], list[Finding]]) -> Callable[[Snapshot], list[Finding]]:
+def _needs_swarm(
+    check: Callable[[Snapshot, Swarm], list[Finding]],
+) -> Callable[[Snapshot], list[Finding]]:
     """Skip a check if no manager answers."""
 
     @functools.wraps(check)
@@ -53,7 +66,10 @@ def check_state(snapshot: Snapshot) -> list[Finding]:
     if not snapshot.lost_nodes:
         return []
     what = f"The state does not contain {', '.join(snapshot.lost_nodes)}, but the outputs do."
-    why = "A refresh removes nodes that it cannot reach. An up takes over those that still run, and creates the others."
+    why = (
+        "A refresh removes nodes that it cannot reach. "
+        "An up takes over those that still run, and creates the others."
+    )
     return [Finding(what, why, snapshot.commands.make("up"))]
 
 
@@ -61,7 +77,9 @@ def check_locked(snapshot: Snapshot) -> list[Finding]:
     """Find managers that need the unlock key since their engine has restarted."""
     why = "With autolock, a manager needs a key after each restart."
     return [
-        Finding(f"Manager {host.name} is locked.", why, snapshot.commands.make("unlock"))
+        Finding(
+            f"Manager {host.name} is locked.", why, snapshot.commands.make("unlock")
+        )
         for host in snapshot.hosts
         if _get_state(host) == "locked"
     ]
@@ -71,21 +89,32 @@ def check_quorum(snapshot: Snapshot) -> list[Finding]:
     """Find a lost quorum, or managers that do not answer."""
     commands = snapshot.commands
     # If no host is reachable at all, check_connections reports it.
-    if snapshot.swarm is not None or not snapshot.desired.nodes or snapshot.is_blocked or check_locked(snapshot):
+    if (
+        snapshot.swarm is not None
+        or not snapshot.desired.nodes
+        or snapshot.is_blocked
+        or check_locked(snapshot)
+    ):
         return []
     managers = snapshot.desired.managers
     alive = [host for host in snapshot.hosts if host.membership.get("ControlAvailable")]
-    expired = [host for host in snapshot.hosts if host.name in managers and host.name in snapshot.expired]
+    expired = [
+        host
+        for host in snapshot.hosts
+        if host.name in managers and host.name in snapshot.expired
+    ]
     if alive or expired:
         return [lost_quorum.explain_lost_quorum(snapshot, alive, expired)]
     what = f"No manager answers: {snapshot.swarm_error}."
     if any(name in managers for name in snapshot.reports):
         why = (
-            "A manager answers over SSH, but its engine does not. It may be looking for the other managers: try again."
+            "A manager answers over SSH, but its engine does not. "
+            "It may be looking for the other managers: try again."
         )
         return [Finding(what, why, commands.make("doctor"))]
     why = (
-        "No manager is reachable. The swarm may be fine, and its tasks keep running. If all managers are lost for "
+        "No manager is reachable. The swarm may be fine, and its tasks keep running. "
+        "If all managers are lost for "
         "good, docs/disasters.md has the steps."
     )
     return [Finding(what, why, commands.make("refresh"))]
@@ -96,14 +125,22 @@ def check_expired(snapshot: Snapshot, _swarm: Swarm) -> list[Finding]:
     """Find hosts that were stopped until their certificates had expired."""
     why = "It was stopped for too long to return to the swarm by itself. An up lets it join again."
     return [
-        Finding(f"The swarm certificate of {name} has expired.", why, snapshot.commands.make("up"))
+        Finding(
+            f"The swarm certificate of {name} has expired.",
+            why,
+            snapshot.commands.make("up"),
+        )
         for name in snapshot.expired
     ]
 
 
 def _get_state(host: Host | None) -> str:
     """Return the state of a host's own membership; empty if its engine does not answer."""
-    return "" if host is None or host.error else str(host.membership.get("LocalNodeState", ""))
+    return (
+        ""
+        if host is None or host.error
+        else str(host.membership.get("LocalNodeState", ""))
+    )
 
 
 @_needs_swarm
@@ -115,10 +152,15 @@ def check_managers(snapshot: Snapshot, swarm: Swarm) -> list[Finding]:
         name = swarm.name_node(node["ID"])
         state = _get_state(hosts.get(name))
         # check_stopped, check_locked, check_expired and check_nodes report these.
-        if state not in ("locked", "inactive") and name not in [*snapshot.stopped, *snapshot.expired]:
-            why, command = LOST_MACHINE, snapshot.commands.recreate
+        if state not in ("locked", "inactive") and name not in [
+            *snapshot.stopped,
+            *snapshot.expired,
+        ]:
+            why = LOST_MACHINE
+            command = snapshot.commands.recreate
             if state in _MEMBER:
-                why, command = _CUT_OFF, snapshot.commands.on(name, _READ_LOG)
+                why = _CUT_OFF
+                command = snapshot.commands.on(name, _READ_LOG)
             what = f"The other managers cannot reach {name}."
             findings.append(Finding(what, f"Quorum: {swarm.quorum}. {why}", command))
     return findings
@@ -133,35 +175,61 @@ def check_nodes(snapshot: Snapshot, swarm: Swarm) -> list[Finding]:
     """Find nodes that are down, and whether their machines still answer."""
     hosts = {host.name: host for host in snapshot.hosts}
     findings = [
-        Finding(f"Host {name} has left the swarm.", "An up lets it join again.", snapshot.commands.recreate)
+        Finding(
+            f"Host {name} has left the swarm.",
+            "An up lets it join again.",
+            snapshot.commands.recreate,
+        )
         for name in snapshot.desired.nodes
         if _get_state(hosts.get(name)) == "inactive"
     ]
     for node in swarm.nodes:
         name = swarm.name_node(node["ID"])
-        if constraints.is_ready(node) or _is_unreachable_manager(node) or _get_state(hosts.get(name)) == "inactive":
+        if (
+            constraints.is_ready(node)
+            or _is_unreachable_manager(node)
+            or _get_state(hosts.get(name)) == "inactive"
+        ):
             continue
         if name in [*snapshot.stopped, *snapshot.expired]:
             continue
         what = f"Node {name} is {node['Status']['State']}: the managers do not hear from it."
-        findings.append(Finding(what, *_explain_silence(snapshot, swarm, node, hosts.get(name))))
+        findings.append(
+            Finding(what, *_explain_silence(snapshot, swarm, node, hosts.get(name)))
+        )
     return findings
 
 
-def _explain_silence(snapshot: Snapshot, swarm: Swarm, node: Plain, host: Host | None) -> tuple[str, str]:
+def _explain_silence(
+    snapshot: Snapshot, swarm: Swarm, node: Plain, host: Host | None
+) -> tuple[str, str]:
     """Return why the managers do not hear from a node, and the command that helps."""
     commands = snapshot.commands
     if host is not None and host.error and host.report is None:
         return f"Its machine is unreachable. {host.error}", commands.recreate
     if node["Status"]["State"] == "unknown":
         if not node.get("Description"):
-            return "It is joining, or its machine died while it did. Then an up removes it.", commands.make("up")
-        return "A leader has just been elected and has not heard from it yet.", commands.make("doctor")
+            return (
+                "It is joining, or its machine died while it did. Then an up removes it.",
+                commands.make("up"),
+            )
+        return (
+            "A leader has just been elected and has not heard from it yet.",
+            commands.make("doctor"),
+        )
     if host is None:
-        # A recovery removes the other managers from the raft, and the engine refuses to demote those.
-        demotion = f"docker node demote {node['ID']} && " if node.get("ManagerStatus") else ""
-        removal = commands.on(swarm.manager, f"{demotion}docker node rm --force {node['ID']}")
-        return "The state does not contain it: its machine is gone and has left it behind.", removal
+        # A recovery removes the other managers from the raft, and the engine refuses to
+        # demote those.
+        demotion = (
+            f"docker node demote {node['ID']} && " if node.get("ManagerStatus") else ""
+        )
+        removal = commands.on(
+            swarm.manager, f"{demotion}docker node rm --force {node['ID']}"
+        )
+        return (
+            "The state does not contain it: its machine is gone and has left it behind.",
+            removal,
+        )
     if _get_state(host) in _MEMBER:
         return _CUT_OFF, commands.on(host.name, _READ_LOG)
     why = "Its machine answers over SSH. Its engine, or its connection to the managers, has failed."
@@ -172,30 +240,62 @@ def _explain_silence(snapshot: Snapshot, swarm: Swarm, node: Plain, host: Host |
 def check_drift(snapshot: Snapshot, swarm: Swarm) -> list[Finding]:
     """Find differences between the swarm and the state that no other check reports."""
     findings = []
-    down = [f"node {swarm.name_node(node['ID'])}" for node in swarm.nodes if not constraints.is_ready(node)]
+    down = [
+        f"node {swarm.name_node(node['ID'])}"
+        for node in swarm.nodes
+        if not constraints.is_ready(node)
+    ]
     for drift in list_drift(snapshot.desired, swarm):
         kind, _, name = drift.what.partition(" ")
         # check_state reports the nodes that the state has lost.
-        if drift.what in down or name in snapshot.lost_nodes or constraints.EXCLUSION in drift.found:
+        if (
+            drift.what in down
+            or name in snapshot.lost_nodes
+            or constraints.EXCLUSION in drift.found
+        ):
             continue
         if name.partition(" ")[0] in snapshot.paused:
             continue
         if drift.recorded != NOTHING or " " in name:
-            why = "Someone changed it by hand, or an up was interrupted. A refresh records it, and an up reverts it."
-            findings.append(Finding(f"Drift of {drift}.", why, snapshot.commands.recreate))
-        elif file := kind == "service" and snapshot.compose_files.get(_get_stack(swarm, name)):
-            why = f"It belongs to an application of this environment. An up takes it over if {file} has it."
-            findings.append(Finding(f"The state does not contain {drift.what}.", why, snapshot.commands.make("up")))
+            why = (
+                "Someone changed it by hand, or an up was interrupted. "
+                "A refresh records it, and an up reverts it."
+            )
+            findings.append(
+                Finding(f"Drift of {drift}.", why, snapshot.commands.recreate)
+            )
+        elif file := kind == "service" and snapshot.compose_files.get(
+            _get_stack(swarm, name)
+        ):
+            why = (
+                "It belongs to an application of this environment. "
+                f"An up takes it over if {file} has it."
+            )
+            findings.append(
+                Finding(
+                    f"The state does not contain {drift.what}.",
+                    why,
+                    snapshot.commands.make("up"),
+                )
+            )
         else:
             why = f"The {kind} was created by hand or left behind. Remove it if nobody needs it."
-            removal = "docker service rm" if kind == "service" else "docker node update --availability drain"
+            removal = (
+                "docker service rm"
+                if kind == "service"
+                else "docker node update --availability drain"
+            )
             command = snapshot.commands.on(swarm.manager, f"{removal} {name}")
-            findings.append(Finding(f"The state does not contain {drift.what}.", why, command))
+            findings.append(
+                Finding(f"The state does not contain {drift.what}.", why, command)
+            )
     return findings
 
 
 def _get_stack(swarm: Swarm, name: str) -> str:
-    spec = next(service["Spec"] for service in swarm.services if service["Spec"]["Name"] == name)
+    spec = next(
+        service["Spec"] for service in swarm.services if service["Spec"]["Name"] == name
+    )
     return names.get_stack(spec.get("Labels")) or ""
 
 
@@ -203,15 +303,28 @@ def _get_stack(swarm: Swarm, name: str) -> str:
 def check_constraints(snapshot: Snapshot, swarm: Swarm) -> list[Finding]:
     """Find constraints that an interrupted leave left on services."""
     findings = []
-    leaving = [node["ID"] for node in swarm.nodes if node["Spec"]["Availability"] != "active"]
+    leaving = [
+        node["ID"] for node in swarm.nodes if node["Spec"]["Availability"] != "active"
+    ]
     for service in swarm.services:
-        name, excluded = service["Spec"]["Name"], constraints.list_excluded_nodes(service["Spec"])
+        name = service["Spec"]["Name"]
+        excluded = constraints.list_excluded_nodes(service["Spec"])
         if leftovers := [node_id for node_id in excluded if node_id not in leaving]:
             nodes = ", ".join(map(swarm.name_node, leftovers))
-            why = "A node's leave was interrupted, and the constraint that moved its tasks away was left behind."
-            removals = " ".join(f"--constraint-rm '{constraints.EXCLUSION}{node_id}'" for node_id in leftovers)
-            command = snapshot.commands.on(swarm.manager, f"docker service update -d {removals} {name}")
-            findings.append(Finding(f"Service {name} is kept off {nodes}.", why, command))
+            why = (
+                "A node's leave was interrupted, and the constraint that moved its "
+                "tasks away was left behind."
+            )
+            removals = " ".join(
+                f"--constraint-rm '{constraints.EXCLUSION}{node_id}'"
+                for node_id in leftovers
+            )
+            command = snapshot.commands.on(
+                swarm.manager, f"docker service update -d {removals} {name}"
+            )
+            findings.append(
+                Finding(f"Service {name} is kept off {nodes}.", why, command)
+            )
     return findings
 
 
@@ -220,11 +333,19 @@ def check_updates(snapshot: Snapshot, swarm: Swarm) -> list[Finding]:
     """Find updates that were paused or rolled back, so that the desired spec does not run."""
     findings = []
     for service in swarm.services:
-        name, status = service["Spec"]["Name"], service.get("UpdateStatus") or {}
+        name = service["Spec"]["Name"]
+        status = service.get("UpdateStatus") or {}
         if str(status.get("State", "")).startswith(("paused", "rollback")):
             source, command = _find_source(snapshot, name)
-            why = f"The swarm says: {str(status.get('Message', '')).rstrip('.')}. Fix the image or the file{source}."
-            findings.append(Finding(f"The update of service {name} is {status['State']}.", why, command))
+            why = (
+                f"The swarm says: {str(status.get('Message', '')).rstrip('.')}. "
+                f"Fix the image or the file{source}."
+            )
+            findings.append(
+                Finding(
+                    f"The update of service {name} is {status['State']}.", why, command
+                )
+            )
     return findings
 
 
@@ -241,11 +362,24 @@ def check_restart_loops(snapshot: Snapshot, swarm: Swarm) -> list[Finding]:
             hint = " It was killed: its memory limit may be too low, or its health check failed."
         source, command = _find_source(snapshot, names[failed[0]["ServiceID"]])
         why = (
-            f"The last one ended with: {error}.{hint} Fix the image, the file{source}, or what the service depends on."
+            f"The last one ended with: {error}.{hint} Fix the image, the file{source}, "
+            "or what the service depends on."
         )
-        lines = next((tuple(snapshot.logs[task["ID"]]) for task in failed if snapshot.logs.get(task["ID"])), ())
+        lines = next(
+            (
+                tuple(snapshot.logs[task["ID"]])
+                for task in failed
+                if snapshot.logs.get(task["ID"])
+            ),
+            (),
+        )
         findings.append(
-            Finding(f"Task {slot} keeps restarting: it has failed {len(failed)} times.", why, command, lines)
+            Finding(
+                f"Task {slot} keeps restarting: it has failed {len(failed)} times.",
+                why,
+                command,
+                lines,
+            )
         )
     return findings
 
@@ -256,25 +390,40 @@ def check_pending_tasks(snapshot: Snapshot, swarm: Swarm) -> list[Finding]:
     names = {service["ID"]: service["Spec"]["Name"] for service in swarm.services}
     pending: dict[str, list[Plain]] = collections.defaultdict(list)
     for task in swarm.tasks:
-        if task["ServiceID"] in names and task["DesiredState"] == "running" and judgement.finds_no_node([task]):
+        if (
+            task["ServiceID"] in names
+            and task["DesiredState"] == "running"
+            and judgement.finds_no_node([task])
+        ):
             pending[names[task["ServiceID"]]].append(task)
     findings = []
     for name, tasks in pending.items():
         if name in snapshot.paused:
             continue
-        reasons = [f"{swarm.name_node(node['ID'])}: {_explain_refusal(tasks[0], node)}" for node in swarm.nodes]
+        reasons = [
+            f"{swarm.name_node(node['ID'])}: {_explain_refusal(tasks[0], node)}"
+            for node in swarm.nodes
+        ]
         hidden = len(reasons) - _MOST_REASONS
-        explanation = "; ".join([*reasons[:_MOST_REASONS], *([f"and {hidden} more"] if hidden > 0 else [])])
+        explanation = "; ".join(
+            [*reasons[:_MOST_REASONS], *([f"and {hidden} more"] if hidden > 0 else [])]
+        )
         source, command = _find_source(snapshot, name)
         what = f"{messages.count(len(tasks), 'task')} of service {name} cannot be scheduled."
         error = tasks[0]["Status"]["Err"]
-        why = f"The scheduler says: {error}. {explanation}. Change the service's requirements{source}, or add nodes."
+        why = (
+            f"The scheduler says: {error}. {explanation}. "
+            f"Change the service's requirements{source}, or add nodes."
+        )
         findings.append(Finding(what, why, command))
     return findings
 
 
 def _explain_refusal(task: Plain, node: Plain) -> str:
-    """Return why a node does not take a task. Only the scheduler knows what other tasks have reserved."""
+    """Return why a node does not take a task.
+
+    Only the scheduler knows what other tasks have reserved.
+    """
     if not constraints.takes_tasks(node):
         return f"is {node['Status']['State']} with availability {node['Spec']['Availability']}"
     for text in (task["Spec"].get("Placement") or {}).get("Constraints") or []:
@@ -283,14 +432,28 @@ def _explain_refusal(task: Plain, node: Plain) -> str:
             return constraint.lack
     resources = (node.get("Description") or {}).get("Resources") or {}
     reserved = (task["Spec"].get("Resources") or {}).get("Reservations") or {}
-    for key, noun, unit in (("NanoCPUs", "CPUs", 1e9), ("MemoryBytes", "MiB of memory", 2**20)):
+    for key, noun, unit in (
+        ("NanoCPUs", "CPUs", 1e9),
+        ("MemoryBytes", "MiB of memory", 2**20),
+    ):
         if (reserved.get(key) or 0) > (resources.get(key) or 0):
-            return f"has {(resources.get(key) or 0) / unit:.4g} {noun}, the task reserves {reserved[key] / unit:.4g}"
+            return (
+                f"has {(resources.get(key) or 0) / unit:.4g} {noun}, "
+                f"the task reserves {reserved[key] / unit:.4g}"
+            )
     return "has no room beside its other tasks"
 
 
 def _find_source(snapshot: Snapshot, name: str) -> tuple[str, str]:
     """Return where a service is defined, in words, and the command that edits and deploys it."""
     stack, _, service = name.partition("_")
-    file, up = snapshot.compose_files.get(stack), snapshot.commands.make("up")
-    return (f" (services.{service} in {file})", f"${{EDITOR:-vi}} {shlex.quote(file)} && {up}") if file else ("", up)
+    file = snapshot.compose_files.get(stack)
+    up = snapshot.commands.make("up")
+    return (
+        (
+            f" (services.{service} in {file})",
+            f"${{EDITOR:-vi}} {shlex.quote(file)} && {up}",
+        )
+        if file
+        else ("", up)
+    )

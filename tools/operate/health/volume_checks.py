@@ -16,20 +16,35 @@ def check_waiting(snapshot: Snapshot) -> list[Finding]:
     """Find services that an interrupted run has stopped for the disk."""
     why = "An up or a restore has stopped it. If that has ended, an up finishes what it began."
     return [
-        Finding(f"Service {name} waits for the disk with the volumes.", why, snapshot.commands.make("up"))
+        Finding(
+            f"Service {name} waits for the disk with the volumes.",
+            why,
+            snapshot.commands.make("up"),
+        )
         for name in snapshot.paused
     ]
 
 
 def check_volume_disk(snapshot: Snapshot) -> list[Finding]:
     """Find that the disk is nearly full."""
-    used = max((report.disks.get(disk.FOLDER, 0) for report in snapshot.reports.values()), default=0)
+    used = max(
+        (report.disks.get(disk.FOLDER, 0) for report in snapshot.reports.values()),
+        default=0,
+    )
     if used <= DISK_LIMIT or snapshot.desired.disk is None:
         return []
     commands = snapshot.commands
-    setting = commands.configure("storageDiskGib", str(2 * snapshot.desired.disk["sizeGib"]))
+    setting = commands.configure(
+        "storageDiskGib", str(2 * snapshot.desired.disk["sizeGib"])
+    )
     why = "Once it is full, no service can write to any volume. It can grow, but never shrink."
-    return [Finding(f"The disk with the volumes is {used:.0%} full.", why, f"{setting} && {commands.make('up')}")]
+    return [
+        Finding(
+            f"The disk with the volumes is {used:.0%} full.",
+            why,
+            f"{setting} && {commands.make('up')}",
+        )
+    ]
 
 
 def check_backup(snapshot: Snapshot) -> list[Finding]:
@@ -37,7 +52,13 @@ def check_backup(snapshot: Snapshot) -> list[Finding]:
     last = snapshot.last_backup
     if last is None or last.age <= _OLDEST_BACKUP:
         return []
-    what = f"The newest backup is {last}." if last.name else "The volumes have no backup."
+    what = (
+        f"The newest backup is {last}." if last.name else "The volumes have no backup."
+    )
     return [
-        Finding(what, "Take one every night: docs/operations.md has a job for CI.", snapshot.commands.make("backup"))
+        Finding(
+            what,
+            "Take one every night: docs/operations.md has a job for CI.",
+            snapshot.commands.make("backup"),
+        )
     ]

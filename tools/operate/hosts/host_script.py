@@ -1,4 +1,6 @@
-"""Reports the state of a host as JSON. It runs on the host, so it imports nothing else from this project.
+"""Reports the state of a host as JSON.
+
+It runs on the host, so it imports nothing else from this project.
 
 python3 host_script.py doctor ADDRESS PORT...    disks, certificates, restarts, and the readiness of these ports
 python3 host_script.py audit                     what the rules of docker-bench-security examine; as root
@@ -21,7 +23,8 @@ import urllib.request
 
 LEAVING = "/run/azure-swarm/leaving"
 RESTART_REQUIRED = "/var/run/reboot-required"
-# `make reboot` leaves this file on a host until the host serves again (tools/operate/hosts/restarts.py).
+# `make reboot` leaves this file on a host until the host serves again
+# (tools/operate/hosts/restarts.py).
 RESTARTING = "/var/lib/azure-swarm/restarting"
 # How often it touches that file meanwhile. One that gets older was left by an interrupted run.
 BEAT_SECONDS = 5.0
@@ -67,7 +70,9 @@ def read_text(path: str) -> str:
 def run(*command: str) -> str | None:
     """Return the output of a command, or None if it failed or is missing."""
     try:
-        done = subprocess.run(command, capture_output=True, text=True, timeout=30, check=False)
+        done = subprocess.run(
+            command, capture_output=True, text=True, timeout=30, check=False
+        )
     except OSError:
         return None
     return done.stdout if done.returncode == 0 else None
@@ -88,7 +93,10 @@ def measure_disks() -> dict[str, float]:
         if os.path.isdir(path):
             disk = os.statvfs(path)
             usable = disk.f_blocks - disk.f_bfree + disk.f_bavail
-            disks.setdefault(os.stat(path).st_dev, (path, 1 - disk.f_bavail / usable if usable else 0))
+            disks.setdefault(
+                os.stat(path).st_dev,
+                (path, 1 - disk.f_bavail / usable if usable else 0),
+            )
     return dict(disks.values())
 
 
@@ -96,7 +104,9 @@ def query_readiness(address: str, port: str) -> str:
     """Return the readiness responder's answer for a port, at the address that the load balancer uses."""
     opener = urllib.request.build_opener(urllib.request.ProxyHandler({}))
     try:
-        with opener.open(READINESS.format(address=address, port=port), timeout=READINESS_SECONDS) as answer:
+        with opener.open(
+            READINESS.format(address=address, port=port), timeout=READINESS_SECONDS
+        ) as answer:
             return str(answer.read().decode().strip())
     except urllib.error.HTTPError as error:
         return error.read().decode().strip()
@@ -117,29 +127,56 @@ def report_health(address: str, *ports: str) -> dict[str, object]:
 
 def query_engine(path: str) -> object:
     """Return the engine's answer to a request, or None if it refuses."""
-    answer = run("curl", "-fsS", "--unix-socket", "/var/run/docker.sock", f"http://localhost{path}")
+    answer = run(
+        "curl",
+        "-fsS",
+        "--unix-socket",
+        "/var/run/docker.sock",
+        f"http://localhost{path}",
+    )
     return json.loads(answer) if answer else None
 
 
 def report_audit() -> dict[str, object]:
     """Return what `make audit` checks."""
     summaries = query_engine("/containers/json")
-    ids = [container["Id"] for container in summaries] if isinstance(summaries, list) else []
-    containers = {key: details for key in ids if (details := query_engine(f"/containers/{key}/json"))}
-    engine, secrets, swarm = (run("pidof", "dockerd") or "").split(), query_engine("/secrets"), query_engine("/swarm")
+    ids = (
+        [container["Id"] for container in summaries]
+        if isinstance(summaries, list)
+        else []
+    )
+    containers = {
+        key: details
+        for key in ids
+        if (details := query_engine(f"/containers/{key}/json"))
+    }
+    engine = (run("pidof", "dockerd") or "").split()
+    secrets = query_engine("/secrets")
+    swarm = query_engine("/swarm")
     certificates = sorted(glob.glob("/etc/docker/certs.d/*/*"))
     return {
         "info": query_engine("/info"),
-        "arguments": read_text(f"/proc/{engine[0]}/cmdline").split("\0")[:-1] if engine else [],
+        "arguments": read_text(f"/proc/{engine[0]}/cmdline").split("\0")[:-1]
+        if engine
+        else [],
         "daemon": json.loads(read_text("/etc/docker/daemon.json") or "{}"),
         "firewall": run("iptables", "-w", "-S"),
         "audit_loaded": run("auditctl", "-l"),
-        "audit_written": "".join(read_text(path) for path in sorted(glob.glob("/etc/audit/rules.d/*.rules"))),
-        "files": {path: describe_file(path) for path in (*AUDITED_FILES, *certificates) if os.path.exists(path)},
+        "audit_written": "".join(
+            read_text(path) for path in sorted(glob.glob("/etc/audit/rules.d/*.rules"))
+        ),
+        "files": {
+            path: describe_file(path)
+            for path in (*AUDITED_FILES, *certificates)
+            if os.path.exists(path)
+        },
         "mounts": [line.split()[1] for line in read_text("/proc/mounts").splitlines()],
         "docker_users": grp.getgrnam("docker").gr_mem,
         "containers": list(containers.values()),
-        "processes": {key: (run("docker", "top", key, "-o", "pid,comm") or "").splitlines()[1:] for key in containers},
+        "processes": {
+            key: (run("docker", "top", key, "-o", "pid,comm") or "").splitlines()[1:]
+            for key in containers
+        },
         "networks": query_engine("/networks"),
         "services": query_engine("/services"),
         "secrets": len(secrets) if isinstance(secrets, list) else None,
@@ -147,16 +184,24 @@ def report_audit() -> dict[str, object]:
         "swarm": {key: value for key, value in swarm.items() if key != "JoinTokens"}
         if isinstance(swarm, dict)
         else None,
-        "listening": [line.split()[3] for line in (run("ss", "-H", "-l", "-n", "-t") or "").splitlines()],
+        "listening": [
+            line.split()[3]
+            for line in (run("ss", "-H", "-l", "-n", "-t") or "").splitlines()
+        ],
     }
 
 
 def describe_file(path: str) -> dict[str, str]:
     """Return the owner, group and mode of a file."""
     status = os.stat(path)
-    owner, group = pwd.getpwuid(status.st_uid).pw_name, grp.getgrgid(status.st_gid).gr_name
+    owner = pwd.getpwuid(status.st_uid).pw_name
+    group = grp.getgrgid(status.st_gid).gr_name
     return {"owner": f"{owner}:{group}", "mode": f"{stat.S_IMODE(status.st_mode):o}"}
 
 
 if __name__ == "__main__":
-    print(json.dumps(report_health(*sys.argv[2:]) if sys.argv[1] == "doctor" else report_audit()))
+    print(
+        json.dumps(
+            report_health(*sys.argv[2:]) if sys.argv[1] == "doctor" else report_audit()
+        )
+    )

@@ -59,8 +59,14 @@ class SandboxSwitch:
         self._home = home.find_home(os.environ, settings_files.ROOT)
 
     async def list_stopped(self, ids: Sequence[str]) -> list[str]:
-        labels = [f"{home.LABEL}={self._home.prefix}", f"{home.ROLE_LABEL}=VirtualMachine"]
-        query = {"all": "true", "filters": json.dumps({"label": labels, "status": ["exited"]})}
+        labels = [
+            f"{home.LABEL}={self._home.prefix}",
+            f"{home.ROLE_LABEL}=VirtualMachine",
+        ]
+        query = {
+            "all": "true",
+            "filters": json.dumps({"label": labels, "status": ["exited"]}),
+        }
         engine = local_engine.LocalEngine(self._home.docker_socket)
         containers = await engine.request("GET", "/containers/json", query=query)
         stopped = [container["Labels"][home.RESOURCE_LABEL] for container in containers]
@@ -76,7 +82,9 @@ class SandboxSwitch:
         # Imported here because every `make up` would wait for it.
         from sandbox import docker_driver
 
-        return docker_driver.DockerDriver(self._home, store.Store(self._home.folder / "resources.json"))
+        return docker_driver.DockerDriver(
+            self._home, store.Store(self._home.folder / "resources.json")
+        )
 
 
 class AzureSwitch:
@@ -93,7 +101,9 @@ class AzureSwitch:
             output, _ = await _run_az("rest", "--url", url)
             page = json.loads(output)
             # Azure returns ids in other letters than it got.
-            stopped |= {item["id"].lower() for item in page["value"] if _is_stopped(item)}
+            stopped |= {
+                item["id"].lower() for item in page["value"] if _is_stopped(item)
+            }
             url = page.get("nextLink") or ""
         return [machine_id for machine_id in ids if machine_id.lower() in stopped]
 
@@ -106,23 +116,33 @@ class AzureSwitch:
 
     async def _change(self, verb: str, ids: Sequence[str]) -> None:
         _, warnings = await _run_az("vm", verb, "--ids", *ids)
-        # If it works for some machines, the exit code is 0, and warnings have the errors. Their ids may be wrong.
+        # If it works for some machines, the exit code is 0, and warnings have the
+        # errors. Their ids may be wrong.
         if _PARTIAL in warnings:
-            raise tools.ToolError(f"'az vm {verb}' failed: {warnings.replace(_PARTIAL, '').strip()}")
+            raise tools.ToolError(
+                f"'az vm {verb}' failed: {warnings.replace(_PARTIAL, '').strip()}"
+            )
 
 
 def _is_stopped(machine: Mapping[str, Any]) -> bool:
     statuses = (machine["properties"].get("instanceView") or {}).get("statuses") or ()
-    return any(status.get("code") in [f"PowerState/{word}" for word in _STOPPED] for status in statuses)
+    return any(
+        status.get("code") in [f"PowerState/{word}" for word in _STOPPED]
+        for status in statuses
+    )
 
 
 async def _run_az(*arguments: str) -> tuple[bytes, str]:
     """Return the output and the warnings of Azure's CLI. Raise a `ToolError` if it fails."""
     pipe = asyncio.subprocess.PIPE
     try:
-        process = await asyncio.create_subprocess_exec("az", *arguments, "--output", "json", stdout=pipe, stderr=pipe)
+        process = await asyncio.create_subprocess_exec(
+            "az", *arguments, "--output", "json", stdout=pipe, stderr=pipe
+        )
     except OSError as error:
-        raise tools.ToolError("Azure's CLI 'az' must be installed, with 'az login'; it cannot be started.") from error
+        raise tools.ToolError(
+            "Azure's CLI 'az' must be installed, with 'az login'; it cannot be started."
+        ) from error
     output, errors = await process.communicate()
     reason = " ".join(_LOG_PREFIX.sub("", errors.decode(errors="replace")).split())
     if process.returncode != 0:
@@ -144,11 +164,15 @@ class Stopped:
     blocks: bool = False
 
 
-def find_stopped(export: Mapping[str, Any] | None, commands: messages.MakeCommands) -> Stopped:
+def find_stopped(
+    export: Mapping[str, Any] | None, commands: messages.MakeCommands
+) -> Stopped:
     """Return the stopped machines of a stack; none if Azure's CLI does not answer."""
     names = []
     with contextlib.suppress(tools.ToolError):
-        names = _list_stopped(choose_switch(commands.cloud), state.list_machines(export))
+        names = _list_stopped(
+            choose_switch(commands.cloud), state.list_machines(export)
+        )
     if not names:
         return Stopped()
     be, them = ("is", "it") if len(names) == 1 else ("are", "them")
@@ -157,14 +181,19 @@ def find_stopped(export: Mapping[str, Any] | None, commands: messages.MakeComman
     return Stopped(
         names=names,
         advice=f"{', '.join(names)} {be} stopped: '{commands.make('wake')}' starts {them}",
-        blocks=2 * len(running) <= len(managers) or state.find_jump_name(export) in names,
+        blocks=2 * len(running) <= len(managers)
+        or state.find_jump_name(export) in names,
     )
 
 
 def _list_stopped(switch: Switch, machines: Mapping[str, str]) -> list[str]:
     """List the names of the stopped ones of these machines, which are ids by name."""
-    stopped = tools.run(switch.list_stopped(list(machines.values()))) if machines else []
-    return sorted(name for name, machine_id in machines.items() if machine_id in stopped)
+    stopped = (
+        tools.run(switch.list_stopped(list(machines.values()))) if machines else []
+    )
+    return sorted(
+        name for name, machine_id in machines.items() if machine_id in stopped
+    )
 
 
 def wake(
@@ -176,8 +205,9 @@ def wake(
 ) -> list[str]:
     """Start the stopped machines of a stack and return their names.
 
-    The managers start together, since the swarm needs most of them, and the workers once a manager answers. What fails
-    keeps no other machine asleep: raise a `ToolError` at the end.
+    The managers start together, since the swarm needs most of them, and the workers
+    once a manager answers. What fails keeps no other machine asleep: raise a
+    `ToolError` at the end.
     """
     run = _Run(export, commands, report)
     workers = [name for name in run.stopped if name in run.swarm.workers]
@@ -195,22 +225,36 @@ def wake(
     run.start(workers)
     asleep = run.find_asleep()
     if answers:
-        nodes = [name for name in run.stopped if name in run.swarm.nodes and name not in asleep.names]
+        nodes = [
+            name
+            for name in run.stopped
+            if name in run.swarm.nodes and name not in asleep.names
+        ]
         ask(lambda hosts: managers.await_nodes(hosts, nodes, _RETURN_SECONDS))
     run.finish(f"{asleep.advice}." if asleep.advice else "")
     return run.stopped
 
 
-def sleep(export: Mapping[str, Any], commands: messages.MakeCommands, report: Callable[[str], None]) -> list[str]:
+def sleep(
+    export: Mapping[str, Any],
+    commands: messages.MakeCommands,
+    report: Callable[[str], None],
+) -> list[str]:
     """Shut the machines of a stack down, the managers last, and return their names.
 
-    Ask first on Azure, and raise a `ToolError` if the stack is protected. What fails keeps no other machine awake:
-    raise one at the end.
+    Ask first on Azure, and raise a `ToolError` if the stack is protected. What fails
+    keeps no other machine awake: raise one at the end.
     """
     run = _Run(export, commands, report)
     if state.has_protected(export):
-        raise tools.ToolError(f"Stack {commands.stack} is protected: set protect to false, then {commands.make('up')}.")
-    question = f"Stop all machines of stack {commands.stack}? Nothing answers until '{commands.make('wake')}'."
+        raise tools.ToolError(
+            f"Stack {commands.stack} is protected: set protect to false, "
+            f"then {commands.make('up')}."
+        )
+    question = (
+        f"Stop all machines of stack {commands.stack}? Nothing answers until "
+        f"'{commands.make('wake')}'."
+    )
     if commands.cloud == "azure" and not messages.confirm(question):
         return []
     running = sorted(name for name in run.machines if name not in run.stopped)
@@ -225,7 +269,10 @@ class _Run:
     """One run of `wake` or `sleep`. A failure does not end it."""
 
     def __init__(
-        self, export: Mapping[str, Any], commands: messages.MakeCommands, report: Callable[[str], None]
+        self,
+        export: Mapping[str, Any],
+        commands: messages.MakeCommands,
+        report: Callable[[str], None],
     ) -> None:
         self.machines = state.list_machines(export)
         if not self.machines:
@@ -251,17 +298,27 @@ class _Run:
         """Start machines."""
         if names:
             self._report(f"Starting {', '.join(names)}.")
-            self.attempt(lambda: tools.run(self._switch.start([self.machines[name] for name in names])))
+            self.attempt(
+                lambda: tools.run(
+                    self._switch.start([self.machines[name] for name in names])
+                )
+            )
 
     def stop(self, names: Sequence[str]) -> None:
         """Shut machines down."""
         if names:
             self._report(f"Stopping {', '.join(names)}.")
-            self.attempt(lambda: tools.run(self._switch.stop([self.machines[name] for name in names])))
+            self.attempt(
+                lambda: tools.run(
+                    self._switch.stop([self.machines[name] for name in names])
+                )
+            )
 
     def find_asleep(self) -> Stopped:
         """Return the machines that are still stopped after a failure."""
-        return find_stopped(self._export, self._commands) if self._failures else Stopped()
+        return (
+            find_stopped(self._export, self._commands) if self._failures else Stopped()
+        )
 
     def finish(self, advice: str) -> None:
         """Raise a `ToolError` if anything has failed."""

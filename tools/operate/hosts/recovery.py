@@ -1,4 +1,7 @@
-"""Brings a swarm back whose hosts were stopped. `make wake` uses it, and `make doctor` names its command."""
+"""Brings a swarm back whose hosts were stopped.
+
+`make wake` uses it, and `make doctor` names its command.
+"""
 
 import contextlib
 from collections.abc import Callable, Sequence
@@ -7,8 +10,15 @@ import tools
 from azure_swarm.engine_api.nodes import LocalState
 from azure_swarm.providers.swarm.membership import unlocking
 from azure_swarm.providers.swarm.transport import waiting
-from azure_swarm.providers.swarm.transport.absence import QuorumLost, make_recovery_command
-from azure_swarm.providers.swarm.transport.hosts import EngineError, Hosts, HostUnreachable
+from azure_swarm.providers.swarm.transport.absence import (
+    QuorumLost,
+    make_recovery_command,
+)
+from azure_swarm.providers.swarm.transport.hosts import (
+    EngineError,
+    Hosts,
+    HostUnreachable,
+)
 from azure_swarm.providers.swarm.transport.swarm_client import SwarmClient
 from tools.operate import messages
 
@@ -20,8 +30,9 @@ _RENEWAL_SECONDS = 120.0
 def make_renewal_command(address: str) -> str:
     """Return the command by which a manager continues alone although its certificate expired while it was stopped.
 
-    An engine refuses to recover a swarm that it could not return to. So it must first forget that it was in one. The
-    swarm's data stay, and the manager gets a new certificate.
+    An engine refuses to recover a swarm that it could not return to. So it must first
+    forget that it was in one. The swarm's data stay, and the manager gets a new
+    certificate.
     """
     steps = [
         "sudo systemctl stop docker.socket docker",
@@ -48,7 +59,10 @@ class Managers:
         self._report = report
 
     async def await_leader(self, hosts: Hosts, seconds: float) -> None:
-        """Unlock the managers, and wait until they have a leader. Raise a `ToolError` if they cannot have one."""
+        """Unlock the managers, and wait until they have a leader.
+
+        Raise a `ToolError` if they cannot have one.
+        """
         client = SwarmClient(hosts, self.names)
 
         async def probe(waiter: waiting.Waiter) -> bool | None:
@@ -59,7 +73,11 @@ class Managers:
                     return True
             engines = await client.inspect_all(self.names)
             away = [host for host, engine in engines.items() if engine is None]
-            expired = [host for host, engine in engines.items() if engine is not None and engine.expired]
+            expired = [
+                host
+                for host, engine in engines.items()
+                if engine is not None and engine.expired
+            ]
             waiter.last_seen = f"without {', '.join(away) or 'a leader'}"
             if 2 * len(expired) >= len(self.names):
                 await self._renew(hosts, expired)
@@ -71,38 +89,59 @@ class Managers:
         await waiting.wait_for("a manager to answer", probe, seconds=seconds)
 
     async def _unlock(self, client: SwarmClient) -> None:
-        # An engine whose certificate has expired refuses the right key, and says why only after that.
+        # An engine whose certificate has expired refuses the right key, and says why
+        # only after that.
         with contextlib.suppress(EngineError, HostUnreachable):
             await unlocking.unlock_all(client, self.names, self._unlock_key)
 
     async def _renew(self, hosts: Hosts, expired: Sequence[str]) -> None:
-        """Let the only manager continue with a new certificate. Somebody must choose one of several."""
+        """Let the only manager continue with a new certificate.
+
+        Somebody must choose one of several.
+        """
         if len(self.names) > 1 or self._unlock_key:
             raise tools.ToolError(
-                f"The swarm cannot start, since the certificates of {', '.join(expired)} expired while they were "
+                "The swarm cannot start, since the certificates of "
+                f"{', '.join(expired)} expired while they were "
                 f"stopped: '{self._commands.make('doctor')}' names the way out."
             )
         (manager,) = expired
-        self._report(f"The swarm certificate of {manager} expired while it was stopped: renewing it.")
+        self._report(
+            f"The swarm certificate of {manager} expired while it was stopped: renewing it."
+        )
         info = await (await hosts.engine(manager)).request("GET", "/info")
-        await hosts.run(manager, make_renewal_command(info["Swarm"]["NodeAddr"]), seconds=_RENEWAL_SECONDS)
+        await hosts.run(
+            manager,
+            make_renewal_command(info["Swarm"]["NodeAddr"]),
+            seconds=_RENEWAL_SECONDS,
+        )
 
-    async def await_nodes(self, hosts: Hosts, nodes: Sequence[str], seconds: float) -> None:
+    async def await_nodes(
+        self, hosts: Hosts, nodes: Sequence[str], seconds: float
+    ) -> None:
         """Wait until nodes are back in the swarm. Managers may be late, and need the key, too."""
         client = SwarmClient(hosts, self.names)
 
         async def probe(waiter: waiting.Waiter) -> list[str] | None:
             await self._unlock(client)
             engines = await client.inspect_all(nodes)
-            expired = [host for host, engine in engines.items() if engine is not None and engine.expired]
+            expired = [
+                host
+                for host, engine in engines.items()
+                if engine is not None and engine.expired
+            ]
             missing = []
             for host, engine in engines.items():
-                if host not in expired and (engine is None or engine.state is not LocalState.ACTIVE):
+                if host not in expired and (
+                    engine is None or engine.state is not LocalState.ACTIVE
+                ):
                     missing.append(host)
             waiter.last_seen = f"without {', '.join(missing)}"
             return None if missing else expired
 
-        expired = await waiting.wait_for("the hosts to be back in the swarm", probe, seconds=seconds)
+        expired = await waiting.wait_for(
+            "the hosts to be back in the swarm", probe, seconds=seconds
+        )
         if expired:
             raise tools.ToolError(
                 f"The certificates of {', '.join(expired)} expired while they were stopped: "

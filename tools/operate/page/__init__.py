@@ -22,14 +22,20 @@ from tools.operate.stack import pulumi_cli, state
 __all__ = ["Collector", "serve"]
 
 # How often a manager lists the tasks, and how often every host is examined.
-_SWARM_SECONDS, _HOSTS_SECONDS = 2.0, 10.0
+_SWARM_SECONDS = 2.0
+_HOSTS_SECONDS = 10.0
 # How old Pulumi's state may be; an `up` changes it all the time.
-_STATE_SECONDS, _STATE_SECONDS_DURING_UP = 60.0, 15.0
+_STATE_SECONDS = 60.0
+_STATE_SECONDS_DURING_UP = 15.0
 # Browsers read every second.
 _UNREAD_SECONDS = 5.0
 
 
-def serve(pulumi: pulumi_cli.Pulumi, cloud: str, connect: connections.Connect = connections.connect) -> int:
+def serve(
+    pulumi: pulumi_cli.Pulumi,
+    cloud: str,
+    connect: connections.Connect = connections.connect,
+) -> int:
     """Show the environment on a page for the browser, until Ctrl-C."""
     collector = Collector(pulumi, messages.MakeCommands(pulumi.stack, cloud), connect)
     with server.listen(collector.read) as page, contextlib.suppress(KeyboardInterrupt):
@@ -43,9 +49,14 @@ class Collector:
     """Keeps a view of the environment up to date while somebody reads it."""
 
     def __init__(
-        self, pulumi: pulumi_cli.Pulumi, commands: messages.MakeCommands, connect: connections.Connect
+        self,
+        pulumi: pulumi_cli.Pulumi,
+        commands: messages.MakeCommands,
+        connect: connections.Connect,
     ) -> None:
-        self._pulumi, self._commands, self._connect = pulumi, commands, connect
+        self._pulumi = pulumi
+        self._commands = commands
+        self._connect = connect
         self._events = pulumi_cli.find_event_log(os.environ, pulumi.stack)
         self._cluster: Mapping[str, Any] = {}
         self._read_at = 0.0
@@ -60,7 +71,8 @@ class Collector:
             "stack": self._commands.stack,
             "cloud": self._commands.cloud,
             "up": view.read_up(self._events, run),
-            # An `up` changes what is expected, so until its end is known, a difference is nothing to worry about.
+            # An `up` changes what is expected, so until its end is known, a difference
+            # is nothing to worry about.
             "settled": not run.is_alive and run == self._known_run,
             **self._cluster,
         }
@@ -84,7 +96,9 @@ class Collector:
             # The first `up` has no outputs until it ends.
             access = state.find_access(export or {})
             if access is None or not state.list_hosts(export):
-                raise tools.ToolError(state.explain_absence(self._pulumi.stack, outputs, export))
+                raise tools.ToolError(
+                    state.explain_absence(self._pulumi.stack, outputs, export)
+                )
             ask = inspection.make_collector(self._commands, outputs, export, access)
             make = view.Maker(self._pulumi.stack, outputs, export)
             self._connect(access, lambda hosts: self._follow(hosts, ask, make, run))
@@ -94,26 +108,41 @@ class Collector:
             time.sleep(_SWARM_SECONDS)
 
     async def _follow(
-        self, hosts: Hosts, ask: Callable[[Hosts], Awaitable[Snapshot]], make: view.Maker, run: view.Run
+        self,
+        hosts: Hosts,
+        ask: Callable[[Hosts], Awaitable[Snapshot]],
+        make: view.Maker,
+        run: view.Run,
     ) -> None:
-        end = time.monotonic() + (_STATE_SECONDS_DURING_UP if run.is_alive else _STATE_SECONDS)
+        end = time.monotonic() + (
+            _STATE_SECONDS_DURING_UP if run.is_alive else _STATE_SECONDS
+        )
 
         async def ask_later() -> Snapshot:
             await asyncio.sleep(_HOSTS_SECONDS)
             return await ask(hosts)
 
-        snapshot, asked = await ask(hosts), None
-        self._cluster, self._known_run = make(snapshot), run
-        while self._is_read() and time.monotonic() < end and view.find_run(self._events).is_alive == run.is_alive:
+        snapshot = await ask(hosts)
+        asked = None
+        self._cluster = make(snapshot)
+        self._known_run = run
+        while (
+            self._is_read()
+            and time.monotonic() < end
+            and view.find_run(self._events).is_alive == run.is_alive
+        ):
             asked = asked or asyncio.ensure_future(ask_later())
             await asyncio.wait([asked], timeout=_SWARM_SECONDS)
             if asked.done():
-                snapshot, asked = asked.result(), None
+                snapshot = asked.result()
+                asked = None
             elif snapshot.swarm:
                 # A host that does not answer keeps the others waiting, but tasks move meanwhile.
                 with contextlib.suppress(kit.ResourceError):
                     swarm = await inspection.read_swarm(hosts, snapshot.swarm.manager)
-                    snapshot = dataclasses.replace(snapshot, swarm=swarm, now=time.time())
+                    snapshot = dataclasses.replace(
+                        snapshot, swarm=swarm, now=time.time()
+                    )
             self._cluster = make(snapshot)
         if asked:
             asked.cancel()

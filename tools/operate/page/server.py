@@ -14,7 +14,8 @@ from typing import Any
 
 __all__ = ["Server", "listen"]
 
-_ADDRESS, _PORT = "127.0.0.1", 8090
+_ADDRESS = "127.0.0.1"
+_PORT = 8090
 _PAGE = pathlib.Path(__file__).with_name("page.html")
 _SECONDS = 1.0
 # Written when there is nothing new, since only a write finds out that the browser has gone.
@@ -51,8 +52,10 @@ def _make_policy(page: str) -> str:
         for tag, text in re.findall(r"<(style|script)>(.*?)</\1>", page, re.DOTALL)
     }
     return (
-        f"default-src 'none'; style-src 'sha256-{hashes['style']}'; script-src 'sha256-{hashes['script']}'; "
-        "connect-src 'self'; img-src data:; base-uri 'none'; form-action 'none'; frame-ancestors 'none'"
+        f"default-src 'none'; style-src 'sha256-{hashes['style']}'; "
+        f"script-src 'sha256-{hashes['script']}'; "
+        "connect-src 'self'; img-src data:; base-uri 'none'; form-action 'none'; "
+        "frame-ancestors 'none'"
     )
 
 
@@ -63,9 +66,17 @@ class _Handler(http.server.BaseHTTPRequestHandler):
         """Answer a request of a browser on this machine."""
         port = self.server.server_port
         with contextlib.suppress(ConnectionError):
-            # A foreign page can give its own name this address, and read what it gets. Its name is in this header.
-            if self.headers.get("Host") not in (f"{_ADDRESS}:{port}", f"localhost:{port}"):
-                self._send(HTTPStatus.FORBIDDEN, "text/plain", f"This page is at {self.server.url}\n".encode())
+            # A foreign page can give its own name this address, and read what it gets.
+            # Its name is in this header.
+            if self.headers.get("Host") not in (
+                f"{_ADDRESS}:{port}",
+                f"localhost:{port}",
+            ):
+                self._send(
+                    HTTPStatus.FORBIDDEN,
+                    "text/plain",
+                    f"This page is at {self.server.url}\n".encode(),
+                )
             elif self.path == "/":
                 self._send(HTTPStatus.OK, "text/html; charset=utf-8", self.server.page)
             elif self.path == "/events":

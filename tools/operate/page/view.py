@@ -27,29 +27,53 @@ class Run:
 class Maker:
     """Makes views from snapshots of an environment whose outputs and state are known."""
 
-    def __init__(self, stack: str, outputs: Mapping[str, Any], export: Mapping[str, Any]) -> None:
+    def __init__(
+        self, stack: str, outputs: Mapping[str, Any], export: Mapping[str, Any]
+    ) -> None:
         self._deployed = status.make_status(stack, outputs)
         resources = state.list_resources(export)
-        machines = [resource for resource in resources if resource.token == catalogue.MACHINE]
+        machines = [
+            resource for resource in resources if resource.token == catalogue.MACHINE
+        ]
         self._costs = _list_costs(resources, machines)
-        self._zones = {machine.name: zone for machine in machines for zone in machine.inputs.get("zones") or ()}
+        self._zones = {
+            machine.name: zone
+            for machine in machines
+            for zone in machine.inputs.get("zones") or ()
+        }
 
     def __call__(self, snapshot: Snapshot) -> dict[str, Any]:
-        """Return the view. `balancer` has the readiness answers that the load balancer gets, by host and port."""
-        answers, trouble = snapshot.answers, snapshot.swarm_error
+        """Return the view.
+
+        `balancer` has the readiness answers that the load balancer gets, by host and
+        port.
+        """
+        answers = snapshot.answers
+        trouble = snapshot.swarm_error
         return {
             "time": snapshot.now,
-            "status": status.make_report(self._deployed, answers, snapshot.desired, snapshot.swarm, trouble),
-            "findings": [dataclasses.asdict(finding) for finding in doctor.examine(snapshot)],
+            "status": status.make_report(
+                self._deployed, answers, snapshot.desired, snapshot.swarm, trouble
+            ),
+            "findings": [
+                dataclasses.asdict(finding) for finding in doctor.examine(snapshot)
+            ],
             "checks": len(doctor.CHECKS),
-            "balancer": {name: report.ports for name, report in snapshot.targets.items()},
+            "balancer": {
+                name: report.ports for name, report in snapshot.targets.items()
+            },
             "costs": self._costs,
             "zones": self._zones,
         }
 
 
-def _list_costs(resources: Sequence[arm.Resource], machines: Sequence[arm.Resource]) -> dict[str, Any] | None:
-    """Return the monthly costs of all resources, and of each machine. None if something has no price."""
+def _list_costs(
+    resources: Sequence[arm.Resource], machines: Sequence[arm.Resource]
+) -> dict[str, Any] | None:
+    """Return the monthly costs of all resources, and of each machine.
+
+    None if something has no price.
+    """
     prices = settings_files.read_prices()
 
     def list_prices(billed: Sequence[arm.Resource]) -> list[float | None]:
@@ -59,13 +83,19 @@ def _list_costs(resources: Sequence[arm.Resource], machines: Sequence[arm.Resour
     if None in all_prices:
         return None
     source = {key: str(prices[key]) for key in ("currency", "date")}
-    by_machine = {machine.name: costs.add_up(list_prices([machine])) for machine in machines}
+    by_machine = {
+        machine.name: costs.add_up(list_prices([machine])) for machine in machines
+    }
     return {**source, "month": costs.add_up(all_prices), "machines": by_machine}
 
 
 def find_run(events: pathlib.Path) -> Run:
     """Return the run that has written this event log."""
-    return Run(pulumi_cli.is_running(events), events.stat().st_mtime_ns) if events.exists() else Run()
+    return (
+        Run(pulumi_cli.is_running(events), events.stat().st_mtime_ns)
+        if events.exists()
+        else Run()
+    )
 
 
 def read_up(events: pathlib.Path, run: Run) -> dict[str, Any] | None:
@@ -77,9 +107,13 @@ def read_up(events: pathlib.Path, run: Run) -> dict[str, Any] | None:
         "running": run.is_alive,
         "started": report.started,
         "ended": report.ended,
-        "steps": [{**_name(step.urn), "message": step.message} for step in report.steps],
+        "steps": [
+            {**_name(step.urn), "message": step.message} for step in report.steps
+        ],
         "changes": status.list_changes(report.changes),
-        "errors": [{**_name(error.urn), "message": error.message} for error in report.errors],
+        "errors": [
+            {**_name(error.urn), "message": error.message} for error in report.errors
+        ],
     }
 
 

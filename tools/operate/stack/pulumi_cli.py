@@ -38,7 +38,12 @@ __all__ = [
 ]
 
 _PAGE_SIZE = 100
-_VERBS = {"create": "created", "create-replacement": "replaced", "update": "updated", "delete": "deleted"}
+_VERBS = {
+    "create": "created",
+    "create-replacement": "replaced",
+    "update": "updated",
+    "delete": "deleted",
+}
 # Pulumi writes colors as <{%reset%}>.
 _COLOR = re.compile(r"<\{%.*?%\}>")
 
@@ -96,7 +101,10 @@ class Pulumi(Protocol):
         """Run a command that changes the stack as `run` does, and report what it did."""
 
     def read(self, *arguments: str) -> Any:
-        """Return the JSON that a command prints, or None if there is no such stack. Raise a `ToolError`."""
+        """Return the JSON that a command prints, or None if there is no such stack.
+
+        Raise a `ToolError`.
+        """
 
     def read_plan(self) -> Any:
         """Return the plan of a preview, with its secrets. Raise a `ToolError`."""
@@ -114,9 +122,11 @@ class Cli:
     def run(self, *arguments: str) -> int:
         """Run a command on the user's terminal and return its exit code.
 
-        Ctrl-C reaches Pulumi directly, which then finishes the running steps. This process waits for that.
+        Ctrl-C reaches Pulumi directly, which then finishes the running steps. This
+        process waits for that.
         """
-        # Pulumi says on stdout that it has created a stack, where the JSON of `make promote` may follow.
+        # Pulumi says on stdout that it has created a stack, where the JSON of `make
+        # promote` may follow.
         output = sys.stderr.fileno() if arguments[0] == "stack" else None
         return run_attached(self._command(arguments), os.environ, output)
 
@@ -130,17 +140,25 @@ class Cli:
                 # The lock says that the run is alive. It ends with this process, however that ends.
                 fcntl.flock(log, fcntl.LOCK_EX | fcntl.LOCK_NB)
             except BlockingIOError as error:
-                raise tools.ToolError(f"Another run is changing stack {self.stack}: wait for it or end it.") from error
+                raise tools.ToolError(
+                    f"Another run is changing stack {self.stack}: wait for it or end it."
+                ) from error
             os.fchmod(log.fileno(), 0o600)
             log.truncate(0)
-            # Pulumi hides --event-log behind this variable, although its automation API relies on it.
+            # Pulumi hides --event-log behind this variable, although its automation API
+            # relies on it.
             environment = {**os.environ, "PULUMI_DEBUG_COMMANDS": "true"}
-            code = run_attached(self._command((*arguments, "--event-log", str(path))), environment)
+            code = run_attached(
+                self._command((*arguments, "--event-log", str(path))), environment
+            )
             _drop_debug_lines(path)
             return read_report(path, code)
 
     def read(self, *arguments: str) -> Any:
-        """Return the JSON that a command prints, or None if there is no such stack. Raise a `ToolError`."""
+        """Return the JSON that a command prints, or None if there is no such stack.
+
+        Raise a `ToolError`.
+        """
         done = self._capture(arguments, "")
         if "no stack named" in done.stderr:
             return None
@@ -150,9 +168,20 @@ class Cli:
         """Return the plan of a preview, with its secrets. Raise a `ToolError`."""
         # It ends with this process. macOS has no files in memory.
         in_memory = hasattr(os, "memfd_create")
-        with open(os.memfd_create("plan"), "w+") if in_memory else tempfile.TemporaryFile("w+") as plan:
-            arguments = ("preview", "--show-secrets", "--save-plan", f"/dev/fd/{plan.fileno()}")
-            self._require_success(self._capture(arguments, "", [plan.fileno()]), arguments)
+        with (
+            open(os.memfd_create("plan"), "w+")
+            if in_memory
+            else tempfile.TemporaryFile("w+") as plan
+        ):
+            arguments = (
+                "preview",
+                "--show-secrets",
+                "--save-plan",
+                f"/dev/fd/{plan.fileno()}",
+            )
+            self._require_success(
+                self._capture(arguments, "", [plan.fileno()]), arguments
+            )
             # On macOS, Pulumi and this process share the position in the file.
             plan.seek(0)
             return json.load(plan)
@@ -183,14 +212,22 @@ class Cli:
             except BaseException:
                 process.terminate()
                 raise
-        return subprocess.CompletedProcess(process.args, process.returncode, output, errors)
+        return subprocess.CompletedProcess(
+            process.args, process.returncode, output, errors
+        )
 
-    def _require_success(self, done: subprocess.CompletedProcess[str], arguments: tuple[str, ...]) -> str:
+    def _require_success(
+        self, done: subprocess.CompletedProcess[str], arguments: tuple[str, ...]
+    ) -> str:
         if done.returncode == 0:
             return done.stdout
-        message = " ".join((done.stderr or _read_errors(done.stdout)).split()).removeprefix("error: ")
+        message = " ".join(
+            (done.stderr or _read_errors(done.stdout)).split()
+        ).removeprefix("error: ")
         message = message or f"exit code {done.returncode}"
-        raise tools.ToolError(f"'pulumi {' '.join(arguments[:2])}' of stack {self.stack} failed: {message}")
+        raise tools.ToolError(
+            f"'pulumi {' '.join(arguments[:2])}' of stack {self.stack} failed: {message}"
+        )
 
     def _command(self, arguments: tuple[str, ...]) -> list[str]:
         return ["pulumi", *arguments, "--stack", self.stack]
@@ -217,14 +254,21 @@ def read_history(pulumi: Pulumi) -> Iterator[dict[str, Any]]:
 
 def list_stacks() -> list[str]:
     """List the stacks of the project. Raise a `ToolError` with Pulumi's message."""
-    done = subprocess.run(["pulumi", "stack", "ls", "--json"], capture_output=True, encoding="utf-8")
+    done = subprocess.run(
+        ["pulumi", "stack", "ls", "--json"], capture_output=True, encoding="utf-8"
+    )
     if done.returncode != 0:
-        raise tools.ToolError(f"'pulumi stack ls' failed: {' '.join(done.stderr.split()).removeprefix('error: ')}")
+        raise tools.ToolError(
+            f"'pulumi stack ls' failed: {' '.join(done.stderr.split()).removeprefix('error: ')}"
+        )
     return [stack["name"] for stack in json.loads(done.stdout)]
 
 
 def find_event_log(environment: Mapping[str, str], stack: str) -> pathlib.Path:
-    """Return the file with the events of the last run that changed a stack from here. Pulumi masks secrets in it."""
+    """Return the file with the events of the last run that changed a stack from here.
+
+    Pulumi masks secrets in it.
+    """
     home = pathlib.Path(environment.get("PULUMI_HOME") or "~/.pulumi").expanduser()
     return home / "azure-swarm" / f"{stack}.events"
 
@@ -242,34 +286,58 @@ def is_running(path: pathlib.Path) -> bool:
 def _drop_debug_lines(path: pathlib.Path) -> None:
     """Leave out what providers say for their authors: the one of Docker logs the account that it pushes with."""
     lines = path.read_text(encoding="utf-8", errors="replace").splitlines(keepends=True)
-    path.write_text("".join(line for line in lines if '"severity":"debug"' not in line), encoding="utf-8")
+    path.write_text(
+        "".join(line for line in lines if '"severity":"debug"' not in line),
+        encoding="utf-8",
+    )
 
 
 def read_report(path: pathlib.Path, code: int = 0) -> Report:
     """Read an event log, also while it is written."""
-    errors, changes, steps, times = list[Error](), list[Change](), dict[str, str](), [0]
+    errors = list[Error]()
+    changes = list[Change]()
+    steps = dict[str, str]()
+    times = [0]
     for line in path.read_text(encoding="utf-8", errors="replace").splitlines():
         # A killed Pulumi leaves half a line.
         with contextlib.suppress(json.JSONDecodeError):
             event = json.loads(line)
             times.append(event.get("timestamp", 0))
-            message, step = event.get("diagnosticEvent") or {}, event.get("resOutputsEvent") or {}
+            message = event.get("diagnosticEvent") or {}
+            step = event.get("resOutputsEvent") or {}
             if message.get("severity") == "error":
                 errors.append(Error(message.get("urn", ""), message["message"]))
             # A preview reports the same steps. Pulumi's own summary does not count the stack.
-            if step and not step.get("planning") and step["metadata"]["type"] != "pulumi:pulumi:Stack":
-                verb, urn = _VERBS.get(step["metadata"]["op"]), step["metadata"]["urn"]
+            if (
+                step
+                and not step.get("planning")
+                and step["metadata"]["type"] != "pulumi:pulumi:Stack"
+            ):
+                verb = _VERBS.get(step["metadata"]["op"])
+                urn = step["metadata"]["urn"]
                 changes += [Change(verb, urn)] if verb else []
             _follow(event, steps)
     started = next(filter(None, times), 0)
-    return Report(code, errors, changes, tuple(Step(*step) for step in steps.items()), started, times[-1])
+    return Report(
+        code,
+        errors,
+        changes,
+        tuple(Step(*step) for step in steps.items()),
+        started,
+        times[-1],
+    )
 
 
 def _follow(event: Mapping[str, Any], steps: dict[str, str]) -> None:
     """Keep in `steps` what the resources that are being changed said last, by URN."""
-    begun, said = event.get("resourcePreEvent") or {}, event.get("diagnosticEvent") or {}
+    begun = event.get("resourcePreEvent") or {}
+    said = event.get("diagnosticEvent") or {}
     ended = event.get("resOutputsEvent") or event.get("resOpFailedEvent") or {}
-    if begun and not begun.get("planning") and not begun["metadata"]["type"].startswith(state.VIRTUAL_TYPES):
+    if (
+        begun
+        and not begun.get("planning")
+        and not begun["metadata"]["type"].startswith(state.VIRTUAL_TYPES)
+    ):
         steps[begun["metadata"]["urn"]] = ""
     elif ended:
         steps.pop(ended["metadata"]["urn"], None)
@@ -277,8 +345,12 @@ def _follow(event: Mapping[str, Any], steps: dict[str, str]) -> None:
         steps[said["urn"]] = _COLOR.sub("", said["message"]).strip()
 
 
-def run_attached(command: Sequence[str], environment: Mapping[str, str], output: int | None = None) -> int:
-    """Run a command on the user's terminal and return its exit code. `output` takes the place of its stdout.
+def run_attached(
+    command: Sequence[str], environment: Mapping[str, str], output: int | None = None
+) -> int:
+    """Run a command on the user's terminal and return its exit code.
+
+    `output` takes the place of its stdout.
 
     Ctrl-C reaches the command directly. Other signals that end this process end the command first.
     """
@@ -288,8 +360,8 @@ def run_attached(command: Sequence[str], environment: Mapping[str, str], output:
         for process in started:
             process.terminate()
 
-    # Ignore Ctrl-C before the child starts, so that it never ends this process alone. A handler, not SIG_IGN, which the
-    # child would inherit.
+    # Ignore Ctrl-C before the child starts, so that it never ends this process alone. A
+    # handler, not SIG_IGN, which the child would inherit.
     handler = signal.signal(signal.SIGINT, lambda *_: None)
     try:
         with _postpone(signal.SIGTERM, signal.SIGHUP, pass_on=end) as received:
@@ -302,10 +374,15 @@ def run_attached(command: Sequence[str], environment: Mapping[str, str], output:
 
 
 @contextlib.contextmanager
-def _postpone(*numbers: signal.Signals, pass_on: Callable[[], None] = lambda: None) -> Iterator[list[int]]:
-    """Let signals wait until the end of the block. Call `pass_on` at the first one, and yield the list of them.
+def _postpone(
+    *numbers: signal.Signals, pass_on: Callable[[], None] = lambda: None
+) -> Iterator[list[int]]:
+    """Let signals wait until the end of the block.
 
-    A closed terminal and `timeout` may send several at once. Pulumi would not finish its steps after the second.
+    Call `pass_on` at the first one, and yield the list of them.
+
+    A closed terminal and `timeout` may send several at once. Pulumi would not finish
+    its steps after the second.
     """
     received = list[int]()
 
@@ -315,7 +392,9 @@ def _postpone(*numbers: signal.Signals, pass_on: Callable[[], None] = lambda: No
             pass_on()
 
     # With `nohup`, the command goes on without a terminal.
-    heeded = [number for number in numbers if signal.getsignal(number) is not signal.SIG_IGN]
+    heeded = [
+        number for number in numbers if signal.getsignal(number) is not signal.SIG_IGN
+    ]
     handlers = [(number, signal.signal(number, receive)) for number in heeded]
     try:
         yield received
@@ -331,24 +410,40 @@ def find_lock_folder(environment: Mapping[str, str], stack: str) -> pathlib.Path
     url = environment.get("PULUMI_BACKEND_URL", "")
     if not url.startswith("file://"):
         return None
-    backend = pathlib.Path(urllib.parse.unquote(url.removeprefix("file://").partition("?")[0])).expanduser()
-    return next(iter(sorted((backend / ".pulumi/locks/organization").glob(f"*/{stack}"))), None)
+    backend = pathlib.Path(
+        urllib.parse.unquote(url.removeprefix("file://").partition("?")[0])
+    ).expanduser()
+    return next(
+        iter(sorted((backend / ".pulumi/locks/organization").glob(f"*/{stack}"))), None
+    )
 
 
-def remove_stale_locks(folder: pathlib.Path | None, processes: pathlib.Path = pathlib.Path("/proc")) -> int:
-    """Remove the locks that killed runs left, and return their number. Raise a `ToolError` if a run is still active."""
+def remove_stale_locks(
+    folder: pathlib.Path | None, processes: pathlib.Path = pathlib.Path("/proc")
+) -> int:
+    """Remove the locks that killed runs left, and return their number.
+
+    Raise a `ToolError` if a run is still active.
+    """
     stale = []
     for lock in folder.glob("*.json") if folder else ():
         try:
             process = int(json.loads(lock.read_text())["pid"])
-            name, _, state = (processes / str(process) / "stat").read_text().partition("(")[2].rpartition(") ")
+            name, _, state = (
+                (processes / str(process) / "stat")
+                .read_text()
+                .partition("(")[2]
+                .rpartition(") ")
+            )
         except (OSError, ValueError, KeyError, TypeError):
             # The process is gone, or was killed while it wrote the lock.
             name = state = ""
-        # Another program may have the process id by now. A killed process stays listed (Z) until its parent reaps it.
+        # Another program may have the process id by now. A killed process stays listed
+        # (Z) until its parent reaps it.
         if name.startswith("pulumi") and not state.startswith(("Z", "X")):
             raise tools.ToolError(
-                f"Another pulumi (process {process}) is working on stack {lock.parent.name}: wait for it or end it."
+                f"Another pulumi (process {process}) is working on stack "
+                f"{lock.parent.name}: wait for it or end it."
             )
         stale.append(lock)
     for lock in stale:
@@ -357,5 +452,8 @@ def remove_stale_locks(folder: pathlib.Path | None, processes: pathlib.Path = pa
 
 
 def read_outputs(pulumi: Pulumi) -> dict[str, Any]:
-    """Return the stack's outputs, the operator's private key among them. It must not leave this process."""
+    """Return the stack's outputs, the operator's private key among them.
+
+    It must not leave this process.
+    """
     return pulumi.read("stack", "output", "--json", "--show-secrets") or {}

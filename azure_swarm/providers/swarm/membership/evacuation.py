@@ -1,14 +1,17 @@
 """Evacuation: the tasks of a leaving node start elsewhere before those on it stop.
 
-A drain stops tasks first and then starts others. So before a drain, each replicated service on the node gets the
-constraint `node.id!=<node>`, which moves just these tasks, in the update order of the service (start-first if it says
-so). Swarm leaves tasks alone that satisfy a changed constraint, so nothing moves when the constraint is removed again
+A drain stops tasks first and then starts others. So before a drain, each replicated
+service on the node gets the constraint `node.id!=<node>`, which moves just these tasks,
+in the update order of the service (start-first if it says so). Swarm leaves tasks alone
+that satisfy a changed constraint, so nothing moves when the constraint is removed again
 (swarmkit, orchestrator/task.go: IsTaskDirty).
 
-If a service that served here cannot start elsewhere, the node is not drained, and the service comes back. If the node
-only restarts, a service with its data here waits for it instead: it would start elsewhere without the data.
+If a service that served here cannot start elsewhere, the node is not drained, and the
+service comes back. If the node only restarts, a service with its data here waits for it
+instead: it would start elsewhere without the data.
 
-Before that, the other nodes must serve (`successors.py`). A global service cannot move, so it must run on all of them.
+Before that, the other nodes must serve (`successors.py`). A global service cannot move,
+so it must run on all of them.
 """
 
 import asyncio
@@ -24,8 +27,15 @@ from azure_swarm.providers import kit
 from azure_swarm.providers.swarm.membership import moves, quorum, successors
 from azure_swarm.providers.swarm.services import convergence, judgement
 from azure_swarm.providers.swarm.transport import waiting
-from azure_swarm.providers.swarm.transport.hosts import GONE, EngineError, HostUnreachable
-from azure_swarm.providers.swarm.transport.swarm_client import SwarmClient, ignore_missing
+from azure_swarm.providers.swarm.transport.hosts import (
+    GONE,
+    EngineError,
+    HostUnreachable,
+)
+from azure_swarm.providers.swarm.transport.swarm_client import (
+    SwarmClient,
+    ignore_missing,
+)
 from azure_swarm.providers.swarm.volumes import data_loss
 
 _MARGIN_SECONDS = 30
@@ -49,23 +59,48 @@ class Presence:
 
 
 def find_presence(
-    service: ApiObject, tasks: Sequence[ApiObject], node_id: str, host_time: datetime.datetime
+    service: ApiObject,
+    tasks: Sequence[ApiObject],
+    node_id: str,
+    host_time: datetime.datetime,
 ) -> Presence:
     """Return what a service has on a node, whose clock says `host_time`."""
-    running = [task for task in tasks if task["Status"]["State"] == task["DesiredState"] == "running"]
+    running = [
+        task
+        for task in tasks
+        if task["Status"]["State"] == task["DesiredState"] == "running"
+    ]
     here = [task for task in running if task.get("NodeID") == node_id]
-    ages = [(host_time - successors.read_time(str(task["Status"]["Timestamp"]))).total_seconds() for task in here]
-    return Presence(any(age >= judgement.get_monitor_seconds(service) for age in ages), len(here) == len(running))
+    ages = [
+        (
+            host_time - successors.read_time(str(task["Status"]["Timestamp"]))
+        ).total_seconds()
+        for task in here
+    ]
+    return Presence(
+        any(age >= judgement.get_monitor_seconds(service) for age in ages),
+        len(here) == len(running),
+    )
 
 
-async def refuse_lost_data(client: SwarmClient, node_id: str, warn: Callable[[str], None]) -> None:
+async def refuse_lost_data(
+    client: SwarmClient, node_id: str, warn: Callable[[str], None]
+) -> None:
     """Raise `Refused` if services would leave data behind on a node that is drained for long.
 
-    When a node leaves, the swarm's own resource has checked that for all nodes together, before any of them changes.
+    When a node leaves, the swarm's own resource has checked that for all nodes
+    together, before any of them changes.
     """
-    services, tasks, nodes = [await client.request("GET", path) or [] for path in ("/services", "/tasks", "/nodes")]
+    services, tasks, nodes = [
+        await client.request("GET", path) or []
+        for path in ("/services", "/tasks", "/nodes")
+    ]
     here = [node for node in nodes if node["ID"] == node_id]
-    others = [node for node in nodes if node["ID"] != node_id and constraints.takes_tasks(node)]
+    others = [
+        node
+        for node in nodes
+        if node["ID"] != node_id and constraints.takes_tasks(node)
+    ]
     losses: list[data_loss.Move] = []
     for service in services:
         placement = service["Spec"]["TaskTemplate"].get("Placement")
@@ -90,18 +125,29 @@ async def evacuate(
 ) -> None:
     """Move the tasks of all replicated services away from a node, and wait until the new ones run.
 
-    A service that cannot run elsewhere (placement) stays until the drain: a move would only stop it earlier. So does
-    one with its data here if the node `returns`. Raises a `ResourceError` if a drain would stop a healthy service.
+    A service that cannot run elsewhere (placement) stays until the drain: a move would
+    only stop it earlier. So does one with its data here if the node `returns`. Raises a
+    `ResourceError` if a drain would stop a healthy service.
     """
     services = await _list_services_on(client, node_id, "Replicated")
     staying = await _list_staying(client, services, node_id, returns=returns)
     for service in staying:
-        progress(f"{service['Spec']['Name']} cannot run elsewhere, so it stays until the drain")
-    names = {str(service["Spec"]["Name"]): service for service in services if service not in staying}
+        progress(
+            f"{service['Spec']['Name']} cannot run elsewhere, so it stays until the drain"
+        )
+    names = {
+        str(service["Spec"]["Name"]): service
+        for service in services
+        if service not in staying
+    }
     progress(f"moving {', '.join(names) or 'nothing'}")
     host_time = await _read_time(client, host)
     results = await asyncio.gather(
-        *(_move(client, service, node_id, host_time, seconds) for service in names.values()), return_exceptions=True
+        *(
+            _move(client, service, node_id, host_time, seconds)
+            for service in names.values()
+        ),
+        return_exceptions=True,
     )
     losses = []
     # Raise an error only after every move has ended, so that none continues during the next step.
@@ -112,12 +158,18 @@ async def evacuate(
         if presence.is_lost(move, returns=returns):
             losses.append(f"'{name}' ({move.outcome.value}: {move.text})")
         elif move.outcome is moves.Outcome.NOWHERE:
-            warn(f"Service '{name}' has no other node than '{host}' for all of its tasks: {move.text}.")
+            warn(
+                f"Service '{name}' has no other node than '{host}' for all of its "
+                f"tasks: {move.text}."
+            )
         elif move.outcome is not moves.Outcome.MOVED:
-            progress(f"{name} has no healthy task here, so the drain may stop it: {move.text}")
+            progress(
+                f"{name} has no healthy task here, so the drain may stop it: {move.text}"
+            )
     if losses:
         raise kit.ResourceError(
-            f"Node '{host}' is not drained, since that would stop healthy tasks without a replacement: service "
+            f"Node '{host}' is not drained, since that would stop healthy tasks "
+            "without a replacement: service "
             f"{', '.join(losses)}; fix that, then run again."
         )
 
@@ -125,7 +177,10 @@ async def evacuate(
 async def _list_staying(
     client: SwarmClient, services: Sequence[ApiObject], node_id: str, *, returns: bool
 ) -> list[ApiObject]:
-    """List the services that stay until the drain. If the node `returns`, hold those here that have their data here."""
+    """List the services that stay until the drain.
+
+    If the node `returns`, hold those here that have their data here.
+    """
     nodes = await client.request("GET", "/nodes")
     tasks = await convergence.list_tasks(client, {"desired-state": ["running"]})
     staying = []
@@ -133,12 +188,18 @@ async def _list_staying(
         # An interrupted run may have excluded the node or held the service here.
         spec = copy.deepcopy(service["Spec"])
         constraints.free_from_node(spec, node_id)
-        used = {task.get("NodeID") for task in tasks if task["ServiceID"] == service["ID"]}
+        used = {
+            task.get("NodeID") for task in tasks if task["ServiceID"] == service["ID"]
+        }
         if set(judgement.list_eligible({"Spec": spec}, nodes)) <= {node_id}:
             staying.append(service)
         elif returns and used == {node_id} and constraints.list_local_volumes(spec):
             path = f"/services/{service['ID']}"
-            await ignore_missing(client.change(path, functools.partial(constraints.hold_on_node, node_id=node_id)))
+            await ignore_missing(
+                client.change(
+                    path, functools.partial(constraints.hold_on_node, node_id=node_id)
+                )
+            )
             staying.append(service)
     return staying
 
@@ -153,16 +214,24 @@ async def _read_time(client: SwarmClient, host: str) -> datetime.datetime:
 
 
 async def _move(
-    client: SwarmClient, service: ApiObject, node_id: str, host_time: datetime.datetime, seconds: float
+    client: SwarmClient,
+    service: ApiObject,
+    node_id: str,
+    host_time: datetime.datetime,
+    seconds: float,
 ) -> tuple[Presence, moves.Move]:
     path = f"/services/{service['ID']}"
     presence = Presence(serves=False, is_only=False)
     try:
         tasks = await convergence.list_tasks(client, {"service": [service["ID"]]})
         presence = find_presence(service, tasks, node_id, host_time)
-        await client.change(path, functools.partial(constraints.exclude_node, node_id=node_id))
+        await client.change(
+            path, functools.partial(constraints.exclude_node, node_id=node_id)
+        )
         baseline = judgement.make_baseline(tasks)
-        return presence, await moves.wait_until_moved(client, service["ID"], node_id, baseline, seconds=seconds)
+        return presence, await moves.wait_until_moved(
+            client, service["ID"], node_id, baseline, seconds=seconds
+        )
     except EngineError as error:
         if error.status != GONE:
             raise
@@ -172,29 +241,58 @@ async def _move(
 async def take_back(client: SwarmClient, node_id: str, seconds: float) -> None:
     """Let the services return to a node that is not drained after all, and wait until those that had stopped run."""
     tasks = await convergence.list_tasks(client, {})
-    alive = {task["ServiceID"] for task in tasks if task["Status"]["State"] == task["DesiredState"] == "running"}
+    alive = {
+        task["ServiceID"]
+        for task in tasks
+        if task["Status"]["State"] == task["DesiredState"] == "running"
+    }
     for service in await client.request("GET", "/services") or []:
-        if node_id in constraints.list_excluded_nodes(service["Spec"]) and service["ID"] not in alive:
+        if (
+            node_id in constraints.list_excluded_nodes(service["Spec"])
+            and service["ID"] not in alive
+        ):
             # Elsewhere it would fail again.
             path = f"/services/{service['ID']}"
-            await ignore_missing(client.change(path, functools.partial(constraints.hold_on_node, node_id=node_id)))
+            await ignore_missing(
+                client.change(
+                    path, functools.partial(constraints.hold_on_node, node_id=node_id)
+                )
+            )
     await release(client, node_id, seconds)
 
 
 async def evacuate_global(
-    client: SwarmClient, node_id: str, *, seconds: float, progress: Callable[[str], None]
+    client: SwarmClient,
+    node_id: str,
+    *,
+    seconds: float,
+    progress: Callable[[str], None],
 ) -> None:
     """Stop the tasks of global services on one node, and wait until they have ended."""
     services = await _list_services_on(client, node_id, "Global")
     for service in services:
         progress(f"{service['Spec']['Name']} leaves")
         path = f"/services/{service['ID']}"
-        await ignore_missing(client.change(path, functools.partial(constraints.exclude_node, node_id=node_id)))
-    await await_end(client, node_id, [service["ID"] for service in services], "tasks of global services", seconds)
+        await ignore_missing(
+            client.change(
+                path, functools.partial(constraints.exclude_node, node_id=node_id)
+            )
+        )
+    await await_end(
+        client,
+        node_id,
+        [service["ID"] for service in services],
+        "tasks of global services",
+        seconds,
+    )
 
 
 async def await_end(
-    client: SwarmClient, node_id: str, services: Container[str] | None, what: str, seconds: float
+    client: SwarmClient,
+    node_id: str,
+    services: Container[str] | None,
+    what: str,
+    seconds: float,
 ) -> None:
     """Wait until a node runs no task of these services (None: of any service).
 
@@ -204,7 +302,11 @@ async def await_end(
     async def list_running() -> list[Any]:
         tasks = await convergence.list_tasks(client, {"node": [node_id]})
         running = [task for task in tasks if task["Status"]["State"] == "running"]
-        return [task for task in running if services is None or task["ServiceID"] in services]
+        return [
+            task
+            for task in running
+            if services is None or task["ServiceID"] in services
+        ]
 
     async def probe(waiter: waiting.Waiter) -> bool | None:
         left = len(await list_running())
@@ -218,22 +320,34 @@ async def await_end(
 async def release(client: SwarmClient, node_id: str, seconds: float) -> None:
     """Remove our constraints about a node from all services; tasks stay where they are.
 
-    If the node takes tasks, services that were held there must run first: their tasks could still start elsewhere. One
-    that does not run in time stays held until its next change.
+    If the node takes tasks, services that were held there must run first: their tasks
+    could still start elsewhere. One that does not run in time stays held until its next
+    change.
     """
     nodes = await client.request("GET", "/nodes")
-    takes_tasks = any(node["ID"] == node_id and constraints.takes_tasks(node) for node in nodes)
+    takes_tasks = any(
+        node["ID"] == node_id and constraints.takes_tasks(node) for node in nodes
+    )
     for service in await client.request("GET", "/services") or []:
         is_held = constraints.is_held(service["Spec"], node_id)
-        if is_held and takes_tasks and not await _is_soon_complete(client, service["ID"], seconds):
+        if (
+            is_held
+            and takes_tasks
+            and not await _is_soon_complete(client, service["ID"], seconds)
+        ):
             continue
         if is_held or node_id in constraints.list_excluded_nodes(service["Spec"]):
             free = functools.partial(constraints.free_from_node, node_id=node_id)
             await ignore_missing(client.change(f"/services/{service['ID']}", free))
 
 
-async def _is_soon_complete(client: SwarmClient, service_id: str, seconds: float) -> bool:
-    """Wait until all tasks of a service run, and return whether they do in time. One that was deleted is complete."""
+async def _is_soon_complete(
+    client: SwarmClient, service_id: str, seconds: float
+) -> bool:
+    """Wait until all tasks of a service run, and return whether they do in time.
+
+    One that was deleted is complete.
+    """
 
     async def probe(_waiter: waiting.Waiter) -> bool | None:
         result = judgement.judge(*await convergence.read_service(client, service_id))
@@ -250,7 +364,13 @@ async def _is_soon_complete(client: SwarmClient, service_id: str, seconds: float
 
 
 async def _list_services_on(client: SwarmClient, node_id: str, mode: str) -> list[Any]:
-    tasks = await convergence.list_tasks(client, {"node": [node_id], "desired-state": ["running"]})
+    tasks = await convergence.list_tasks(
+        client, {"node": [node_id], "desired-state": ["running"]}
+    )
     ids = {task["ServiceID"] for task in tasks}
     services = await client.request("GET", "/services") or []
-    return [service for service in services if service["ID"] in ids and mode in service["Spec"]["Mode"]]
+    return [
+        service
+        for service in services
+        if service["ID"] in ids and mode in service["Spec"]["Mode"]
+    ]

@@ -57,7 +57,11 @@ def judge_move(
     left = [task for task in alive if task.get("NodeID") == node_id]
     move = None
     if judgement.finds_no_node(alive):
-        error = next(str(task["Status"]["Err"]) for task in alive if judgement.finds_no_node([task]))
+        error = next(
+            str(task["Status"]["Err"])
+            for task in alive
+            if judgement.finds_no_node([task])
+        )
         move = Move(Outcome.NOWHERE, error)
     elif result.verdict is judgement.Verdict.FAILED:
         move = Move(Outcome.FAILED, result.text)
@@ -67,13 +71,20 @@ def judge_move(
 
 
 async def wait_until_moved(
-    client: SwarmClient, service_id: str, node_id: str, baseline: judgement.Baseline, *, seconds: float
+    client: SwarmClient,
+    service_id: str,
+    node_id: str,
+    baseline: judgement.Baseline,
+    *,
+    seconds: float,
 ) -> Move:
     """Wait until all tasks of a service run on other nodes, or until it is clear that they will not.
 
     Each task that ends on the node extends the deadline by `seconds` and a step of the update.
     """
-    deadline, fewest, enough = waiting.get_time() + seconds, math.inf, waiting.get_time()
+    deadline = waiting.get_time() + seconds
+    fewest = math.inf
+    enough = waiting.get_time()
 
     async def probe(_waiter: waiting.Waiter) -> Move | None:
         nonlocal deadline, fewest, enough
@@ -84,14 +95,21 @@ async def wait_until_moved(
         except _TRANSIENT as error:
             text = str(error).rstrip(".")
         else:
-            text, move, now = progress.text, progress.move, waiting.get_time()
+            text = progress.text
+            move = progress.move
+            now = waiting.get_time()
             lacks_room = move is not None and move.outcome is Outcome.NOWHERE
             if not lacks_room or progress.left < fewest:
                 enough = now
-            if lacks_room and now - enough < _SHORTAGE_SECONDS and judgement.list_eligible(service, nodes):
+            if (
+                lacks_room
+                and now - enough < _SHORTAGE_SECONDS
+                and judgement.list_eligible(service, nodes)
+            ):
                 move = None
             if progress.left < fewest:
-                fewest, deadline = progress.left, now + seconds + judgement.get_step_seconds(service)
+                fewest = progress.left
+                deadline = now + seconds + judgement.get_step_seconds(service)
         late = waiting.get_time() >= deadline
         return move or (Move(Outcome.TOO_SLOW, text) if late else None)
 

@@ -20,19 +20,23 @@ class Locked(Refused):
 
     def __init__(self, host: str) -> None:
         super().__init__(
-            f"Manager '{host}' is locked and its key is unknown; unlock it with 'docker swarm unlock', then run again."
+            f"Manager '{host}' is locked and its key is unknown; "
+            "unlock it with 'docker swarm unlock', then run again."
         )
 
 
 def list_managers(nodes: Sequence[Node]) -> list[Node]:
     """List the managers that take part in the consensus."""
-    return [node for node in nodes if node.role is Role.MANAGER and not is_left_out(node)]
+    return [
+        node for node in nodes if node.role is Role.MANAGER and not is_left_out(node)
+    ]
 
 
 def is_left_out(node: Node) -> bool:
     """True if a node is listed as a manager but has no part in the consensus.
 
-    A recovery from a lost quorum leaves such entries. They count in no quorum, and the engine refuses to demote them.
+    A recovery from a lost quorum leaves such entries. They count in no quorum, and the
+    engine refuses to demote them.
     """
     return not node.ready and not node.manager_address
 
@@ -57,7 +61,9 @@ def is_changing(nodes: Sequence[Node]) -> bool:
 def is_complete(nodes: Sequence[Node]) -> bool:
     """True if there is a leader and no manager is missing, so that one may restart."""
     managers = list_managers(nodes)
-    return sum(node.leader for node in managers) == 1 and all(node.reachable for node in managers)
+    return sum(node.leader for node in managers) == 1 and all(
+        node.reachable for node in managers
+    )
 
 
 def allows_change(nodes: Sequence[Node]) -> bool:
@@ -79,7 +85,8 @@ def refuse_lost_quorum(leaving: Node, nodes: Sequence[Node]) -> None:
     needed = len(others) // 2 + 1
     if reachable < needed:
         raise Refused(
-            f"Manager '{leaving.hostname}' must not leave: of the {len(others)} managers that would remain "
+            f"Manager '{leaving.hostname}' must not leave: "
+            f"of the {len(others)} managers that would remain "
             f"{reachable} can be reached and quorum needs {needed}; bring the others back first."
         )
 
@@ -87,13 +94,21 @@ def refuse_lost_quorum(leaving: Node, nodes: Sequence[Node]) -> None:
 def must_start_swarm(engines: Mapping[str, EngineInfo | None]) -> bool:
     """True if there is no swarm yet, False if a manager is in one that can be adopted.
 
-    `engines` holds every wanted or known manager. Raises `Refused` if a new swarm could be a second one.
+    `engines` holds every wanted or known manager. Raises `Refused` if a new swarm could
+    be a second one.
     """
-    active = {host: engine for host, engine in engines.items() if engine and engine.state is LocalState.ACTIVE}
-    swarms = sorted({engine.cluster_id for engine in active.values() if engine.cluster_id})
+    active = {
+        host: engine
+        for host, engine in engines.items()
+        if engine and engine.state is LocalState.ACTIVE
+    }
+    swarms = sorted(
+        {engine.cluster_id for engine in active.values() if engine.cluster_id}
+    )
     if len(swarms) > 1:
         raise Refused(
-            f"The managers are members of different swarms ({', '.join(swarms)}); remove those that do not belong."
+            f"The managers are members of different swarms ({', '.join(swarms)}); "
+            "remove those that do not belong."
         )
     if swarms:
         return False
@@ -105,36 +120,50 @@ def must_start_swarm(engines: Mapping[str, EngineInfo | None]) -> bool:
     unreachable = sorted(host for host, engine in engines.items() if engine is None)
     if unreachable:
         raise Refused(
-            f"No new swarm is started while {', '.join(unreachable)} cannot be reached: a swarm may still run there; "
+            f"No new swarm is started while {', '.join(unreachable)} cannot be "
+            "reached: a swarm may still run there; "
             "bring it back, or remove it from the state with 'pulumi state delete'."
         )
-    known = {host: engine for host, engine in sorted(engines.items()) if engine is not None}
+    known = {
+        host: engine for host, engine in sorted(engines.items()) if engine is not None
+    }
     for host, engine in known.items():
         if engine.state is LocalState.LOCKED:
             raise Locked(host)
     for host, engine in known.items():
         if _remembers_swarm(engine):
             raise Refused(
-                f"No new swarm is started while the engine of {host} may still belong to one ({engine.state.value}): "
-                "restore that swarm, or run 'docker swarm leave --force' on the host, then run again."
+                f"No new swarm is started while the engine of {host} may still belong "
+                f"to one ({engine.state.value}): "
+                "restore that swarm, or run 'docker swarm leave --force' on the host, "
+                "then run again."
             )
     return True
 
 
 def refuse_second_swarm(others: Mapping[str, EngineInfo | None]) -> None:
     """Raise `Refused` if hosts that are no managers of a new swarm are in one already."""
-    members = sorted(host for host, engine in others.items() if engine and engine.state is LocalState.ACTIVE)
+    members = sorted(
+        host
+        for host, engine in others.items()
+        if engine and engine.state is LocalState.ACTIVE
+    )
     if members:
         raise Refused(
-            f"No second swarm is started, since {', '.join(members)} has one without any wanted manager; keep "
-            "one of its managers until the next update, or run 'docker swarm leave --force' on these hosts."
+            f"No second swarm is started, since {', '.join(members)} has one without "
+            "any wanted manager; keep "
+            "one of its managers until the next update, "
+            "or run 'docker swarm leave --force' on these hosts."
         )
 
 
 def _remembers_swarm(engine: EngineInfo) -> bool:
     """True if an engine is about to return to a swarm, or has failed to.
 
-    A join that was interrupted before the managers assigned an id is pending too, but never belonged to a swarm. An
-    engine in error reports no id (moby, daemon/cluster/noderunner.go), so it may have belonged to one.
+    A join that was interrupted before the managers assigned an id is pending too, but
+    never belonged to a swarm. An engine in error reports no id (moby,
+    daemon/cluster/noderunner.go), so it may have belonged to one.
     """
-    return engine.state is LocalState.ERROR or (engine.state is LocalState.PENDING and engine.node_id != "")
+    return engine.state is LocalState.ERROR or (
+        engine.state is LocalState.PENDING and engine.node_id != ""
+    )

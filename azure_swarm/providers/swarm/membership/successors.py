@@ -1,4 +1,7 @@
-"""Who must serve before a node leaves, and since when: the load balancer sends a new host nothing at first. Pure."""
+"""Who must serve before a node leaves, and since when: the load balancer sends a new host nothing at first.
+
+Pure.
+"""
 
 import dataclasses
 import datetime
@@ -17,7 +20,10 @@ _TIME = re.compile(r"(\d{4}-\d\d-\d\dT\d\d:\d\d:\d\d)(?:\.(\d{1,6})\d*)?Z")
 
 @dataclasses.dataclass(frozen=True)
 class Ages:
-    """How long nodes have served. Their clocks may differ by minutes, so our own measures what is recent."""
+    """How long nodes have served.
+
+    Their clocks may differ by minutes, so our own measures what is recent.
+    """
 
     first_seen: dict[tuple[str, str], float]
     """When this run first saw a node serve, by the node and the time since when it says that it does."""
@@ -43,26 +49,43 @@ def list_missing(
 ) -> list[str]:
     """List, as "<service> on <node>", what must serve before the node `leaving` may go.
 
-    A service that does not serve there needs no successor. Without a `leaving` node, global services must run on all of
-    their nodes, unless they run on none of several. With published ports, a node must have served for `ready_seconds`,
-    since the load balancer sends it nothing before. `retired` nodes get no more requests.
+    A service that does not serve there needs no successor. Without a `leaving` node,
+    global services must run on all of their nodes, unless they run on none of several.
+    With published ports, a node must have served for `ready_seconds`, since the load
+    balancer sends it nothing before. `retired` nodes get no more requests.
     """
     names = {node["ID"]: read_hostname(node) or node["ID"] for node in nodes}
-    staying = [node for node in nodes if node["ID"] != leaving and node["ID"] not in retired]
+    staying = [
+        node for node in nodes if node["ID"] != leaving and node["ID"] not in retired
+    ]
     missing: list[str] = []
     for service in services:
         seconds = ready_seconds if _list_published(service) else 0.0
-        for node_id, since in _list_successors(service, tasks, staying, leaving).items():
+        for node_id, since in _list_successors(
+            service, tasks, staying, leaving
+        ).items():
             if not since or ages.measure(node_id, since) < seconds:
-                missing.append(f"{service['Spec']['Name']} on {names.get(node_id, 'another node')}")
+                missing.append(
+                    f"{service['Spec']['Name']} on {names.get(node_id, 'another node')}"
+                )
     return missing
 
 
 def _list_successors(
-    service: ApiObject, tasks: Sequence[ApiObject], staying: Sequence[ApiObject], leaving: str
+    service: ApiObject,
+    tasks: Sequence[ApiObject],
+    staying: Sequence[ApiObject],
+    leaving: str,
 ) -> dict[str, str]:
-    """Return the nodes that must serve, and since when each does: "" is not yet. Any node will do for the id ""."""
-    wanted = [task for task in tasks if task["ServiceID"] == service["ID"] and task["DesiredState"] == "running"]
+    """Return the nodes that must serve, and since when each does: "" is not yet.
+
+    Any node will do for the id "".
+    """
+    wanted = [
+        task
+        for task in tasks
+        if task["ServiceID"] == service["ID"] and task["DesiredState"] == "running"
+    ]
     running = {
         str(task.get("NodeID")): str(task["Status"]["Timestamp"])
         for task in wanted
@@ -70,20 +93,32 @@ def _list_successors(
     }
     eligible = judgement.list_eligible(service, staying)
     if "Global" in service["Spec"]["Mode"]:
-        is_needed = leaving in running if leaving else bool(running) or len(eligible) == 1
-        return {node_id: running.get(node_id, "") for node_id in eligible} if is_needed else {}
+        is_needed = (
+            leaving in running if leaving else bool(running) or len(eligible) == 1
+        )
+        return (
+            {node_id: running.get(node_id, "") for node_id in eligible}
+            if is_needed
+            else {}
+        )
     modes = _list_published(service)
     if not leaving or not running or not modes:
         return {}
     if "host" not in modes:
         # Every node forwards the port, from the moment when it became active.
-        return {str(node["ID"]): str(node["UpdatedAt"]) for node in staying if constraints.takes_tasks(node)}
+        return {
+            str(node["ID"]): str(node["UpdatedAt"])
+            for node in staying
+            if constraints.takes_tasks(node)
+        }
     # A task that waits for room has no node.
     others = {task.get("NodeID") or leaving for task in wanted} - {leaving}
     if leaving not in running or not others or not eligible:
         return {}
     # If all others are leaving too, one of them must have moved first.
-    return {node_id: running.get(node_id, "") for node_id in eligible if node_id in others} or {"": ""}
+    return {
+        node_id: running.get(node_id, "") for node_id in eligible if node_id in others
+    } or {"": ""}
 
 
 def _list_published(service: ApiObject) -> set[str]:
@@ -96,6 +131,8 @@ def read_time(text: str) -> datetime.datetime:
     """Read a time as the engine writes it (RFC 3339 with nanoseconds, UTC)."""
     match = _TIME.fullmatch(text)
     if match is None:
-        raise ValueError(f"expected a time such as 2026-11-25T01:02:03.123456789Z; got {text!r}")
+        raise ValueError(
+            f"expected a time such as 2026-11-25T01:02:03.123456789Z; got {text!r}"
+        )
     fraction = (match[2] or "").ljust(6, "0")
     return datetime.datetime.fromisoformat(f"{match[1]}.{fraction}+00:00")

@@ -1,6 +1,7 @@
 """The requests that a load balancer sends to a host: they stop before the host's tasks do.
 
-While a file exists on the host, azure_swarm/boot/files/readiness.py answers that the host is not ready.
+While a file exists on the host, azure_swarm/boot/files/readiness.py answers that the
+host is not ready.
 """
 
 import asyncio
@@ -9,9 +10,11 @@ from azure_swarm.providers.swarm.transport import waiting
 from azure_swarm.providers.swarm.transport.swarm_client import SwarmClient
 
 _LEAVING = "/run/azure-swarm/leaving"
-# `make reboot` writes this file before it empties a host, and removes it when the host serves again.
+# `make reboot` writes this file before it empties a host, and removes it when the host
+# serves again.
 _RESTARTING = "/var/lib/azure-swarm/restarting"
-# A restart clears /run, and systemd creates the file anew if this one says so (tmpfiles.d; %t is /run).
+# A restart clears /run, and systemd creates the file anew if this one says so
+# (tmpfiles.d; %t is /run).
 _LASTING = "/etc/tmpfiles.d/azure-swarm.conf"
 _MARGIN_SECONDS = 30
 
@@ -19,7 +22,14 @@ _MARGIN_SECONDS = 30
 class Traffic:
     """The traffic of one host."""
 
-    def __init__(self, client: SwarmClient, host: str, *, drain_seconds: float, ready_seconds: float) -> None:
+    def __init__(
+        self,
+        client: SwarmClient,
+        host: str,
+        *,
+        drain_seconds: float,
+        ready_seconds: float,
+    ) -> None:
         self._client = client
         self._host = host
         self._drain_seconds = drain_seconds
@@ -30,7 +40,10 @@ class Traffic:
         """Make the host report to the load balancer that it is not ready."""
         folder = _LEAVING.rpartition("/")[0]
         # If an interrupted run has created the file, the time of that run counts.
-        command = f"sudo mkdir -p {folder} && (test -e {_LEAVING} || sudo touch {_LEAVING}) && stat -c %Y {_LEAVING}"
+        command = (
+            f"sudo mkdir -p {folder} && (test -e {_LEAVING} || sudo touch {_LEAVING}) "
+            f"&& stat -c %Y {_LEAVING}"
+        )
         self._since = float(await self._client.hosts.run(self._host, command))
 
     async def keep_away(self) -> None:
@@ -38,7 +51,10 @@ class Traffic:
         await self.stop()
         line = f"f %t/{_LEAVING.removeprefix('/run/')}"
         # An existing host may have another init than systemd.
-        command = f"test ! -d {_LASTING.rpartition('/')[0]} || sudo sh -c \"echo '{line}' > {_LASTING}\""
+        command = (
+            f"test ! -d {_LASTING.rpartition('/')[0]} || sudo sh -c \"echo '{line}' > "
+            f'{_LASTING}"'
+        )
         await self._client.hosts.run(self._host, command)
 
     async def await_end(self) -> None:
@@ -51,13 +67,18 @@ class Traffic:
 
         async def probe(waiter: waiting.Waiter) -> bool | None:
             # The file's time is by the host's clock, so compare with that.
-            age = float(await self._client.hosts.run(self._host, "date +%s")) - self._since
+            age = (
+                float(await self._client.hosts.run(self._host, "date +%s"))
+                - self._since
+            )
             waiter.last_seen = f"{age:.0f} s"
             return True if age > self._drain_seconds else None
 
         if self._drain_seconds:
             what = "the load balancer to stop sending requests"
-            await waiting.wait_for(what, probe, seconds=self._drain_seconds + _MARGIN_SECONDS)
+            await waiting.wait_for(
+                what, probe, seconds=self._drain_seconds + _MARGIN_SECONDS
+            )
 
     async def await_probes(self) -> None:
         """Wait until the load balancer has found the hosts that take over."""
@@ -66,7 +87,9 @@ class Traffic:
             await asyncio.sleep(self._ready_seconds)
 
     async def _gets_requests(self) -> bool:
-        return bool(self._drain_seconds and await self._client.request("GET", "/services"))
+        return bool(
+            self._drain_seconds and await self._client.request("GET", "/services")
+        )
 
     async def resume(self) -> None:
         """Make the host report again whether it is ready."""
@@ -76,7 +99,9 @@ class Traffic:
 
     async def end_restart(self) -> None:
         """Forget an interrupted `make reboot`: the host serves again."""
-        await self._client.hosts.run(self._host, f"test ! -e {_RESTARTING} || sudo unlink {_RESTARTING}")
+        await self._client.hosts.run(
+            self._host, f"test ! -e {_RESTARTING} || sudo unlink {_RESTARTING}"
+        )
 
 
 async def gets_traffic(client: SwarmClient, host: str) -> bool:
@@ -87,8 +112,9 @@ async def gets_traffic(client: SwarmClient, host: str) -> bool:
 async def must_repair(client: SwarmClient, host: str, availability: str) -> bool:
     """True if a node that takes no tasks is not as wanted, which is active or drained.
 
-    If it should be active, one of our runs was interrupted; what somebody has drained by hand stays so. If it should be
-    drained, a restart may have brought back its traffic.
+    If it should be active, one of our runs was interrupted; what somebody has drained
+    by hand stays so. If it should be drained, a restart may have brought back its
+    traffic.
     """
     marks = await _list_marks(client, host)
     return bool(marks) if availability == "active" else "leaving" not in marks
@@ -96,5 +122,7 @@ async def must_repair(client: SwarmClient, host: str, availability: str) -> bool
 
 async def _list_marks(client: SwarmClient, host: str) -> set[str]:
     """Return the names of the files by which our runs mark a host."""
-    paths = await client.hosts.run(host, f"ls {_LEAVING} {_RESTARTING} 2>/dev/null || true")
+    paths = await client.hosts.run(
+        host, f"ls {_LEAVING} {_RESTARTING} 2>/dev/null || true"
+    )
     return {path.rpartition("/")[2] for path in paths.split()}

@@ -27,11 +27,20 @@ async def read_key(client: SwarmClient) -> str:
 async def find_locked(client: SwarmClient, hosts: Iterable[str]) -> list[str]:
     """Return the locked ones of these hosts."""
     engines = await client.inspect_all(hosts)
-    return [host for host, engine in engines.items() if engine and engine.state is LocalState.LOCKED]
+    return [
+        host
+        for host, engine in engines.items()
+        if engine and engine.state is LocalState.LOCKED
+    ]
 
 
-async def find_keys(client: SwarmClient, locked: Sequence[str], recorded: str) -> list[str]:
-    """Return the keys that may fit: that of the other managers, and the recorded one. Raises `Locked` without any."""
+async def find_keys(
+    client: SwarmClient, locked: Sequence[str], recorded: str
+) -> list[str]:
+    """Return the keys that may fit: that of the other managers, and the recorded one.
+
+    Raises `Locked` without any.
+    """
     present = ""
     with contextlib.suppress(NoManager, QuorumLost):
         present = await read_key(client)
@@ -56,7 +65,9 @@ async def unlock(client: SwarmClient, host: str, keys: Iterable[str]) -> None:
     raise quorum.Locked(host)
 
 
-async def unlock_all(client: SwarmClient, hosts: Iterable[str], recorded: str) -> list[str]:
+async def unlock_all(
+    client: SwarmClient, hosts: Iterable[str], recorded: str
+) -> list[str]:
     """Unlock the locked ones of these hosts, and return them. Raises `Locked` if no key fits."""
     locked = await find_locked(client, hosts)
     if locked:
@@ -77,10 +88,17 @@ async def await_managers(client: SwarmClient) -> None:
         managers = quorum.list_managers(await client.list_nodes())
         missing = [node.hostname for node in managers if not node.reachable]
         engines = await client.inspect_all(client.known_managers if missing else [])
-        new = [host for host, engine in engines.items() if engine and engine.state is LocalState.INACTIVE]
+        new = [
+            host
+            for host, engine in engines.items()
+            if engine and engine.state is LocalState.INACTIVE
+        ]
         missing = [name for name in missing if not host_names.matches_any(name, new)]
         waiter.last_seen = f"without {', '.join(missing)}"
         return None if missing else True
 
-    what = "all managers to be reachable, since one that misses a change of the unlock key stays locked"
+    what = (
+        "all managers to be reachable, since one that misses a change of the unlock "
+        "key stays locked"
+    )
     await waiting.wait_for(what, probe, seconds=_RETURN_SECONDS)

@@ -14,10 +14,17 @@ def list_changes(wanted: Mapping[str, Any], live: Mapping[str, Any]) -> list[str
     """List the paths at which a live ServiceSpec differs from the wanted one, each with both values."""
     template = comparison.merge_template(wanted[_TEMPLATE], live[_TEMPLATE])
     after = {**wanted, _TEMPLATE: {"ForceUpdate": 0, **template}}
-    before = comparison.normalize(after, {key: value for key, value in live.items() if key != "Name" or key in after})
+    before = comparison.normalize(
+        after,
+        {key: value for key, value in live.items() if key != "Name" or key in after},
+    )
     before[_TEMPLATE]["ForceUpdate"] = live[_TEMPLATE].get("ForceUpdate", 0)
     old, new = (
-        {path: value for path, value in comparison.flatten(spec) if not comparison.is_empty(value)}
+        {
+            path: value
+            for path, value in comparison.flatten(spec)
+            if not comparison.is_empty(value)
+        }
         for spec in (before, after)
     )
     return [
@@ -39,7 +46,8 @@ def _has_template(changes: Sequence[str]) -> bool:
 def replaces_endpoints(changes: Sequence[str]) -> bool:
     """True if these changes replace the tasks of a service because of its endpoint.
 
-    If the placement changes, too, swarm keeps the tasks (swarmkit, orchestrator/task.go: IsTaskDirty).
+    If the placement changes, too, swarm keeps the tasks (swarmkit,
+    orchestrator/task.go: IsTaskDirty).
     """
     paths = [change.partition(":")[0] for change in changes]
     placement = any(path.startswith(f"{_TEMPLATE}.Placement") for path in paths)
@@ -59,4 +67,6 @@ def describe_adoption(name: str, changes: Sequence[str]) -> str:
     if not changes:
         return f"Service '{name}' exists already and is adopted as it is; no task restarts."
     tasks = "its tasks restart" if _has_template(changes) else "no task restarts"
-    return "\n  ".join([f"Service '{name}' exists already and is adopted; {tasks}. Changes:", *changes])
+    return "\n  ".join(
+        [f"Service '{name}' exists already and is adopted; {tasks}. Changes:", *changes]
+    )

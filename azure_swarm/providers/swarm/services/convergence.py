@@ -22,7 +22,8 @@ _LONGEST_FAILURE = 120
 _MOST_RESTARTS = 3
 _NODES_SECONDS = 1
 _NO_IMAGE = "No such image"
-# The engine writes logfmt and quotes as Go does: like JSON, except for control characters (\x1b, \a, \v).
+# The engine writes logfmt and quotes as Go does: like JSON, except for control
+# characters (\x1b, \a, \v).
 _LOGGED_ERROR = re.compile(r'error=("(?:[^"\\]|\\.)*"|\S+)')
 # The sequences of a terminal, and all other control characters but tabs and the ends of lines.
 _CONTROLS = re.compile(
@@ -30,16 +31,23 @@ _CONTROLS = re.compile(
 )
 
 
-async def read_service(client: SwarmClient, service_id: str) -> tuple[ApiObject, list[ApiObject], Sequence[ApiObject]]:
+async def read_service(
+    client: SwarmClient, service_id: str
+) -> tuple[ApiObject, list[ApiObject], Sequence[ApiObject]]:
     """Return a service, its tasks and the nodes."""
     service = await client.request("GET", f"/services/{service_id}")
     tasks = await list_tasks(client, {"service": [service_id]})
     return service, tasks, await client.read_shared("/nodes", _NODES_SECONDS)
 
 
-async def list_tasks(client: SwarmClient, filters: Mapping[str, Sequence[str]]) -> list[ApiObject]:
+async def list_tasks(
+    client: SwarmClient, filters: Mapping[str, Sequence[str]]
+) -> list[ApiObject]:
     """List the tasks that match filters of the Engine API."""
-    return await client.request("GET", "/tasks", query={"filters": json.dumps(filters)}) or []
+    return (
+        await client.request("GET", "/tasks", query={"filters": json.dumps(filters)})
+        or []
+    )
 
 
 async def wait_until_complete(
@@ -52,13 +60,18 @@ async def wait_until_complete(
     progress: Callable[[str], None],
     on_tasks: Callable[[Sequence[ApiObject]], Awaitable[None]] | None = None,
 ) -> None:
-    """Wait until every task runs the wanted spec and stays up. Raises a `ResourceError` with the tasks' own errors.
+    """Wait until every task runs the wanted spec and stays up.
+
+    Raises a `ResourceError` with the tasks' own errors.
 
     `on_tasks` gets the tasks each time that they were read.
 
-    Applications may exit until their database answers, so tasks that end fail a service only after two minutes.
+    Applications may exit until their database answers, so tasks that end fail a service
+    only after two minutes.
     """
-    shown, tasks, uptimes = "", list[ApiObject](), _Uptimes(baseline.running)
+    shown = ""
+    tasks = list[ApiObject]()
+    uptimes = _Uptimes(baseline.running)
 
     async def probe(waiter: waiting.Waiter) -> bool | None:
         nonlocal shown, tasks
@@ -73,15 +86,23 @@ async def wait_until_complete(
         missing = uptimes.update(result, judgement.get_monitor_seconds(service))
         waiter.next_look = missing or math.inf
         if result.verdict is Verdict.FAILED or uptimes.has_failed:
-            reason = f"no task stayed up for {_LONGEST_FAILURE} s; " if uptimes.has_failed else ""
-            raise kit.ResourceError(f"Service '{name}' failed: {reason}{result.text}.{await _explain(client, tasks)}")
+            reason = (
+                f"no task stayed up for {_LONGEST_FAILURE} s; "
+                if uptimes.has_failed
+                else ""
+            )
+            raise kit.ResourceError(
+                f"Service '{name}' failed: {reason}{result.text}.{await _explain(client, tasks)}"
+            )
         return True if not missing and result.verdict is Verdict.DONE else None
 
     try:
         await waiting.wait_for(f"service '{name}' to converge", probe, seconds=seconds)
     except waiting.DeadlineReached as error:
         explanation = await _explain(client, tasks)
-        raise kit.ResourceError(f"Service '{name}' did not converge. {error}{explanation}") from error
+        raise kit.ResourceError(
+            f"Service '{name}' did not converge. {error}{explanation}"
+        ) from error
 
 
 class _Uptimes:
@@ -112,25 +133,42 @@ async def find_failure(client: SwarmClient, service_id: str) -> str | None:
     restarts = result.failures >= _MOST_RESTARTS and not result.running
     stuck = judgement.finds_no_node(judgement.list_alive(tasks, nodes))
     updating = (service.get("UpdateStatus") or {}).get("State") == "updating"
-    return result.text if result.verdict is Verdict.FAILED or restarts or stuck or updating else None
+    return (
+        result.text
+        if result.verdict is Verdict.FAILED or restarts or stuck or updating
+        else None
+    )
 
 
-async def wait_until_gone(client: SwarmClient, name: str, service_id: str, *, seconds: float) -> None:
+async def wait_until_gone(
+    client: SwarmClient, name: str, service_id: str, *, seconds: float
+) -> None:
     """Wait until the tasks of a deleted service have ended, which frees its networks."""
 
     async def probe(waiter: waiting.Waiter) -> bool | None:
         # By name, since the engine answers 404 to a filter with the id of a deleted service.
-        tasks = [task for task in await list_tasks(client, {"name": [name]}) if task["ServiceID"] == service_id]
-        left = judgement.list_alive(tasks, await client.read_shared("/nodes", _NODES_SECONDS))
+        tasks = [
+            task
+            for task in await list_tasks(client, {"name": [name]})
+            if task["ServiceID"] == service_id
+        ]
+        left = judgement.list_alive(
+            tasks, await client.read_shared("/nodes", _NODES_SECONDS)
+        )
         waiter.last_seen = f"{len(left)} tasks that have not ended"
         return None if left else True
 
-    await waiting.wait_for(f"the tasks of service '{name}' to stop", probe, seconds=seconds)
+    await waiting.wait_for(
+        f"the tasks of service '{name}' to stop", probe, seconds=seconds
+    )
 
 
 async def _explain(client: SwarmClient, tasks: Sequence[ApiObject]) -> str:
     """Quote what only the nodes know about failed tasks: why an image is missing, a health check, the end of a log."""
-    sentences = [await quote_pull_error(client, tasks), await quote_health_check(client, tasks)]
+    sentences = [
+        await quote_pull_error(client, tasks),
+        await quote_health_check(client, tasks),
+    ]
     return "".join([*sentences, await _quote_log(client, tasks)])
 
 
@@ -141,17 +179,25 @@ def _find_latest(tasks: Sequence[ApiObject]) -> ApiObject | None:
 async def quote_pull_error(client: SwarmClient, tasks: Sequence[ApiObject]) -> str:
     """Return, as a sentence, why the latest task without an image could not pull it; empty if unknown.
 
-    To swarm, a wrong digest, a refused login and a full disk are all "No such image". Only the log of the node's engine
-    has the cause.
+    To swarm, a wrong digest, a refused login and a full disk are all "No such image".
+    Only the log of the node's engine has the cause.
     """
-    task = _find_latest([task for task in tasks if str(task["Status"].get("Err") or "").startswith(_NO_IMAGE)])
+    task = _find_latest(
+        [
+            task
+            for task in tasks
+            if str(task["Status"].get("Err") or "").startswith(_NO_IMAGE)
+        ]
+    )
     if task is None:
         return ""
     pattern = shlex.quote(f"pulling image failed.*task.id={task['ID']}")
     command = f"sudo journalctl --unit docker --output cat --no-pager | grep {pattern} | tail -n 1"
     try:
         host = await _find_host(client, task)
-        cause = read_logged_error(await client.hosts.run(host, command, seconds=_EXPLAIN_SECONDS))
+        cause = read_logged_error(
+            await client.hosts.run(host, command, seconds=_EXPLAIN_SECONDS)
+        )
     except kit.ResourceError:
         # A host that is gone must not hide the failure itself.
         return ""
@@ -170,22 +216,33 @@ async def quote_health_check(client: SwarmClient, tasks: Sequence[ApiObject]) ->
 
     Swarm stops such a container. If it then exits with 0, its task has no error.
     """
-    task = _find_latest([task for task in tasks if task["Status"]["State"] in ("failed", "complete")])
-    container = ((task or {}).get("Status", {}).get("ContainerStatus") or {}).get("ContainerID")
+    task = _find_latest(
+        [task for task in tasks if task["Status"]["State"] in ("failed", "complete")]
+    )
+    container = ((task or {}).get("Status", {}).get("ContainerStatus") or {}).get(
+        "ContainerID"
+    )
     if task is None or not container:
         return ""
     try:
         async with asyncio.timeout(_EXPLAIN_SECONDS):
             host = await _find_host(client, task)
-            found = await (await client.hosts.engine(host)).request("GET", f"/containers/{container}/json")
+            found = await (await client.hosts.engine(host)).request(
+                "GET", f"/containers/{container}/json"
+            )
     except (kit.ResourceError, TimeoutError):
         return ""
     health = found["State"].get("Health") or {}
     if health.get("Status") != "unhealthy" or not health.get("Log"):
         return ""
     # The last checks often say nothing, since the application is stopping already.
-    outputs = [check["Output"].strip() for check in health["Log"] if check["ExitCode"] != 0]
-    reason = next((text[:_LONGEST_LINE] for text in reversed(outputs) if text), "it gave no reason")
+    outputs = [
+        check["Output"].strip() for check in health["Log"] if check["ExitCode"] != 0
+    ]
+    reason = next(
+        (text[:_LONGEST_LINE] for text in reversed(outputs) if text),
+        "it gave no reason",
+    )
     return f" Its health check failed on host '{host}': {reason}."
 
 
@@ -216,14 +273,26 @@ async def _quote_log(client: SwarmClient, tasks: Sequence[ApiObject]) -> str:
             stream = await client.fetch(f"/tasks/{task['ID']}/logs", query=query)
     except (kit.ResourceError, TimeoutError):
         return ""
-    lines = strip_controls(strip_frames(stream).decode(errors="replace")).splitlines()[-_LOG_LINES:]
-    return "".join(["\nIts log ends with:", *(f"\n  {line[:_LONGEST_LINE]}" for line in lines)]) if lines else ""
+    lines = strip_controls(strip_frames(stream).decode(errors="replace")).splitlines()[
+        -_LOG_LINES:
+    ]
+    return (
+        "".join(
+            ["\nIts log ends with:", *(f"\n  {line[:_LONGEST_LINE]}" for line in lines)]
+        )
+        if lines
+        else ""
+    )
 
 
 def strip_frames(stream: bytes) -> bytes:
     """Return the text of a log without the frames that mark stdout and stderr; a terminal's log has none."""
     texts: list[bytes] = []
-    while len(stream) >= _FRAME_HEADER and stream[0] in (0, 1, 2) and stream[1:4] == bytes(3):
+    while (
+        len(stream) >= _FRAME_HEADER
+        and stream[0] in (0, 1, 2)
+        and stream[1:4] == bytes(3)
+    ):
         size = int.from_bytes(stream[4:_FRAME_HEADER], "big")
         texts.append(stream[_FRAME_HEADER : _FRAME_HEADER + size])
         stream = stream[_FRAME_HEADER + size :]

@@ -1,6 +1,7 @@
 """Pins the images of services to digests, so that all tasks of a service run the same one.
 
-This is what `docker stack deploy --resolve-image` does: the registry says which digest a tag means now.
+This is what `docker stack deploy --resolve-image` does: the registry says which digest
+a tag means now.
 """
 
 import asyncio
@@ -18,7 +19,11 @@ _NO_ANSWER = f"none within {_SECONDS} seconds"
 
 
 class Images:
-    """The digests of tags. A run asks for each tag once, and no longer asks a registry that did not answer in time."""
+    """The digests of tags.
+
+    A run asks for each tag once, and no longer asks a registry that did not answer in
+    time.
+    """
 
     def __init__(self) -> None:
         self._answers: dict[str, asyncio.Task[tuple[str, str]]] = {}
@@ -26,48 +31,69 @@ class Images:
 
     async def has_moved(self, client: SwarmClient, inputs: Plain, live: Plain) -> bool:
         """True if a live ServiceSpec has the wanted tag, but not the digest that the tag means now."""
-        image, old = _get_image(inputs["spec"]), _get_image(live)
+        image = _get_image(inputs["spec"])
+        old = _get_image(live)
         if not _is_same(image, old) or not _needs_digest(client, image, old):
             return False
         digest, _ = await self._find_digest(client, image, inputs.get("registryAuth"))
         return bool(digest) and old != f"{image}@{digest}"
 
     async def pin(
-        self, context: kit.Context, client: SwarmClient, inputs: Plain, spec: Plain, live: Plain | None = None
+        self,
+        context: kit.Context,
+        client: SwarmClient,
+        inputs: Plain,
+        spec: Plain,
+        live: Plain | None = None,
     ) -> Plain:
         """Return the ServiceSpec to write over a live one, with the digest of its image, and say what is new about it.
 
         If the digest is not known, a service keeps the one that it has.
         """
-        image, old = _get_image(spec), _get_image(live)
+        image = _get_image(spec)
+        old = _get_image(live)
         if not _needs_digest(client, image, old):
             return spec
-        digest, error = await self._find_digest(client, image, inputs.get("registryAuth"))
+        digest, error = await self._find_digest(
+            client, image, inputs.get("registryAuth")
+        )
         pinned = f"{image}@{digest}" if digest else image
         if digest and not old:
             context.info(f"Service '{inputs['name']}' gets the image {pinned}.")
         elif digest and pinned != old:
-            reason = ", since the tag has moved" if comparison.is_pinned(image, old) else ""
-            context.warn(f"Service '{inputs['name']}' gets another image{reason}: {old} -> {pinned}.")
+            reason = (
+                ", since the tag has moved" if comparison.is_pinned(image, old) else ""
+            )
+            context.warn(
+                f"Service '{inputs['name']}' gets another image{reason}: {old} -> {pinned}."
+            )
         elif not digest and not _is_same(image, old):
             context.warn(
-                f"Service '{inputs['name']}' gets the image {image} without a digest, so each node pulls what the tag "
+                f"Service '{inputs['name']}' gets the image {image} without a digest, "
+                "so each node pulls what the tag "
                 f"means at that moment. The registry's answer: {error}"
             )
         return _set_image(spec, pinned)
 
-    async def _find_digest(self, client: SwarmClient, image: str, account: Any) -> tuple[str, str]:
+    async def _find_digest(
+        self, client: SwarmClient, image: str, account: Any
+    ) -> tuple[str, str]:
         """Return the digest that a tag means in its registry, or nothing and the reason."""
         if image not in self._answers:
-            self._answers[image] = asyncio.ensure_future(self._ask(client, image, account))
+            self._answers[image] = asyncio.ensure_future(
+                self._ask(client, image, account)
+            )
         # Shielded, since a caller that gives up must not cancel it for the others.
         return await asyncio.shield(self._answers[image])
 
-    async def _ask(self, client: SwarmClient, image: str, account: Any) -> tuple[str, str]:
+    async def _ask(
+        self, client: SwarmClient, image: str, account: Any
+    ) -> tuple[str, str]:
         registry = names.get_registry(image)
         if registry in self._silent:
             return "", _NO_ANSWER
-        path, known = f"/distribution/{image}/json", None if kit.contains_unknown(account) else account
+        path = f"/distribution/{image}/json"
+        known = None if kit.contains_unknown(account) else account
         try:
             # Not `SwarmClient.request`, which takes some errors of a registry for an election.
             manager = await client.manager()
@@ -102,4 +128,10 @@ def _get_image(spec: Any) -> str:
 
 def _set_image(spec: Plain, image: str) -> Plain:
     template = spec["TaskTemplate"]
-    return {**spec, "TaskTemplate": {**template, "ContainerSpec": {**template["ContainerSpec"], "Image": image}}}
+    return {
+        **spec,
+        "TaskTemplate": {
+            **template,
+            "ContainerSpec": {**template["ContainerSpec"], "Image": image},
+        },
+    }

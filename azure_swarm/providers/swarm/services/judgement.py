@@ -1,4 +1,7 @@
-"""When a service is complete: every task runs the wanted spec. Pure, on objects of the Engine API."""
+"""When a service is complete: every task runs the wanted spec.
+
+Pure, on objects of the Engine API.
+"""
 
 import dataclasses
 import enum
@@ -8,7 +11,8 @@ from typing import Any
 
 from azure_swarm.engine_api import ApiObject, comparison, constraints
 
-# A service fails once nodes have rejected the tasks of a slot this often, for example because the image is missing.
+# A service fails once nodes have rejected the tasks of a slot this often, for example
+# because the image is missing.
 _MOST_REJECTIONS = 3
 FAILED_STATES = ("failed", "rejected")
 """The states of a task that ended by itself, not because swarm stopped it."""
@@ -51,7 +55,9 @@ class Baseline:
     """The running tasks that swarm replaces although their template stays: those with another endpoint."""
 
 
-def make_baseline(tasks: Iterable[ApiObject], *, changes_endpoint: bool = False) -> Baseline:
+def make_baseline(
+    tasks: Iterable[ApiObject], *, changes_endpoint: bool = False
+) -> Baseline:
     """Return the tasks of a service before a write."""
     states = {str(task["ID"]): task["Status"]["State"] for task in tasks}
     running = frozenset(task for task, state in states.items() if state == "running")
@@ -60,9 +66,15 @@ def make_baseline(tasks: Iterable[ApiObject], *, changes_endpoint: bool = False)
 
 
 def judge(
-    service: ApiObject, tasks: Sequence[ApiObject], nodes: Sequence[ApiObject], baseline: Baseline = Baseline()
+    service: ApiObject,
+    tasks: Sequence[ApiObject],
+    nodes: Sequence[ApiObject],
+    baseline: Baseline = Baseline(),
 ) -> Judgement:
-    """Judge a service by its tasks and the swarm's nodes. Failures before the baseline do not count."""
+    """Judge a service by its tasks and the swarm's nodes.
+
+    Failures before the baseline do not count.
+    """
     tasks = [task for task in tasks if task.get("ID") not in baseline.failed]
     update = service.get("UpdateStatus") or {}
     if update.get("State") in _UPDATE_FAILED:
@@ -75,10 +87,15 @@ def judge(
 
 
 def _judge_tasks(
-    service: ApiObject, tasks: Sequence[ApiObject], nodes: Sequence[ApiObject], baseline: Baseline
+    service: ApiObject,
+    tasks: Sequence[ApiObject],
+    nodes: Sequence[ApiObject],
+    baseline: Baseline,
 ) -> Judgement:
     frozen = _list_frozen(service, nodes)
-    alive = [task for task in list_alive(tasks, nodes) if task.get("NodeID") not in frozen]
+    alive = [
+        task for task in list_alive(tasks, nodes) if task.get("NodeID") not in frozen
+    ]
     running = [task for task in alive if task["Status"]["State"] == "running"]
     current = [
         task
@@ -89,24 +106,45 @@ def _judge_tasks(
     ]
     busy = {_get_slot(task) for task in alive}
     attempts = [task for task in tasks if runs_wanted(service, task)]
-    ended = {_get_slot(task): task for task in attempts if _get_slot(task) not in busy and _is_complete(service, task)}
+    ended = {
+        _get_slot(task): task
+        for task in attempts
+        if _get_slot(task) not in busy and _is_complete(service, task)
+    }
     missing, wanted = _count_missing(service, [*current, *ended.values()], nodes)
     others = len(running) - len(current)
     text = f"{len(current)} of {wanted} tasks run the wanted spec"
     text += f", {len(ended)} complete" if ended else ""
     text += f", {others} outdated" if others else ""
-    if not missing and not others and (service.get("UpdateStatus") or {}).get("State") != "updating":
+    if (
+        not missing
+        and not others
+        and (service.get("UpdateStatus") or {}).get("State") != "updating"
+    ):
         return Judgement(Verdict.DONE, text, _list_ids(current))
-    failures = [task for task in attempts if task["Status"]["State"] in _STOPPED and not _is_complete(service, task)]
-    failed = _has_given_up(service, [task for task in failures if _get_slot(task) not in busy])
+    failures = [
+        task
+        for task in attempts
+        if task["Status"]["State"] in _STOPPED and not _is_complete(service, task)
+    ]
+    failed = _has_given_up(
+        service, [task for task in failures if _get_slot(task) not in busy]
+    )
     rejected = not current and _is_rejected(failures)
     verdict = Verdict.FAILED if failed or rejected else Verdict.PENDING
-    return Judgement(verdict, f"{text}{_quote_errors(tasks)}", _list_ids(current), _count_most(failures))
+    return Judgement(
+        verdict,
+        f"{text}{_quote_errors(tasks)}",
+        _list_ids(current),
+        _count_most(failures),
+    )
 
 
 def _list_frozen(service: ApiObject, nodes: Sequence[ApiObject]) -> set[str]:
     """List the nodes whose tasks stay as they are: swarm updates no global service on a paused node."""
-    paused = {str(node["ID"]) for node in nodes if node["Spec"].get("Availability") == "pause"}
+    paused = {
+        str(node["ID"]) for node in nodes if node["Spec"].get("Availability") == "pause"
+    }
     return paused if "Global" in service["Spec"]["Mode"] else set()
 
 
@@ -116,13 +154,19 @@ def _list_ids(tasks: Iterable[ApiObject]) -> frozenset[str]:
 
 def _is_complete(service: ApiObject, task: ApiObject) -> bool:
     """True if a task has ended with success and its restart policy leaves it so."""
-    return task["Status"]["State"] == "complete" and _get_policy(service).get("Condition") in ("none", "on-failure")
+    return task["Status"]["State"] == "complete" and _get_policy(service).get(
+        "Condition"
+    ) in ("none", "on-failure")
 
 
 def _has_given_up(service: ApiObject, failures: Sequence[ApiObject]) -> bool:
     """True if the restart policy allows no more tasks in one of the slots."""
     policy = _get_policy(service)
-    most = 0 if policy.get("Condition") == "none" else policy.get("MaxAttempts") or math.inf
+    most = (
+        0
+        if policy.get("Condition") == "none"
+        else policy.get("MaxAttempts") or math.inf
+    )
     return _count_most(failures) > most
 
 
@@ -135,7 +179,9 @@ def _get_policy(service: ApiObject) -> ApiObject:
     return service["Spec"]["TaskTemplate"].get("RestartPolicy") or {}
 
 
-def _count_missing(service: ApiObject, current: Sequence[ApiObject], nodes: Sequence[ApiObject]) -> tuple[int, int]:
+def _count_missing(
+    service: ApiObject, current: Sequence[ApiObject], nodes: Sequence[ApiObject]
+) -> tuple[int, int]:
     """Return how many tasks are missing or superfluous, and how many are wanted.
 
     A global service needs one on every node that takes tasks.
@@ -151,27 +197,45 @@ def _count_missing(service: ApiObject, current: Sequence[ApiObject], nodes: Sequ
 
 def list_eligible(service: ApiObject, nodes: Sequence[ApiObject]) -> list[str]:
     """List the ids of the nodes that take tasks of a service."""
-    return [node["ID"] for node in nodes if constraints.takes_tasks(node) and suits(service, node)]
+    return [
+        node["ID"]
+        for node in nodes
+        if constraints.takes_tasks(node) and suits(service, node)
+    ]
 
 
 def suits(service: ApiObject, node: ApiObject) -> bool:
     """True if a node satisfies the constraints of a service, whatever its availability."""
-    return all(constraints.satisfies(node, text) for text in constraints.list_constraints(service["Spec"]))
+    return all(
+        constraints.satisfies(node, text)
+        for text in constraints.list_constraints(service["Spec"])
+    )
 
 
-def list_alive(tasks: Sequence[ApiObject], nodes: Sequence[ApiObject]) -> list[ApiObject]:
+def list_alive(
+    tasks: Sequence[ApiObject], nodes: Sequence[ApiObject]
+) -> list[ApiObject]:
     """List the tasks that have not ended. On a node that is down, all tasks have."""
     ready = {node["ID"] for node in nodes if constraints.is_ready(node)}
     return [
         task
         for task in tasks
-        if task["Status"]["State"] not in _ENDED and (not task.get("NodeID") or task["NodeID"] in ready)
+        if task["Status"]["State"] not in _ENDED
+        and (not task.get("NodeID") or task["NodeID"] in ready)
     ]
 
 
-def _judge_job(service: ApiObject, tasks: Sequence[ApiObject], nodes: Sequence[ApiObject]) -> Judgement:
-    iteration = ((service.get("JobStatus") or {}).get("JobIteration") or {}).get("Index", 0)
-    current = [task for task in tasks if (task.get("JobIteration") or {}).get("Index", 0) == iteration]
+def _judge_job(
+    service: ApiObject, tasks: Sequence[ApiObject], nodes: Sequence[ApiObject]
+) -> Judgement:
+    iteration = ((service.get("JobStatus") or {}).get("JobIteration") or {}).get(
+        "Index", 0
+    )
+    current = [
+        task
+        for task in tasks
+        if (task.get("JobIteration") or {}).get("Index", 0) == iteration
+    ]
     complete = sum(task["Status"]["State"] == "complete" for task in current)
     mode = service["Spec"]["Mode"]
     if "GlobalJob" in mode:
@@ -185,30 +249,50 @@ def _judge_job(service: ApiObject, tasks: Sequence[ApiObject], nodes: Sequence[A
     if complete >= wanted:
         return Judgement(Verdict.DONE, text)
     failures = [task for task in current if task["Status"]["State"] in FAILED_STATES]
-    verdict = Verdict.FAILED if _has_given_up(service, failures) or _is_rejected(failures) else Verdict.PENDING
-    running = _list_ids(task for task in current if task["Status"]["State"] == "running")
-    return Judgement(verdict, f"{text}{_quote_errors(current)}", running, _count_most(failures))
+    verdict = (
+        Verdict.FAILED
+        if _has_given_up(service, failures) or _is_rejected(failures)
+        else Verdict.PENDING
+    )
+    running = _list_ids(
+        task for task in current if task["Status"]["State"] == "running"
+    )
+    return Judgement(
+        verdict, f"{text}{_quote_errors(current)}", running, _count_most(failures)
+    )
 
 
 def runs_wanted(service: ApiObject, task: ApiObject) -> bool:
     """True if a task comes from the service's present template.
 
-    Placement does not count, since swarm keeps a task that satisfies changed constraints. Nor does the runtime, which
-    the engine writes into services but not into their tasks (seen on 20.10).
+    Placement does not count, since swarm keeps a task that satisfies changed
+    constraints. Nor does the runtime, which the engine writes into services but not
+    into their tasks (seen on 20.10).
     """
-    wanted, actual = service["Spec"]["TaskTemplate"], task["Spec"]
+    wanted = service["Spec"]["TaskTemplate"]
+    actual = task["Spec"]
     keys = (set(wanted) | set(actual)) - {"Placement", "Runtime"}
-    return all(_strip_empty(wanted.get(key)) == _strip_empty(actual.get(key)) for key in keys)
+    return all(
+        _strip_empty(wanted.get(key)) == _strip_empty(actual.get(key)) for key in keys
+    )
 
 
 def has_moved_tasks(service: ApiObject, tasks: Sequence[ApiObject]) -> bool:
     """True if a running task was placed by other constraints than the service has now, such as those of a drain."""
     placement = _strip_empty(service["Spec"]["TaskTemplate"].get("Placement"))
-    running = [task for task in tasks if task["Status"]["State"] == task["DesiredState"] == "running"]
-    return any(_strip_empty(task["Spec"].get("Placement")) != placement for task in running)
+    running = [
+        task
+        for task in tasks
+        if task["Status"]["State"] == task["DesiredState"] == "running"
+    ]
+    return any(
+        _strip_empty(task["Spec"].get("Placement")) != placement for task in running
+    )
 
 
-def _is_current(service: ApiObject, task: ApiObject, nodes: Sequence[ApiObject]) -> bool:
+def _is_current(
+    service: ApiObject, task: ApiObject, nodes: Sequence[ApiObject]
+) -> bool:
     node = next((node for node in nodes if node["ID"] == task.get("NodeID")), None)
     return runs_wanted(service, task) and (node is None or suits(service, node))
 
@@ -235,8 +319,13 @@ def _get_slot(task: ApiObject) -> Any:
 
 
 def get_monitor_seconds(service: ApiObject) -> float:
-    """Return how long a new task must run to count as up. With a health check, it runs only once it is healthy."""
-    check = (service["Spec"]["TaskTemplate"].get("ContainerSpec") or {}).get("Healthcheck") or {}
+    """Return how long a new task must run to count as up.
+
+    With a health check, it runs only once it is healthy.
+    """
+    check = (service["Spec"]["TaskTemplate"].get("ContainerSpec") or {}).get(
+        "Healthcheck"
+    ) or {}
     if check.get("Test") and check["Test"] != ["NONE"]:
         return 0
     monitor = (service["Spec"].get("UpdateConfig") or {}).get("Monitor")
@@ -245,12 +334,17 @@ def get_monitor_seconds(service: ApiObject) -> float:
 
 def finds_no_node(tasks: Sequence[ApiObject]) -> bool:
     """True if one of the tasks waits because no node can take it."""
-    return any(task["Status"]["State"] == "pending" and task["Status"].get("Err") for task in tasks)
+    return any(
+        task["Status"]["State"] == "pending" and task["Status"].get("Err")
+        for task in tasks
+    )
 
 
 def _quote_errors(tasks: Sequence[ApiObject]) -> str:
     """Quote the latest errors of tasks, each once."""
-    latest = sorted(tasks, key=lambda task: str(task.get("UpdatedAt", "")), reverse=True)
+    latest = sorted(
+        tasks, key=lambda task: str(task.get("UpdatedAt", "")), reverse=True
+    )
     errors = dict.fromkeys(str(task["Status"].get("Err") or "") for task in latest)
     quoted = [error for error in errors if error][:_MOST_ERRORS]
     return f"; its tasks say: {'; '.join(quoted)}" if quoted else ""
@@ -264,9 +358,19 @@ def find_grace_seconds(tasks: Iterable[ApiObject]) -> float:
 def get_step_seconds(service: ApiObject) -> float:
     """Return how long an update may take from one task to the next."""
     update = service["Spec"].get("UpdateConfig") or {}
-    return _get_grace_seconds(service["Spec"]["TaskTemplate"]) + float(update.get("Delay") or 0) / _NANO
+    return (
+        _get_grace_seconds(service["Spec"]["TaskTemplate"])
+        + float(update.get("Delay") or 0) / _NANO
+    )
 
 
 def _get_grace_seconds(template: ApiObject) -> float:
     grace = (template.get("ContainerSpec") or {}).get("StopGracePeriod")
-    return float(comparison.DEFAULTS["ContainerSpec"]["StopGracePeriod"] if grace is None else grace) / _NANO
+    return (
+        float(
+            comparison.DEFAULTS["ContainerSpec"]["StopGracePeriod"]
+            if grace is None
+            else grace
+        )
+        / _NANO
+    )

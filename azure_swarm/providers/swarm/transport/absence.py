@@ -24,20 +24,33 @@ class SwarmLocked(QuorumLost, kit.NoAnswer):
 def make_no_manager(states: Mapping[str, str], causes: Mapping[str, str]) -> NoManager:
     """Return the error for hosts that say these things, or do not answer for these causes."""
     listed = ", ".join(f"{host}: {state}" for host, state in states.items())
-    reasons = dict.fromkeys(causes[host] for host, state in states.items() if state == UNREACHABLE)
-    return NoManager(f"No manager of the swarm answers ({listed}){': ' if reasons else ''}{'; '.join(reasons)}.")
+    reasons = dict.fromkeys(
+        causes[host] for host, state in states.items() if state == UNREACHABLE
+    )
+    return NoManager(
+        f"No manager of the swarm answers ({listed}){': ' if reasons else ''}{'; '.join(reasons)}."
+    )
 
 
-def make_quorum_lost(states: Mapping[str, str], leaderless: Mapping[str, str]) -> QuorumLost:
-    """Return the error for hosts that say these things. The leaderless ones come with their addresses."""
+def make_quorum_lost(
+    states: Mapping[str, str], leaderless: Mapping[str, str]
+) -> QuorumLost:
+    """Return the error for hosts that say these things.
+
+    The leaderless ones come with their addresses.
+    """
     listed = ", ".join(
-        f"{host}: {'no leader' if host in leaderless else state}" for host, state in sorted(states.items())
+        f"{host}: {'no leader' if host in leaderless else state}"
+        for host, state in sorted(states.items())
     )
     survivor = min(leaderless)
     return QuorumLost(
-        f"The swarm has lost its quorum ({listed}): tasks keep running, but nothing can be changed. Bring another "
-        f"manager back; if they are gone for good, run '{make_recovery_command(leaderless[survivor])}' on {survivor}, "
-        "then refresh and up. docs/troubleshooting.md says what to do with autolock, which refuses that command."
+        f"The swarm has lost its quorum ({listed}): tasks keep running, "
+        "but nothing can be changed. Bring another "
+        "manager back; if they are gone for good, "
+        f"run '{make_recovery_command(leaderless[survivor])}' on {survivor}, "
+        "then refresh and up. docs/troubleshooting.md says what to do with autolock, "
+        "which refuses that command."
     )
 
 
@@ -47,4 +60,6 @@ def make_recovery_command(address: str) -> str:
     It would print a join token, which belongs in no log.
     https://docs.docker.com/engine/swarm/admin_guide/#recover-from-losing-the-quorum
     """
-    return f"docker swarm init --force-new-cluster --advertise-addr {address} > /dev/null"
+    return (
+        f"docker swarm init --force-new-cluster --advertise-addr {address} > /dev/null"
+    )

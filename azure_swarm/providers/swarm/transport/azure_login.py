@@ -1,7 +1,8 @@
 """The login to Azure and its cloud, found in the environment as azure-native finds its own.
 
-The order and the variables are those of provider/pkg/provider/auth_azidentity.go in pulumi/pulumi-azure-native. That
-provider also reads its settings in Pulumi's config, which Pulumi shows to no other one.
+The order and the variables are those of provider/pkg/provider/auth_azidentity.go in
+pulumi/pulumi-azure-native. That provider also reads its settings in Pulumi's config,
+which Pulumi shows to no other one.
 """
 
 import enum
@@ -18,12 +19,21 @@ from azure_swarm.providers import kit
 if TYPE_CHECKING:
     from azure.core.credentials import TokenCredential
 
-__all__ = ["Login", "explain", "find_host", "find_login", "make_credential", "require_login"]
+__all__ = [
+    "Login",
+    "explain",
+    "find_host",
+    "find_login",
+    "make_credential",
+    "require_login",
+]
 
 # The clouds by the names that azure-native accepts, and by those of `az`.
 _HOSTS = {
     **dict.fromkeys(("public", "azurecloud"), "management.azure.com"),
-    **dict.fromkeys(("usgovernment", "usgov", "azureusgovernment"), "management.usgovcloudapi.net"),
+    **dict.fromkeys(
+        ("usgovernment", "usgov", "azureusgovernment"), "management.usgovcloudapi.net"
+    ),
     **dict.fromkeys(("china", "azurechinacloud"), "management.chinacloudapi.cn"),
 }
 _CLI_SECONDS = 30
@@ -33,7 +43,10 @@ Fetch = Callable[[str, str], Any]
 
 
 class Login(enum.StrEnum):
-    """The ways to log in, by the variables that decide on them. The first one that is set counts."""
+    """The ways to log in, by the variables that decide on them.
+
+    The first one that is set counts.
+    """
 
     DEFAULT = "ARM_USE_DEFAULT_AZURE_CREDENTIAL"
     CERTIFICATE = "ARM_CLIENT_CERTIFICATE_PATH"
@@ -53,18 +66,28 @@ def find_login() -> Login:
 
 
 def require_login(subscription: str) -> None:
-    """Raise a `ResourceError` if the login is that of `az`, which has none. It needs no connection to find out."""
+    """Raise a `ResourceError` if the login is that of `az`, which has none.
+
+    It needs no connection to find out.
+    """
     login = find_login()
     if login is Login.CLI and _read_account(subscription) is None:
         account = f"for subscription {subscription}" if subscription else "to Azure"
-        raise kit.ResourceError(f"'az' must be logged in {account}: run 'az login'. {explain(login)}")
+        raise kit.ResourceError(
+            f"'az' must be logged in {account}: run 'az login'. {explain(login)}"
+        )
 
 
 def explain(login: Login) -> str:
     """Say for an error which login it was, and why azure-native may have another one."""
-    used = f"the login of {login}" if login else "the login of 'az', since no ARM_ variable asks for another"
+    used = (
+        f"the login of {login}"
+        if login
+        else "the login of 'az', since no ARM_ variable asks for another"
+    )
     return (
-        f"This was {used}. Settings such as azure-native:clientId and azure-native:environment count for azure-native "
+        f"This was {used}. Settings such as azure-native:clientId and "
+        "azure-native:environment count for azure-native "
         "alone: set ARM_CLIENT_ID, ARM_ENVIRONMENT and the like instead."
     )
 
@@ -80,7 +103,9 @@ def find_host(login: Login, subscription: str) -> str:
             name = (account or {}).get("environmentName", "public")
         if name.lower() not in _HOSTS:
             expected = "public, usgovernment or china"
-            raise kit.ResourceError(f"The environment variable ARM_ENVIRONMENT must be {expected}; got '{name}'.")
+            raise kit.ResourceError(
+                f"The environment variable ARM_ENVIRONMENT must be {expected}; got '{name}'."
+            )
         host = _HOSTS[name.lower()]
     return host if "://" in host else f"https://{host}"
 
@@ -90,14 +115,18 @@ def _read_account(subscription: str) -> dict[str, str] | None:
     chosen = ["--subscription", subscription] if subscription else []
     command = ["az", "account", "show", "--output", "json", *chosen]
     try:
-        done = subprocess.run(command, capture_output=True, timeout=_CLI_SECONDS, check=True)
+        done = subprocess.run(
+            command, capture_output=True, timeout=_CLI_SECONDS, check=True
+        )
         account: dict[str, str] = json.loads(done.stdout)
     except (OSError, subprocess.SubprocessError, ValueError):
         return None
     return account
 
 
-def make_credential(login: Login, authority: str, subscription: str, fetch: Fetch) -> "TokenCredential":
+def make_credential(
+    login: Login, authority: str, subscription: str, fetch: Fetch
+) -> "TokenCredential":
     """Return the credential of a login. That of `az` is for the tenant of the subscription."""
     from azure import identity
 
@@ -110,19 +139,33 @@ def make_credential(login: Login, authority: str, subscription: str, fetch: Fetc
     }
     if login is Login.DEFAULT:
         # azure-native's SDK has no such logins.
-        missing = dict.fromkeys(("shared_token_cache", "visual_studio_code", "broker"), True)
-        excluded = {f"exclude_{name}_credential": value for name, value in missing.items()}
-        return identity.DefaultAzureCredential(process_timeout=_CLI_SECONDS, **excluded, **options)
+        missing = dict.fromkeys(
+            ("shared_token_cache", "visual_studio_code", "broker"), True
+        )
+        excluded = {
+            f"exclude_{name}_credential": value for name, value in missing.items()
+        }
+        return identity.DefaultAzureCredential(
+            process_timeout=_CLI_SECONDS, **excluded, **options
+        )
     if login is Login.CERTIFICATE:
         password = read("ARM_CLIENT_CERTIFICATE_PASSWORD")
-        return identity.CertificateCredential(tenant, client, read(login), password=password, **options)
+        return identity.CertificateCredential(
+            tenant, client, read(login), password=password, **options
+        )
     if login is Login.SECRET:
-        return identity.ClientSecretCredential(tenant, client, read(login, ""), **options)
+        return identity.ClientSecretCredential(
+            tenant, client, read(login, ""), **options
+        )
     if login is Login.ASSERTION:
-        return identity.ClientAssertionCredential(tenant, client, lambda: _read_assertion(fetch), **options)
+        return identity.ClientAssertionCredential(
+            tenant, client, lambda: _read_assertion(fetch), **options
+        )
     if login is Login.IDENTITY:
         return identity.ManagedIdentityCredential(client_id=client or None)
-    return identity.AzureCliCredential(subscription=subscription, process_timeout=_CLI_SECONDS)
+    return identity.AzureCliCredential(
+        subscription=subscription, process_timeout=_CLI_SECONDS
+    )
 
 
 def _read_assertion(fetch: Fetch) -> str:
@@ -131,9 +174,20 @@ def _read_assertion(fetch: Fetch) -> str:
         return token
     if path := os.environ.get("ARM_OIDC_TOKEN_FILE_PATH"):
         return pathlib.Path(path).read_text(encoding="utf-8")
-    url, bearer = (os.environ.get(f"ACTIONS_ID_TOKEN_REQUEST_{what}") for what in ("URL", "TOKEN"))
+    url, bearer = (
+        os.environ.get(f"ACTIONS_ID_TOKEN_REQUEST_{what}") for what in ("URL", "TOKEN")
+    )
     if not url or not bearer:
-        expected = "ARM_OIDC_TOKEN, ARM_OIDC_TOKEN_FILE_PATH or a job on GitHub with the permission id-token"
-        raise kit.ResourceError(f"The environment variable ARM_USE_OIDC needs {expected}.")
+        expected = (
+            "ARM_OIDC_TOKEN, ARM_OIDC_TOKEN_FILE_PATH or a job on GitHub with the "
+            "permission id-token"
+        )
+        raise kit.ResourceError(
+            f"The environment variable ARM_USE_OIDC needs {expected}."
+        )
     audience = os.environ.get("ARM_OIDC_AUDIENCE") or "api://AzureADTokenExchange"
-    return str(fetch(f"{url}&{urllib.parse.urlencode({'audience': audience})}", bearer)["value"])
+    return str(
+        fetch(f"{url}&{urllib.parse.urlencode({'audience': audience})}", bearer)[
+            "value"
+        ]
+    )

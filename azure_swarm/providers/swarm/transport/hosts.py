@@ -16,8 +16,9 @@ CONNECT_SECONDS = 15
 """How long to wait for a host that does not answer."""
 GONE = 404
 """The engine's answer for an object that does not exist."""
-# The managers' answers while they elect a leader or one of them steps down (moby, swarmkit); this takes seconds. Each
-# text is too long to be part of a name by chance: "minecraft" contains "raft".
+# The managers' answers while they elect a leader or one of them steps down (moby,
+# swarmkit); this takes seconds. Each text is too long to be part of a name by chance:
+# "minecraft" contains "raft".
 _TRANSIENT = (
     "The swarm does not have a leader",
     "This node is not a swarm manager",
@@ -47,7 +48,9 @@ class EngineError(kit.ResourceError):
     @property
     def is_transient(self) -> bool:
         """True if the managers will answer otherwise in a few seconds."""
-        return self.status not in _FINAL and any(text in str(self) for text in _TRANSIENT)
+        return self.status not in _FINAL and any(
+            text in str(self) for text in _TRANSIENT
+        )
 
 
 class HostUnreachable(kit.NoAnswer):
@@ -68,11 +71,14 @@ class Engine(Protocol):
     ) -> Any:
         """Send a request and return the decoded JSON, or None if the answer is empty.
 
-        `path` has neither version nor query (`/services/create`); `registry_auth` becomes X-Registry-Auth.
-        Raises `EngineError` on a status of 400 or more, `HostUnreachable` when the connection fails.
+        `path` has neither version nor query (`/services/create`); `registry_auth`
+        becomes X-Registry-Auth. Raises `EngineError` on a status of 400 or more,
+        `HostUnreachable` when the connection fails.
         """
 
-    async def fetch(self, path: str, *, query: Mapping[str, str] | None = None) -> bytes:
+    async def fetch(
+        self, path: str, *, query: Mapping[str, str] | None = None
+    ) -> bytes:
         """Return an answer that is not JSON, such as a log. Raises as `request` does."""
 
 
@@ -85,9 +91,13 @@ class Hosts(Protocol):
     async def run(self, host: str, command: str, *, seconds: float = 60) -> str:
         """Run a shell command as the operator's user and return its output.
 
-        Raises `kit.ResourceError` with the command's error text if it fails, `HostUnreachable` if the connection fails
-        or the command takes longer than `seconds`.
+        Raises `kit.ResourceError` with the command's error text if it fails,
+        `HostUnreachable` if the connection fails or the command takes longer than
+        `seconds`.
         """
 
     async def disconnect(self, host: str) -> None:
-        """Close the connection. The next use logs in again, and so has the user's present groups."""
+        """Close the connection.
+
+        The next use logs in again, and so has the user's present groups.
+        """

@@ -48,7 +48,9 @@ _TAG_DIGITS = 12
 class RegistryError(kit.ResourceError):
     """A registry refused a request; `status` is the HTTP status, 0 if there was no answer."""
 
-    def __init__(self, sentence: str, status: int, seconds: float | None = None) -> None:
+    def __init__(
+        self, sentence: str, status: int, seconds: float | None = None
+    ) -> None:
         super().__init__(sentence)
         self.status = status
         self.seconds = seconds
@@ -93,7 +95,10 @@ class Manifest:
     def blobs(self) -> dict[str, int]:
         """The sizes of the configuration and the layers, by digest."""
         config = [self._fields["config"]] if "config" in self._fields else []
-        return {blob["digest"]: blob["size"] for blob in [*config, *self._fields.get("layers", ())]}
+        return {
+            blob["digest"]: blob["size"]
+            for blob in [*config, *self._fields.get("layers", ())]
+        }
 
     @functools.cached_property
     def _fields(self) -> dict[str, Any]:
@@ -112,40 +117,66 @@ class Repository:
         authorities: Iterable[str] = (),
         seconds: float | None = None,
     ) -> None:
-        self.server, self.name, self._seconds = server, name, seconds or _SECONDS
+        self.server = server
+        self.name = name
+        self._seconds = seconds or _SECONDS
         self._login = f"{login['username']}:{login['password']}" if login else ""
         self._authorization = ""
         context = ssl.create_default_context()
         for authority in authorities:
             context.load_verify_locations(cadata=authority)
-        self._opener = urllib.request.build_opener(urllib.request.HTTPSHandler(context=context))
-        # Docker's engine does without TLS on the machine itself, too. The sandbox's registries, on port 443, have it.
-        scheme = "http" if server.startswith(("127.", "localhost:")) and ":" in server else "https"
-        self._root = f"{scheme}://{_DOCKER_HUB if server == names.DOCKER_HUB else server}"
+        self._opener = urllib.request.build_opener(
+            urllib.request.HTTPSHandler(context=context)
+        )
+        # Docker's engine does without TLS on the machine itself, too. The sandbox's
+        # registries, on port 443, have it.
+        scheme = (
+            "http"
+            if server.startswith(("127.", "localhost:")) and ":" in server
+            else "https"
+        )
+        self._root = (
+            f"{scheme}://{_DOCKER_HUB if server == names.DOCKER_HUB else server}"
+        )
 
     def find_manifest(self, reference: str) -> Manifest | None:
         """Return the manifest with this tag or digest, or None if there is none."""
         try:
-            with self._send("GET", f"manifests/{reference}", {"Accept": ", ".join(_KINDS)}) as answer:
+            with self._send(
+                "GET", f"manifests/{reference}", {"Accept": ", ".join(_KINDS)}
+            ) as answer:
                 manifest = Manifest(answer.headers.get_content_type(), answer.read())
         except Missing:
             return None
         if ":" in reference and manifest.digest != reference:
-            raise RegistryError(f"Registry {self.server} has another image in place of {self.name}@{reference}.", 404)
+            raise RegistryError(
+                f"Registry {self.server} has another image in place of {self.name}@{reference}.",
+                404,
+            )
         return manifest
 
     def find_digest(self, reference: str) -> str:
-        """Return the digest that a tag means now, or nothing if there is none. Limits of pulls do not count this."""
+        """Return the digest that a tag means now, or nothing if there is none.
+
+        Limits of pulls do not count this.
+        """
         try:
-            with self._send("HEAD", f"manifests/{reference}", {"Accept": ", ".join(_KINDS)}) as answer:
+            with self._send(
+                "HEAD", f"manifests/{reference}", {"Accept": ", ".join(_KINDS)}
+            ) as answer:
                 return str(answer.headers.get("Docker-Content-Digest", ""))
         except Missing:
             return ""
 
     def put_manifest(self, manifest: Manifest, tag: str = "") -> None:
-        """Add an image whose parts are in the repository. Registries may delete images without a tag."""
+        """Add an image whose parts are in the repository.
+
+        Registries may delete images without a tag.
+        """
         headers = {"Content-Type": manifest.kind}
-        self._send("PUT", f"manifests/{tag or manifest.digest}", headers, manifest.content).close()
+        self._send(
+            "PUT", f"manifests/{tag or manifest.digest}", headers, manifest.content
+        ).close()
 
     def list_repositories(self) -> list[str]:
         """List the names of all repositories in the registry."""
@@ -153,9 +184,15 @@ class Repository:
 
     def list_images(self) -> list[str]:
         """List the digests of all images on Azure, and the tags elsewhere: only Azure lists images without a tag."""
-        for path, key in ((f"/acr/v1/{self.name}/_manifests", "manifests"), ("tags/list", "tags")):
+        for path, key in (
+            (f"/acr/v1/{self.name}/_manifests", "manifests"),
+            ("tags/list", "tags"),
+        ):
             with contextlib.suppress(Missing):
-                return [item["digest"] if key == "manifests" else item for item in self._read_pages(path, key)]
+                return [
+                    item["digest"] if key == "manifests" else item
+                    for item in self._read_pages(path, key)
+                ]
         return []
 
     def find_creation(self, manifest: Manifest) -> datetime.datetime:
@@ -165,14 +202,20 @@ class Repository:
             return self.find_creation(part) if part else _LONG_AGO
         with self.open_blob(next(iter(manifest.blobs))) as content:
             fields = json.load(content)
-        return datetime.datetime.fromisoformat(fields["created"]) if fields.get("created") else _LONG_AGO
+        return (
+            datetime.datetime.fromisoformat(fields["created"])
+            if fields.get("created")
+            else _LONG_AGO
+        )
 
     def _read_pages(self, path: str, key: str) -> Iterator[Any]:
         while path:
             with self._send("GET", path) as answer:
                 yield from json.load(answer).get(key) or ()
                 following = _NEXT_PAGE.match(answer.headers.get("Link", ""))
-                path = urllib.parse.urljoin(answer.url, following[1]) if following else ""
+                path = (
+                    urllib.parse.urljoin(answer.url, following[1]) if following else ""
+                )
 
     def delete_image(self, digest: str) -> None:
         """Delete an image with its tags, unless it is gone. The registry frees the space later."""
@@ -193,20 +236,35 @@ class Repository:
 
     def begin_upload(self, digest: str, other: str = "") -> str:
         """Return where to send a blob, or nothing if the registry has taken it from another repository of its own."""
-        query = f"?{urllib.parse.urlencode({'mount': digest, 'from': other})}" if other else ""
+        query = (
+            f"?{urllib.parse.urlencode({'mount': digest, 'from': other})}"
+            if other
+            else ""
+        )
         with self._send("POST", f"blobs/uploads/{query}") as answer:
             if answer.status == http.HTTPStatus.CREATED:
                 return ""
-            return urllib.parse.urljoin(answer.geturl(), str(answer.headers["Location"]))
+            return urllib.parse.urljoin(
+                answer.geturl(), str(answer.headers["Location"])
+            )
 
-    def end_upload(self, place: str, digest: str, size: int, content: Iterable[bytes]) -> None:
+    def end_upload(
+        self, place: str, digest: str, size: int, content: Iterable[bytes]
+    ) -> None:
         """Send a blob. The registry refuses it if it has another digest."""
         url = f"{place}{'&' if '?' in place else '?'}{urllib.parse.urlencode({'digest': digest})}"
-        headers = {"Content-Type": "application/octet-stream", "Content-Length": str(size)}
+        headers = {
+            "Content-Type": "application/octet-stream",
+            "Content-Length": str(size),
+        }
         self._send("PUT", url, headers, content).close()
 
     def _send(
-        self, method: str, path: str, headers: Mapping[str, str] | None = None, content: Any = None
+        self,
+        method: str,
+        path: str,
+        headers: Mapping[str, str] | None = None,
+        content: Any = None,
     ) -> http.client.HTTPResponse:
         """Send a request, and log in if the registry asks for it."""
         url = urllib.parse.urljoin(f"{self._root}/v2/{self.name}/", path)
@@ -228,16 +286,23 @@ class Repository:
             reason = getattr(error, "reason", error)
             if isinstance(reason, ssl.SSLCertVerificationError):
                 raise Untrusted(
-                    f"Registry {self.server} has no valid certificate: {reason.verify_message}.", 0
+                    f"Registry {self.server} has no valid certificate: {reason.verify_message}.",
+                    0,
                 ) from error
-            raise RegistryError(f"Registry {self.server} does not answer: {reason}.", 0) from error
+            raise RegistryError(
+                f"Registry {self.server} does not answer: {reason}.", 0
+            ) from error
 
-    def _open(self, method: str, url: str, headers: Mapping[str, str], content: Any) -> http.client.HTTPResponse:
+    def _open(
+        self, method: str, url: str, headers: Mapping[str, str], content: Any
+    ) -> http.client.HTTPResponse:
         request = urllib.request.Request(url, content, dict(headers), method=method)
         if self._authorization:
             # The registry may send clients to a storage account, which refuses its login.
             request.add_unredirected_header("Authorization", self._authorization)
-        answer: http.client.HTTPResponse = self._opener.open(request, timeout=self._seconds)
+        answer: http.client.HTTPResponse = self._opener.open(
+            request, timeout=self._seconds
+        )
         return answer
 
     def _log_in(self, challenge: str | None) -> None:
@@ -246,12 +311,16 @@ class Repository:
         kind, _, text = (challenge or "").partition(" ")
         if kind.lower() == "bearer":
             asked = dict(_CHALLENGE.findall(text))
-            request = urllib.request.Request(f"{asked.pop('realm')}?{urllib.parse.urlencode(asked)}")
+            request = urllib.request.Request(
+                f"{asked.pop('realm')}?{urllib.parse.urlencode(asked)}"
+            )
             if self._login:
                 request.add_unredirected_header("Authorization", f"Basic {basic}")
             with self._opener.open(request, timeout=self._seconds) as answer:
                 fields = json.load(answer)
-            self._authorization = f"Bearer {fields.get('token') or fields['access_token']}"
+            self._authorization = (
+                f"Bearer {fields.get('token') or fields['access_token']}"
+            )
         elif self._login:
             self._authorization = f"Basic {basic}"
 
@@ -262,14 +331,24 @@ class Repository:
         except (ValueError, LookupError, TypeError, OSError):
             said = error.reason
         wait = error.headers.get("Retry-After", "")
-        what = "refuses the login for" if error.code in (401, 403) else f"answers {error.code} about"
-        sentence = f"Registry {self.server} {what} {self.name}: {' '.join(str(said).split()).rstrip('.')}."
+        what = (
+            "refuses the login for"
+            if error.code in (401, 403)
+            else f"answers {error.code} about"
+        )
+        sentence = (
+            f"Registry {self.server} {what} {self.name}: "
+            f"{' '.join(str(said).split()).rstrip('.')}."
+        )
         kind = Missing if error.code == http.HTTPStatus.NOT_FOUND else RegistryError
         return kind(sentence, error.code, float(wait) if wait.isdecimal() else None)
 
 
 class Copier:
-    """Copies images. It remembers where blobs are, since images of one registry often have the same ones."""
+    """Copies images.
+
+    It remembers where blobs are, since images of one registry often have the same ones.
+    """
 
     def __init__(self) -> None:
         self._places: dict[tuple[str, str], str] = {}
@@ -287,7 +366,9 @@ class Copier:
         repeat(lambda: target.put_manifest(manifest, tag))
         return manifest.digest
 
-    def _copy_parts(self, source: Repository, reference: str, target: Repository) -> Manifest:
+    def _copy_parts(
+        self, source: Repository, reference: str, target: Repository
+    ) -> Manifest:
         manifest = repeat(lambda: source.find_manifest(reference))
         if manifest is None:
             name = f"{source.name}{'@' if ':' in reference else ':'}{reference}"
@@ -296,25 +377,38 @@ class Copier:
             part = self._copy_parts(source, image, target)
             repeat(functools.partial(target.put_manifest, part))
         with futures.ThreadPoolExecutor(_LAYERS) as pool:
-            copies = [pool.submit(self._copy_blob, source, target, *blob) for blob in manifest.blobs.items()]
+            copies = [
+                pool.submit(self._copy_blob, source, target, *blob)
+                for blob in manifest.blobs.items()
+            ]
         for copy in copies:
             copy.result()
         return manifest
 
-    def _copy_blob(self, source: Repository, target: Repository, digest: str, size: int) -> None:
+    def _copy_blob(
+        self, source: Repository, target: Repository, digest: str, size: int
+    ) -> None:
         place = (target.server, digest)
         # If several images have a new layer, the first sends it, and the others wait.
         with self._locks.setdefault(place, threading.Lock()):
             repeat(lambda: self._send_blob(source, target, digest, size))
             self._places[place] = target.name
 
-    def _send_blob(self, source: Repository, target: Repository, digest: str, size: int) -> None:
+    def _send_blob(
+        self, source: Repository, target: Repository, digest: str, size: int
+    ) -> None:
         if target.has_blob(digest):
             return
-        known = source.name if source.server == target.server else self._places.get((target.server, digest), "")
+        known = (
+            source.name
+            if source.server == target.server
+            else self._places.get((target.server, digest), "")
+        )
         if place := target.begin_upload(digest, known):
             with source.open_blob(digest) as content:
-                target.end_upload(place, digest, size, iter(lambda: content.read(_BLOCK), b""))
+                target.end_upload(
+                    place, digest, size, iter(lambda: content.read(_BLOCK), b"")
+                )
 
 
 def repeat(action: Callable[[], _T]) -> _T:

@@ -42,19 +42,34 @@ class ResourceManager:
         self._clients: dict[str, tuple[str, _Client]] = {}
 
     async def send(
-        self, method: str, path: str, body: kit.Plain | None = None, *, version: str = _API_VERSION
+        self,
+        method: str,
+        path: str,
+        body: kit.Plain | None = None,
+        *,
+        version: str = _API_VERSION,
     ) -> kit.Plain:
-        """Send a request, wait until its operation has ended, and return the answer. Raise a `RequestRefused`."""
+        """Send a request, wait until its operation has ended, and return the answer.
+
+        Raise a `RequestRefused`.
+        """
         async with asyncio.timeout(_OPERATION_SECONDS):
             query = f"?api-version={version}"
-            status, headers, answer = await asyncio.to_thread(self._ask, method, f"{path}{query}", body)
+            status, headers, answer = await asyncio.to_thread(
+                self._ask, method, f"{path}{query}", body
+            )
             while status == 202 and "Location" in headers:
                 await asyncio.sleep(float(headers.get("Retry-After", 1)))
-                status, headers, answer = await asyncio.to_thread(self._ask, "GET", headers["Location"])
+                status, headers, answer = await asyncio.to_thread(
+                    self._ask, "GET", headers["Location"]
+                )
         return answer
 
     async def list_all(self, path: str, *, version: str) -> list[kit.Plain]:
-        """List resources, from all pages; none if their resource group does not exist. Raise a `RequestRefused`."""
+        """List resources, from all pages; none if their resource group does not exist.
+
+        Raise a `RequestRefused`.
+        """
         items = list[kit.Plain]()
         url = f"{path}?api-version={version}"
         while url:
@@ -68,7 +83,9 @@ class ResourceManager:
             url = page.get("nextLink") or ""
         return items
 
-    def _ask(self, method: str, url: str, body: kit.Plain | None = None) -> tuple[int, Any, kit.Plain]:
+    def _ask(
+        self, method: str, url: str, body: kit.Plain | None = None
+    ) -> tuple[int, Any, kit.Plain]:
         """Send one request, with repetitions if Azure is busy; return status, headers and answer."""
         from azure.core import exceptions
 
@@ -78,16 +95,25 @@ class ResourceManager:
             if subscription not in self._clients:
                 self._clients[subscription] = _log_in(login, subscription)
             endpoint, client = self._clients[subscription]
-            response = _send(client, method, url if "://" in url else f"{endpoint}{url}", body)
+            response = _send(
+                client, method, url if "://" in url else f"{endpoint}{url}", body
+            )
         except exceptions.HttpResponseError as error:
             # The whole message repeats Azure's answer, code and all.
             text = (error.error and error.error.message) or error.message
-            if isinstance(error, exceptions.ClientAuthenticationError) or error.status_code == _UNAUTHORIZED:
+            if (
+                isinstance(error, exceptions.ClientAuthenticationError)
+                or error.status_code == _UNAUTHORIZED
+            ):
                 text = f"{text.rstrip('.')}. {azure_login.explain(login)}"
             raise RequestRefused(error.status_code or 0, text) from error
         except exceptions.AzureError as error:
             raise RequestRefused(0, error.message) from error
-        return response.status_code, response.headers, response.json() if response.content else {}
+        return (
+            response.status_code,
+            response.headers,
+            response.json() if response.content else {},
+        )
 
 
 def read_subscription(url: str) -> str:
@@ -100,16 +126,22 @@ def _log_in(login: azure_login.Login, subscription: str) -> "tuple[str, _Client]
     from azure.core.pipeline import policies
 
     host = azure_login.find_host(login, subscription)
-    cloud = _send(_make_client(), "GET", f"{host}/metadata/endpoints?api-version=2022-09-01").json()
+    cloud = _send(
+        _make_client(), "GET", f"{host}/metadata/endpoints?api-version=2022-09-01"
+    ).json()
     place = cloud["authentication"]
     scope = f"{place['audiences'][0].rstrip('/')}/.default"
-    credential = azure_login.make_credential(login, place["loginEndpoint"], subscription, _fetch)
+    credential = azure_login.make_credential(
+        login, place["loginEndpoint"], subscription, _fetch
+    )
     bearer = policies.BearerTokenCredentialPolicy(credential, scope)
     return cloud["resourceManager"].rstrip("/"), _make_client(bearer)
 
 
 def _fetch(address: str, bearer: str) -> Any:
-    return _send(_make_client(), "GET", address, Authorization=f"Bearer {bearer}").json()
+    return _send(
+        _make_client(), "GET", address, Authorization=f"Bearer {bearer}"
+    ).json()
 
 
 def _make_client(*more: Any) -> "_Client":
@@ -119,9 +151,17 @@ def _make_client(*more: Any) -> "_Client":
     return core.PipelineClient("", policies=[policies.RetryPolicy(), *more])
 
 
-def _send(client: "_Client", method: str, url: str, body: kit.Plain | None = None, **headers: str) -> "HttpResponse":
+def _send(
+    client: "_Client",
+    method: str,
+    url: str,
+    body: kit.Plain | None = None,
+    **headers: str,
+) -> "HttpResponse":
     from azure.core import rest
 
-    response = client.send_request(rest.HttpRequest(method, url, json=body, headers=headers))
+    response = client.send_request(
+        rest.HttpRequest(method, url, json=body, headers=headers)
+    )
     response.raise_for_status()
     return response

@@ -1,8 +1,9 @@
 """Connects to hosts over SSH: one connection per host, which also carries the requests to its Docker socket.
 
-Every connection trusts certificates of the cluster's authority and nothing else. The user's own SSH configuration,
-agent and known hosts play no part. Since Docker's socket is a channel, no local socket or file can outlive the process,
-which the engine may kill at any time.
+Every connection trusts certificates of the cluster's authority and nothing else. The
+user's own SSH configuration, agent and known hosts play no part. Since Docker's socket
+is a channel, no local socket or file can outlive the process, which the engine may kill
+at any time.
 """
 
 import asyncio
@@ -19,7 +20,11 @@ import asyncssh
 
 from azure_swarm import ssh
 from azure_swarm.providers import kit
-from azure_swarm.providers.swarm.transport.hosts import CONNECT_SECONDS, EngineError, HostUnreachable
+from azure_swarm.providers.swarm.transport.hosts import (
+    CONNECT_SECONDS,
+    EngineError,
+    HostUnreachable,
+)
 
 DOCKER_SOCKET = "/var/run/docker.sock"
 # A proxy command may have to log in first.
@@ -34,13 +39,22 @@ _JUMP = " jump host"
 def make_proxy_command(template: str, host: str, port: int) -> list[str]:
     """Return the words of a proxy command for a host; none if the template is empty."""
     values = {"%h": host, "%p": str(port), "%%": "%"}
-    return [_PLACEHOLDER.sub(lambda match: values[match[0]], word) for word in shlex.split(template)]
+    return [
+        _PLACEHOLDER.sub(lambda match: values[match[0]], word)
+        for word in shlex.split(template)
+    ]
 
 
 class SshHosts:
     """`Hosts` over SSH, for one event loop."""
 
-    def __init__(self, access: ssh.SshAccess[str], *, port: int = ssh.PORT, docker_socket: str = DOCKER_SOCKET) -> None:
+    def __init__(
+        self,
+        access: ssh.SshAccess[str],
+        *,
+        port: int = ssh.PORT,
+        docker_socket: str = DOCKER_SOCKET,
+    ) -> None:
         self._access = access
         self._port = port
         self._docker_socket = docker_socket
@@ -49,19 +63,25 @@ class SshHosts:
 
     def add_addresses(self, addresses: Mapping[str, str]) -> None:
         """Add addresses of hosts. Those that are known already stay."""
-        self._access = dataclasses.replace(self._access, addresses={**addresses, **(self._access.addresses or {})})
+        self._access = dataclasses.replace(
+            self._access, addresses={**addresses, **(self._access.addresses or {})}
+        )
 
     async def engine(self, host: str) -> "SocketEngine":
         """Return the engine of a host; see `Hosts.engine`."""
         return SocketEngine(host, await self._connect(host), self._docker_socket)
 
-    async def open(self, host: str, port: int) -> tuple[asyncssh.SSHReader[bytes], asyncssh.SSHWriter[bytes]]:
+    async def open(
+        self, host: str, port: int
+    ) -> tuple[asyncssh.SSHReader[bytes], asyncssh.SSHWriter[bytes]]:
         """Connect to a port that a host opens to itself."""
         connection = await self._connect(host)
         try:
             return await connection.open_connection("127.0.0.1", port)
         except (asyncssh.Error, OSError) as error:
-            raise HostUnreachable(f"Host '{host}' refused a connection to port {port}: {_describe(error)}.") from error
+            raise HostUnreachable(
+                f"Host '{host}' refused a connection to port {port}: {_describe(error)}."
+            ) from error
 
     async def run(self, host: str, command: str, *, seconds: float = 60) -> str:
         """Run a shell command on a host; see `Hosts.run`."""
@@ -69,13 +89,20 @@ class SshHosts:
         try:
             result = await _run(connection, command, seconds)
         except asyncssh.TimeoutError as error:
-            raise HostUnreachable(f"Host '{host}' did not finish a command within {seconds:g} s.") from error
+            raise HostUnreachable(
+                f"Host '{host}' did not finish a command within {seconds:g} s."
+            ) from error
         except (asyncssh.Error, OSError) as error:
-            raise HostUnreachable(f"Host '{host}' was lost during a command: {_describe(error)}.") from error
+            raise HostUnreachable(
+                f"Host '{host}' was lost during a command: {_describe(error)}."
+            ) from error
         if result.exit_status is None:
             raise HostUnreachable(f"Host '{host}' was lost during a command.")
         if result.exit_status != 0:
-            text = str(result.stderr or result.stdout or "").strip() or f"exit status {result.exit_status}"
+            text = (
+                str(result.stderr or result.stdout or "").strip()
+                or f"exit status {result.exit_status}"
+            )
             raise kit.ResourceError(f"A command on host '{host}' failed: {text}")
         return str(result.stdout or "")
 
@@ -93,7 +120,10 @@ class SshHosts:
             await self.disconnect(host)
 
     async def _connect(self, host: str) -> asyncssh.SSHClientConnection:
-        """Return the connection to a host. Callers share one attempt to open it, and its failure."""
+        """Return the connection to a host.
+
+        Callers share one attempt to open it, and its failure.
+        """
         known = self._connections.get(host)
         if known is not None and not known.is_closed():
             return known
@@ -103,7 +133,9 @@ class SshHosts:
         # Shielded, since a caller that gives up must not cancel it for the others.
         return await asyncio.shield(self._dials[host])
 
-    def _keep(self, host: str, dial: "asyncio.Task[asyncssh.SSHClientConnection]") -> None:
+    def _keep(
+        self, host: str, dial: "asyncio.Task[asyncssh.SSHClientConnection]"
+    ) -> None:
         del self._dials[host]
         if not dial.cancelled() and dial.exception() is None:
             self._connections[host] = dial.result()
@@ -111,23 +143,30 @@ class SshHosts:
     async def _open(self, host: str) -> asyncssh.SSHClientConnection:
         access = self._access
         if host == _JUMP:
-            address, port, tunnel = str(access.jump_host), access.jump_port or ssh.PORT, None
+            address = str(access.jump_host)
+            port = access.jump_port or ssh.PORT
+            tunnel = None
             name = access.jump_name or address
         else:
             name = host
             address = ssh.find_target(access, host)
             port = self._port
-            tunnel = await self._connect(_JUMP) if access.jump_host is not None else None
+            tunnel = (
+                await self._connect(_JUMP) if access.jump_host is not None else None
+            )
         seconds = PROXY_SECONDS if access.proxy_command else CONNECT_SECONDS
         try:
             return await asyncssh.connect(
                 address,
                 port,
                 tunnel=tunnel or (),
-                proxy_command=make_proxy_command(access.proxy_command or "", name, port) or None,
+                proxy_command=make_proxy_command(access.proxy_command or "", name, port)
+                or None,
                 username=access.user,
                 client_keys=[asyncssh.import_private_key(access.operator_private_key)],
-                known_hosts=asyncssh.import_known_hosts(ssh.make_known_hosts(access.ca_public_key)),
+                known_hosts=asyncssh.import_known_hosts(
+                    ssh.make_known_hosts(access.ca_public_key)
+                ),
                 host_key_alias=name,
                 agent_path=None,
                 config=[],
@@ -137,11 +176,20 @@ class SshHosts:
                 keepalive_interval=5,
                 keepalive_count_max=4,
             )
-        except (asyncssh.Error, asyncssh.KeyImportError, OSError, TimeoutError) as error:
-            raise HostUnreachable(f"Host '{name}' cannot be reached over SSH: {_describe(error)}.") from error
+        except (
+            asyncssh.Error,
+            asyncssh.KeyImportError,
+            OSError,
+            TimeoutError,
+        ) as error:
+            raise HostUnreachable(
+                f"Host '{name}' cannot be reached over SSH: {_describe(error)}."
+            ) from error
 
 
-async def _run(connection: asyncssh.SSHClientConnection, command: str, seconds: float) -> asyncssh.SSHCompletedProcess:
+async def _run(
+    connection: asyncssh.SSHClientConnection, command: str, seconds: float
+) -> asyncssh.SSHCompletedProcess:
     process = await connection.create_process(f"sh -c {shlex.quote(command)}")
     try:
         return await process.wait(check=False, timeout=seconds)
@@ -161,10 +209,14 @@ def _describe(error: Exception) -> str:
 class SocketEngine:
     """`Engine` at the other end of a host's Docker socket. The connection belongs to `SshHosts`."""
 
-    def __init__(self, host: str, connection: asyncssh.SSHClientConnection, path: str) -> None:
+    def __init__(
+        self, host: str, connection: asyncssh.SSHClientConnection, path: str
+    ) -> None:
         self._host = host
         # Each request is a channel of the connection.
-        self._client = kit.HttpClient(lambda: connection.open_unix_connection(path), seconds=REQUEST_SECONDS)
+        self._client = kit.HttpClient(
+            lambda: connection.open_unix_connection(path), seconds=REQUEST_SECONDS
+        )
 
     async def request(
         self,
@@ -175,16 +227,26 @@ class SocketEngine:
         body: Any = None,
         registry_auth: Mapping[str, str] | None = None,
     ) -> Any:
-        """Send a request; see `Engine.request`. Without a version in the path, the engine's newest API answers."""
+        """Send a request; see `Engine.request`.
+
+        Without a version in the path, the engine's newest API answers.
+        """
         headers = {}
         if registry_auth:
-            # Sorted, since swarm keeps the text in the spec and moves tasks whose text differs when constraints change.
+            # Sorted, since swarm keeps the text in the spec and moves tasks whose text
+            # differs when constraints change.
             text = json.dumps(dict(registry_auth), sort_keys=True)
-            headers["X-Registry-Auth"] = base64.urlsafe_b64encode(text.encode()).decode()
-        content = await self._send(method, path, query=query, body=body, headers=headers)
+            headers["X-Registry-Auth"] = base64.urlsafe_b64encode(
+                text.encode()
+            ).decode()
+        content = await self._send(
+            method, path, query=query, body=body, headers=headers
+        )
         return json.loads(content) if content.strip() else None
 
-    async def fetch(self, path: str, *, query: Mapping[str, str] | None = None) -> bytes:
+    async def fetch(
+        self, path: str, *, query: Mapping[str, str] | None = None
+    ) -> bytes:
         """Return an answer that is not JSON; see `Engine.fetch`."""
         return await self._send("GET", path, query=query)
 
@@ -192,7 +254,13 @@ class SocketEngine:
         try:
             status, content = await self._client.send(method, path, **options)
         except (asyncssh.Error, OSError) as error:
-            raise HostUnreachable(f"The engine of host '{self._host}' does not answer: {_describe(error)}.") from error
+            raise HostUnreachable(
+                f"The engine of host '{self._host}' does not answer: {_describe(error)}."
+            ) from error
         if status >= _BAD_REQUEST:
-            raise EngineError(status, kit.read_message(content) or f"The engine of '{self._host}' answered {status}.")
+            raise EngineError(
+                status,
+                kit.read_message(content)
+                or f"The engine of '{self._host}' answered {status}.",
+            )
         return content

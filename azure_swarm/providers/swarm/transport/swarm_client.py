@@ -19,7 +19,13 @@ from azure_swarm.providers.swarm.transport.absence import (
     make_no_manager,
     make_quorum_lost,
 )
-from azure_swarm.providers.swarm.transport.hosts import GONE, Engine, EngineError, Hosts, HostUnreachable
+from azure_swarm.providers.swarm.transport.hosts import (
+    GONE,
+    Engine,
+    EngineError,
+    Hosts,
+    HostUnreachable,
+)
 
 _CONFLICT = "update out of sequence"
 _ELECTION_SECONDS = 60
@@ -28,7 +34,8 @@ MAX_UNAVAILABLE = 4
 _ELSEWHERE = "in another swarm"
 # What a host says that is no manager of the swarm, and will not be one by itself.
 _OUTSIDE = (LocalState.INACTIVE.value, _ELSEWHERE)
-# How long to wait for a manager that answered earlier in this run: its sshd may restart, or the network may be down.
+# How long to wait for a manager that answered earlier in this run: its sshd may
+# restart, or the network may be down.
 _RETURN_SECONDS = 30
 # If no manager answers, the other resources of the run do not search again for this long.
 _ABSENCE_SECONDS = 30
@@ -61,11 +68,15 @@ class SwarmClient:
         self.resolve_image = resolve_image
         self.allow_data_loss = allow_data_loss
         self.wanted_managers = list(managers)
-        # Paths of the objects that were replaced in this run; they are deleted once no service uses them.
+        # Paths of the objects that were replaced in this run; they are deleted once no
+        # service uses them.
         self.superseded: set[str] = set()
-        # By host, the nodes that get no more requests in this run: others that leave must not rely on them.
+        # By host, the nodes that get no more requests in this run: others that leave
+        # must not rely on them.
         self.retired: dict[str, str] = {}
-        self.first_seen: dict[tuple[str, str], float] = {}  # when nodes serve, for `successors.Ages`
+        self.first_seen: dict[
+            tuple[str, str], float
+        ] = {}  # when nodes serve, for `successors.Ages`
         # The managers that may still be in the swarm although the last search failed.
         self.possible_members: list[str] = []
         self._return_deadline: float | None = None
@@ -82,27 +93,36 @@ class SwarmClient:
         self._leaderless: dict[str, str] = {}
         self._causes: dict[str, str] = {}
         # The latest shared listings by path, with their times.
-        self._listings: dict[str, tuple[float, asyncio.Task[list[ApiObject] | None]]] = {}
+        self._listings: dict[
+            str, tuple[float, asyncio.Task[list[ApiObject] | None]]
+        ] = {}
 
     def remember(self, managers: Iterable[str], swarm_id: str = "") -> None:
         """Add managers of earlier runs: while hosts change, the wanted ones may not be members yet.
 
-        With an id, only managers of that swarm count from now on: a new host may be in a swarm of its own.
+        With an id, only managers of that swarm count from now on: a new host may be in
+        a swarm of its own.
         """
         self._remembered += [name for name in managers if name not in self._remembered]
         if swarm_id not in ("", self._swarm_id):
-            self._swarm_id, self._manager = swarm_id, ""
+            self._swarm_id = swarm_id
+            self._manager = ""
             self.expect_manager()
 
     @property
     def known_managers(self) -> list[str]:
         """The wanted managers, then the remembered ones."""
-        return [*self.wanted_managers, *(name for name in self._remembered if name not in self.wanted_managers)]
+        return [
+            *self.wanted_managers,
+            *(name for name in self._remembered if name not in self.wanted_managers),
+        ]
 
     async def inspect(self, host: str) -> EngineInfo | None:
         """Return the membership that a host's own engine reports, or None if the host cannot be reached."""
         try:
-            info = (await (await self.hosts.engine(host)).request("GET", "/info"))["Swarm"]
+            info = (await (await self.hosts.engine(host)).request("GET", "/info"))[
+                "Swarm"
+            ]
         except HostUnreachable as error:
             self._note_failure(host, str(error))
             return None
@@ -120,15 +140,26 @@ class SwarmClient:
     async def inspect_all(self, hosts: Iterable[str]) -> dict[str, EngineInfo | None]:
         """Inspect several hosts at once."""
         names = list(hosts)
-        return dict(zip(names, await asyncio.gather(*(self.inspect(name) for name in names)), strict=True))
+        return dict(
+            zip(
+                names,
+                await asyncio.gather(*(self.inspect(name) for name in names)),
+                strict=True,
+            )
+        )
 
     async def request(self, method: str, path: str, **options: Any) -> Any:
-        """Send a request to a manager; wait out an election. Raises `NoManager`, `QuorumLost`, `EngineError`."""
+        """Send a request to a manager; wait out an election.
+
+        Raises `NoManager`, `QuorumLost`, `EngineError`.
+        """
 
         async def attempt(waiter: waiting.Waiter) -> tuple[Any] | None:
             try:
                 # In a tuple, since an empty answer is None, which would mean to try again.
-                return ((await (await self.manager()).request(method, path, **options)),)
+                return (
+                    (await (await self.manager()).request(method, path, **options)),
+                )
             except (EngineError, HostUnreachable) as error:
                 if isinstance(error, EngineError) and not error.is_transient:
                     raise
@@ -136,14 +167,24 @@ class SwarmClient:
                 waiter.last_seen = str(error).rstrip(".")
                 return None
 
-        return (await waiting.wait_for("a manager that answers", attempt, seconds=_ELECTION_SECONDS))[0]
+        return (
+            await waiting.wait_for(
+                "a manager that answers", attempt, seconds=_ELECTION_SECONDS
+            )
+        )[0]
 
     async def fetch(self, path: str, **options: Any) -> bytes:
-        """Return an answer that is not JSON. Raises `NoManager`, `EngineError`, `HostUnreachable`."""
+        """Return an answer that is not JSON.
+
+        Raises `NoManager`, `EngineError`, `HostUnreachable`.
+        """
         return await (await self.manager()).fetch(path, **options)
 
     async def manager(self) -> Engine:
-        """Return the engine of a manager that answers and has a leader. Raises `NoManager`, `QuorumLost`."""
+        """Return the engine of a manager that answers and has a leader.
+
+        Raises `NoManager`, `QuorumLost`.
+        """
         async with self._search:
             if self._manager:
                 with contextlib.suppress(HostUnreachable):
@@ -169,33 +210,53 @@ class SwarmClient:
         return isinstance(self._absence, NoManager) and not self.possible_members
 
     async def await_leader(self, hosts: Iterable[str]) -> None:
-        """Wait until these hosts have elected a leader, if they are managers. Raises `QuorumLost`."""
+        """Wait until these hosts have elected a leader, if they are managers.
+
+        Raises `QuorumLost`.
+        """
         await self.inspect_all(hosts)
         if self._leaderless:
             await self.manager()
 
     async def _find_manager(self) -> str:
-        """Find a manager that answers. Waits for an election, and for managers that answered before in this run."""
+        """Find a manager that answers.
+
+        Waits for an election, and for managers that answered before in this run.
+        """
         if self._absence is not None and waiting.get_time() < self._absent_until:
             # A copy, since each raise adds to the traceback of an exception.
             raise type(self._absence)(str(self._absence))
-        states, start = dict[str, str](), waiting.get_time()
+        states = dict[str, str]()
+        start = waiting.get_time()
 
         async def attempt(_waiter: waiting.Waiter) -> str | None:
             manager = await self._inspect_managers(states)
-            # Hosts that have left the swarm answer and say so; those that do not answer may come back.
-            away = self.has_answered and all(state == UNREACHABLE for state in states.values())
+            # Hosts that have left the swarm answer and say so; those that do not answer
+            # may come back.
+            away = self.has_answered and all(
+                state == UNREACHABLE for state in states.values()
+            )
             may_return = away and waiting.get_time() - start < _RETURN_SECONDS
             # During a refresh, the resources of the swarm tell which other managers it had.
             unasked = any(host not in states for host in self.known_managers)
-            return manager or (None if self._leaderless or may_return or unasked else "")
+            return manager or (
+                None if self._leaderless or may_return or unasked else ""
+            )
 
         with contextlib.suppress(waiting.DeadlineReached):
-            if manager := await waiting.wait_for("a leader", attempt, seconds=_ELECTION_SECONDS):
+            if manager := await waiting.wait_for(
+                "a leader", attempt, seconds=_ELECTION_SECONDS
+            ):
                 return manager
-        self.possible_members = [host for host, state in states.items() if state not in _OUTSIDE]
-        if locked := sorted(host for host, state in states.items() if state == LocalState.LOCKED.value):
-            self._absence = SwarmLocked(f"The swarm is locked until an 'up' unlocks {', '.join(locked)}.")
+        self.possible_members = [
+            host for host, state in states.items() if state not in _OUTSIDE
+        ]
+        if locked := sorted(
+            host for host, state in states.items() if state == LocalState.LOCKED.value
+        ):
+            self._absence = SwarmLocked(
+                f"The swarm is locked until an 'up' unlocks {', '.join(locked)}."
+            )
         elif self._leaderless:
             self._absence = make_quorum_lost(states, self._leaderless)
         else:
@@ -204,7 +265,10 @@ class SwarmClient:
         raise self._absence
 
     async def _inspect_managers(self, states: dict[str, str]) -> str:
-        """Return the first known manager of the swarm that answers, or nothing. Add the others to `states`."""
+        """Return the first known manager of the swarm that answers, or nothing.
+
+        Add the others to `states`.
+        """
 
         async def try_inspect(host: str) -> tuple[str, EngineInfo | None]:
             try:
@@ -214,13 +278,20 @@ class SwarmClient:
                 self._note_failure(host, f"the engine of '{host}' answers: {error}")
                 return host, None
 
-        inspections = [asyncio.ensure_future(try_inspect(host)) for host in self.known_managers]
+        inspections = [
+            asyncio.ensure_future(try_inspect(host)) for host in self.known_managers
+        ]
         try:
-            # Do not wait for the others: a host that is gone costs the whole timeout of a connection.
+            # Do not wait for the others: a host that is gone costs the whole timeout of
+            # a connection.
             for inspection in asyncio.as_completed(inspections):
                 host, engine = await inspection
                 states[host] = engine.summary if engine else UNREACHABLE
-                if engine is not None and engine.state is LocalState.ACTIVE and engine.cluster_id:
+                if (
+                    engine is not None
+                    and engine.state is LocalState.ACTIVE
+                    and engine.cluster_id
+                ):
                     if self._swarm_id in ("", engine.cluster_id):
                         return host
                     states[host] = _ELSEWHERE
@@ -231,7 +302,10 @@ class SwarmClient:
             await asyncio.gather(*inspections, return_exceptions=True)
 
     async def exists(self) -> bool:
-        """True if a manager answers. Raises `QuorumLost`, since a swarm without a leader still exists."""
+        """True if a manager answers.
+
+        Raises `QuorumLost`, since a swarm without a leader still exists.
+        """
         try:
             await self.manager()
         except (NoManager, HostUnreachable):
@@ -243,7 +317,9 @@ class SwarmClient:
 
         Returns whether one answers. Raises `QuorumLost` if one answers but has no leader.
         """
-        self._return_deadline = self._return_deadline or waiting.get_time() + _RETURN_SECONDS
+        self._return_deadline = (
+            self._return_deadline or waiting.get_time() + _RETURN_SECONDS
+        )
         remaining = self._return_deadline - waiting.get_time()
         if not self.possible_members or remaining <= 0:
             return False
@@ -256,14 +332,20 @@ class SwarmClient:
             return None if self.possible_members else False
 
         with contextlib.suppress(waiting.DeadlineReached):
-            return await waiting.wait_for("a manager that answers", attempt, seconds=remaining)
+            return await waiting.wait_for(
+                "a manager that answers", attempt, seconds=remaining
+            )
         return False
 
     async def read_shared(self, path: str, seconds: float) -> list[ApiObject]:
         """Return the objects of a path as they were less than `seconds` ago: many resources need them at once."""
         now = waiting.get_time()
         since, listing = self._listings.get(path, (-math.inf, None))
-        failed = listing is not None and listing.done() and (listing.cancelled() or listing.exception() is not None)
+        failed = (
+            listing is not None
+            and listing.done()
+            and (listing.cancelled() or listing.exception() is not None)
+        )
         if listing is None or failed or now - since >= seconds:
             listing = asyncio.ensure_future(self.request("GET", path))
             self._listings[path] = now, listing
@@ -271,15 +353,22 @@ class SwarmClient:
         return await asyncio.shield(listing) or []
 
     async def list_nodes(self) -> list[Node]:
-        """List the nodes. After an election, wait until the new leader knows which of them are alive."""
+        """List the nodes.
+
+        After an election, wait until the new leader knows which of them are alive.
+        """
 
         async def attempt(waiter: waiting.Waiter) -> list[Node] | None:
-            listed = [nodes.read_node(node) for node in await self.request("GET", "/nodes")]
+            listed = [
+                nodes.read_node(node) for node in await self.request("GET", "/nodes")
+            ]
             unheard = [node.hostname for node in listed if node.unheard]
             waiter.last_seen = f"not yet: {', '.join(unheard)}"
             return None if unheard else listed
 
-        return await waiting.wait_for("the new leader to hear from all nodes", attempt, seconds=_ELECTION_SECONDS)
+        return await waiting.wait_for(
+            "the new leader to hear from all nodes", attempt, seconds=_ELECTION_SECONDS
+        )
 
     async def cluster_id(self) -> str:
         """Return the swarm's id."""
@@ -300,11 +389,16 @@ class SwarmClient:
 
         async def attempt(waiter: waiting.Waiter) -> bool | None:
             current = await self.request("GET", path)
-            spec, version = current["Spec"], {"version": str(current["Version"]["Index"])}
+            spec = current["Spec"]
+            version = {"version": str(current["Version"]["Index"])}
             alter(spec)
             try:
                 await self.request(
-                    "POST", f"{path}/update", query={**version, **(query or {})}, body=spec, registry_auth=registry_auth
+                    "POST",
+                    f"{path}/update",
+                    query={**version, **(query or {})},
+                    body=spec,
+                    registry_auth=registry_auth,
                 )
             except EngineError as error:
                 if _CONFLICT not in str(error):
@@ -313,7 +407,11 @@ class SwarmClient:
                 return None
             return True
 
-        await waiting.wait_for(f"an update of {path} without a conflict", attempt, seconds=_ELECTION_SECONDS)
+        await waiting.wait_for(
+            f"an update of {path} without a conflict",
+            attempt,
+            seconds=_ELECTION_SECONDS,
+        )
 
 
 class SwarmClientSource:
@@ -348,14 +446,24 @@ class SwarmClientSource:
         try:
             async with asyncio.timeout(_PREVIEW_SECONDS):
                 return await read(self._client)
-        except (NoManager, QuorumLost, HostUnreachable, waiting.DeadlineReached, TimeoutError):
+        except (
+            NoManager,
+            QuorumLost,
+            HostUnreachable,
+            waiting.DeadlineReached,
+            TimeoutError,
+        ):
             return None
 
     def get(self) -> SwarmClient:
-        """Return the cluster. Raises a `ResourceError` if the provider instance has no configuration."""
+        """Return the cluster.
+
+        Raises a `ResourceError` if the provider instance has no configuration.
+        """
         if self._client is None:
             raise kit.ResourceError(
-                "The swarm provider is not configured: pass the resource a provider of type swarm.Provider "
+                "The swarm provider is not configured: "
+                "pass the resource a provider of type swarm.Provider "
                 "(opts=ResourceOptions(provider=cluster.provider))."
             )
         return self._client

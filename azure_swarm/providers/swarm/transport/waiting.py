@@ -32,19 +32,25 @@ def get_time() -> float:
     return asyncio.get_running_loop().time()
 
 
-async def wait_for(what: str, probe: Callable[[Waiter], Awaitable[_T | None]], *, seconds: float) -> _T:
+async def wait_for(
+    what: str, probe: Callable[[Waiter], Awaitable[_T | None]], *, seconds: float
+) -> _T:
     """Call `probe` until it returns something other than None, at growing intervals.
 
-    `what` completes the sentence "Waited 60 s for ...". Raises `DeadlineReached` after `seconds`, and what the probe
-    raises.
+    `what` completes the sentence "Waited 60 s for ...". Raises `DeadlineReached` after
+    `seconds`, and what the probe raises.
     """
-    waiter, deadline, interval = Waiter(), get_time() + seconds, FIRST_INTERVAL
+    waiter = Waiter()
+    deadline = get_time() + seconds
+    interval = FIRST_INTERVAL
     while True:
         result = await probe(waiter)
         if result is not None:
             return result
         remaining = deadline - get_time()
         if remaining <= 0:
-            raise DeadlineReached(f"Waited {seconds:g} s for {what}; last seen: {waiter.last_seen}.")
+            raise DeadlineReached(
+                f"Waited {seconds:g} s for {what}; last seen: {waiter.last_seen}."
+            )
         await asyncio.sleep(min(interval, remaining, waiter.next_look))
         interval = min(interval * _GROWTH, LONGEST_INTERVAL)

@@ -4,27 +4,53 @@ from azure_swarm.engine_api import disk
 from azure_swarm.providers import kit
 from azure_swarm.providers.kit import Plain
 from azure_swarm.providers.swarm.transport import azure_login, resource_manager
-from azure_swarm.providers.swarm.transport.swarm_client import SwarmClient, SwarmClientSource
+from azure_swarm.providers.swarm.transport.swarm_client import (
+    SwarmClient,
+    SwarmClientSource,
+)
 from azure_swarm.providers.swarm.volumes import snapshots
 from azure_swarm.providers.swarm.volumes.disk_move import DiskMove
 
 
 class AttachedDisk(kit.ResourceType):
-    """A managed disk that follows its host. Services stop while it moves, and volumes of hosts are copied to it."""
+    """A managed disk that follows its host.
+
+    Services stop while it moves, and volumes of hosts are copied to it.
+    """
 
     token = "swarm:index:AttachedDisk"
-    description = "Keeps the volumes of services on a managed disk, and the disk on the host that is to have it."
+    description = (
+        "Keeps the volumes of services on a managed disk, "
+        "and the disk on the host that is to have it."
+    )
     inputs = {
-        "diskId": kit.Property("string", "The disk's id on Azure.", required=True, replaces=True),
-        "host": kit.Property("string", "The host that is to have the disk.", required=True),
-        "machineId": kit.Property("string", "The id of its machine on Azure.", required=True),
-        "zone": kit.Property("string", "The zone of that machine; empty for none.", default=""),
-        "sizeGib": kit.Property("integer", "The disk's size. The file system grows with it.", required=True),
-        "services": kit.Property("object", "The volumes on the disk, by the service that uses them.", required=True),
+        "diskId": kit.Property(
+            "string", "The disk's id on Azure.", required=True, replaces=True
+        ),
+        "host": kit.Property(
+            "string", "The host that is to have the disk.", required=True
+        ),
+        "machineId": kit.Property(
+            "string", "The id of its machine on Azure.", required=True
+        ),
+        "zone": kit.Property(
+            "string", "The zone of that machine; empty for none.", default=""
+        ),
+        "sizeGib": kit.Property(
+            "integer", "The disk's size. The file system grows with it.", required=True
+        ),
+        "services": kit.Property(
+            "object",
+            "The volumes on the disk, by the service that uses them.",
+            required=True,
+        ),
     }
 
     def __init__(
-        self, client: SwarmClientSource, azure: resource_manager.ResourceManager, precaution: snapshots.Precaution
+        self,
+        client: SwarmClientSource,
+        azure: resource_manager.ResourceManager,
+        precaution: snapshots.Precaution,
     ) -> None:
         self._client = client
         self._azure = azure
@@ -38,40 +64,67 @@ class AttachedDisk(kit.ResourceType):
         async def read(client: SwarmClient) -> bool:
             return await self._make_move(client, context, inputs).is_complete()
 
-        return {"host": kit.Change(kit.ChangeKind.UPDATE)} if await self._client.try_read(read) is False else {}
+        return (
+            {"host": kit.Change(kit.ChangeKind.UPDATE)}
+            if await self._client.try_read(read) is False
+            else {}
+        )
 
-    def _make_move(self, client: SwarmClient, context: kit.Context, inputs: Plain) -> DiskMove:
+    def _make_move(
+        self, client: SwarmClient, context: kit.Context, inputs: Plain
+    ) -> DiskMove:
         return DiskMove(client, self._azure, context, inputs)
 
     async def preview_create(self, context: kit.Context, inputs: Plain) -> Plain:
-        """Say which services stop. Refuse volumes that do not fit, and a login that only azure-native has."""
+        """Say which services stop.
+
+        Refuse volumes that do not fit, and a login that only azure-native has.
+        """
         disk_id = "" if inputs["diskId"] is kit.UNKNOWN else inputs["diskId"]
         azure_login.require_login(resource_manager.read_subscription(disk_id))
-        await self._client.try_read(lambda client: self._make_move(client, context, inputs).announce())
+        await self._client.try_read(
+            lambda client: self._make_move(client, context, inputs).announce()
+        )
         return self.predict_create(inputs)
 
-    async def preview_update(self, context: kit.Context, state: Plain, inputs: Plain) -> Plain:
+    async def preview_update(
+        self, context: kit.Context, state: Plain, inputs: Plain
+    ) -> Plain:
         """Say which services stop. Refuse volumes that do not fit."""
         _warn_of_new_names(context, state, inputs)
-        await self._client.try_read(lambda client: self._make_move(client, context, inputs).announce())
+        await self._client.try_read(
+            lambda client: self._make_move(client, context, inputs).announce()
+        )
         return self.predict_update(state, inputs)
 
     async def create(self, context: kit.Context, inputs: Plain) -> kit.CreateResult:
         """Bring the disk to its host, with all volumes."""
-        await self._make_move(self._client.get(), context, inputs).perform(self._precaution)
+        await self._make_move(self._client.get(), context, inputs).perform(
+            self._precaution
+        )
         return kit.CreateResult(inputs["diskId"], {})
 
-    async def read(self, context: kit.Context, resource_id: str, state: Plain) -> kit.ReadResult | None:
+    async def read(
+        self, context: kit.Context, resource_id: str, state: Plain
+    ) -> kit.ReadResult | None:
         """Return the state: `find_drift` looks where the disk is."""
-        return kit.ReadResult(resource_id, {}, {key: state[key] for key in self.inputs if key in state})
+        return kit.ReadResult(
+            resource_id, {}, {key: state[key] for key in self.inputs if key in state}
+        )
 
-    async def update(self, context: kit.Context, resource_id: str, state: Plain, inputs: Plain) -> Plain:
+    async def update(
+        self, context: kit.Context, resource_id: str, state: Plain, inputs: Plain
+    ) -> Plain:
         """Do the same."""
         _warn_of_new_names(context, state, inputs)
-        await self._make_move(self._client.get(), context, inputs).perform(self._precaution)
+        await self._make_move(self._client.get(), context, inputs).perform(
+            self._precaution
+        )
         return {}
 
-    async def delete(self, context: kit.Context, resource_id: str, state: Plain) -> None:
+    async def delete(
+        self, context: kit.Context, resource_id: str, state: Plain
+    ) -> None:
         """Leave the disk where it is: services that have used it go on."""
 
 
@@ -81,7 +134,9 @@ def _warn_of_new_names(context: kit.Context, state: Plain, inputs: Plain) -> Non
     after = disk.collect_volumes(inputs["services"])
     if before - after and after - before:
         context.warn(
-            f"No service has {', '.join(sorted(before - after))} any more, and {', '.join(sorted(after - before))} "
-            "does not get its files. They stay on the disk: to go on with them, give the volume its old name with "
+            f"No service has {', '.join(sorted(before - after))} any more, "
+            f"and {', '.join(sorted(after - before))} "
+            "does not get its files. They stay on the disk: to go on with them, "
+            "give the volume its old name with "
             "'name:' in the compose file."
         )

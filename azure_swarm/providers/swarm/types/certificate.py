@@ -7,32 +7,48 @@ from azure_swarm.providers import kit
 from azure_swarm.providers.kit import Plain
 from azure_swarm.providers.swarm.types import keys
 
-# "No well-defined expiration date" (RFC 5280, 4.1.2.5). The SSH certificates of hosts do not expire either.
+# "No well-defined expiration date" (RFC 5280, 4.1.2.5). The SSH certificates of hosts
+# do not expire either.
 _NEVER = datetime.datetime(9999, 12, 31, 23, 59, 59, tzinfo=datetime.UTC)
 
 
 class ServerCertificate(keys.StateOnly):
-    """A key pair with a certificate. The authority's own key is forgotten at once, so it can sign nothing else."""
+    """A key pair with a certificate.
+
+    The authority's own key is forgotten at once, so it can sign nothing else.
+    """
 
     token = "swarm:index:ServerCertificate"
     description = (
-        "A server's TLS key and certificate, and the authority that signed it and nothing else; all in PEM form."
+        "A server's TLS key and certificate, and the authority that signed it and "
+        "nothing else; all in PEM form."
     )
-    inputs = {"address": kit.Property("string", "The server's IP address.", required=True, replaces=True)}
+    inputs = {
+        "address": kit.Property(
+            "string", "The server's IP address.", required=True, replaces=True
+        )
+    }
     outputs = {
-        "authority": kit.Property("string", "The certificate of the authority, which clients trust."),
+        "authority": kit.Property(
+            "string", "The certificate of the authority, which clients trust."
+        ),
         "certificate": kit.Property("string", "The server's certificate."),
         "privateKey": kit.Property("string", "The server's private key.", secret=True),
     }
 
     def check(self, inputs: Plain, old_inputs: Plain) -> kit.CheckResult:
         """Find text that is no address."""
-        checked, address = super().check(inputs, old_inputs), inputs.get("address")
+        checked = super().check(inputs, old_inputs)
+        address = inputs.get("address")
         try:
             if isinstance(address, str) and not kit.contains_unknown(address):
                 ipaddress.ip_address(address)
         except ValueError:
-            return checked.refuse(kit.CheckFailure("address", f"'address' must be an IP address; got {address!r}"))
+            return checked.refuse(
+                kit.CheckFailure(
+                    "address", f"'address' must be an IP address; got {address!r}"
+                )
+            )
         return checked
 
     async def create(self, context: kit.Context, inputs: Plain) -> kit.CreateResult:
@@ -43,6 +59,10 @@ class ServerCertificate(keys.StateOnly):
         address = inputs["address"]
         authority = tls.Authority(f"authority of {address}", tls.create_key(), _NEVER)
         private_key, certificate = authority.certify_server(address)
-        texts = {"authority": authority.certify_itself(), "certificate": certificate, "privateKey": private_key}
+        texts = {
+            "authority": authority.certify_itself(),
+            "certificate": certificate,
+            "privateKey": private_key,
+        }
         outputs = {key: text.decode() for key, text in texts.items()}
         return kit.CreateResult(address, outputs)

@@ -6,23 +6,46 @@ import shlex
 
 from azure_swarm.providers import kit
 from azure_swarm.providers.kit import Plain
-from azure_swarm.providers.swarm.transport.hosts import GONE, Engine, EngineError, HostUnreachable
-from azure_swarm.providers.swarm.transport.swarm_client import SwarmClientSource, ignore_missing
+from azure_swarm.providers.swarm.transport.hosts import (
+    GONE,
+    Engine,
+    EngineError,
+    HostUnreachable,
+)
+from azure_swarm.providers.swarm.transport.swarm_client import (
+    SwarmClientSource,
+    ignore_missing,
+)
 
 _PULL_SECONDS = 600
 
 
 class Container(kit.ResourceType):
-    """A running container. Any change replaces it, the old one first, since both have the same name and ports."""
+    """A running container.
+
+    Any change replaces it, the old one first, since both have the same name and ports.
+    """
 
     token = "swarm:index:Container"
     description = "A container on one host, outside the swarm."
     inputs = {
-        "host": kit.Property("string", "The host's name.", required=True, replaces=True),
-        "name": kit.Property("string", "The container's name.", required=True, replaces=True),
-        "spec": kit.Property("object", "Engine API ContainerCreate.", required=True, replaces=True, secret=True),
+        "host": kit.Property(
+            "string", "The host's name.", required=True, replaces=True
+        ),
+        "name": kit.Property(
+            "string", "The container's name.", required=True, replaces=True
+        ),
+        "spec": kit.Property(
+            "object",
+            "Engine API ContainerCreate.",
+            required=True,
+            replaces=True,
+            secret=True,
+        ),
         "readySeconds": kit.Property(
-            "integer", "How long a load balancer needs until it sends requests to the container.", default=0
+            "integer",
+            "How long a load balancer needs until it sends requests to the container.",
+            default=0,
         ),
     }
     outputs = {"containerId": kit.Property("string", "The container's id.")}
@@ -39,14 +62,18 @@ class Container(kit.ResourceType):
 
     async def create(self, context: kit.Context, inputs: Plain) -> kit.CreateResult:
         """Pull the image if the host lacks it, and start the container, after removing what a killed run left."""
-        host, image = inputs["host"], shlex.quote(inputs["spec"]["Image"])
+        host = inputs["host"]
+        image = shlex.quote(inputs["spec"]["Image"])
         context.progress("waiting for the image")
         pull = f"docker image inspect {image} >/dev/null 2>&1 || docker pull --quiet {image}"
         await self._client.get().hosts.run(host, pull, seconds=_PULL_SECONDS)
         engine = await self._engine(host)
         await _remove(engine, inputs["name"])
         created = await engine.request(
-            "POST", "/containers/create", query={"name": inputs["name"]}, body=inputs["spec"]
+            "POST",
+            "/containers/create",
+            query={"name": inputs["name"]},
+            body=inputs["spec"],
         )
         await engine.request("POST", f"/containers/{created['Id']}/start")
         if inputs["readySeconds"]:
@@ -54,11 +81,15 @@ class Container(kit.ResourceType):
             await asyncio.sleep(inputs["readySeconds"])
         return kit.CreateResult(created["Id"], {"containerId": created["Id"]})
 
-    async def read(self, context: kit.Context, resource_id: str, state: Plain) -> kit.ReadResult | None:
+    async def read(
+        self, context: kit.Context, resource_id: str, state: Plain
+    ) -> kit.ReadResult | None:
         """Return what is in the state, unless somebody has deleted the container."""
         container = state["containerId"]
         try:
-            await (await self._engine(state["host"])).request("GET", f"/containers/{container}/json")
+            await (await self._engine(state["host"])).request(
+                "GET", f"/containers/{container}/json"
+            )
         except EngineError as error:
             if error.status == GONE:
                 return None
@@ -66,16 +97,26 @@ class Container(kit.ResourceType):
         inputs = {key: state[key] for key in self.inputs if key in state}
         return kit.ReadResult(container, {"containerId": container}, inputs)
 
-    async def update(self, context: kit.Context, resource_id: str, state: Plain, inputs: Plain) -> Plain:
+    async def update(
+        self, context: kit.Context, resource_id: str, state: Plain, inputs: Plain
+    ) -> Plain:
         """Start it again if it is gone: while the host did not answer, another machine may have taken its place."""
         found = await self.read(context, resource_id, state)
-        return found.state if found is not None else (await self.create(context, inputs)).outputs
+        return (
+            found.state
+            if found is not None
+            else (await self.create(context, inputs)).outputs
+        )
 
-    async def delete(self, context: kit.Context, resource_id: str, state: Plain) -> None:
+    async def delete(
+        self, context: kit.Context, resource_id: str, state: Plain
+    ) -> None:
         """Stop and delete the container. It is gone with its host."""
         with contextlib.suppress(HostUnreachable):
             await _remove(await self._engine(state["host"]), state["containerId"])
 
 
 async def _remove(engine: Engine, container: str) -> None:
-    await ignore_missing(engine.request("DELETE", f"/containers/{container}", query={"force": "true"}))
+    await ignore_missing(
+        engine.request("DELETE", f"/containers/{container}", query={"force": "true"})
+    )

@@ -1,7 +1,8 @@
 """Config and Secret: the engine cannot change their content, so new content becomes a new object with a new name.
 
-An object that `docker stack deploy` created has the plain name. If its content is the wanted one, it is adopted under
-that name, so that no task restarts; its next content is a new object with a hash in its name.
+An object that `docker stack deploy` created has the plain name. If its content is the
+wanted one, it is adopted under that name, so that no task restarts; its next content is
+a new object with a hash in its name.
 """
 
 import abc
@@ -16,7 +17,11 @@ from azure_swarm.engine_api.nodes import read_hostname
 from azure_swarm.providers import kit
 from azure_swarm.providers.kit import Plain
 from azure_swarm.providers.swarm.services import convergence
-from azure_swarm.providers.swarm.transport.swarm_client import SwarmClient, SwarmClientSource, ignore_missing
+from azure_swarm.providers.swarm.transport.swarm_client import (
+    SwarmClient,
+    SwarmClientSource,
+    ignore_missing,
+)
 from azure_swarm.providers.swarm.types import objects
 
 # Inputs that are fields of the engine's spec.
@@ -31,11 +36,20 @@ class _Content(kit.ResourceType, abc.ABC):
     kind: str
     identifier: str
     inputs = {
-        "name": kit.Property("string", "The name without the hash of the content.", required=True, replaces=True),
-        "data": kit.Property("string", "The content in base64.", required=True, replaces=True),
+        "name": kit.Property(
+            "string",
+            "The name without the hash of the content.",
+            required=True,
+            replaces=True,
+        ),
+        "data": kit.Property(
+            "string", "The content in base64.", required=True, replaces=True
+        ),
         "labels": kit.Property("object", "The labels; default none.", default={}),
         "templating": kit.Property(
-            "object", "Engine API Driver that expands templates in the content; default none.", replaces=True
+            "object",
+            "Engine API Driver that expands templates in the content; default none.",
+            replaces=True,
         ),
     }
 
@@ -52,14 +66,20 @@ class _Content(kit.ResourceType, abc.ABC):
             try:
                 base64.b64decode(data, validate=True)
             except binascii.Error:
-                failures.append(kit.CheckFailure("data", "'data' must be base64; got something else"))
+                failures.append(
+                    kit.CheckFailure(
+                        "data", "'data' must be base64; got something else"
+                    )
+                )
         return checked.refuse(*failures)
 
     async def find_drift(
         self, context: kit.Context, resource_id: str, state: Plain, inputs: Plain
     ) -> dict[str, kit.Change]:
         """Find out whether somebody has deleted it."""
-        return await objects.find_deletion(self._client, context, self.path, resource_id, self.identifier)
+        return await objects.find_deletion(
+            self._client, context, self.path, resource_id, self.identifier
+        )
 
     def predict_create(self, inputs: Plain) -> Plain:
         """Return the name, which follows from the content, and an unknown id."""
@@ -70,17 +90,28 @@ class _Content(kit.ResourceType, abc.ABC):
         if kit.contains_unknown(inputs):
             return self.predict_create(inputs)
         self._client.plan(f"{self.kind}:{inputs['name']}")
-        adopted = await self._client.try_read(lambda client: self._find_adopted(client, inputs))
+        adopted = await self._client.try_read(
+            lambda client: self._find_adopted(client, inputs)
+        )
         return self._make_outputs(adopted) if adopted else self.predict_create(inputs)
 
     async def create(self, context: kit.Context, inputs: Plain) -> kit.CreateResult:
         """Create the object, or adopt the stack's object of the same content."""
-        client, name = self._client.get(), _add_hash(inputs)
+        client = self._client.get()
+        name = _add_hash(inputs)
         adopted, plain = await self._find(client, inputs)
         if adopted is None:
-            body = {"Name": name, "Data": inputs.get("data", ""), "Labels": inputs["labels"]}
-            body |= {field: inputs[key] for key, field in _SPEC_KEYS.items() if key in inputs}
-            answer = await objects.create_or_find(client, self.path, body, lambda: self._find_adopted(client, inputs))
+            body = {
+                "Name": name,
+                "Data": inputs.get("data", ""),
+                "Labels": inputs["labels"],
+            }
+            body |= {
+                field: inputs[key] for key, field in _SPEC_KEYS.items() if key in inputs
+            }
+            answer = await objects.create_or_find(
+                client, self.path, body, lambda: self._find_adopted(client, inputs)
+            )
             adopted = {"Spec": {"Name": name, "Labels": inputs["labels"]}, **answer}
         if (adopted["Spec"].get("Labels") or {}) != inputs["labels"]:
             await self._relabel(adopted["ID"], inputs["labels"])
@@ -92,51 +123,76 @@ class _Content(kit.ResourceType, abc.ABC):
     async def _find_adopted(self, client: SwarmClient, inputs: Plain) -> Plain | None:
         return (await self._find(client, inputs))[0]
 
-    async def _find(self, client: SwarmClient, inputs: Plain) -> tuple[Plain | None, Plain | None]:
+    async def _find(
+        self, client: SwarmClient, inputs: Plain
+    ) -> tuple[Plain | None, Plain | None]:
         """Return the object to adopt, and the stack's object with the plain name, whatever its content.
 
         The object to adopt has the name with the hash, or else the plain name and the same content.
         """
         name = _add_hash(inputs)
         existing = await objects.find_by_name(client, self.path, inputs["name"])
-        hashed, plain = existing.get(name), existing.get(inputs["name"])
+        hashed = existing.get(name)
+        plain = existing.get(inputs["name"])
         if plain is not None:
             owner = names.get_stack(plain["Spec"].get("Labels"))
             if not owner or owner != names.get_stack(inputs["labels"]):
                 plain = None
         if hashed is not None:
-            objects.refuse_foreign(self.kind.capitalize(), name, hashed["Spec"].get("Labels"), inputs["labels"])
+            objects.refuse_foreign(
+                self.kind.capitalize(),
+                name,
+                hashed["Spec"].get("Labels"),
+                inputs["labels"],
+            )
             return hashed, plain
         if plain is None:
             return None, None
-        same = all((plain["Spec"].get(field) or None) == inputs.get(key) for key, field in _SPEC_KEYS.items())
-        return plain if same and await self._has_data(client, plain, inputs) else None, plain
+        same = all(
+            (plain["Spec"].get(field) or None) == inputs.get(key)
+            for key, field in _SPEC_KEYS.items()
+        )
+        return plain if same and await self._has_data(
+            client, plain, inputs
+        ) else None, plain
 
     @abc.abstractmethod
-    async def _has_data(self, client: SwarmClient, existing: Plain, inputs: Plain) -> bool:
+    async def _has_data(
+        self, client: SwarmClient, existing: Plain, inputs: Plain
+    ) -> bool:
         """True if an object has the wanted data."""
 
     def _make_outputs(self, existing: Plain) -> Plain:
         return {self.identifier: existing["ID"], "objectName": existing["Spec"]["Name"]}
 
-    async def read(self, context: kit.Context, resource_id: str, state: Plain) -> kit.ReadResult | None:
+    async def read(
+        self, context: kit.Context, resource_id: str, state: Plain
+    ) -> kit.ReadResult | None:
         """Return the object with its labels; nothing else can change."""
-        existing = await objects.read_object(self._client, self.path, resource_id, state, self._find_adopted)
+        existing = await objects.read_object(
+            self._client, self.path, resource_id, state, self._find_adopted
+        )
         if existing is None:
             return None
         inputs = {key: state[key] for key in self.inputs if key in state}
         inputs["labels"] = existing["Spec"].get("Labels") or {}
         return kit.ReadResult(existing["ID"], self._make_outputs(existing), inputs)
 
-    async def update(self, context: kit.Context, resource_id: str, state: Plain, inputs: Plain) -> Plain:
+    async def update(
+        self, context: kit.Context, resource_id: str, state: Plain, inputs: Plain
+    ) -> Plain:
         """Change the labels, which is all that the engine changes in place."""
         await self._relabel(resource_id, inputs["labels"])
         return self.predict_update(state, inputs)
 
     async def _relabel(self, object_id: str, labels: Plain) -> None:
-        await self._client.get().change(f"{self.path}/{object_id}", lambda spec: spec.update(Labels=labels))
+        await self._client.get().change(
+            f"{self.path}/{object_id}", lambda spec: spec.update(Labels=labels)
+        )
 
-    async def delete(self, context: kit.Context, resource_id: str, state: Plain) -> None:
+    async def delete(
+        self, context: kit.Context, resource_id: str, state: Plain
+    ) -> None:
         """Delete the object; the engine refuses while a service uses it."""
         client = self._client.get()
         with objects.gone_with_swarm(client):
@@ -146,45 +202,75 @@ class _Content(kit.ResourceType, abc.ABC):
 def _add_hash(inputs: Plain) -> Any:
     """Return the name with a hash of the content; unknown while the content is."""
     content = {key: inputs.get(key) for key in ("name", "data", "templating", "driver")}
-    return kit.UNKNOWN if kit.contains_unknown(content) else names.add_hash(inputs["name"], content)
+    return (
+        kit.UNKNOWN
+        if kit.contains_unknown(content)
+        else names.add_hash(inputs["name"], content)
+    )
 
 
 class Config(_Content):
     """A config."""
 
     token = "swarm:index:Config"
-    description = "A config of the swarm. Its name has a hash of the content and is known in previews."
-    path, kind, identifier = "/configs", "config", "configId"
+    description = (
+        "A config of the swarm. Its name has a hash of the content and is known in "
+        "previews."
+    )
+    path = "/configs"
+    kind = "config"
+    identifier = "configId"
     outputs = {
         "configId": kit.Property("string", "The config's id."),
-        "objectName": kit.Property("string", "The name on the swarm, with the hash of the content."),
+        "objectName": kit.Property(
+            "string", "The name on the swarm, with the hash of the content."
+        ),
     }
 
-    async def _has_data(self, client: SwarmClient, existing: Plain, inputs: Plain) -> bool:
-        return base64.b64decode(existing["Spec"].get("Data") or "") == base64.b64decode(inputs["data"])
+    async def _has_data(
+        self, client: SwarmClient, existing: Plain, inputs: Plain
+    ) -> bool:
+        return base64.b64decode(existing["Spec"].get("Data") or "") == base64.b64decode(
+            inputs["data"]
+        )
 
 
 class Secret(_Content):
     """A secret."""
 
     token = "swarm:index:Secret"
-    description = "A secret of the swarm. Its name has a hash of the content, is known in previews and is not secret."
-    path, kind, identifier = "/secrets", "secret", "secretId"
+    description = (
+        "A secret of the swarm. Its name has a hash of the content, "
+        "is known in previews and is not secret."
+    )
+    path = "/secrets"
+    kind = "secret"
+    identifier = "secretId"
     inputs = {
         **_Content.inputs,
         "data": kit.Property(
-            "string", "The content in base64; empty if a driver holds it.", replaces=True, secret=True, default=""
+            "string",
+            "The content in base64; empty if a driver holds it.",
+            replaces=True,
+            secret=True,
+            default="",
         ),
         "driver": kit.Property(
-            "object", "Engine API Driver that holds the content; default the swarm itself.", replaces=True
+            "object",
+            "Engine API Driver that holds the content; default the swarm itself.",
+            replaces=True,
         ),
     }
     outputs = {
         "secretId": kit.Property("string", "The secret's id."),
-        "objectName": kit.Property("string", "The name on the swarm, with the hash of the content."),
+        "objectName": kit.Property(
+            "string", "The name on the swarm, with the hash of the content."
+        ),
     }
 
-    async def _has_data(self, client: SwarmClient, existing: Plain, inputs: Plain) -> bool:
+    async def _has_data(
+        self, client: SwarmClient, existing: Plain, inputs: Plain
+    ) -> bool:
         """Compare hashes on a host that has the secret, since the engine never returns its data.
 
         The file says nothing about the data if a driver or a template produces it.
@@ -194,7 +280,9 @@ class Secret(_Content):
         if "templating" in inputs:
             return False
         wanted = hashlib.sha256(base64.b64decode(inputs["data"])).hexdigest()
-        for host, container in (await _list_users(client, existing["ID"]))[:_MOST_HOSTS]:
+        for host, container in (await _list_users(client, existing["ID"]))[
+            :_MOST_HOSTS
+        ]:
             digest = await _hash_on_host(client, host, container, existing["ID"])
             if digest:
                 return digest == wanted
@@ -204,24 +292,40 @@ class Secret(_Content):
 async def _list_users(client: SwarmClient, secret_id: str) -> list[tuple[str, str]]:
     """List the running tasks that use a secret, as host and container."""
     tasks = await convergence.list_tasks(client, {"desired-state": ["running"]})
-    hosts = {node["ID"]: read_hostname(node) for node in await client.request("GET", "/nodes")}
+    hosts = {
+        node["ID"]: read_hostname(node)
+        for node in await client.request("GET", "/nodes")
+    }
     return [
-        (hosts[task["NodeID"]], str((task["Status"].get("ContainerStatus") or {}).get("ContainerID", "")))
+        (
+            hosts[task["NodeID"]],
+            str((task["Status"].get("ContainerStatus") or {}).get("ContainerID", "")),
+        )
         for task in tasks
-        if task["Status"]["State"] == "running" and _uses(task, secret_id) and hosts.get(task["NodeID"])
+        if task["Status"]["State"] == "running"
+        and _uses(task, secret_id)
+        and hosts.get(task["NodeID"])
     ]
 
 
 def _uses(task: Mapping[str, Any], secret_id: str) -> bool:
     container = task["Spec"].get("ContainerSpec") or {}
-    return any(secret["SecretID"] == secret_id for secret in container.get("Secrets") or [])
+    return any(
+        secret["SecretID"] == secret_id for secret in container.get("Secrets") or []
+    )
 
 
-async def _hash_on_host(client: SwarmClient, host: str, container: str, secret_id: str) -> str:
+async def _hash_on_host(
+    client: SwarmClient, host: str, container: str, secret_id: str
+) -> str:
     """Return the hash of the secret's file in a container; empty if the host cannot tell."""
     try:
-        root = (await (await client.hosts.engine(host)).request("GET", "/info"))["DockerRootDir"]
+        root = (await (await client.hosts.engine(host)).request("GET", "/info"))[
+            "DockerRootDir"
+        ]
         file = f"{root}/containers/{container}/mounts/secrets/{secret_id}"
-        return (await client.hosts.run(host, f"sudo sha256sum '{file}'")).partition(" ")[0]
+        return (await client.hosts.run(host, f"sudo sha256sum '{file}'")).partition(
+            " "
+        )[0]
     except kit.ResourceError:
         return ""

@@ -16,11 +16,15 @@ _LOGIN_SECONDS = 20
 # A new jump host may still boot.
 _ACCESS_SECONDS = 180
 _FINISHED = ("done", "disabled")
-# An existing machine may have no cloud-init. The exit status says little: cloud-init 23 and newer exit with 2 for a
-# mere warning.
-CLOUD_INIT = "command -v cloud-init >/dev/null || exit 0; cloud-init status --wait --format json 2>/dev/null || true"
+# An existing machine may have no cloud-init. The exit status says little: cloud-init 23
+# and newer exit with 2 for a mere warning.
+CLOUD_INIT = (
+    "command -v cloud-init >/dev/null || exit 0; "
+    "cloud-init status --wait --format json 2>/dev/null || true"
+)
 _LOG = "/var/log/cloud-init-output.log"
-# The last lines of the commands in the user-data, which run last, without what cloud-init itself logs about them.
+# The last lines of the commands in the user-data, which run last, without what
+# cloud-init itself logs about them.
 READ_LOG = rf"sudo sed -n '/modules:final/,/\[WARNING\]\|^Cloud-init .* finished/{{//!p}}' {_LOG} | tail -n 5"
 
 
@@ -30,27 +34,35 @@ class HostReady(kit.ResourceType):
     token = "swarm:index:HostReady"
     description = "Waits until a host has booted, and fails with the host's own cloud-init errors."
     inputs = {
-        "host": kit.Property("string", "The host's name.", required=True, replaces=True),
+        "host": kit.Property(
+            "string", "The host's name.", required=True, replaces=True
+        ),
         "existing": kit.Property(
             "boolean",
-            "Whether the machine is older than the program; then a failure of cloud-init is only a warning.",
+            "Whether the machine is older than the program; "
+            "then a failure of cloud-init is only a warning.",
             default=False,
         ),
         "dockerVersion": kit.Property(
-            "string", "The version that Docker's engine must have; empty for any.", default=""
+            "string",
+            "The version that Docker's engine must have; empty for any.",
+            default="",
         ),
         "timeoutSeconds": kit.Property(
             "integer",
-            "How long to wait for SSH, cloud-init and the engine together; `custom_timeouts` override it.",
+            "How long to wait for SSH, cloud-init and the engine together; "
+            "`custom_timeouts` override it.",
             default=_READY_SECONDS,
         ),
         "drainSeconds": kit.Property(
             "integer",
-            "For a host that serves outside the swarm: how long a load balancer may go on sending requests to it.",
+            "For a host that serves outside the swarm: "
+            "how long a load balancer may go on sending requests to it.",
         ),
         "access": kit.Property(
             "string",
-            "By what hosts are reached, such as the name of the jump host. After a change, 'up' fails before it "
+            "By what hosts are reached, such as the name of the jump host. "
+            "After a change, 'up' fails before it "
             "deletes the old way unless a host answers by the new one.",
         ),
     }
@@ -64,8 +76,15 @@ class HostReady(kit.ResourceType):
         self._client = client
 
     def diff(self, state: Plain, inputs: Plain) -> dict[str, kit.Change]:
-        """Return the changes. Another access is none as soon as a host answers; see `find_drift`."""
-        return {path: change for path, change in super().diff(state, inputs).items() if path != "access"}
+        """Return the changes.
+
+        Another access is none as soon as a host answers; see `find_drift`.
+        """
+        return {
+            path: change
+            for path, change in super().diff(state, inputs).items()
+            if path != "access"
+        }
 
     async def find_drift(
         self, context: kit.Context, resource_id: str, state: Plain, inputs: Plain
@@ -74,16 +93,27 @@ class HostReady(kit.ResourceType):
         access = inputs.get("access")
         if access in (None, state.get("access")) or kit.contains_unknown(access):
             return {}
-        answered = await self._client.try_read(lambda _client: self._reach_any(resource_id))
+        answered = await self._client.try_read(
+            lambda _client: self._reach_any(resource_id)
+        )
         return {} if answered else {"access": kit.Change(kit.ChangeKind.UPDATE)}
 
     async def create(self, context: kit.Context, inputs: Plain) -> kit.CreateResult:
         """Wait for SSH, cloud-init and the engine, with one deadline for all."""
-        host, deadline = inputs["host"], waiting.get_time() + (context.timeout or inputs["timeoutSeconds"])
+        host = inputs["host"]
+        deadline = waiting.get_time() + (context.timeout or inputs["timeoutSeconds"])
         context.progress("waiting for SSH")
-        await self._await_output(host, "true", f"host '{host}' to answer over SSH", deadline, seconds=_LOGIN_SECONDS)
+        await self._await_output(
+            host,
+            "true",
+            f"host '{host}' to answer over SSH",
+            deadline,
+            seconds=_LOGIN_SECONDS,
+        )
         context.progress("waiting for cloud-init")
-        status = await self._await_output(host, CLOUD_INIT, f"cloud-init of host '{host}'", deadline)
+        status = await self._await_output(
+            host, CLOUD_INIT, f"cloud-init of host '{host}'", deadline
+        )
         failure = find_failure(host, status)
         if failure:
             failure += await self._quote_log(host)
@@ -92,23 +122,36 @@ class HostReady(kit.ResourceType):
             context.warn(failure)
         context.progress("waiting for Docker's engine")
         outputs = await self._await_engine(host, deadline)
-        expected, actual = inputs["dockerVersion"], outputs["engineVersion"]
+        expected = inputs["dockerVersion"]
+        actual = outputs["engineVersion"]
         if expected not in ("", actual):
-            failure = f"Docker's engine on host '{host}' must have version {expected}; got {actual}."
+            failure = (
+                f"Docker's engine on host '{host}' must have version {expected}; "
+                f"got {actual}."
+            )
             raise kit.ResourceError(failure + await self._quote_log(host))
         return kit.CreateResult(host, outputs)
 
     async def _quote_log(self, host: str) -> str:
         """Return the last lines that the host's installation has logged, as a sentence; empty if there are none."""
         try:
-            lines = (await self._client.get().hosts.run(host, READ_LOG, seconds=_LOGIN_SECONDS)).strip()
+            lines = (
+                await self._client.get().hosts.run(
+                    host, READ_LOG, seconds=_LOGIN_SECONDS
+                )
+            ).strip()
         except kit.ResourceError:
             # This must not hide the failure itself.
             return ""
         return f" {_LOG} there ends with:\n{lines}" if lines else ""
 
     async def _await_output(
-        self, host: str, command: str, what: str, deadline: float, seconds: float | None = None
+        self,
+        host: str,
+        command: str,
+        what: str,
+        deadline: float,
+        seconds: float | None = None,
     ) -> str:
         """Return the output of a command, and try again while the host cannot be reached: its network may restart."""
 
@@ -128,28 +171,50 @@ class HostReady(kit.ResourceType):
                 return await self._read_outputs(host)
             except (HostUnreachable, EngineError) as error:
                 waiter.last_seen = str(error).rstrip(".")
-                # The user may have joined the group docker after this login, and groups only change with a new one.
+                # The user may have joined the group docker after this login, and groups
+                # only change with a new one.
                 await self._client.get().hosts.disconnect(host)
                 return None
 
-        return await waiting.wait_for(f"the engine of host '{host}'", probe, seconds=_get_remaining(deadline))
+        return await waiting.wait_for(
+            f"the engine of host '{host}'", probe, seconds=_get_remaining(deadline)
+        )
 
     async def _read_outputs(self, host: str) -> Plain:
-        info = await (await self._client.get().hosts.engine(host)).request("GET", "/info")
-        return {"engineVersion": info["ServerVersion"], "cpus": info["NCPU"], "memoryBytes": info["MemTotal"]}
+        info = await (await self._client.get().hosts.engine(host)).request(
+            "GET", "/info"
+        )
+        return {
+            "engineVersion": info["ServerVersion"],
+            "cpus": info["NCPU"],
+            "memoryBytes": info["MemTotal"],
+        }
 
-    async def read(self, context: kit.Context, resource_id: str, state: Plain) -> kit.ReadResult | None:
+    async def read(
+        self, context: kit.Context, resource_id: str, state: Plain
+    ) -> kit.ReadResult | None:
         """Return the engine's facts."""
         try:
             outputs = await self._read_outputs(resource_id)
         except EngineError as error:
-            raise kit.NoAnswer(f"The engine of host '{resource_id}' answers: {error}") from error
-        inputs = {key: state.get(key, prop.default) for key, prop in self.inputs.items() if key != "host"}
+            raise kit.NoAnswer(
+                f"The engine of host '{resource_id}' answers: {error}"
+            ) from error
+        inputs = {
+            key: state.get(key, prop.default)
+            for key, prop in self.inputs.items()
+            if key != "host"
+        }
         known = {key: value for key, value in inputs.items() if value is not None}
         return kit.ReadResult(resource_id, outputs, {"host": resource_id, **known})
 
-    async def update(self, context: kit.Context, resource_id: str, state: Plain, inputs: Plain) -> Plain:
-        """Wait until a host answers by a new access. Only then does Pulumi delete the old way, such as a jump host."""
+    async def update(
+        self, context: kit.Context, resource_id: str, state: Plain, inputs: Plain
+    ) -> Plain:
+        """Wait until a host answers by a new access.
+
+        Only then does Pulumi delete the old way, such as a jump host.
+        """
         access = inputs.get("access")
         if access in (None, state.get("access")):
             # While the host did not answer, another machine may have taken its place.
@@ -165,27 +230,40 @@ class HostReady(kit.ResourceType):
         what = f"a host to answer by the new access, '{access}'"
         context.progress(f"waiting for {what}")
         try:
-            await waiting.wait_for(what, probe, seconds=context.timeout or _ACCESS_SECONDS)
+            await waiting.wait_for(
+                what, probe, seconds=context.timeout or _ACCESS_SECONDS
+            )
         except waiting.DeadlineReached as error:
             raise kit.ResourceError(
-                f"{error} The old way to the hosts stays: correct 'access' or 'proxyCommand', or set it back, then run "
+                f"{error} The old way to the hosts stays: "
+                "correct 'access' or 'proxyCommand', or set it back, then run "
                 "'up' again."
             ) from error
         return self.predict_update(state, inputs)
 
     async def _reach_any(self, host: str) -> bool:
-        """Connect to this host and to the managers. Raises a `HostUnreachable` if none of them answers."""
+        """Connect to this host and to the managers.
+
+        Raises a `HostUnreachable` if none of them answers.
+        """
         client = self._client.get()
         names = dict.fromkeys([host, *client.known_managers])
-        attempts = [client.hosts.run(name, "true", seconds=_LOGIN_SECONDS) for name in names]
+        attempts = [
+            client.hosts.run(name, "true", seconds=_LOGIN_SECONDS) for name in names
+        ]
         results = await asyncio.gather(*attempts, return_exceptions=True)
         failures = [result for result in results if isinstance(result, HostUnreachable)]
         if len(failures) == len(results):
             raise failures[0]
         return True
 
-    async def delete(self, context: kit.Context, resource_id: str, state: Plain) -> None:
-        """Stop the traffic to a host that serves outside the swarm. What takes over from it gets requests already."""
+    async def delete(
+        self, context: kit.Context, resource_id: str, state: Plain
+    ) -> None:
+        """Stop the traffic to a host that serves outside the swarm.
+
+        What takes over from it gets requests already.
+        """
         if not state.get("drainSeconds"):
             return
         leaving = membership.Membership(
@@ -211,8 +289,12 @@ def find_failure(host: str, answer: str) -> str:
     try:
         status = json.loads(answer)
     except ValueError:
-        return f"Cloud-init on host '{host}' reported no status; got {answer.strip()!r}."
+        return (
+            f"Cloud-init on host '{host}' reported no status; got {answer.strip()!r}."
+        )
     if status.get("status") in _FINISHED:
         return ""
-    reasons = "; ".join(str(error) for error in status.get("errors") or []) or str(status.get("status"))
+    reasons = "; ".join(str(error) for error in status.get("errors") or []) or str(
+        status.get("status")
+    )
     return f"Cloud-init failed on host '{host}': {reasons}."

@@ -16,18 +16,37 @@ class HostSoftware(kit.ResourceType):
     """The files of a host that has booted with those of an older program, or with other settings."""
 
     token = "swarm:index:HostSoftware"
-    description = "Brings the firewall, the hardening and other files of a running host up to date. No task restarts."
+    description = (
+        "Brings the firewall, the hardening and other files of a running host up to "
+        "date. No task restarts."
+    )
     inputs = {
-        "host": kit.Property("string", "The host's name.", required=True, replaces=True),
-        "version": kit.Property("string", "A hash of the files, so that other files are a change.", required=True),
-        "bootVersion": kit.Property(
-            "integer", "The version of what a host boots with, which only a new host can get.", default=0
+        "host": kit.Property(
+            "string", "The host's name.", required=True, replaces=True
         ),
-        "flatcar": kit.Property("boolean", "Whether the host runs Flatcar.", default=False),
-        "unattendedUpgrades": kit.Property("boolean", "Whether the host installs security updates.", default=False),
-        "monitoring": kit.Property("boolean", "Whether the host writes metrics.", default=False),
+        "version": kit.Property(
+            "string",
+            "A hash of the files, so that other files are a change.",
+            required=True,
+        ),
+        "bootVersion": kit.Property(
+            "integer",
+            "The version of what a host boots with, which only a new host can get.",
+            default=0,
+        ),
+        "flatcar": kit.Property(
+            "boolean", "Whether the host runs Flatcar.", default=False
+        ),
+        "unattendedUpgrades": kit.Property(
+            "boolean", "Whether the host installs security updates.", default=False
+        ),
+        "monitoring": kit.Property(
+            "boolean", "Whether the host writes metrics.", default=False
+        ),
         "metadataForContainers": kit.Property(
-            "boolean", "Whether containers reach Azure's metadata service.", default=False
+            "boolean",
+            "Whether containers reach Azure's metadata service.",
+            default=False,
         ),
     }
 
@@ -43,18 +62,32 @@ class HostSoftware(kit.ResourceType):
         )
         script = upkeep.make_script(wanted, flatcar=inputs["flatcar"])
         command = shlex.join(["sudo", "sh", "-c", script])
-        changed = (await self._client.get().hosts.run(inputs["host"], command, seconds=_SECONDS)).split()
+        changed = (
+            await self._client.get().hosts.run(
+                inputs["host"], command, seconds=_SECONDS
+            )
+        ).split()
         if changed:
             context.info(f"changed on the host: {', '.join(changed)}")
         return kit.CreateResult(inputs["host"], {})
 
-    async def read(self, context: kit.Context, resource_id: str, state: Plain) -> kit.ReadResult | None:
+    async def read(
+        self, context: kit.Context, resource_id: str, state: Plain
+    ) -> kit.ReadResult | None:
         """Return the state: the next change brings back what somebody else has edited."""
-        return kit.ReadResult(resource_id, {}, {key: state.get(key, item.default) for key, item in self.inputs.items()})
+        return kit.ReadResult(
+            resource_id,
+            {},
+            {key: state.get(key, item.default) for key, item in self.inputs.items()},
+        )
 
-    async def update(self, context: kit.Context, resource_id: str, state: Plain, inputs: Plain) -> Plain:
+    async def update(
+        self, context: kit.Context, resource_id: str, state: Plain, inputs: Plain
+    ) -> Plain:
         """Do the same."""
         return (await self.create(context, inputs)).outputs
 
-    async def delete(self, context: kit.Context, resource_id: str, state: Plain) -> None:
+    async def delete(
+        self, context: kit.Context, resource_id: str, state: Plain
+    ) -> None:
         """Do nothing: the files go with their host."""

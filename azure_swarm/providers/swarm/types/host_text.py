@@ -9,7 +9,8 @@ from azure_swarm.providers.kit import Plain
 from azure_swarm.providers.swarm.transport.hosts import HostUnreachable
 from azure_swarm.providers.swarm.transport.swarm_client import SwarmClientSource
 
-# Each text has a file of its own in a hidden folder, and readers get all of them in one. Without a text there is none.
+# Each text has a file of its own in a hidden folder, and readers get all of them in
+# one. Without a text there is none.
 _WRITE = """\
 parts=$1 file=$2
 mkdir -p "$parts"
@@ -24,16 +25,28 @@ mv "$parts.new" "$file"
 
 
 class HostText(kit.ResourceType):
-    """A text in a file. Pulumi adds a new text before it removes the old one, so a reader can use both meanwhile."""
+    """A text in a file.
+
+    Pulumi adds a new text before it removes the old one, so a reader can use both
+    meanwhile.
+    """
 
     token = "swarm:index:HostText"
-    description = "A text in a file of a host, such as an account. Other resources may add texts to the same file."
+    description = (
+        "A text in a file of a host, such as an account. "
+        "Other resources may add texts to the same file."
+    )
     inputs = {
-        "host": kit.Property("string", "The host's name.", required=True, replaces=True),
-        "path": kit.Property("string", "The file's path.", required=True, replaces=True),
+        "host": kit.Property(
+            "string", "The host's name.", required=True, replaces=True
+        ),
+        "path": kit.Property(
+            "string", "The file's path.", required=True, replaces=True
+        ),
         "text": kit.Property(
             "string",
-            "The text, with its last line break. The host's other users can see it, so it must be no password.",
+            "The text, with its last line break. The host's other users can see it, "
+            "so it must be no password.",
             required=True,
             replaces=True,
             secret=True,
@@ -51,7 +64,9 @@ class HostText(kit.ResourceType):
         await self._run(inputs["host"], *_make_command(inputs), inputs["text"])
         return kit.CreateResult(f"{inputs['host']}:{_find_part(inputs)}", {})
 
-    async def read(self, context: kit.Context, resource_id: str, state: Plain) -> kit.ReadResult | None:
+    async def read(
+        self, context: kit.Context, resource_id: str, state: Plain
+    ) -> kit.ReadResult | None:
         """Return the state, or None if the text is gone."""
         try:
             await self._run(state["host"], "test", "-e", _find_part(state))
@@ -59,18 +74,26 @@ class HostText(kit.ResourceType):
             raise
         except kit.ResourceError:
             return None
-        return kit.ReadResult(resource_id, state, {key: state[key] for key in self.inputs})
+        return kit.ReadResult(
+            resource_id, state, {key: state[key] for key in self.inputs}
+        )
 
-    async def update(self, context: kit.Context, resource_id: str, state: Plain, inputs: Plain) -> Plain:
+    async def update(
+        self, context: kit.Context, resource_id: str, state: Plain, inputs: Plain
+    ) -> Plain:
         """Add the text again: while the host did not answer, another machine may have taken its place."""
         return (await self.create(context, inputs)).outputs
 
-    async def delete(self, context: kit.Context, resource_id: str, state: Plain) -> None:
+    async def delete(
+        self, context: kit.Context, resource_id: str, state: Plain
+    ) -> None:
         """Remove the text. It is gone with its host."""
         try:
             await self._run(state["host"], *_make_command(state))
         except HostUnreachable as error:
-            context.warn(f"{state['path']} on host '{state['host']}' stays as it is: {error}")
+            context.warn(
+                f"{state['path']} on host '{state['host']}' stays as it is: {error}"
+            )
 
 
 def _find_part(inputs: Plain) -> str:

@@ -12,26 +12,44 @@ _SECONDS = 5.0
 
 
 class ImageCopy(kit.ResourceType):
-    """An image that is copied from registry to registry, unless it is there already. Old ones stay for rollbacks."""
+    """An image that is copied from registry to registry, unless it is there already.
+
+    Old ones stay for rollbacks.
+    """
 
     token = "swarm:index:ImageCopy"
-    description = "An image copied from another registry, with all its architectures, so that it has the same digest."
+    description = (
+        "An image copied from another registry, with all its architectures, "
+        "so that it has the same digest."
+    )
     inputs = {
         "source": kit.Property(
-            "string", "The image, such as server/shop/web@sha256:…; a tag works too.", required=True
+            "string",
+            "The image, such as server/shop/web@sha256:…; a tag works too.",
+            required=True,
         ),
         "sourceLogin": kit.Property(
-            "object", "The account that may pull it, with username and password; default none.", secret=True
+            "object",
+            "The account that may pull it, with username and password; default none.",
+            secret=True,
         ),
-        "repository": kit.Property("string", "The name of the copy, such as shop/web.", required=True, replaces=True),
+        "repository": kit.Property(
+            "string",
+            "The name of the copy, such as shop/web.",
+            required=True,
+            replaces=True,
+        ),
         "login": kit.Property(
             "object",
-            "The account that may push the copy, with username, password and serveraddress, the registry.",
+            "The account that may push the copy, with username, "
+            "password and serveraddress, the registry.",
             secret=True,
             required=True,
         ),
         "authorities": kit.Property(
-            "array", "Authorities in PEM form to trust in addition to the system's; default none.", default=[]
+            "array",
+            "Authorities in PEM form to trust in addition to the system's; default none.",
+            default=[],
         ),
     }
     outputs = {"digest": kit.Property("string", "The digest of the image.")}
@@ -42,10 +60,17 @@ class ImageCopy(kit.ResourceType):
         self._digests: dict[str, str] = {}
 
     def diff(self, state: Plain, inputs: Plain) -> dict[str, kit.Change]:
-        """Compare the inputs. What has been copied needs neither the registry that it came from nor its login."""
+        """Compare the inputs.
+
+        What has been copied needs neither the registry that it came from nor its login.
+        """
         changes = super().diff(state, inputs)
         same = _find_digest(inputs["source"]) == state["digest"]
-        return {path: change for path, change in changes.items() if not (same and path.startswith("source"))}
+        return {
+            path: change
+            for path, change in changes.items()
+            if not (same and path.startswith("source"))
+        }
 
     async def find_drift(
         self, context: kit.Context, resource_id: str, state: Plain, inputs: Plain
@@ -61,35 +86,53 @@ class ImageCopy(kit.ResourceType):
             context.info(f"The tag of {inputs['source']} means {digest}.")
         return {"digest": digest or kit.UNKNOWN}
 
-    async def preview_update(self, context: kit.Context, state: Plain, inputs: Plain) -> Plain:
+    async def preview_update(
+        self, context: kit.Context, state: Plain, inputs: Plain
+    ) -> Plain:
         """Say where a tag has moved."""
         if inputs["source"] != state["source"]:
             return await self.preview_create(context, inputs)
         digest = await self._resolve(inputs)
         if digest not in ("", state["digest"]):
-            context.warn(f"The tag of {inputs['source']} has moved: {state['digest']} -> {digest}.")
+            context.warn(
+                f"The tag of {inputs['source']} has moved: {state['digest']} -> {digest}."
+            )
         return {"digest": digest or state["digest"]}
 
     async def create(self, context: kit.Context, inputs: Plain) -> kit.CreateResult:
         """Copy what the registry lacks."""
-        return kit.CreateResult(inputs["repository"], {"digest": await asyncio.to_thread(self._copy, inputs)})
+        return kit.CreateResult(
+            inputs["repository"],
+            {"digest": await asyncio.to_thread(self._copy, inputs)},
+        )
 
-    async def update(self, context: kit.Context, resource_id: str, state: Plain, inputs: Plain) -> Plain:
+    async def update(
+        self, context: kit.Context, resource_id: str, state: Plain, inputs: Plain
+    ) -> Plain:
         """Copy what the registry lacks."""
         return {"digest": await asyncio.to_thread(self._copy, inputs)}
 
-    async def read(self, context: kit.Context, resource_id: str, state: Plain) -> kit.ReadResult | None:
+    async def read(
+        self, context: kit.Context, resource_id: str, state: Plain
+    ) -> kit.ReadResult | None:
         """Return the state, or None if the copy is gone, but not if the registry does not answer."""
         if not state:
             return None
         try:
-            if await asyncio.to_thread(_open_copies(state).find_manifest, state["digest"]) is None:
+            if (
+                await asyncio.to_thread(
+                    _open_copies(state).find_manifest, state["digest"]
+                )
+                is None
+            ):
                 return None
         except image_registry.RegistryError as error:
             if not error.is_passing:
                 raise
             context.warn(str(error))
-        return kit.ReadResult(resource_id, state, {key: state[key] for key in self.inputs if key in state})
+        return kit.ReadResult(
+            resource_id, state, {key: state[key] for key in self.inputs if key in state}
+        )
 
     def _copy(self, inputs: Plain) -> str:
         source, reference = _open_source(inputs)
@@ -98,7 +141,9 @@ class ImageCopy(kit.ResourceType):
     async def _resolve(self, inputs: Plain) -> str:
         """Return the digest of the source, or nothing if it is unknown: the registry may not answer."""
         image = inputs["source"]
-        is_known = not kit.contains_unknown([image, inputs.get("sourceLogin"), inputs.get("authorities")])
+        is_known = not kit.contains_unknown(
+            [image, inputs.get("sourceLogin"), inputs.get("authorities")]
+        )
         if not is_known or _find_digest(image):
             return _find_digest(image)
         if image not in self._digests:
@@ -110,16 +155,23 @@ class ImageCopy(kit.ResourceType):
         return self._digests[image]
 
 
-def _open_source(inputs: Plain, seconds: float | None = None) -> tuple[image_registry.Repository, str]:
+def _open_source(
+    inputs: Plain, seconds: float | None = None
+) -> tuple[image_registry.Repository, str]:
     """Return where the source is, and its tag or digest there."""
     server, name, reference = names.split_reference(inputs["source"])
-    login, authorities = inputs.get("sourceLogin"), inputs["authorities"]
-    return image_registry.Repository(server, name, login, authorities, seconds), reference
+    login = inputs.get("sourceLogin")
+    authorities = inputs["authorities"]
+    return image_registry.Repository(
+        server, name, login, authorities, seconds
+    ), reference
 
 
 def _open_copies(inputs: Plain) -> image_registry.Repository:
     login = inputs["login"]
-    return image_registry.Repository(login["serveraddress"], inputs["repository"], login, inputs["authorities"])
+    return image_registry.Repository(
+        login["serveraddress"], inputs["repository"], login, inputs["authorities"]
+    )
 
 
 def _find_digest(image: object) -> str:

@@ -1,8 +1,9 @@
 """The network `ingress`, by which the nodes forward published ports.
 
-The engine creates it with the swarm, and cannot change it. So a new swarm gets another one, before its first service.
-Until that is done, the swarm has a label: if a run is interrupted, even after the removal, the next one goes on. A
-swarm without the label keeps its network.
+The engine creates it with the swarm, and cannot change it. So a new swarm gets another
+one, before its first service. Until that is done, the swarm has a label: if a run is
+interrupted, even after the removal, the next one goes on. A swarm without the label
+keeps its network.
 """
 
 from azure_swarm.providers.swarm.transport import waiting

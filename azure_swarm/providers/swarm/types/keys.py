@@ -1,6 +1,7 @@
 """SshAuthority, HostIdentity and RandomToken: random values that are created once and then live in the state.
 
-asyncssh is imported where a key is created. Most runs create none, and the import takes a third of a plugin's start.
+asyncssh is imported where a key is created. Most runs create none, and the import takes
+a third of a plugin's start.
 """
 
 import datetime
@@ -16,15 +17,20 @@ if TYPE_CHECKING:
 _KEY_TYPE = "ssh-ed25519"
 _SHORTEST_TOKEN = 8
 # The least that bcrypt accepts is 4. It uses no more than 72 bytes of a password.
-_ROUNDS, _HASHED_BYTES = 5, 72
+_ROUNDS = 5
+_HASHED_BYTES = 72
 
 
 class StateOnly(kit.ResourceType):
     """A resource that exists only in the state."""
 
-    async def read(self, context: kit.Context, resource_id: str, state: Plain) -> kit.ReadResult | None:
+    async def read(
+        self, context: kit.Context, resource_id: str, state: Plain
+    ) -> kit.ReadResult | None:
         """Return the state."""
-        return kit.ReadResult(resource_id, state, {key: state[key] for key in self.inputs if key in state})
+        return kit.ReadResult(
+            resource_id, state, {key: state[key] for key in self.inputs if key in state}
+        )
 
 
 class SshAuthority(StateOnly):
@@ -32,21 +38,36 @@ class SshAuthority(StateOnly):
 
     token = "swarm:index:SshAuthority"
     description = (
-        "An SSH certificate authority for host keys, and the operator's key pair; all keys are in OpenSSH form."
+        "An SSH certificate authority for host keys, and the operator's key pair; "
+        "all keys are in OpenSSH form."
     )
-    inputs = {"comment": kit.Property("string", "The comment of the keys.", required=True, replaces=True)}
+    inputs = {
+        "comment": kit.Property(
+            "string", "The comment of the keys.", required=True, replaces=True
+        )
+    }
     outputs = {
-        "caPublicKey": kit.Property("string", "The authority's public key in OpenSSH form."),
-        "caPrivateKey": kit.Property("string", "The authority's private key in OpenSSH form.", secret=True),
-        "operatorPublicKey": kit.Property("string", "The operator's public key in OpenSSH form."),
-        "operatorPrivateKey": kit.Property("string", "The operator's private key in OpenSSH form.", secret=True),
+        "caPublicKey": kit.Property(
+            "string", "The authority's public key in OpenSSH form."
+        ),
+        "caPrivateKey": kit.Property(
+            "string", "The authority's private key in OpenSSH form.", secret=True
+        ),
+        "operatorPublicKey": kit.Property(
+            "string", "The operator's public key in OpenSSH form."
+        ),
+        "operatorPrivateKey": kit.Property(
+            "string", "The operator's private key in OpenSSH form.", secret=True
+        ),
     }
 
     async def create(self, context: kit.Context, inputs: Plain) -> kit.CreateResult:
         """Create two ed25519 key pairs."""
         import asyncssh
 
-        authority = asyncssh.generate_private_key(_KEY_TYPE, comment=f"{inputs['comment']}-ca")
+        authority = asyncssh.generate_private_key(
+            _KEY_TYPE, comment=f"{inputs['comment']}-ca"
+        )
         operator = asyncssh.generate_private_key(_KEY_TYPE, comment=inputs["comment"])
         return kit.CreateResult(
             inputs["comment"],
@@ -63,21 +84,36 @@ class HostIdentity(StateOnly):
     """A host's key pair and its certificate, which the host gets in its user-data."""
 
     token = "swarm:index:HostIdentity"
-    description = "A host's SSH key pair and its certificate in OpenSSH form; the host gets them in its user-data."
+    description = (
+        "A host's SSH key pair and its certificate in OpenSSH form; "
+        "the host gets them in its user-data."
+    )
     inputs = {
         "name": kit.Property(
-            "string", "The host's name, which is the certificate's key id.", required=True, replaces=True
+            "string",
+            "The host's name, which is the certificate's key id.",
+            required=True,
+            replaces=True,
         ),
         "principals": kit.Property(
-            "array", "The names that the certificate is valid for; at least one.", required=True, replaces=True
+            "array",
+            "The names that the certificate is valid for; at least one.",
+            required=True,
+            replaces=True,
         ),
         "caPrivateKey": kit.Property(
-            "string", "The authority's private key.", required=True, replaces=True, secret=True
+            "string",
+            "The authority's private key.",
+            required=True,
+            replaces=True,
+            secret=True,
         ),
     }
     outputs = {
         "publicKey": kit.Property("string", "The public key in OpenSSH form."),
-        "privateKey": kit.Property("string", "The private key in OpenSSH form.", secret=True),
+        "privateKey": kit.Property(
+            "string", "The private key in OpenSSH form.", secret=True
+        ),
         "certificate": kit.Property("string", "The host certificate in OpenSSH form."),
     }
 
@@ -86,7 +122,11 @@ class HostIdentity(StateOnly):
         checked = super().check(inputs, old_inputs)
         if checked.inputs.get("principals") != []:
             return checked
-        return checked.refuse(kit.CheckFailure("principals", "'principals' must hold at least one name; got none"))
+        return checked.refuse(
+            kit.CheckFailure(
+                "principals", "'principals' must hold at least one name; got none"
+            )
+        )
 
     async def create(self, context: kit.Context, inputs: Plain) -> kit.CreateResult:
         """Create an ed25519 key pair and sign it; the certificate does not expire."""
@@ -95,14 +135,17 @@ class HostIdentity(StateOnly):
         try:
             authority = asyncssh.import_private_key(inputs["caPrivateKey"])
         except asyncssh.KeyImportError as error:
-            raise kit.ResourceError("The value of 'caPrivateKey' is not an OpenSSH private key.") from error
+            raise kit.ResourceError(
+                "The value of 'caPrivateKey' is not an OpenSSH private key."
+            ) from error
         key = asyncssh.generate_private_key(_KEY_TYPE, comment=inputs["name"])
         certificate = authority.generate_host_certificate(
             key,
             inputs["name"],
             principals=list(inputs["principals"]),
             # A host may boot with a clock that is a little slow.
-            valid_after=datetime.datetime.now(datetime.UTC) - datetime.timedelta(hours=1),
+            valid_after=datetime.datetime.now(datetime.UTC)
+            - datetime.timedelta(hours=1),
             comment=inputs["name"],
         )
         outputs = {
@@ -117,11 +160,22 @@ class RandomToken(StateOnly):
     """A random string that stays the same as long as the resource exists, such as a password."""
 
     token = "swarm:index:RandomToken"
-    description = "A random string of letters, digits, '-' and '_' that stays the same as long as the resource exists."
-    inputs = {"length": kit.Property("integer", "The number of characters.", default=32, replaces=True)}
+    description = (
+        "A random string of letters, digits, '-' and '_' that stays the same as long "
+        "as the resource exists."
+    )
+    inputs = {
+        "length": kit.Property(
+            "integer", "The number of characters.", default=32, replaces=True
+        )
+    }
     outputs = {
         "value": kit.Property("string", "The text.", secret=True),
-        "hash": kit.Property("string", "Its bcrypt hash, for files of accounts as htpasswd writes them.", secret=True),
+        "hash": kit.Property(
+            "string",
+            "Its bcrypt hash, for files of accounts as htpasswd writes them.",
+            secret=True,
+        ),
     }
 
     def check(self, inputs: Plain, old_inputs: Plain) -> kit.CheckResult:
@@ -130,15 +184,22 @@ class RandomToken(StateOnly):
         length = checked.inputs.get("length")
         if not isinstance(length, int) or length >= _SHORTEST_TOKEN:
             return checked
-        return checked.refuse(kit.CheckFailure("length", f"'length' must be {_SHORTEST_TOKEN} or more; got {length}"))
+        return checked.refuse(
+            kit.CheckFailure(
+                "length", f"'length' must be {_SHORTEST_TOKEN} or more; got {length}"
+            )
+        )
 
     async def create(self, context: kit.Context, inputs: Plain) -> kit.CreateResult:
         """Create the token."""
         import bcrypt
 
         value = secrets.token_urlsafe(inputs["length"])[: inputs["length"]]
-        # A server checks it at every request, and nobody guesses a random text: few rounds are enough.
-        hashed = bcrypt.hashpw(value.encode()[:_HASHED_BYTES], bcrypt.gensalt(_ROUNDS)).decode()
+        # A server checks it at every request, and nobody guesses a random text: few
+        # rounds are enough.
+        hashed = bcrypt.hashpw(
+            value.encode()[:_HASHED_BYTES], bcrypt.gensalt(_ROUNDS)
+        ).decode()
         return kit.CreateResult(context.name, {"value": value, "hash": hashed})
 
 

@@ -1,8 +1,9 @@
 """Network: a swarm-scoped network.
 
-The engine changes no network in place, and services stay attached to the one they have. So a network with other options
-is created beside the old one, the services move, and the old one goes last. The new one has the name from the file or,
-if that is taken, the name with a hash of the spec (docs/adr/0010-compose-objects.md).
+The engine changes no network in place, and services stay attached to the one they have.
+So a network with other options is created beside the old one, the services move, and
+the old one goes last. The new one has the name from the file or, if that is taken, the
+name with a hash of the spec (docs/adr/0010-compose-objects.md).
 """
 
 import ipaddress
@@ -15,7 +16,11 @@ from azure_swarm.providers.kit import Plain
 from azure_swarm.providers.swarm.services import networks
 from azure_swarm.providers.swarm.transport import waiting
 from azure_swarm.providers.swarm.transport.hosts import EngineError
-from azure_swarm.providers.swarm.transport.swarm_client import SwarmClient, SwarmClientSource, ignore_missing
+from azure_swarm.providers.swarm.transport.swarm_client import (
+    SwarmClient,
+    SwarmClientSource,
+    ignore_missing,
+)
 from azure_swarm.providers.swarm.types import objects
 
 _DELETE_SECONDS = 60
@@ -23,9 +28,11 @@ _DETACH_SECONDS = 600
 _IN_USE = "in use"
 _VXLAN = "vxlanid_list"
 _MTU = "com.docker.network.driver.mtu"
-# Azure splits packets of more than 1,400 bytes, and drops parts that arrive in another order:
+# Azure splits packets of more than 1,400 bytes, and drops parts that arrive in another
+# order:
 # https://learn.microsoft.com/azure/virtual-network/virtual-network-tcpip-performance-tuning
-# The overlay driver subtracts its headers from this, and those of encryption: tasks get 1,350 or 1,324 bytes.
+# The overlay driver subtracts its headers from this, and those of encryption: tasks get
+# 1,350 or 1,324 bytes.
 _WIRE_BYTES = "1400"
 
 
@@ -35,13 +42,26 @@ class Network(kit.ResourceType):
     token = "swarm:index:Network"
     description = "A network of the swarm."
     inputs = {
-        "name": kit.Property("string", "The network's name.", required=True, replaces=True),
-        "spec": kit.Property("object", "Engine API NetworkCreate without Name.", required=True, replaces=True),
+        "name": kit.Property(
+            "string", "The network's name.", required=True, replaces=True
+        ),
+        "spec": kit.Property(
+            "object",
+            "Engine API NetworkCreate without Name.",
+            required=True,
+            replaces=True,
+        ),
     }
     outputs = {
         "networkId": kit.Property("string", "The network's id."),
-        "objectName": kit.Property("string", "The name on the swarm: with a hash where the plain one was taken."),
-        "replaced": kit.Property("array", "The ids of the networks that it replaces, until Pulumi deletes them."),
+        "objectName": kit.Property(
+            "string",
+            "The name on the swarm: with a hash where the plain one was taken.",
+        ),
+        "replaced": kit.Property(
+            "array",
+            "The ids of the networks that it replaces, until Pulumi deletes them.",
+        ),
     }
 
     def __init__(self, client: SwarmClientSource) -> None:
@@ -52,16 +72,25 @@ class Network(kit.ResourceType):
     def check(self, inputs: Plain, old_inputs: Plain) -> kit.CheckResult:
         """Find a name that no swarm accepts, with or without a hash."""
         checked = super().check(inputs, old_inputs)
-        return checked.refuse(*objects.check_name("network", checked.inputs.get("name")))
+        return checked.refuse(
+            *objects.check_name("network", checked.inputs.get("name"))
+        )
 
     def diff(self, state: Plain, inputs: Plain) -> dict[str, kit.Change]:
         """Return the changes, which all replace the network."""
         changes = kit.changed_paths(state.get("name"), inputs.get("name"), "name")
         changes |= comparison.compare(state.get("spec"), inputs.get("spec"), "spec")
-        replaced = {path: kit.Change(change.kind, replace=True) for path, change in changes.items()}
+        replaced = {
+            path: kit.Change(change.kind, replace=True)
+            for path, change in changes.items()
+        }
         if "networkId" in state:
-            # If an earlier run ended too soon, some services are still on the networks that it was to delete.
-            leaving = [*state.get("replaced", ()), *([state["networkId"]] if replaced else ())]
+            # If an earlier run ended too soon, some services are still on the networks
+            # that it was to delete.
+            leaving = [
+                *state.get("replaced", ()),
+                *([state["networkId"]] if replaced else ()),
+            ]
             self._replaced[str(inputs.get("name"))] = leaving
             application = names.get_stack(state.get("spec", {}).get("Labels"))
             self._client.replaced_networks |= dict.fromkeys(leaving, application)
@@ -71,14 +100,21 @@ class Network(kit.ResourceType):
         self, context: kit.Context, resource_id: str, state: Plain, inputs: Plain
     ) -> dict[str, kit.Change]:
         """Find out whether somebody has deleted it."""
-        return await objects.find_deletion(self._client, context, "/networks", resource_id, "networkId")
+        return await objects.find_deletion(
+            self._client, context, "/networks", resource_id, "networkId"
+        )
 
     async def preview_create(self, context: kit.Context, inputs: Plain) -> Plain:
-        """Return the id of a network to adopt. Raises a `ResourceError` if the network cannot be created."""
+        """Return the id of a network to adopt.
+
+        Raises a `ResourceError` if the network cannot be created.
+        """
         if kit.contains_unknown(inputs):
             return self.predict_create(inputs)
         self._client.plan(f"net:{inputs['name']}")
-        adopted = await self._client.try_read(lambda client: self._find_adopted(client, inputs))
+        adopted = await self._client.try_read(
+            lambda client: self._find_adopted(client, inputs)
+        )
         return _make_outputs(adopted) if adopted else self.predict_create(inputs)
 
     async def create(self, context: kit.Context, inputs: Plain) -> kit.CreateResult:
@@ -86,17 +122,27 @@ class Network(kit.ResourceType):
         client = self._client.get()
         adopted, plain = await self._find(client, inputs)
         if adopted is None:
-            name = names.add_hash(inputs["name"], inputs["spec"]) if plain else inputs["name"]
+            name = (
+                names.add_hash(inputs["name"], inputs["spec"])
+                if plain
+                else inputs["name"]
+            )
             body = {**add_mtu(inputs["spec"]), "Name": name, "CheckDuplicate": True}
-            answer = await objects.create_or_find(client, "/networks", body, lambda: self._find_adopted(client, inputs))
+            answer = await objects.create_or_find(
+                client, "/networks", body, lambda: self._find_adopted(client, inputs)
+            )
             adopted = {"Name": name, **answer}
         if plain is not None and plain["Id"] != adopted["Id"]:
             client.superseded.add(f"/networks/{plain['Id']}")
             await objects.sweep(client, context.warn)
         replaced = await self._list_replaced(client, inputs["name"], adopted["Id"])
-        return kit.CreateResult(adopted["Id"], {**_make_outputs(adopted), "replaced": replaced})
+        return kit.CreateResult(
+            adopted["Id"], {**_make_outputs(adopted), "replaced": replaced}
+        )
 
-    async def _list_replaced(self, client: SwarmClient, name: str, adopted: str) -> list[str]:
+    async def _list_replaced(
+        self, client: SwarmClient, name: str, adopted: str
+    ) -> list[str]:
         """List the networks that Pulumi deletes at the end of this run, or of a later one."""
         # A change that is taken back adopts one of them.
         self._client.replaced_networks.pop(adopted, None)
@@ -107,31 +153,43 @@ class Network(kit.ResourceType):
     async def _find_adopted(self, client: SwarmClient, inputs: Plain) -> Plain | None:
         return (await self._find(client, inputs))[0]
 
-    async def _find(self, client: SwarmClient, inputs: Plain) -> tuple[Plain | None, Plain | None]:
+    async def _find(
+        self, client: SwarmClient, inputs: Plain
+    ) -> tuple[Plain | None, Plain | None]:
         """Return the network to adopt, and the one with the plain name.
 
-        Raises a `ResourceError` if a name belongs to others, or if there is nothing to adopt and a subnet is taken.
+        Raises a `ResourceError` if a name belongs to others, or if there is nothing to
+        adopt and a subnet is taken.
         """
-        name, spec = inputs["name"], inputs["spec"]
+        name = inputs["name"]
+        spec = inputs["spec"]
         existing = await objects.find_by_name(client, "/networks", name)
         adopted = None
         for candidate in (name, names.add_hash(name, spec)):
             if candidate in existing:
                 network = existing[candidate]
-                objects.refuse_foreign("Network", candidate, network.get("Labels"), spec.get("Labels"))
+                objects.refuse_foreign(
+                    "Network", candidate, network.get("Labels"), spec.get("Labels")
+                )
                 if adopted is None and _matches(network, spec):
                     adopted = network
         if adopted is None and _list_subnets(spec):
             _refuse_overlap(name, spec, await client.request("GET", "/networks") or [])
         return adopted, existing.get(name)
 
-    async def read(self, context: kit.Context, resource_id: str, state: Plain) -> kit.ReadResult | None:
+    async def read(
+        self, context: kit.Context, resource_id: str, state: Plain
+    ) -> kit.ReadResult | None:
         """Return the network, with the parts of its spec that differ from the wanted one."""
-        network = await objects.read_object(self._client, "/networks", resource_id, state, self._find_adopted)
+        network = await objects.read_object(
+            self._client, "/networks", resource_id, state, self._find_adopted
+        )
         if network is None:
             return None
         wanted = state.get("spec", {})
-        same_name = resource_id == state["name"] or network["Name"] == state.get("objectName", state["name"])
+        same_name = resource_id == state["name"] or network["Name"] == state.get(
+            "objectName", state["name"]
+        )
         inputs = {
             "name": state["name"] if same_name else network["Name"],
             "spec": comparison.normalize(wanted, _select(wanted, network)),
@@ -139,7 +197,9 @@ class Network(kit.ResourceType):
         outputs = {**_make_outputs(network), "replaced": state.get("replaced", [])}
         return kit.ReadResult(network["Id"], outputs, inputs)
 
-    async def _detach_services(self, context: kit.Context, resource_id: str, state: Plain) -> None:
+    async def _detach_services(
+        self, context: kit.Context, resource_id: str, state: Plain
+    ) -> None:
         application = names.get_stack(state.get("spec", {}).get("Labels"))
         if application:
             await networks.detach_services(
@@ -150,13 +210,17 @@ class Network(kit.ResourceType):
                 progress=context.progress,
             )
 
-    async def delete(self, context: kit.Context, resource_id: str, state: Plain) -> None:
+    async def delete(
+        self, context: kit.Context, resource_id: str, state: Plain
+    ) -> None:
         """Delete the network as soon as no task is attached to it."""
         client = self._client.get()
 
         async def probe(waiter: waiting.Waiter) -> bool | None:
             try:
-                await ignore_missing(client.request("DELETE", f"/networks/{resource_id}"))
+                await ignore_missing(
+                    client.request("DELETE", f"/networks/{resource_id}")
+                )
             except EngineError as error:
                 # A task that is shutting down uses its network for a moment.
                 if _IN_USE not in str(error):
@@ -169,7 +233,11 @@ class Network(kit.ResourceType):
             await self._detach_services(context, resource_id, state)
             context.progress("waiting for its last tasks to end")
             try:
-                await waiting.wait_for(f"network '{state['name']}' to be free", probe, seconds=_DELETE_SECONDS)
+                await waiting.wait_for(
+                    f"network '{state['name']}' to be free",
+                    probe,
+                    seconds=_DELETE_SECONDS,
+                )
             except waiting.DeadlineReached as error:
                 sentence = "Disconnect the containers that do not belong to the stack."
                 raise kit.ResourceError(f"{error} {sentence}") from error
@@ -200,23 +268,39 @@ def _matches(network: Plain, spec: Plain) -> bool:
         return False
     if _get_options(network) not in (_get_options(spec), _get_options(add_mtu(spec))):
         return False
-    options = {key: value for key, value in spec.items() if key not in ("Labels", "Options", "CheckDuplicate")}
-    flags = {key: network.get(key) for key in ("Driver", "Internal", "Attachable", "Ingress", "EnableIPv6")}
-    return not comparison.find_drift(options, {**flags, **_select(options, network)}, "")
+    options = {
+        key: value
+        for key, value in spec.items()
+        if key not in ("Labels", "Options", "CheckDuplicate")
+    }
+    flags = {
+        key: network.get(key)
+        for key in ("Driver", "Internal", "Attachable", "Ingress", "EnableIPv6")
+    }
+    return not comparison.find_drift(
+        options, {**flags, **_select(options, network)}, ""
+    )
 
 
 def _get_options(network: Plain) -> Plain:
     """Return the driver's options without those that the engine adds."""
-    return {key: value for key, value in (network.get("Options") or {}).items() if not key.endswith(_VXLAN)}
+    return {
+        key: value
+        for key, value in (network.get("Options") or {}).items()
+        if not key.endswith(_VXLAN)
+    }
 
 
 def _refuse_overlap(name: str, spec: Plain, networks: list[Plain]) -> None:
     """Raise a `ResourceError` if a subnet is taken: the engine would create the network but start no task on it."""
     for wanted in _list_subnets(spec):
         for network in networks:
-            if network.get("Scope") == "swarm" and any(_overlap(wanted, taken) for taken in _list_subnets(network)):
+            if network.get("Scope") == "swarm" and any(
+                _overlap(wanted, taken) for taken in _list_subnets(network)
+            ):
                 raise objects.Taken(
-                    f"Network '{name}' needs the subnet {wanted}, which network '{network['Name']}' uses; the new "
+                    f"Network '{name}' needs the subnet {wanted}, "
+                    f"which network '{network['Name']}' uses; the new "
                     "network is created before the old one is deleted, so choose another subnet."
                 )
 
@@ -227,15 +311,25 @@ def _list_subnets(network: Mapping[str, Any]) -> list[str]:
 
 
 def _overlap(first: str, second: str) -> bool:
-    networks = ipaddress.ip_network(first, strict=False), ipaddress.ip_network(second, strict=False)
-    return networks[0].version == networks[1].version and networks[0].overlaps(networks[1])
+    networks = (
+        ipaddress.ip_network(first, strict=False),
+        ipaddress.ip_network(second, strict=False),
+    )
+    return networks[0].version == networks[1].version and networks[0].overlaps(
+        networks[1]
+    )
 
 
 def _select(wanted: Any, live: Any) -> Any:
     """Return the part of a live value that the wanted one specifies: the engine adds subnets, VXLAN ids and more."""
     if isinstance(wanted, dict) and isinstance(live, dict):
         # A key that the engine does not report, such as CheckDuplicate, cannot have changed.
-        return {key: _select(value, live[key]) if key in live else value for key, value in wanted.items()}
+        return {
+            key: _select(value, live[key]) if key in live else value
+            for key, value in wanted.items()
+        }
     if isinstance(wanted, list) and isinstance(live, list) and len(wanted) == len(live):
         return [_select(*pair) for pair in zip(wanted, live, strict=True)]
-    return wanted if live in (None, "", [], {}) and wanted in (None, "", [], {}) else live
+    return (
+        wanted if live in (None, "", [], {}) and wanted in (None, "", [], {}) else live
+    )

@@ -9,9 +9,18 @@ from azure_swarm.boot import host_names
 from azure_swarm.engine_api.nodes import LocalState, Node, Role, read_node
 from azure_swarm.providers import kit
 from azure_swarm.providers.kit import Plain
-from azure_swarm.providers.swarm.membership import evacuation, membership, planner, quorum, traffic
+from azure_swarm.providers.swarm.membership import (
+    evacuation,
+    membership,
+    planner,
+    quorum,
+    traffic,
+)
 from azure_swarm.providers.swarm.transport import waiting
-from azure_swarm.providers.swarm.transport.swarm_client import SwarmClient, SwarmClientSource
+from azure_swarm.providers.swarm.transport.swarm_client import (
+    SwarmClient,
+    SwarmClientSource,
+)
 from azure_swarm.providers.swarm.types import objects
 
 _STEP_SECONDS = 180
@@ -22,12 +31,13 @@ _CHECK_SECONDS = 10
 class LeaveQueue:
     """Limits how many workers leave or drain at once.
 
-    If a run is killed, the next one recognizes a leaving node by its availability, and lets that node go first
-    (`planner.may_start_leaving`).
+    If a run is killed, the next one recognizes a leaving node by its availability, and
+    lets that node go first (`planner.may_start_leaving`).
     """
 
     def __init__(self) -> None:
-        # Set when a worker has left or given up. Then there is another event, and a list from before says little.
+        # Set when a worker has left or given up. Then there is another event, and a
+        # list from before says little.
         self._changed = asyncio.Event()
         self._listing: asyncio.Task[list[Node]] | None = None
         self._leaving: set[str] = set()
@@ -36,11 +46,16 @@ class LeaveQueue:
 
     @contextlib.asynccontextmanager
     async def enter(
-        self, client: SwarmClient, host: str, node_id: str, progress: Callable[[str], None]
+        self,
+        client: SwarmClient,
+        host: str,
+        node_id: str,
+        progress: Callable[[str], None],
     ) -> AsyncIterator[None]:
         """Wait until the worker may leave; at the end, let the next one go.
 
-        Raises a `ResourceError` if a worker before it failed: as in any rolling update, the others then stay.
+        Raises a `ResourceError` if a worker before it failed: as in any rolling update,
+        the others then stay.
         """
         self._waiting.add(node_id)
         try:
@@ -58,20 +73,36 @@ class LeaveQueue:
             self._changed = asyncio.Event()
             self._listing = None
 
-    async def _await_turn(self, client: SwarmClient, host: str, node_id: str, progress: Callable[[str], None]) -> None:
+    async def _await_turn(
+        self,
+        client: SwarmClient,
+        host: str,
+        node_id: str,
+        progress: Callable[[str], None],
+    ) -> None:
         while True:
             changed = self._changed
             nodes = await self._list_nodes(client)
             if changed.is_set():
                 continue
-            serves = any(node.node_id == node_id and node.ready and node.availability == "active" for node in nodes)
+            serves = any(
+                node.node_id == node_id and node.ready and node.availability == "active"
+                for node in nodes
+            )
             if self._failed and serves:
                 raise kit.ResourceError(
-                    f"Node '{host}' stays, since '{self._failed}' failed to leave before it; fix that node, "
+                    f"Node '{host}' stays, since '{self._failed}' failed to leave "
+                    "before it; fix that node, "
                     "then run again."
                 )
             limit = client.max_unavailable
-            if planner.may_start_leaving(node_id, nodes, leaving=self._leaving, waiting=self._waiting, limit=limit):
+            if planner.may_start_leaving(
+                node_id,
+                nodes,
+                leaving=self._leaving,
+                waiting=self._waiting,
+                limit=limit,
+            ):
                 return
             progress("waiting for other workers to leave")
             with contextlib.suppress(TimeoutError):
@@ -79,8 +110,14 @@ class LeaveQueue:
                     await changed.wait()
 
     async def _list_nodes(self, client: SwarmClient) -> list[Node]:
-        """List the nodes. Workers that need the list at the same time share it: in a large swarm, it takes a while."""
-        listing = self._listing = self._listing or asyncio.ensure_future(client.list_nodes())
+        """List the nodes.
+
+        Workers that need the list at the same time share it: in a large swarm, it takes
+        a while.
+        """
+        listing = self._listing = self._listing or asyncio.ensure_future(
+            client.list_nodes()
+        )
         try:
             return await asyncio.shield(listing)
         finally:
@@ -92,19 +129,33 @@ class SwarmNode(kit.ResourceType):
     """A host's membership in the swarm."""
 
     token = "swarm:index:SwarmNode"
-    description = "A host's membership in the swarm. It leaves without losing a request or the quorum."
+    description = (
+        "A host's membership in the swarm. It leaves without losing a request or the "
+        "quorum."
+    )
     inputs = {
-        "host": kit.Property("string", "The host's name.", required=True, replaces=True),
-        "role": kit.Property(
-            "string", "worker or manager; changes in place.", required=True, choices=[role.value for role in Role]
+        "host": kit.Property(
+            "string", "The host's name.", required=True, replaces=True
         ),
-        "labels": kit.Property("object", "The node's labels; default none.", default={}),
+        "role": kit.Property(
+            "string",
+            "worker or manager; changes in place.",
+            required=True,
+            choices=[role.value for role in Role],
+        ),
+        "labels": kit.Property(
+            "object", "The node's labels; default none.", default={}
+        ),
         "availability": kit.Property(
-            "string", "active, pause or drain.", default="active", choices=["active", "pause", "drain"]
+            "string",
+            "active, pause or drain.",
+            default="active",
+            choices=["active", "pause", "drain"],
         ),
         "drainSeconds": kit.Property(
             "integer",
-            "How long a load balancer may go on sending requests to a host that is not ready; 0 without one.",
+            "How long a load balancer may go on sending requests to a host that is "
+            "not ready; 0 without one.",
             default=0,
         ),
         "readySeconds": kit.Property(
@@ -114,7 +165,8 @@ class SwarmNode(kit.ResourceType):
         ),
         "timeoutSeconds": kit.Property(
             "integer",
-            "How long each step may take; `custom_timeouts` override it. A host takes several steps to join or leave.",
+            "How long each step may take; `custom_timeouts` override it. "
+            "A host takes several steps to join or leave.",
             default=_STEP_SECONDS,
         ),
     }
@@ -125,7 +177,8 @@ class SwarmNode(kit.ResourceType):
 
     def __init__(self, client: SwarmClientSource) -> None:
         self._client = client
-        # Nodes join in parallel and a few workers leave at once, but only one manager changes at a time.
+        # Nodes join in parallel and a few workers leave at once, but only one manager
+        # changes at a time.
         self._managers = asyncio.Lock()
         self._queue = LeaveQueue()
 
@@ -144,8 +197,12 @@ class SwarmNode(kit.ResourceType):
         wanted = str(inputs.get("availability"))
 
         async def read(client: SwarmClient) -> bool:
-            nodes = [read_node(node) for node in await client.read_shared("/nodes", math.inf)]
-            node = next((node for node in nodes if node.node_id == state.get("nodeId")), None)
+            nodes = [
+                read_node(node) for node in await client.read_shared("/nodes", math.inf)
+            ]
+            node = next(
+                (node for node in nodes if node.node_id == state.get("nodeId")), None
+            )
             if node is None:
                 await _refuse_other_swarm(client, state["host"], nodes)
                 return False
@@ -159,7 +216,9 @@ class SwarmNode(kit.ResourceType):
         drifts = await self._client.try_read(read)
         return {"availability": kit.Change(kit.ChangeKind.UPDATE)} if drifts else {}
 
-    def _make_membership(self, context: kit.Context, inputs: Plain) -> membership.Membership:
+    def _make_membership(
+        self, context: kit.Context, inputs: Plain
+    ) -> membership.Membership:
         return membership.Membership(
             self._client.get(),
             _make_spec(inputs),
@@ -175,11 +234,14 @@ class SwarmNode(kit.ResourceType):
         outputs = await self._apply(context, "", {}, inputs)
         return kit.CreateResult(outputs["nodeId"], outputs)
 
-    async def _apply(self, context: kit.Context, node_id: str, state: Plain, inputs: Plain) -> Plain:
+    async def _apply(
+        self, context: kit.Context, node_id: str, state: Plain, inputs: Plain
+    ) -> Plain:
         """Make the host the wanted node, and return the outputs.
 
-        If that fails or is interrupted, a member stays in the state as incomplete. So the next `up` changes it again or
-        lets it leave, even if the program takes the change back.
+        If that fails or is interrupted, a member stays in the state as incomplete. So
+        the next `up` changes it again or lets it leave, even if the program takes the
+        change back.
         """
         member = self._make_membership(context, inputs)
         try:
@@ -193,40 +255,64 @@ class SwarmNode(kit.ResourceType):
             member_id = state.get("nodeId", "") if engine is None else engine.node_id
             if not member_id and (engine is not None or not member.has_asked_to_join):
                 raise
-            reason = str(error) or f"Node '{inputs['host']}' was interrupted while it changed."
+            reason = (
+                str(error)
+                or f"Node '{inputs['host']}' was interrupted while it changed."
+            )
             outputs = {"nodeId": member_id, "address": state.get("address", "")}
             resource_id = member_id or inputs["host"]
-            raise kit.InitializationFailed(reason, resource_id=resource_id, outputs=outputs) from error
+            raise kit.InitializationFailed(
+                reason, resource_id=resource_id, outputs=outputs
+            ) from error
 
     async def _change(
-        self, context: kit.Context, member: membership.Membership, node_id: str, state: Plain, inputs: Plain
+        self,
+        context: kit.Context,
+        member: membership.Membership,
+        node_id: str,
+        state: Plain,
+        inputs: Plain,
     ) -> Plain:
-        # The state does not tell whether it has been drained: after a failure, it has what was wanted.
+        # The state does not tell whether it has been drained: after a failure, it has
+        # what was wanted.
         drains = bool(node_id) and inputs["availability"] == "drain"
         limit: contextlib.AbstractAsyncContextManager[None] = contextlib.nullcontext()
         if _is_manager(state) or _is_manager(inputs):
             limit = self._enter_managers(context)
         elif drains:
-            limit = self._queue.enter(self._client.get(), inputs["host"], node_id, context.progress)
+            limit = self._queue.enter(
+                self._client.get(), inputs["host"], node_id, context.progress
+            )
         async with limit:
-            await member.perform(planner.plan_join(_make_spec(inputs), await member.take_snapshot()))
+            await member.perform(
+                planner.plan_join(_make_spec(inputs), await member.take_snapshot())
+            )
         node = await member.find_node()
         if node is None:
-            raise kit.ResourceError(f"Node '{inputs['host']}' left the swarm while it was being changed.")
+            raise kit.ResourceError(
+                f"Node '{inputs['host']}' left the swarm while it was being changed."
+            )
         return {"nodeId": node.node_id, "address": node.address}
 
-    def _enter_managers(self, context: kit.Context) -> contextlib.AbstractAsyncContextManager[None]:
+    def _enter_managers(
+        self, context: kit.Context
+    ) -> contextlib.AbstractAsyncContextManager[None]:
         if self._managers.locked():
             context.progress("waiting for another manager to change")
         return self._managers
 
-    async def read(self, context: kit.Context, resource_id: str, state: Plain) -> kit.ReadResult | None:
-        """Return the node; None if host or managers say that it has left. For an import, the id is the host's name.
+    async def read(
+        self, context: kit.Context, resource_id: str, state: Plain
+    ) -> kit.ReadResult | None:
+        """Return the node; None if host or managers say that it has left.
 
-        Raises `InitializationFailed` if that is uncertain: the node stays in the state, so that the next `up` repairs
-        it or makes it leave.
+        For an import, the id is the host's name.
+
+        Raises `InitializationFailed` if that is uncertain: the node stays in the state,
+        so that the next `up` repairs it or makes it leave.
         """
-        client, host = self._client.get(), state.get("host", resource_id)
+        client = self._client.get()
+        host = state.get("host", resource_id)
         try:
             node = await membership.find_member(client, host, state.get("nodeId", ""))
         except waiting.DeadlineReached as error:
@@ -234,12 +320,17 @@ class SwarmNode(kit.ResourceType):
             kept = {key: state[key] for key in self.inputs if key in state}
             outputs = {"nodeId": node_id, "address": state.get("address", "")}
             raise kit.InitializationFailed(
-                f"Node '{host}' may still be alive: {error}", resource_id=node_id or host, outputs=outputs, inputs=kept
+                f"Node '{host}' may still be alive: {error}",
+                resource_id=node_id or host,
+                outputs=outputs,
+                inputs=kept,
             ) from error
         if node is None:
             return None
         # An interrupted leave may have stopped the traffic only. Then the next `up` must resume it.
-        leaves = node.availability == "active" and not await traffic.gets_traffic(client, host)
+        leaves = node.availability == "active" and not await traffic.gets_traffic(
+            client, host
+        )
         inputs = {
             **{key: state[key] for key in self.inputs if key in state},
             "host": host,
@@ -247,27 +338,41 @@ class SwarmNode(kit.ResourceType):
             "labels": dict(node.labels),
             "availability": "pause" if leaves else node.availability,
         }
-        return kit.ReadResult(node.node_id, {"nodeId": node.node_id, "address": node.address}, inputs)
+        return kit.ReadResult(
+            node.node_id, {"nodeId": node.node_id, "address": node.address}, inputs
+        )
 
-    async def preview_update(self, context: kit.Context, state: Plain, inputs: Plain) -> Plain:
+    async def preview_update(
+        self, context: kit.Context, state: Plain, inputs: Plain
+    ) -> Plain:
         """Refuse to drain a node on which a service would leave its data behind."""
         if inputs.get("availability") == "drain" != state.get("availability"):
             await self._client.try_read(
-                lambda client: evacuation.refuse_lost_data(client, state["nodeId"], context.warn)
+                lambda client: evacuation.refuse_lost_data(
+                    client, state["nodeId"], context.warn
+                )
             )
         return self.predict_update(state, inputs)
 
-    async def update(self, context: kit.Context, resource_id: str, state: Plain, inputs: Plain) -> Plain:
+    async def update(
+        self, context: kit.Context, resource_id: str, state: Plain, inputs: Plain
+    ) -> Plain:
         """Change role, labels or availability in place; a host that left joins again."""
         return await self._apply(context, resource_id, state, inputs)
 
-    async def delete(self, context: kit.Context, resource_id: str, state: Plain) -> None:
+    async def delete(
+        self, context: kit.Context, resource_id: str, state: Plain
+    ) -> None:
         """Remove the node without losing requests or the quorum."""
-        node_id, host, client = state.get("nodeId", resource_id), state["host"], self._client.get()
+        node_id = state.get("nodeId", resource_id)
+        host = state["host"]
+        client = self._client.get()
         if _is_manager(state):
             # It may be the only one that still has a part in the swarm.
             client.remember([host])
-        if not await client.exists() and not await client.await_return(context.progress):
+        if not await client.exists() and not await client.await_return(
+            context.progress
+        ):
             await self._leave_without_managers(context, state, node_id)
             return
         limit: contextlib.AbstractAsyncContextManager[None]
@@ -278,33 +383,42 @@ class SwarmNode(kit.ResourceType):
         member = self._make_membership(context, state)
         async with limit:
             snapshot = await member.take_snapshot()
-            if snapshot.engine is not None and context.is_claimed(snapshot.engine.node_id):
+            if snapshot.engine is not None and context.is_claimed(
+                snapshot.engine.node_id
+            ):
                 # It has joined again since, for another resource.
                 return
             await member.perform(planner.plan_leave(host, node_id, snapshot))
 
-    async def _leave_without_managers(self, context: kit.Context, state: Plain, node_id: str) -> None:
+    async def _leave_without_managers(
+        self, context: kit.Context, state: Plain, node_id: str
+    ) -> None:
         """Make the host leave by force if its engine still reports this node.
 
         Raises `NoAnswer` if that could cost the swarm its quorum: Pulumi deletes the machine next.
         """
-        client, host = self._client.get(), state["host"]
+        client = self._client.get()
+        host = state["host"]
         engine = await client.inspect(host)
         silent = ", ".join(client.possible_members)
         if engine is None:
             if client.has_ended:
                 return
             raise kit.NoAnswer(
-                f"Node '{host}' may still be alive: neither its host nor a manager answers ({silent}). "
+                f"Node '{host}' may still be alive: neither its host nor a manager "
+                f"answers ({silent}). "
                 f"If they are gone for good, refresh with {kit.FORCE}=1."
             )
         if node_id and engine.node_id not in ("", node_id):
             return
         if not client.has_ended and engine.state is not LocalState.INACTIVE:
             if client.has_answered or _is_manager(state):
-                raise kit.NoAnswer(f"Node '{host}' cannot leave in order: no manager answers ({silent}).")
+                raise kit.NoAnswer(
+                    f"Node '{host}' cannot leave in order: no manager answers ({silent})."
+                )
             context.warn(
-                f"No manager of the swarm answers ({silent}), so node '{host}' leaves by force once its traffic has "
+                f"No manager of the swarm answers ({silent}), "
+                f"so node '{host}' leaves by force once its traffic has "
                 "stopped."
             )
             await self._make_membership(context, state).stop_serving()
@@ -315,7 +429,9 @@ def _is_manager(inputs: Plain) -> bool:
     return bool(inputs.get("role") == Role.MANAGER.value)
 
 
-async def _refuse_other_swarm(client: SwarmClient, host: str, nodes: Sequence[Node]) -> None:
+async def _refuse_other_swarm(
+    client: SwarmClient, host: str, nodes: Sequence[Node]
+) -> None:
     """Raise `Refused` if a manager runs another swarm than Pulumi knows, to which no wanted manager belongs."""
     names = [node.hostname for node in nodes]
     if any(host_names.matches_any(name, client.wanted_managers) for name in names):
@@ -323,10 +439,16 @@ async def _refuse_other_swarm(client: SwarmClient, host: str, nodes: Sequence[No
     engine = await client.inspect(host)
     if engine and engine.cluster_id:
         raise quorum.Refused(
-            f"Manager '{host}' has its swarm still, but an update that was refused has started another one on "
+            f"Manager '{host}' has its swarm still, "
+            "but an update that was refused has started another one on "
             f"{', '.join(names)}. Take that update back as a whole, with its names, and run 'up'."
         )
 
 
 def _make_spec(inputs: Plain) -> planner.NodeSpec:
-    return planner.NodeSpec(inputs["host"], Role(inputs["role"]), inputs["availability"], inputs.get("labels", {}))
+    return planner.NodeSpec(
+        inputs["host"],
+        Role(inputs["role"]),
+        inputs["availability"],
+        inputs.get("labels", {}),
+    )

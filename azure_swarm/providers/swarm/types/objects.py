@@ -14,7 +14,11 @@ from azure_swarm.providers.kit import Plain
 from azure_swarm.providers.swarm.transport import waiting
 from azure_swarm.providers.swarm.transport.absence import NoManager
 from azure_swarm.providers.swarm.transport.hosts import GONE, EngineError
-from azure_swarm.providers.swarm.transport.swarm_client import SwarmClient, SwarmClientSource, ignore_missing
+from azure_swarm.providers.swarm.transport.swarm_client import (
+    SwarmClient,
+    SwarmClientSource,
+    ignore_missing,
+)
 
 # The engine's answers when a name exists already; for networks, 20.10 answers 403.
 _TAKEN = (403, 409)
@@ -36,8 +40,16 @@ def gone_with_swarm(client: SwarmClient) -> Iterator[None]:
 
 
 async def find_by_name(client: SwarmClient, path: str, prefix: str) -> dict[str, Plain]:
-    """Return the objects whose names start with a prefix, by name. Networks of a single host are left out."""
-    objects = await client.request("GET", path, query={"filters": json.dumps({"name": [prefix]})}) or []
+    """Return the objects whose names start with a prefix, by name.
+
+    Networks of a single host are left out.
+    """
+    objects = (
+        await client.request(
+            "GET", path, query={"filters": json.dumps({"name": [prefix]})}
+        )
+        or []
+    )
     return {
         str(item.get("Name") or item.get("Spec", {}).get("Name")): item
         for item in objects
@@ -47,8 +59,14 @@ async def find_by_name(client: SwarmClient, path: str, prefix: str) -> dict[str,
 
 async def find_ids(client: SwarmClient, references: list[str]) -> dict[str, str]:
     """Return the ids behind references, without those of missing objects."""
-    ids = await asyncio.gather(*(_find_id(client, reference) for reference in references))
-    return {reference: object_id for reference, object_id in zip(references, ids, strict=True) if object_id is not None}
+    ids = await asyncio.gather(
+        *(_find_id(client, reference) for reference in references)
+    )
+    return {
+        reference: object_id
+        for reference, object_id in zip(references, ids, strict=True)
+        if object_id is not None
+    }
 
 
 async def _find_id(client: SwarmClient, reference: str) -> str | None:
@@ -67,14 +85,20 @@ async def _find_id(client: SwarmClient, reference: str) -> str | None:
 
 
 async def create_or_find(
-    client: SwarmClient, path: str, body: Plain, find: Callable[[], Awaitable[Plain | None]], **options: Any
+    client: SwarmClient,
+    path: str,
+    body: Plain,
+    find: Callable[[], Awaitable[Plain | None]],
+    **options: Any,
 ) -> Plain:
     """Create an object and return the answer with its id; if the name is taken, return the object that `find` adopts.
 
     A request whose answer is lost is sent again, and then the object of the first one has the name.
     """
     try:
-        answer: Plain = await client.request("POST", f"{path}/create", body=body, **options)
+        answer: Plain = await client.request(
+            "POST", f"{path}/create", body=body, **options
+        )
     except EngineError as error:
         existing = await find() if error.status in _TAKEN else None
         if existing is None:
@@ -83,34 +107,47 @@ async def create_or_find(
     return answer
 
 
-def refuse_foreign(kind: str, name: str, labels: Plain | None, wanted: Plain | None) -> None:
+def refuse_foreign(
+    kind: str, name: str, labels: Plain | None, wanted: Plain | None
+) -> None:
     """Raise `Taken` if an object to adopt does not belong to the same stack."""
     owner = names.get_stack(labels)
     if owner != names.get_stack(wanted):
         origin = f"belongs to stack '{owner}'" if owner else "was made by hand"
-        raise Taken(f"{kind} '{name}' exists already and {origin}; remove it or choose another name.")
+        raise Taken(
+            f"{kind} '{name}' exists already and {origin}; remove it or choose another name."
+        )
 
 
 async def sweep(client: SwarmClient, warn: Callable[[str], None]) -> None:
     """Delete the objects that were replaced in this run and that no service uses any more.
 
-    Pulumi does not know these objects: `docker stack deploy` created them. A failure is only a warning, since the
-    resource that calls this is complete.
+    Pulumi does not know these objects: `docker stack deploy` created them. A failure is
+    only a warning, since the resource that calls this is complete.
     """
     if not client.superseded:
         return
     try:
-        used = json.dumps([service["Spec"] for service in await client.request("GET", "/services") or []])
+        used = json.dumps(
+            [
+                service["Spec"]
+                for service in await client.request("GET", "/services") or []
+            ]
+        )
     except kit.ResourceError as error:
         _warn_of_leftovers(client.superseded, error, warn)
         return
     free = {path for path in client.superseded if path.rsplit("/", 1)[1] not in used}
     # Several services may get here at the same time.
     client.superseded -= free
-    await asyncio.gather(*(_delete_superseded(client, path, warn) for path in sorted(free)))
+    await asyncio.gather(
+        *(_delete_superseded(client, path, warn) for path in sorted(free))
+    )
 
 
-async def _delete_superseded(client: SwarmClient, path: str, warn: Callable[[str], None]) -> None:
+async def _delete_superseded(
+    client: SwarmClient, path: str, warn: Callable[[str], None]
+) -> None:
     async def probe(waiter: waiting.Waiter) -> bool | None:
         try:
             await ignore_missing(client.request("DELETE", path))
@@ -130,11 +167,14 @@ async def _delete_superseded(client: SwarmClient, path: str, warn: Callable[[str
         _warn_of_leftovers([path], error, warn)
 
 
-def _warn_of_leftovers(paths: Iterable[str], error: kit.ResourceError, warn: Callable[[str], None]) -> None:
+def _warn_of_leftovers(
+    paths: Iterable[str], error: kit.ResourceError, warn: Callable[[str], None]
+) -> None:
     for path in sorted(paths):
         kind, object_id = path.removeprefix("/").split("s/", 1)
         warn(
-            f"{kind.capitalize()} '{object_id}' has been replaced but not removed: {str(error).rstrip('.')}; "
+            f"{kind.capitalize()} '{object_id}' has been replaced but not removed: "
+            f"{str(error).rstrip('.')}; "
             f"run 'docker {kind} rm {object_id}' on a manager."
         )
 
@@ -144,7 +184,9 @@ async def find_deletion(
 ) -> dict[str, kit.Change]:
     """Return the change at `key` that creates an object again, if it did not exist when this run first looked."""
     items = await source.try_read(lambda client: client.read_shared(path, math.inf))
-    if items is None or any(object_id in (item.get("ID"), item.get("Id")) for item in items):
+    if items is None or any(
+        object_id in (item.get("ID"), item.get("Id")) for item in items
+    ):
         return {}
     context.info("This no longer exists, so it is created again.")
     return {key: kit.Change(kit.ChangeKind.UPDATE, replace=True)}
@@ -159,7 +201,8 @@ async def read_object(
 ) -> Any:
     """Return an object, or None if it is gone.
 
-    The id is the name if the run that created the object was killed. Then `find` returns what the next run would adopt.
+    The id is the name if the run that created the object was killed. Then `find`
+    returns what the next run would adopt.
     """
     try:
         if resource_id == state.get("name"):
@@ -176,7 +219,11 @@ async def read_object(
 def check_name(kind: str, name: Any) -> list[kit.CheckFailure]:
     """Find a name for an object that the managers would refuse."""
     rule = names.find_broken_rule(kind, name) if isinstance(name, str) else ""
-    return [kit.CheckFailure("name", f"'name' must have {rule}; got {name!r}")] if rule else []
+    return (
+        [kit.CheckFailure("name", f"'name' must have {rule}; got {name!r}")]
+        if rule
+        else []
+    )
 
 
 def check_labels(labels: Any) -> list[kit.CheckFailure]:
@@ -184,7 +231,9 @@ def check_labels(labels: Any) -> list[kit.CheckFailure]:
     if not isinstance(labels, dict):
         return []
     return [
-        kit.CheckFailure(kit.join_path("labels", name), f"a label must be a string; got {value!r}")
+        kit.CheckFailure(
+            kit.join_path("labels", name), f"a label must be a string; got {value!r}"
+        )
         for name, value in labels.items()
         if not isinstance(value, str) and value is not kit.UNKNOWN
     ]

@@ -5,7 +5,12 @@ from typing import Any
 
 from azure_swarm.providers import kit
 from azure_swarm.providers.kit import Plain
-from azure_swarm.providers.swarm.transport import azure_login, image_registry, resource_manager, waiting
+from azure_swarm.providers.swarm.transport import (
+    azure_login,
+    image_registry,
+    resource_manager,
+    waiting,
+)
 
 # A token has room for two, so that one is valid while clients get the other.
 _OTHER = {"password1": "password2", "password2": "password1"}
@@ -17,22 +22,33 @@ _FIREWALL_SECONDS = 600
 class RegistryPassword(kit.ResourceType):
     """A password that Azure shows once, when it is created.
 
-    A rotation replaces the resource. Pulumi deletes the old password at the end of an `up`, when all services have the
-    new one, and not at all if anything fails.
+    A rotation replaces the resource. Pulumi deletes the old password at the end of an
+    `up`, when all services have the new one, and not at all if anything fails.
     """
 
     token = "swarm:index:RegistryPassword"
-    description = "A password of a token of Azure Container Registry, created with the login that azure-native uses."
+    description = (
+        "A password of a token of Azure Container Registry, "
+        "created with the login that azure-native uses."
+    )
     inputs = {
-        "tokenId": kit.Property("string", "The token's id on Azure.", required=True, replaces=True),
+        "tokenId": kit.Property(
+            "string", "The token's id on Azure.", required=True, replaces=True
+        ),
         "rotation": kit.Property("string", "Any string.", default="", replaces=True),
-        "server": kit.Property("string", "The registry's server, if it has a firewall."),
-        "sources": kit.Property("array", "The networks that the firewall lets in. New ones are waited for."),
+        "server": kit.Property(
+            "string", "The registry's server, if it has a firewall."
+        ),
+        "sources": kit.Property(
+            "array", "The networks that the firewall lets in. New ones are waited for."
+        ),
     }
     outputs = {
         "value": kit.Property("string", "The password.", secret=True),
         "name": kit.Property("string", "password1 or password2."),
-        "creationTime": kit.Property("string", "When Azure created it, which tells it from a later one."),
+        "creationTime": kit.Property(
+            "string", "When Azure created it, which tells it from a later one."
+        ),
     }
 
     def __init__(self) -> None:
@@ -48,40 +64,74 @@ class RegistryPassword(kit.ResourceType):
     async def preview_create(self, context: kit.Context, inputs: Plain) -> Plain:
         """Refuse a login that only azure-native has: the registry would be created, and then no password."""
         token_id = "" if inputs["tokenId"] is kit.UNKNOWN else inputs["tokenId"]
-        await asyncio.to_thread(azure_login.require_login, resource_manager.read_subscription(token_id))
+        await asyncio.to_thread(
+            azure_login.require_login, resource_manager.read_subscription(token_id)
+        )
         return self.predict_create(inputs)
 
     async def create(self, context: kit.Context, inputs: Plain) -> kit.CreateResult:
         """Create the password that is not in use, also if an interrupted run did: Azure does not show it again."""
         token_id = inputs["tokenId"]
-        times = {password["name"]: password["creationTime"] for password in await self._list_passwords(token_id)}
+        times = {
+            password["name"]: password["creationTime"]
+            for password in await self._list_passwords(token_id)
+        }
         # With `--replace`, Pulumi does not ask for the difference. Then the oldest one is in use.
-        used = self._used.get(token_id) or min(times, key=times.__getitem__, default="password2")
+        used = self._used.get(token_id) or min(
+            times, key=times.__getitem__, default="password2"
+        )
         name = _OTHER[used]
         path = f"{token_id.partition('/tokens/')[0]}/generateCredentials"
-        answer = await self._azure.send("POST", path, {"tokenId": token_id, "name": name})
-        value = next(password["value"] for password in answer["passwords"] if password["name"] == name)
-        created = next(item["creationTime"] for item in await self._list_passwords(token_id) if item["name"] == name)
+        answer = await self._azure.send(
+            "POST", path, {"tokenId": token_id, "name": name}
+        )
+        value = next(
+            password["value"]
+            for password in answer["passwords"]
+            if password["name"] == name
+        )
+        created = next(
+            item["creationTime"]
+            for item in await self._list_passwords(token_id)
+            if item["name"] == name
+        )
         await _wait_for_firewall(context, inputs, value)
-        return kit.CreateResult(f"{token_id}/{name}", {"value": value, "name": name, "creationTime": created})
+        return kit.CreateResult(
+            f"{token_id}/{name}",
+            {"value": value, "name": name, "creationTime": created},
+        )
 
-    async def update(self, context: kit.Context, resource_id: str, state: Plain, inputs: Plain) -> Plain:
+    async def update(
+        self, context: kit.Context, resource_id: str, state: Plain, inputs: Plain
+    ) -> Plain:
         """Keep the password, and wait until new rules of the firewall have taken effect."""
         await _wait_for_firewall(context, inputs, state["value"])
         return self.predict_update(state, inputs)
 
-    async def read(self, context: kit.Context, resource_id: str, state: Plain) -> kit.ReadResult | None:
+    async def read(
+        self, context: kit.Context, resource_id: str, state: Plain
+    ) -> kit.ReadResult | None:
         """Return the state, or None if the password was deleted or replaced by another one."""
-        if not state or not any(_is_same(password, state) for password in await self._find_passwords(state)):
+        if not state or not any(
+            _is_same(password, state) for password in await self._find_passwords(state)
+        ):
             return None
-        return kit.ReadResult(resource_id, state, {key: state[key] for key in self.inputs if key in state})
+        return kit.ReadResult(
+            resource_id, state, {key: state[key] for key in self.inputs if key in state}
+        )
 
-    async def delete(self, context: kit.Context, resource_id: str, state: Plain) -> None:
+    async def delete(
+        self, context: kit.Context, resource_id: str, state: Plain
+    ) -> None:
         """Delete the password, but not a later one in its place."""
         passwords = await self._find_passwords(state)
         kept = [password for password in passwords if not _is_same(password, state)]
         if len(kept) < len(passwords):
-            await self._azure.send("PATCH", state["tokenId"], {"properties": {"credentials": {"passwords": kept}}})
+            await self._azure.send(
+                "PATCH",
+                state["tokenId"],
+                {"properties": {"credentials": {"passwords": kept}}},
+            )
 
     async def _find_passwords(self, state: Plain) -> list[dict[str, Any]]:
         """List the token's passwords; none if it is gone."""
@@ -95,10 +145,14 @@ class RegistryPassword(kit.ResourceType):
     async def _list_passwords(self, token_id: str) -> list[dict[str, Any]]:
         """List the token's passwords as Azure describes them, without their values."""
         token = await self._azure.send("GET", token_id)
-        return list((token["properties"].get("credentials") or {}).get("passwords") or ())
+        return list(
+            (token["properties"].get("credentials") or {}).get("passwords") or ()
+        )
 
 
-async def _wait_for_firewall(context: kit.Context, inputs: Plain, password: str) -> None:
+async def _wait_for_firewall(
+    context: kit.Context, inputs: Plain, password: str
+) -> None:
     """Wait until the registry lets this machine in, so that images can be pushed."""
     if not inputs.get("sources"):
         return
@@ -114,7 +168,11 @@ async def _wait_for_firewall(context: kit.Context, inputs: Plain, password: str)
         return True
 
     try:
-        await waiting.wait_for("the registry's firewall to let this machine in", is_open, seconds=_FIREWALL_SECONDS)
+        await waiting.wait_for(
+            "the registry's firewall to let this machine in",
+            is_open,
+            seconds=_FIREWALL_SECONDS,
+        )
     except waiting.DeadlineReached as error:
         context.warn(f"{error} Push images from operatorNetworks.")
 

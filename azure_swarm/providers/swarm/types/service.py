@@ -8,8 +8,19 @@ from typing import Any
 from azure_swarm.engine_api import comparison, constraints, names
 from azure_swarm.providers import kit
 from azure_swarm.providers.kit import Plain
-from azure_swarm.providers.swarm.services import changes, convergence, images, judgement, networks, ports
-from azure_swarm.providers.swarm.transport.swarm_client import SwarmClient, SwarmClientSource, ignore_missing
+from azure_swarm.providers.swarm.services import (
+    changes,
+    convergence,
+    images,
+    judgement,
+    networks,
+    ports,
+)
+from azure_swarm.providers.swarm.transport.swarm_client import (
+    SwarmClient,
+    SwarmClientSource,
+    ignore_missing,
+)
 from azure_swarm.providers.swarm.types import objects
 from azure_swarm.providers.swarm.volumes import data_loss, snapshots
 
@@ -21,14 +32,19 @@ _MODES = ("Replicated", "Global", "ReplicatedJob", "GlobalJob")
 class Service(kit.ResourceType):
     """A service of the swarm.
 
-    Its spec may refer to objects that it does not own, such as external ones, by name. The state keeps the names, so
-    a new object with the same name is no change to the service.
+    Its spec may refer to objects that it does not own, such as external ones, by name.
+    The state keeps the names, so a new object with the same name is no change to the
+    service.
     """
 
     token = "swarm:index:Service"
-    description = "A service on the swarm; it is complete when every task runs the wanted spec."
+    description = (
+        "A service on the swarm; it is complete when every task runs the wanted spec."
+    )
     inputs = {
-        "name": kit.Property("string", "The service's name.", required=True, replaces=True),
+        "name": kit.Property(
+            "string", "The service's name.", required=True, replaces=True
+        ),
         "spec": kit.Property(
             "object",
             "Engine API ServiceSpec without Name; only another kind of mode replaces the service.",
@@ -36,13 +52,18 @@ class Service(kit.ResourceType):
         ),
         "registryAuth": kit.Property(
             "object",
-            "username, password and serveraddress of the registry; default none. No task restarts for it.",
+            "username, password and serveraddress of the registry; default none. "
+            "No task restarts for it.",
             secret=True,
         ),
-        "diskId": kit.Property("string", "The disk with its volumes, which gets a snapshot before the tasks restart."),
+        "diskId": kit.Property(
+            "string",
+            "The disk with its volumes, which gets a snapshot before the tasks restart.",
+        ),
         "timeoutSeconds": kit.Property(
             "integer",
-            "How long to wait for the tasks; `custom_timeouts` override it, and apply to this wait alone.",
+            "How long to wait for the tasks; `custom_timeouts` override it, "
+            "and apply to this wait alone.",
             default=_CONVERGE_SECONDS,
         ),
     }
@@ -50,7 +71,9 @@ class Service(kit.ResourceType):
     # `_read_outputs` leaves out what was deferred.
     applied = ("spec",)
 
-    def __init__(self, client: SwarmClientSource, precaution: snapshots.Precaution) -> None:
+    def __init__(
+        self, client: SwarmClientSource, precaution: snapshots.Precaution
+    ) -> None:
         self._client = client
         self._precaution = precaution
         self._images = images.Images()
@@ -60,13 +83,19 @@ class Service(kit.ResourceType):
     def check(self, inputs: Plain, old_inputs: Plain) -> kit.CheckResult:
         """Find a name that no swarm accepts, and a spec that has no tasks or a name of its own."""
         checked = super().check(inputs, old_inputs)
-        spec, failures = checked.inputs.get("spec"), objects.check_name("service", checked.inputs.get("name"))
+        spec = checked.inputs.get("spec")
+        failures = objects.check_name("service", checked.inputs.get("name"))
         self._ports[str(checked.inputs.get("name"))] = list(ports.read_ports(spec))
         if isinstance(spec, dict) and "TaskTemplate" not in spec:
-            failures.append(kit.CheckFailure("spec.TaskTemplate", "'TaskTemplate' is required"))
+            failures.append(
+                kit.CheckFailure("spec.TaskTemplate", "'TaskTemplate' is required")
+            )
         if isinstance(spec, dict) and "Name" in spec:
             failures.append(
-                kit.CheckFailure("spec.Name", "'Name' conflicts with the input 'name'; remove it from 'spec'")
+                kit.CheckFailure(
+                    "spec.Name",
+                    "'Name' conflicts with the input 'name'; remove it from 'spec'",
+                )
             )
         return checked.refuse(*failures)
 
@@ -74,7 +103,8 @@ class Service(kit.ResourceType):
         """Return the changes as the engine understands them; only the name and the kind of mode replace the service."""
         changed = super().diff({**state, "spec": None}, {**inputs, "spec": None})
         changed |= _compare(state.get("spec"), inputs.get("spec"))
-        before, after = _get_mode(state.get("spec")), _get_mode(inputs.get("spec"))
+        before = _get_mode(state.get("spec"))
+        after = _get_mode(inputs.get("spec"))
         if before and after and before != after:
             changed["spec.Mode"] = kit.Change(kit.ChangeKind.UPDATE, replace=True)
         return changed
@@ -94,7 +124,8 @@ class Service(kit.ResourceType):
 
         async def read(client: SwarmClient) -> dict[str, kit.Change]:
             live, nodes = await asyncio.gather(
-                _find_live_spec(client, resource_id), client.read_shared("/nodes", math.inf)
+                _find_live_spec(client, resource_id),
+                client.read_shared("/nodes", math.inf),
             )
             # An unknown part makes an update anyway.
             if live is None or kit.contains_unknown(inputs["spec"]):
@@ -103,12 +134,20 @@ class Service(kit.ResourceType):
             changed = {_IMAGE: kit.Change(kit.ChangeKind.UPDATE)} if moved else {}
             return changed | ports.find_losses(inputs["spec"], live, nodes)
 
-        deletion = await objects.find_deletion(self._client, context, "/services", resource_id, "serviceId")
+        deletion = await objects.find_deletion(
+            self._client, context, "/services", resource_id, "serviceId"
+        )
         return deletion or await self._client.try_read(read) or {}
 
-    async def _refuse_other_swarm(self, context: kit.Context, resource_id: str, state: Plain) -> None:
+    async def _refuse_other_swarm(
+        self, context: kit.Context, resource_id: str, state: Plain
+    ) -> None:
         client = self._client.find()
-        if client is None or not context.former_configs or _get_mode(state["spec"]).startswith("Global"):
+        if (
+            client is None
+            or not context.former_configs
+            or _get_mode(state["spec"]).startswith("Global")
+        ):
             return
 
         async def is_missing(client: SwarmClient) -> bool:
@@ -119,18 +158,27 @@ class Service(kit.ResourceType):
             # A preview cannot ask managers that do not exist yet.
             known = {*client.known_managers}
             former = [config.get("managers") or [] for config in context.former_configs]
-            missing = any(managers and known.isdisjoint(managers) for managers in former)
+            missing = any(
+                managers and known.isdisjoint(managers) for managers in former
+            )
         if missing:
             data = constraints.list_local_volumes(state["spec"])
             losses = [data_loss.SwarmMove(state["name"], name) for name in data]
             data_loss.refuse_losses(losses, client.allow_data_loss, context.warn)
 
     async def preview_create(self, context: kit.Context, inputs: Plain) -> Plain:
-        """Report what the adoption of an existing service would change. Refuses missing external objects."""
+        """Report what the adoption of an existing service would change.
+
+        Refuses missing external objects.
+        """
 
         async def read(client: SwarmClient) -> str | None:
             ids = await self._find_ids(client, inputs)
-            existing = None if kit.contains_unknown(inputs["name"]) else await _find_existing(client, inputs)
+            existing = (
+                None
+                if kit.contains_unknown(inputs["name"])
+                else await _find_existing(client, inputs)
+            )
             await self._warn_of_moves(client, context, inputs)
             if existing is None:
                 await self._images.pin(context, client, inputs, inputs["spec"])
@@ -139,36 +187,58 @@ class Service(kit.ResourceType):
             await data_loss.check_placement(client, context, existing, inputs["spec"])
             if _get_mode(inputs["spec"]) not in ("", _get_mode(live)):
                 context.warn(
-                    f"Service '{inputs['name']}' is deleted and created again, since swarm cannot change its mode from "
-                    f"{_get_mode(live)} to {_get_mode(inputs['spec'])}; it does not answer in between."
+                    f"Service '{inputs['name']}' is deleted and created again, "
+                    "since swarm cannot change its mode from "
+                    f"{_get_mode(live)} to {_get_mode(inputs['spec'])}; "
+                    "it does not answer in between."
                 )
                 return None
             spec = await self._images.pin(context, client, inputs, inputs["spec"], live)
             changed = changes.list_changes(names.replace_references(spec, ids), live)
-            # To Pulumi an adoption is a create without a diff, and with `--diff` it only shows warnings and errors.
+            # To Pulumi an adoption is a create without a diff, and with `--diff` it
+            # only shows warnings and errors.
             show = context.warn if changed else context.info
             show(changes.describe_adoption(inputs["name"], changed))
             return str(existing["ID"])
 
-        service_id = await self._client.try_read(read) if _has_known_fields(inputs["spec"]) else None
-        return self.predict_create(inputs) if service_id is None else {"serviceId": service_id}
+        service_id = (
+            await self._client.try_read(read)
+            if _has_known_fields(inputs["spec"])
+            else None
+        )
+        return (
+            self.predict_create(inputs)
+            if service_id is None
+            else {"serviceId": service_id}
+        )
 
-    async def preview_update(self, context: kit.Context, state: Plain, inputs: Plain) -> Plain:
+    async def preview_update(
+        self, context: kit.Context, state: Plain, inputs: Plain
+    ) -> Plain:
         """Report the digests behind a new image. Refuses missing external objects."""
 
         async def read(client: SwarmClient) -> None:
             await self._find_ids(client, inputs)
             await self._warn_of_moves(client, context, inputs)
             live = await _find_live_spec(client, state["serviceId"])
-            await data_loss.check_placement(client, context, {"ID": state["serviceId"], "Spec": live}, inputs["spec"])
+            await data_loss.check_placement(
+                client,
+                context,
+                {"ID": state["serviceId"], "Spec": live},
+                inputs["spec"],
+            )
             await self._images.pin(context, client, inputs, inputs["spec"], live)
-            before, after = state.get("registryAuth"), inputs.get("registryAuth")
+            before = state.get("registryAuth")
+            after = inputs.get("registryAuth")
             # An unknown password is a new one.
             if after not in (before, None):
-                service, tasks, _ = await convergence.read_service(client, state["serviceId"])
+                service, tasks, _ = await convergence.read_service(
+                    client, state["serviceId"]
+                )
                 if judgement.has_moved_tasks(service, tasks):
                     context.warn(
-                        f"Service '{inputs['name']}' gets another registry account, so its tasks that have moved from "
+                        f"Service '{inputs['name']}' gets another registry account, "
+                        "so its tasks that have moved from "
                         "a drained node restart."
                     )
 
@@ -176,19 +246,27 @@ class Service(kit.ResourceType):
             await self._client.try_read(read)
         return self.predict_update(state, inputs)
 
-    async def _warn_of_moves(self, client: SwarmClient, context: kit.Context, inputs: Plain) -> None:
+    async def _warn_of_moves(
+        self, client: SwarmClient, context: kit.Context, inputs: Plain
+    ) -> None:
         for move in await self._find_moves(client, inputs["name"], inputs["spec"]):
             context.warn(move.describe(inputs["name"]))
 
-    async def _find_moves(self, client: SwarmClient, name: str, spec: Plain) -> list[ports.Move]:
+    async def _find_moves(
+        self, client: SwarmClient, name: str, spec: Plain
+    ) -> list[ports.Move]:
         """List the published ports that the service takes from others."""
         if not ports.read_ports(spec):
             return []
-        services, nodes = await asyncio.gather(client.request("GET", "/services"), client.request("GET", "/nodes"))
+        services, nodes = await asyncio.gather(
+            client.request("GET", "/services"), client.request("GET", "/nodes")
+        )
         return ports.find_moves(name, spec, services or [], nodes, self._ports)
 
     async def _find_ids(self, client: SwarmClient, inputs: Plain) -> dict[str, str]:
-        """Return the ids behind the spec's references. Raises a `ResourceError` if an object is missing.
+        """Return the ids behind the spec's references.
+
+        Raises a `ResourceError` if an object is missing.
 
         An object that this preview creates is not missing.
         """
@@ -201,7 +279,8 @@ class Service(kit.ResourceType):
         ]
         if missing:
             raise kit.ResourceError(
-                f"Service '{inputs['name']}' needs {' and '.join(missing)}, which the swarm does not have; "
+                f"Service '{inputs['name']}' needs {' and '.join(missing)}, "
+                "which the swarm does not have; "
                 "create it first."
             )
         return ids
@@ -209,46 +288,79 @@ class Service(kit.ResourceType):
     async def create(self, context: kit.Context, inputs: Plain) -> kit.CreateResult:
         """Create the service, or adopt the one of this stack, and wait until it is complete."""
         service = await _find_existing(self._client.get(), inputs)
-        if service is not None and _get_mode(service["Spec"]) != _get_mode(inputs["spec"]):
+        if service is not None and _get_mode(service["Spec"]) != _get_mode(
+            inputs["spec"]
+        ):
             if context.is_claimed(service["ID"]):
-                raise objects.Taken(f"Service '{inputs['name']}' belongs to another resource of the program already.")
+                raise objects.Taken(
+                    f"Service '{inputs['name']}' belongs to another resource of the "
+                    "program already."
+                )
             await self.delete(context, service["ID"], inputs)
             service = None
         service_id = await self._deploy(context, inputs, service)
-        return kit.CreateResult(service_id, await self._read_outputs(service_id, inputs))
+        return kit.CreateResult(
+            service_id, await self._read_outputs(service_id, inputs)
+        )
 
-    async def _deploy(self, context: kit.Context, inputs: Plain, service: Plain | None) -> str:
+    async def _deploy(
+        self, context: kit.Context, inputs: Plain, service: Plain | None
+    ) -> str:
         """Write the spec and wait until the service is complete. Return its id.
 
         Ports of other services come last, once this one runs.
         """
         client = self._client.get()
         await data_loss.check_placement(client, context, service, inputs["spec"])
-        spec = names.replace_references(inputs["spec"], await self._find_ids(client, inputs))
-        spec = await self._images.pin(context, client, inputs, spec, service and service["Spec"])
-        if "diskId" in inputs and service and service["Spec"] and changes.restarts_tasks(spec, service["Spec"]):
+        spec = names.replace_references(
+            inputs["spec"], await self._find_ids(client, inputs)
+        )
+        spec = await self._images.pin(
+            context, client, inputs, spec, service and service["Spec"]
+        )
+        if (
+            "diskId" in inputs
+            and service
+            and service["Spec"]
+            and changes.restarts_tasks(spec, service["Spec"])
+        ):
             await self._precaution.take(context, inputs["diskId"])
         moves = await self._find_moves(client, inputs["name"], spec)
         if moves:
             first = ports.remove_ports(spec, [move.port for move in moves])
-            service = {"ID": await self._write(context, inputs, first, service), "Spec": first}
+            service = {
+                "ID": await self._write(context, inputs, first, service),
+                "Spec": first,
+            }
             await ports.release(client, moves)
         return await self._write(context, inputs, spec, service, moves)
 
     async def _write(
-        self, context: kit.Context, inputs: Plain, spec: Plain, service: Plain | None, moves: Sequence[ports.Move] = ()
+        self,
+        context: kit.Context,
+        inputs: Plain,
+        spec: Plain,
+        service: Plain | None,
+        moves: Sequence[ports.Move] = (),
     ) -> str:
         """Create or update the service, wait until it is complete, and return its id."""
         client = self._client.get()
         if service is None:
-            body, auth = {**spec, "Name": inputs["name"]}, inputs.get("registryAuth")
+            body = {**spec, "Name": inputs["name"]}
+            auth = inputs.get("registryAuth")
             service = await objects.create_or_find(
-                client, "/services", body, lambda: _find_existing(client, inputs), registry_auth=auth
+                client,
+                "/services",
+                body,
+                lambda: _find_existing(client, inputs),
+                registry_auth=auth,
             )
         # Only an existing service comes with its spec, which may differ.
         baseline = judgement.Baseline()
         if "Spec" in service:
-            baseline = await _update(client, service["ID"], inputs, spec, self._client.replaced_networks)
+            baseline = await _update(
+                client, service["ID"], inputs, spec, self._client.replaced_networks
+            )
         await self._await_complete(context, service["ID"], inputs, baseline, moves)
         return str(service["ID"])
 
@@ -261,7 +373,8 @@ class Service(kit.ResourceType):
         moves: Sequence[ports.Move],
     ) -> None:
         """Wait until the service is complete, then delete what it does not use any more."""
-        client, seconds = self._client.get(), context.timeout or inputs["timeoutSeconds"]
+        client = self._client.get()
+        seconds = context.timeout or inputs["timeoutSeconds"]
         try:
             await convergence.wait_until_complete(
                 client,
@@ -273,37 +386,59 @@ class Service(kit.ResourceType):
                 on_tasks=lambda tasks: ports.free_node(client, moves, tasks),
             )
         except (kit.ResourceError, asyncio.CancelledError) as error:
-            # The swarm has the spec already, so the next `up` must change the service even if the edit is taken back.
-            reason = str(error) or f"Service '{inputs['name']}' was interrupted before it was complete."
+            # The swarm has the spec already, so the next `up` must change the service
+            # even if the edit is taken back.
+            reason = (
+                str(error)
+                or f"Service '{inputs['name']}' was interrupted before it was complete."
+            )
             outputs = {"serviceId": service_id}
-            raise kit.InitializationFailed(reason, resource_id=service_id, outputs=outputs) from error
+            raise kit.InitializationFailed(
+                reason, resource_id=service_id, outputs=outputs
+            ) from error
         await objects.sweep(client, context.warn)
 
-    async def read(self, context: kit.Context, resource_id: str, state: Plain) -> kit.ReadResult | None:
+    async def read(
+        self, context: kit.Context, resource_id: str, state: Plain
+    ) -> kit.ReadResult | None:
         """Return the service in the notation of its state, so that only manual changes show.
 
-        Raises `InitializationFailed` for a failed service, or one whose create was interrupted, or else the next `up`
-        would take it for complete.
+        Raises `InitializationFailed` for a failed service, or one whose create was
+        interrupted, or else the next `up` would take it for complete.
         """
-        service = await objects.read_object(self._client, "/services", resource_id, state, _find_existing)
+        service = await objects.read_object(
+            self._client, "/services", resource_id, state, _find_existing
+        )
         if service is None:
             return None
-        ids = await objects.find_ids(self._client.get(), names.list_references(state.get("spec")))
+        ids = await objects.find_ids(
+            self._client.get(), names.list_references(state.get("spec"))
+        )
         references = {object_id: reference for reference, object_id in ids.items()}
         live = {key: value for key, value in service["Spec"].items() if key != "Name"}
         inputs = {
             **{key: state[key] for key in self.inputs if key in state},
             "name": service["Spec"]["Name"],
-            "spec": comparison.normalize(state.get("spec"), names.replace_references(live, references)),
+            "spec": comparison.normalize(
+                state.get("spec"), names.replace_references(live, references)
+            ),
         }
         service_id = service["ID"]
-        outputs, failure = {"serviceId": service_id}, await convergence.find_failure(self._client.get(), service_id)
+        outputs = {"serviceId": service_id}
+        failure = await convergence.find_failure(self._client.get(), service_id)
         if failure is not None or resource_id != service_id:
-            reason = f"Service '{inputs['name']}' is not complete: {failure or 'its create was interrupted'}."
-            raise kit.InitializationFailed(reason, resource_id=service_id, outputs=outputs, inputs=inputs)
+            reason = (
+                f"Service '{inputs['name']}' is not complete: "
+                f"{failure or 'its create was interrupted'}."
+            )
+            raise kit.InitializationFailed(
+                reason, resource_id=service_id, outputs=outputs, inputs=inputs
+            )
         return kit.ReadResult(service_id, outputs, inputs)
 
-    async def update(self, context: kit.Context, resource_id: str, state: Plain, inputs: Plain) -> Plain:
+    async def update(
+        self, context: kit.Context, resource_id: str, state: Plain, inputs: Plain
+    ) -> Plain:
         """Write the spec and the registry's account, and wait; a new account alone restarts no task."""
         live = await _find_live_spec(self._client.get(), resource_id)
         await self._deploy(context, inputs, {"ID": resource_id, "Spec": live})
@@ -312,19 +447,30 @@ class Service(kit.ResourceType):
     async def _read_outputs(self, service_id: str, inputs: Plain) -> Plain:
         """Return the outputs, with the spec as it was applied: the next preview shows what was deferred."""
         service = await self._client.get().request("GET", f"/services/{service_id}")
-        return {"serviceId": service_id, "spec": comparison.defer_keepalive(inputs["spec"], service["Spec"])}
+        return {
+            "serviceId": service_id,
+            "spec": comparison.defer_keepalive(inputs["spec"], service["Spec"]),
+        }
 
-    async def delete(self, context: kit.Context, resource_id: str, state: Plain) -> None:
+    async def delete(
+        self, context: kit.Context, resource_id: str, state: Plain
+    ) -> None:
         """Delete the service and wait until its tasks have ended, which frees its networks and secrets."""
-        client, seconds = self._client.get(), context.timeout or state.get("timeoutSeconds", _CONVERGE_SECONDS)
+        client = self._client.get()
+        seconds = context.timeout or state.get("timeoutSeconds", _CONVERGE_SECONDS)
         with objects.gone_with_swarm(client):
             await ignore_missing(client.request("DELETE", f"/services/{resource_id}"))
             context.progress("waiting for its tasks to end")
-            await convergence.wait_until_gone(client, state["name"], resource_id, seconds=seconds)
+            await convergence.wait_until_gone(
+                client, state["name"], resource_id, seconds=seconds
+            )
 
 
 def _compare(old: Any, new: Any) -> dict[str, kit.Change]:
-    """Return the changes between two specs. A deferred sysctl is one only if others restart the tasks, too."""
+    """Return the changes between two specs.
+
+    A deferred sysctl is one only if others restart the tasks, too.
+    """
     changed = comparison.compare(old, comparison.defer_keepalive(new, old), "spec")
     restarts = any(path.startswith("spec.TaskTemplate") for path in changed)
     return comparison.compare(old, new, "spec") if restarts else changed
@@ -335,25 +481,36 @@ async def _find_existing(client: SwarmClient, inputs: Plain) -> Plain | None:
     name = inputs["name"]
     service = (await objects.find_by_name(client, "/services", name)).get(name)
     if service is not None:
-        objects.refuse_foreign("Service", name, service["Spec"].get("Labels"), inputs["spec"].get("Labels"))
+        objects.refuse_foreign(
+            "Service", name, service["Spec"].get("Labels"), inputs["spec"].get("Labels")
+        )
     return service
 
 
 async def _find_live_spec(client: SwarmClient, service_id: str) -> Plain | None:
     """Return the spec of a service as it was when this run first looked."""
     services = await client.read_shared("/services", math.inf)
-    return next((service["Spec"] for service in services if service["ID"] == service_id), None)
+    return next(
+        (service["Spec"] for service in services if service["ID"] == service_id), None
+    )
 
 
 async def _update(
-    client: SwarmClient, service_id: str, inputs: Plain, spec: Plain, replaced_networks: Mapping[str, str | None]
+    client: SwarmClient,
+    service_id: str,
+    inputs: Plain,
+    spec: Plain,
+    replaced_networks: Mapping[str, str | None],
 ) -> judgement.Baseline:
     """Write a spec over a live one, and return the tasks before it.
 
     Nothing is written if nothing would change: any write makes a job run again.
     """
     live, tasks, nodes = await convergence.read_service(client, service_id)
-    wanted = {**networks.keep_networks(spec, live["Spec"], replaced_networks), "Name": inputs["name"]}
+    wanted = {
+        **networks.keep_networks(spec, live["Spec"], replaced_networks),
+        "Name": inputs["name"],
+    }
     auth = inputs.get("registryAuth")
     differences = changes.list_changes(wanted, live["Spec"])
     failed = judgement.judge(live, tasks, nodes).verdict is judgement.Verdict.FAILED
@@ -361,18 +518,24 @@ async def _update(
         return judgement.Baseline(running=judgement.make_baseline(tasks).running)
 
     def alter(live: dict[str, Any]) -> None:
-        template = comparison.merge_template(wanted["TaskTemplate"], live["TaskTemplate"])
+        template = comparison.merge_template(
+            wanted["TaskTemplate"], live["TaskTemplate"]
+        )
         live.clear()
         live.update(wanted, TaskTemplate=template)
 
     await client.change(f"/services/{service_id}", alter, registry_auth=auth)
-    return judgement.make_baseline(tasks, changes_endpoint=changes.replaces_endpoints(differences))
+    return judgement.make_baseline(
+        tasks, changes_endpoint=changes.replaces_endpoints(differences)
+    )
 
 
 def _has_known_fields(spec: Any) -> bool:
     """True if a preview knows which fields a ServiceSpec has, though not all values: an output may hold all of it."""
     template = spec["TaskTemplate"] if isinstance(spec, dict) else kit.UNKNOWN
-    container = template.get("ContainerSpec") if isinstance(template, dict) else kit.UNKNOWN
+    container = (
+        template.get("ContainerSpec") if isinstance(template, dict) else kit.UNKNOWN
+    )
     return container is not kit.UNKNOWN and spec.get("Labels") is not kit.UNKNOWN
 
 
@@ -380,4 +543,6 @@ def _get_mode(spec: Any) -> str:
     """Return the kind of mode; empty while it is unknown."""
     if not isinstance(spec, dict) or spec.get("Mode") is kit.UNKNOWN:
         return ""
-    return next((mode for mode in _MODES if mode in (spec.get("Mode") or {})), "Replicated")
+    return next(
+        (mode for mode in _MODES if mode in (spec.get("Mode") or {})), "Replicated"
+    )

@@ -1,7 +1,7 @@
 """Brings the disk with the volumes to a host: no service writes while it moves, and none starts without its data.
 
-Each step looks at the facts first: where Azure says that the disk is, what the hosts have, and which services wait. So
-an interrupted move continues with the next `up`.
+Each step looks at the facts first: where Azure says that the disk is, what the hosts
+have, and which services wait. So an interrupted move continues with the next `up`.
 """
 
 import contextlib
@@ -16,7 +16,13 @@ from azure_swarm.providers import kit
 from azure_swarm.providers.swarm.transport import resource_manager, waiting
 from azure_swarm.providers.swarm.transport.hosts import HostUnreachable
 from azure_swarm.providers.swarm.transport.swarm_client import SwarmClient
-from azure_swarm.providers.swarm.volumes import data_loss, disk_services, local_volumes, managed_disk, snapshots
+from azure_swarm.providers.swarm.volumes import (
+    data_loss,
+    disk_services,
+    local_volumes,
+    managed_disk,
+    snapshots,
+)
 from azure_swarm.providers.swarm.volumes.host_disk import HostDisk
 
 _KIB_PER_GIB = 2**20
@@ -37,7 +43,11 @@ class DiskMove:
     """A move to the host in the inputs of an `AttachedDisk`."""
 
     def __init__(
-        self, client: SwarmClient, azure: resource_manager.ResourceManager, context: kit.Context, inputs: kit.Plain
+        self,
+        client: SwarmClient,
+        azure: resource_manager.ResourceManager,
+        context: kit.Context,
+        inputs: kit.Plain,
     ) -> None:
         self._client = client
         self._context = context
@@ -51,20 +61,29 @@ class DiskMove:
         """True if the managers say that the disk is on its host, and no service waits for it."""
         nodes = await self._client.read_shared("/nodes", waiting.LONGEST_INTERVAL)
         # A machine that was lost has the name of the one in its place.
-        present = max(_list_named(nodes, self._host), key=constraints.is_ready, default=None)
+        present = max(
+            _list_named(nodes, self._host), key=constraints.is_ready, default=None
+        )
         is_there = [node for node in nodes if disk.is_on(node)] == [present]
         return is_there and not await self._list_waiting()
 
     async def announce(self) -> None:
         """Say which services stop. Raise a `ResourceError` if the move cannot succeed."""
         plan = await self._plan()
-        if moving := [service for service in plan.stopping if not self._is_replaced(service)]:
+        if moving := [
+            service for service in plan.stopping if not self._is_replaced(service)
+        ]:
             self._context.info(
-                f"Stops while the disk with its volumes moves to {self._host}, on Azure for 1 to 4 minutes: "
+                f"Stops while the disk with its volumes moves to {self._host}, "
+                "on Azure for 1 to 4 minutes: "
                 f"{disk_services.name(moving)}."
             )
-        if replaced := [service for service in plan.stopping if self._is_replaced(service)]:
-            self._context.info(f"Stops before another service gets its volume: {disk_services.name(replaced)}.")
+        if replaced := [
+            service for service in plan.stopping if self._is_replaced(service)
+        ]:
+            self._context.info(
+                f"Stops before another service gets its volume: {disk_services.name(replaced)}."
+            )
 
     async def perform(self, precaution: snapshots.Precaution) -> None:
         """Move the disk, copy to it what hosts have, and start the services beside it."""
@@ -77,34 +96,54 @@ class DiskMove:
         await disk_services.stop(self._client, self._context, plan.stopping)
         for host in plan.route[:-1]:
             await self._bring(host)
-            await self._take(host, [volume.name for volume in plan.copied if volume.host == host])
+            await self._take(
+                host, [volume.name for volume in plan.copied if volume.host == host]
+            )
         if not await self._bring(self._host):
             await self._grow_unmounted()
-        used = {volume for service in plan.stopping for volume in disk.list_volumes(service["Spec"])}
+        used = {
+            volume
+            for service in plan.stopping
+            for volume in disk.list_volumes(service["Spec"])
+        }
         await self._take(self._host, sorted(self._volumes | used))
         await self._label(self._host)
-        await disk_services.start(self._client, self._context, await self._list_waiting())
+        await disk_services.start(
+            self._client, self._context, await self._list_waiting()
+        )
 
     async def _plan(self) -> _Plan:
-        """Look at swarm, hosts and Azure. Raise a `ResourceError` for what would fail once services have stopped."""
+        """Look at swarm, hosts and Azure.
+
+        Raise a `ResourceError` for what would fail once services have stopped.
+        """
         users = await self._list_users()
         copied = await local_volumes.list_volumes(self._client, users, self._host)
         route = [*sorted({volume.host for volume in copied} - {self._host}), self._host]
         moves = len(route) > 1 or not await self.is_complete()
         stopping = [
-            service for service in users if moves or self._is_replaced(service) or not disk.follows(service["Spec"])
+            service
+            for service in users
+            if moves or self._is_replaced(service) or not disk.follows(service["Spec"])
         ]
         if moves:
             await self._refuse_other_zone()
         self._refuse_small_disk(copied)
-        following = [service for service in stopping if service["Spec"]["Name"] in self._services]
-        await data_loss.check_disk_host(self._client, self._context, following, self._host)
+        following = [
+            service for service in stopping if service["Spec"]["Name"] in self._services
+        ]
+        await data_loss.check_disk_host(
+            self._client, self._context, following, self._host
+        )
         if moves or copied:
             await self._refuse_strangers(users, route)
         for volume in copied:
             if volume.others:
                 others = ", ".join(volume.others)
-                self._context.warn(f"Volume '{volume.name}' gets the data of {volume.host}; {others} has some, too.")
+                self._context.warn(
+                    f"Volume '{volume.name}' gets the data of {volume.host}; "
+                    f"{others} has some, too."
+                )
         return _Plan(stopping, copied, route)
 
     async def _list_users(self) -> list[ApiObject]:
@@ -114,32 +153,50 @@ class DiskMove:
         """
         services = await self._client.request("GET", "/services") or []
         existing = {service["Spec"]["Name"] for service in services}
-        of_new = disk.collect_volumes({name: names for name, names in self._services.items() if name not in existing})
+        of_new = disk.collect_volumes(
+            {
+                name: names
+                for name, names in self._services.items()
+                if name not in existing
+            }
+        )
 
         def is_user(spec: ApiObject) -> bool:
             wanted = self._volumes if spec["Name"] in self._services else of_new
             # Any change would run a job again.
             is_job = any(mode.endswith("Job") for mode in spec["Mode"])
-            return disk.follows(spec) or not (is_job or wanted.isdisjoint(disk.list_volumes(spec)))
+            return disk.follows(spec) or not (
+                is_job or wanted.isdisjoint(disk.list_volumes(spec))
+            )
 
         return [service for service in services if is_user(service["Spec"])]
 
     def _is_replaced(self, service: ApiObject) -> bool:
-        """True if another service gets its volume, as after a new name. Two databases would destroy their files."""
+        """True if another service gets its volume, as after a new name.
+
+        Two databases would destroy their files.
+        """
         spec = service["Spec"]
-        return spec["Name"] not in self._services and not self._volumes.isdisjoint(disk.list_volumes(spec))
+        return spec["Name"] not in self._services and not self._volumes.isdisjoint(
+            disk.list_volumes(spec)
+        )
 
     async def _list_waiting(self) -> list[ApiObject]:
         """List the services that wait for the disk, also since an earlier run."""
         users = await self._list_users()
-        return [service for service in users if disk.is_paused(service["Spec"]) and not self._is_replaced(service)]
+        return [
+            service
+            for service in users
+            if disk.is_paused(service["Spec"]) and not self._is_replaced(service)
+        ]
 
     async def _refuse_other_zone(self) -> None:
         if self._inputs["diskId"] is kit.UNKNOWN:
             return
         if reason := await self._disk.explain_zone(self._inputs.get("zone", "")):
             raise kit.ResourceError(
-                f"Host '{self._host}' cannot have the volumes: {reason}. Choose another storageHost."
+                f"Host '{self._host}' cannot have the volumes: {reason}. "
+                "Choose another storageHost."
             )
 
     def _refuse_small_disk(self, copied: Sequence[local_volumes.LocalVolume]) -> None:
@@ -147,11 +204,14 @@ class DiskMove:
         if needed > self._inputs["sizeGib"] * _USABLE:
             names = ", ".join(volume.name for volume in copied)
             raise kit.ResourceError(
-                f"storageDiskGib must be at least {2 * needed:.0f}, since there are {needed:.0f} GiB in {names}; "
+                f"storageDiskGib must be at least {2 * needed:.0f}, "
+                f"since there are {needed:.0f} GiB in {names}; "
                 f"got {self._inputs['sizeGib']}."
             )
 
-    async def _refuse_strangers(self, users: Sequence[ApiObject], route: Sequence[str]) -> None:
+    async def _refuse_strangers(
+        self, users: Sequence[ApiObject], route: Sequence[str]
+    ) -> None:
         """Refuse to take a volume from a container that no `up` stops, such as one that was started by hand."""
         nodes = await self._client.request("GET", "/nodes")
         hosts = [read_hostname(node) for node in nodes if constraints.is_ready(node)]
@@ -163,16 +223,26 @@ class DiskMove:
             containers = []
             # Managers need some seconds to notice that a host is lost.
             with contextlib.suppress(HostUnreachable):
-                containers += await on_host.list_local_users(self._volumes) if host in route else []
+                containers += (
+                    await on_host.list_local_users(self._volumes)
+                    if host in route
+                    else []
+                )
                 containers += await on_host.list_users() if [host] != route else []
-            if strangers := [container for container in containers if not container.startswith(ours)]:
+            if strangers := [
+                container for container in containers if not container.startswith(ours)
+            ]:
                 raise kit.ResourceError(
-                    f"The volumes cannot move while other containers use them; remove {', '.join(strangers)} on "
+                    "The volumes cannot move while other containers use them; "
+                    f"remove {', '.join(strangers)} on "
                     f"host '{host}' first."
                 )
 
     async def _bring(self, host: str) -> bool:
-        """Attach the disk to a host, and mount it there. Return False if it must be unmounted to grow."""
+        """Attach the disk to a host, and mount it there.
+
+        Return False if it must be unmounted to grow.
+        """
         folder, _, _ = self._inputs["machineId"].rpartition("/")
         wanted = f"{folder}/{host}"
         present = await self._disk.find_machine()
@@ -185,7 +255,10 @@ class DiskMove:
         return await HostDisk(self._client, host).mount()
 
     async def _release(self, machine_id: str) -> None:
-        """Take the disk from a machine. One that hangs is stopped first, or it could still write."""
+        """Take the disk from a machine.
+
+        One that hangs is stopped first, or it could still write.
+        """
         host = machine_id.rpartition("/")[2]
         if not _list_named(await self._client.request("GET", "/nodes"), host):
             raise kit.ResourceError(
@@ -194,7 +267,12 @@ class DiskMove:
         try:
             await self._unmount(host)
         except HostUnreachable:
-            if any(map(constraints.is_ready, _list_named(await self._client.request("GET", "/nodes"), host))):
+            if any(
+                map(
+                    constraints.is_ready,
+                    _list_named(await self._client.request("GET", "/nodes"), host),
+                )
+            ):
                 raise
             self._context.progress(f"stopping {host}, which does not answer")
             await self._disk.stop(machine_id)
@@ -215,7 +293,11 @@ class DiskMove:
             return None if users else True
 
         seconds = self._context.timeout or disk_services.STOP_SECONDS
-        await waiting.wait_for(f"the containers on {host} that use its volumes to end", probe, seconds=seconds)
+        await waiting.wait_for(
+            f"the containers on {host} that use its volumes to end",
+            probe,
+            seconds=seconds,
+        )
         await on_host.release()
 
     async def _take(self, host: str, names: Sequence[str]) -> None:
@@ -223,7 +305,8 @@ class DiskMove:
         left = await HostDisk(self._client, host).take(names)
         for volume, kept in left.items():
             self._context.warn(
-                f"Volume '{volume}' is on the disk already, so what {host} had is not copied; it is in volume "
+                f"Volume '{volume}' is on the disk already, "
+                f"so what {host} had is not copied; it is in volume "
                 f"'{kept}' there, until the host is replaced."
             )
 
@@ -231,9 +314,16 @@ class DiskMove:
         """Let services of the disk run on this host, and on no other."""
         nodes = await self._client.request("GET", "/nodes")
         for node in nodes:
-            wanted = constraints.is_ready(node) and host != "" and node in _list_named(nodes, host)
+            wanted = (
+                constraints.is_ready(node)
+                and host != ""
+                and node in _list_named(nodes, host)
+            )
             if disk.is_on(node) is not wanted:
-                await self._client.change(f"/nodes/{node['ID']}", functools.partial(disk.set_label, wanted=wanted))
+                await self._client.change(
+                    f"/nodes/{node['ID']}",
+                    functools.partial(disk.set_label, wanted=wanted),
+                )
 
 
 def _list_named(nodes: Sequence[ApiObject], host: str) -> list[ApiObject]:
@@ -241,5 +331,8 @@ def _list_named(nodes: Sequence[ApiObject], host: str) -> list[ApiObject]:
 
 
 def _is_on_disk(service: ApiObject) -> bool:
-    """True if a service writes to the disk. One that waits has stopped in a run that took a snapshot before."""
+    """True if a service writes to the disk.
+
+    One that waits has stopped in a run that took a snapshot before.
+    """
     return disk.follows(service["Spec"]) and not disk.is_paused(service["Spec"])

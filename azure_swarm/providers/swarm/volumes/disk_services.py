@@ -1,6 +1,7 @@
 """Stops the services on the disk with the volumes, and starts them again.
 
-A stopped service has a constraint that no node satisfies. So the swarm itself knows what an interrupted run has left.
+A stopped service has a constraint that no node satisfies. So the swarm itself knows
+what an interrupted run has left.
 """
 
 from collections.abc import Iterable, Sequence
@@ -15,7 +16,9 @@ STOP_SECONDS = 600
 _START_SECONDS = 180
 
 
-async def stop(client: SwarmClient, context: kit.Context, services: Sequence[ApiObject]) -> None:
+async def stop(
+    client: SwarmClient, context: kit.Context, services: Sequence[ApiObject]
+) -> None:
     """Stop services, and wait until their tasks have ended. Their new tasks wait for `start`."""
     if not services:
         return
@@ -24,16 +27,24 @@ async def stop(client: SwarmClient, context: kit.Context, services: Sequence[Api
         await client.change(f"/services/{service['ID']}", disk.pause)
 
     async def probe(waiter: waiting.Waiter) -> bool | None:
-        tasks = await convergence.list_tasks(client, {"service": [service["ID"] for service in services]})
+        tasks = await convergence.list_tasks(
+            client, {"service": [service["ID"] for service in services]}
+        )
         alive = judgement.list_alive(tasks, await client.request("GET", "/nodes"))
         left = [task for task in alive if task.get("NodeID")]
         waiter.last_seen = f"{len(left)} that run"
         return None if left else True
 
-    await waiting.wait_for(f"the tasks of {name(services)} to end", probe, seconds=context.timeout or STOP_SECONDS)
+    await waiting.wait_for(
+        f"the tasks of {name(services)} to end",
+        probe,
+        seconds=context.timeout or STOP_SECONDS,
+    )
 
 
-async def start(client: SwarmClient, context: kit.Context, services: Sequence[ApiObject]) -> None:
+async def start(
+    client: SwarmClient, context: kit.Context, services: Sequence[ApiObject]
+) -> None:
     """Let stopped services run where the disk is, and wait until they do. Warn if they do not."""
     if not services:
         return
@@ -43,13 +54,23 @@ async def start(client: SwarmClient, context: kit.Context, services: Sequence[Ap
 
     async def probe(waiter: waiting.Waiter) -> bool | None:
         tasks = await convergence.list_tasks(client, {"desired-state": ["running"]})
-        running = {task["ServiceID"] for task in tasks if task["Status"]["State"] == "running"}
-        missing = [service for service in services if _must_run(service) and service["ID"] not in running]
+        running = {
+            task["ServiceID"] for task in tasks if task["Status"]["State"] == "running"
+        }
+        missing = [
+            service
+            for service in services
+            if _must_run(service) and service["ID"] not in running
+        ]
         waiter.last_seen = f"not yet: {name(missing)}"
         return None if missing else True
 
     try:
-        await waiting.wait_for("the services to run again", probe, seconds=context.timeout or _START_SECONDS)
+        await waiting.wait_for(
+            "the services to run again",
+            probe,
+            seconds=context.timeout or _START_SECONDS,
+        )
     except waiting.DeadlineReached as error:
         # This `up` may repair them.
         context.warn(str(error))

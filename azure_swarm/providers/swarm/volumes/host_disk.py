@@ -7,7 +7,8 @@ from azure_swarm.engine_api import disk
 from azure_swarm.providers.swarm.transport.swarm_client import SwarmClient
 
 _UNIT = "azure-swarm-volumes.service"
-_SECONDS, _DEVICE_SECONDS = 300, 240
+_SECONDS = 300
+_DEVICE_SECONDS = 240
 COPY_LUN = 1
 """Where a host gets a second disk, to restore volumes from it."""
 _COPY = "/run/azure-swarm-backup"
@@ -167,9 +168,12 @@ class HostDisk:
     """The disk while it is attached to a host."""
 
     def __init__(self, client: SwarmClient, host: str) -> None:
-        self._client, self._host = client, host
+        self._client = client
+        self._host = host
 
-    async def _run(self, verb: str, volumes: Iterable[str] = (), seconds: float = _SECONDS) -> str:
+    async def _run(
+        self, verb: str, volumes: Iterable[str] = (), seconds: float = _SECONDS
+    ) -> str:
         command = shlex.join(["sudo", "sh", "-euc", _SCRIPT, "volumes", verb, *volumes])
         return await self._client.hosts.run(self._host, command, seconds=seconds)
 
@@ -188,7 +192,8 @@ class HostDisk:
     async def take(self, volumes: Iterable[str]) -> dict[str, str]:
         """Copy volumes of the host to the disk, and make folders for the others.
 
-        Return those that the disk had already, each with the name under which the host keeps its own.
+        Return those that the disk had already, each with the name under which the host
+        keeps its own.
         """
         lines = (await self._run("take", volumes, _COPY_SECONDS)).splitlines()
         return dict(map(str.split, lines))
@@ -202,7 +207,10 @@ class HostDisk:
         await self._run("wait", seconds=_COPY_SECONDS)
 
     async def swap(self, volume: str) -> str:
-        """Put that copy in the place of the volume. Return the name under which that stays; empty if there was none."""
+        """Put that copy in the place of the volume.
+
+        Return the name under which that stays; empty if there was none.
+        """
         return (await self._run("swap", [volume])).strip()
 
     async def list_users(self) -> list[str]:

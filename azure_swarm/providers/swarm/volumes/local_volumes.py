@@ -22,7 +22,9 @@ class LocalVolume:
     others: Sequence[str]
 
 
-async def list_volumes(client: SwarmClient, services: Sequence[ApiObject], storage_host: str) -> list[LocalVolume]:
+async def list_volumes(
+    client: SwarmClient, services: Sequence[ApiObject], storage_host: str
+) -> list[LocalVolume]:
     """List the volumes of services that are new to the disk, each on the host of the service's last task.
 
     Raise a `ResourceError` if that host does not answer: the service would start without its data.
@@ -39,12 +41,20 @@ async def list_volumes(client: SwarmClient, services: Sequence[ApiObject], stora
         names = disk.list_volumes(service["Spec"])
         if used and used[0] not in ready:
             _refuse_silent(names, used[0], client.allow_data_loss)
-        answers = await asyncio.gather(*(HostDisk(client, host).list_local(names) for host in ready))
+        answers = await asyncio.gather(
+            *(HostDisk(client, host).list_local(names) for host in ready)
+        )
         sizes = dict(zip(ready, answers, strict=True))
-        preferred = [host for host in dict.fromkeys([*used, storage_host, *ready]) if host in ready]
+        preferred = [
+            host
+            for host in dict.fromkeys([*used, storage_host, *ready])
+            if host in ready
+        ]
         for name in names:
             if owners := [host for host in preferred if name in sizes[host]]:
-                found[name] = LocalVolume(name, owners[0], sizes[owners[0]][name], owners[1:])
+                found[name] = LocalVolume(
+                    name, owners[0], sizes[owners[0]][name], owners[1:]
+                )
     return list(found.values())
 
 
@@ -59,6 +69,7 @@ def _refuse_silent(volumes: Sequence[str], host: str, allowed: Sequence[str]) ->
     for volume in volumes:
         if volume not in allowed:
             raise kit.ResourceError(
-                f"Volume '{volume}' cannot be copied to the disk for volumes, since its host '{host}' does not answer; "
+                f"Volume '{volume}' cannot be copied to the disk for volumes, "
+                f"since its host '{host}' does not answer; "
                 "bring the host back, or name the volume in allowDataLoss."
             )

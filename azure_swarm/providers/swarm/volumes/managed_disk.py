@@ -1,6 +1,7 @@
 """A managed disk on Azure, which azure-native cannot attach: to it, a machine and its disks are one resource.
 
-Azure also has the request `attachDetachDataDisks`. It needs a right that the roles of older releases lack.
+Azure also has the request `attachDetachDataDisks`. It needs a right that the roles of
+older releases lack.
 """
 
 from collections.abc import Callable
@@ -20,7 +21,8 @@ class ManagedDisk:
     """A disk or a snapshot, by its id on Azure."""
 
     def __init__(self, azure: resource_manager.ResourceManager, disk_id: str) -> None:
-        self._azure, self._id = azure, disk_id
+        self._azure = azure
+        self._id = disk_id
 
     async def read(self) -> kit.Plain:
         """Return what Azure says of it."""
@@ -36,12 +38,16 @@ class ManagedDisk:
         own = "".join(found.get("zones") or [])
         if found["sku"]["name"].endswith("_ZRS") or own == zone:
             return ""
-        disk, host = (f"in zone {name}" if name else "in no zone" for name in (own, zone))
+        disk, host = (
+            f"in zone {name}" if name else "in no zone" for name in (own, zone)
+        )
         return f"the disk is {disk}, and the host {host}"
 
     async def take_snapshot(self, snapshot_id: str) -> kit.Plain:
         """Create a snapshot that stores only what has changed since the last one, and return what Azure says of it."""
-        body = _make_copy(self._id, incremental=True) | {"location": (await self.read())["location"]}
+        body = _make_copy(self._id, incremental=True) | {
+            "location": (await self.read())["location"]
+        }
         await self._azure.send("PUT", snapshot_id, body, version=VERSION)
         return await self._await_end(snapshot_id, VERSION)
 
@@ -51,7 +57,9 @@ class ManagedDisk:
         place = {"location": found["location"], "sku": {"name": found["sku"]["name"]}}
         if found.get("zones"):
             place["zones"] = found["zones"]
-        await self._azure.send("PUT", self._id, _make_copy(snapshot_id) | place, version=VERSION)
+        await self._azure.send(
+            "PUT", self._id, _make_copy(snapshot_id) | place, version=VERSION
+        )
         await self._await_end(self._id, VERSION)
 
     async def exists(self) -> bool:
@@ -74,8 +82,16 @@ class ManagedDisk:
 
     async def attach(self, machine_id: str, lun: int = 0) -> None:
         """Attach the disk. It stays when the machine is deleted."""
-        disk = {"lun": lun, "createOption": "Attach", "caching": "None", "deleteOption": "Detach"}
-        await self._change(machine_id, lambda disks: [*disks, {**disk, "managedDisk": {"id": self._id}}])
+        disk = {
+            "lun": lun,
+            "createOption": "Attach",
+            "caching": "None",
+            "deleteOption": "Detach",
+        }
+        await self._change(
+            machine_id,
+            lambda disks: [*disks, {**disk, "managedDisk": {"id": self._id}}],
+        )
 
     async def detach(self, machine_id: str) -> None:
         """Detach the disk, which nothing may use any more."""
@@ -85,9 +101,15 @@ class ManagedDisk:
         """Send all disks of a machine but this one, as altered, and wait until it has them."""
         machine = await self._azure.send("GET", machine_id, version=_MACHINES)
         present = machine["properties"]["storageProfile"].get("dataDisks") or []
-        others = [disk for disk in present if disk["managedDisk"]["id"].lower() != self._id.lower()]
+        others = [
+            disk
+            for disk in present
+            if disk["managedDisk"]["id"].lower() != self._id.lower()
+        ]
         storage = {"storageProfile": {"dataDisks": alter(others)}}
-        await self._azure.send("PATCH", machine_id, {"properties": storage}, version=_MACHINES)
+        await self._azure.send(
+            "PATCH", machine_id, {"properties": storage}, version=_MACHINES
+        )
         await self._await_end(machine_id, _MACHINES)
 
     async def _await_end(self, resource_id: str, version: str) -> kit.Plain:
@@ -100,7 +122,9 @@ class ManagedDisk:
                 raise kit.ResourceError(f"Azure could not change {resource_id}.")
             return found if waiter.last_seen == "Succeeded" else None
 
-        return await waiting.wait_for(f"Azure to change {resource_id}", probe, seconds=_SECONDS)
+        return await waiting.wait_for(
+            f"Azure to change {resource_id}", probe, seconds=_SECONDS
+        )
 
     async def stop(self, machine_id: str) -> None:
         """Stop a machine that hangs, so that it writes no more."""
@@ -110,4 +134,10 @@ class ManagedDisk:
 def _make_copy(source_id: str, **more: object) -> kit.Plain:
     """Return the request for a copy that nobody can download."""
     closed = {"networkAccessPolicy": "DenyAll", "publicNetworkAccess": "Disabled"}
-    return {"properties": {"creationData": {"createOption": "Copy", "sourceResourceId": source_id}, **closed, **more}}
+    return {
+        "properties": {
+            "creationData": {"createOption": "Copy", "sourceResourceId": source_id},
+            **closed,
+            **more,
+        }
+    }

@@ -1,7 +1,7 @@
 """Snapshots of the disk with the volumes.
 
-Backups are in a resource group of their own, which no stack contains, so they outlive the environment. The snapshots
-that an `up` takes are beside the disk, and go with it.
+Backups are in a resource group of their own, which no stack contains, so they outlive
+the environment. The snapshots that an `up` takes are beside the disk, and go with it.
 """
 
 import asyncio
@@ -41,16 +41,27 @@ def make_backup_group(group_id: str) -> str:
     return f"{folder}/{(name + _BACKUPS)[-_LONGEST_GROUP:]}"
 
 
-async def list_snapshots(azure: resource_manager.ResourceManager, *group_ids: str) -> list[Snapshot]:
+async def list_snapshots(
+    azure: resource_manager.ResourceManager, *group_ids: str
+) -> list[Snapshot]:
     """List the snapshots in resource groups, the newest first."""
     found = []
     for group_id in group_ids:
         items = await azure.list_all(_make_path(group_id), version=managed_disk.VERSION)
-        found += [Snapshot(item["name"], item["id"], item["properties"]["timeCreated"]) for item in items]
-    return sorted(found, key=lambda snapshot: datetime.datetime.fromisoformat(snapshot.created), reverse=True)
+        found += [
+            Snapshot(item["name"], item["id"], item["properties"]["timeCreated"])
+            for item in items
+        ]
+    return sorted(
+        found,
+        key=lambda snapshot: datetime.datetime.fromisoformat(snapshot.created),
+        reverse=True,
+    )
 
 
-async def back_up(azure: resource_manager.ResourceManager, disk_id: str, stack: str, keep: int | None) -> Snapshot:
+async def back_up(
+    azure: resource_manager.ResourceManager, disk_id: str, stack: str, keep: int | None
+) -> Snapshot:
     """Take a backup, and delete all but the newest `keep`."""
     group_id = make_backup_group(get_group(disk_id))
     location = (await managed_disk.ManagedDisk(azure, disk_id).read())["location"]
@@ -59,15 +70,30 @@ async def back_up(azure: resource_manager.ResourceManager, disk_id: str, stack: 
 
 
 async def _take(
-    azure: resource_manager.ResourceManager, disk_id: str, group_id: str, prefix: str, keep: int | None
+    azure: resource_manager.ResourceManager,
+    disk_id: str,
+    group_id: str,
+    prefix: str,
+    keep: int | None,
 ) -> Snapshot:
-    """Take a snapshot, and delete older ones with its prefix and a time. Those that people have named stay."""
+    """Take a snapshot, and delete older ones with its prefix and a time.
+
+    Those that people have named stay.
+    """
     name = f"{prefix}-{datetime.datetime.now(datetime.UTC):%Y%m%d-%H%M%S}"
     snapshot_id = f"{_make_path(group_id)}/{name}"
     taken = await managed_disk.ManagedDisk(azure, disk_id).take_snapshot(snapshot_id)
     if keep is not None:
-        others = [other for other in await list_snapshots(azure, group_id) if other.name != name]
-        older = [other for other in others if re.fullmatch(rf"{re.escape(prefix)}-\d{{8}}-\d+", other.name)]
+        others = [
+            other
+            for other in await list_snapshots(azure, group_id)
+            if other.name != name
+        ]
+        older = [
+            other
+            for other in others
+            if re.fullmatch(rf"{re.escape(prefix)}-\d{{8}}-\d+", other.name)
+        ]
         for snapshot in older[keep - 1 :]:
             await managed_disk.ManagedDisk(azure, snapshot.id).delete()
     return Snapshot(name, snapshot_id, taken["properties"]["timeCreated"])
@@ -86,15 +112,28 @@ class Precaution:
         self._disks = set[str]()
 
     async def take(self, context: kit.Context, disk_id: str) -> None:
-        """Take it, unless this run has tried. If Azure refuses, only warn: the update may be the repair of prod."""
+        """Take it, unless this run has tried.
+
+        If Azure refuses, only warn: the update may be the repair of prod.
+        """
         async with self._lock:
             if disk_id in self._disks:
                 return
             self._disks.add(disk_id)
             context.progress("taking a snapshot of the volumes")
             try:
-                snapshot = await _take(self._azure, disk_id, get_group(disk_id), _BEFORE_UP, _KEPT_BEFORE_UP)
+                snapshot = await _take(
+                    self._azure,
+                    disk_id,
+                    get_group(disk_id),
+                    _BEFORE_UP,
+                    _KEPT_BEFORE_UP,
+                )
             except (kit.ResourceError, TimeoutError) as error:
-                context.warn(f"The update goes on without a snapshot of the volumes. {error}")
+                context.warn(
+                    f"The update goes on without a snapshot of the volumes. {error}"
+                )
             else:
-                context.info(f"Snapshot {snapshot.name} has the volumes as they were before this update.")
+                context.info(
+                    f"Snapshot {snapshot.name} has the volumes as they were before this update."
+                )

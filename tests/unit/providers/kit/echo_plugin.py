@@ -24,21 +24,38 @@ class Echo(kit.ResourceType):
         "password": kit.Property("string", "Not to be shown.", secret=True),
         "nested": kit.Property("object", "Anything."),
     }
-    outputs = {"said": kit.Property("string", "What was said."), "key": kit.Property("string", "A key.", secret=True)}
+    outputs = {
+        "said": kit.Property("string", "What was said."),
+        "key": kit.Property("string", "A key.", secret=True),
+    }
 
     def __init__(self) -> None:
         self.world: dict[str, dict[str, Any]] = {}
 
     async def find_drift(
-        self, context: kit.Context, resource_id: str, state: dict[str, Any], inputs: dict[str, Any]
+        self,
+        context: kit.Context,
+        resource_id: str,
+        state: dict[str, Any],
+        inputs: dict[str, Any],
     ) -> dict[str, kit.Change]:
-        return {"said": kit.Change(kit.ChangeKind.UPDATE, replace=True)} if resource_id == "lost" else {}
+        return (
+            {"said": kit.Change(kit.ChangeKind.UPDATE, replace=True)}
+            if resource_id == "lost"
+            else {}
+        )
 
-    async def create(self, context: kit.Context, inputs: dict[str, Any]) -> kit.CreateResult:
+    async def create(
+        self, context: kit.Context, inputs: dict[str, Any]
+    ) -> kit.CreateResult:
         if inputs["text"] == "refuse":
             raise kit.ResourceError("The echo refused to be made.")
         if inputs["text"] == "half":
-            raise kit.InitializationFailed("The echo is only half there.", resource_id="e-1", outputs={"said": "ha"})
+            raise kit.InitializationFailed(
+                "The echo is only half there.",
+                resource_id="e-1",
+                outputs={"said": "ha"},
+            )
         if inputs["text"] == "hoarse":
             for number in range(inputs["times"]):
                 context.warn(f"hoarse {number}")
@@ -47,22 +64,39 @@ class Echo(kit.ResourceType):
             raise ValueError("boom")
         self.world["e-1"] = inputs
         place = inputs.get("place", "here").upper()
-        return kit.CreateResult("e-1", {"said": inputs["text"] * inputs["times"], "key": "k", "place": place})
+        return kit.CreateResult(
+            "e-1",
+            {"said": inputs["text"] * inputs["times"], "key": "k", "place": place},
+        )
 
-    async def read(self, context: kit.Context, resource_id: str, state: dict[str, Any]) -> kit.ReadResult | None:
+    async def read(
+        self, context: kit.Context, resource_id: str, state: dict[str, Any]
+    ) -> kit.ReadResult | None:
         if state.get("text") == "sick":
             inputs = {"text": "sick", "password": "p"}
-            raise kit.InitializationFailed("The echo is sick.", resource_id=resource_id, outputs={}, inputs=inputs)
+            raise kit.InitializationFailed(
+                "The echo is sick.", resource_id=resource_id, outputs={}, inputs=inputs
+            )
         echo = self.world.get(resource_id)
-        return None if echo is None else kit.ReadResult(resource_id, {"said": echo["text"]}, echo)
+        return (
+            None
+            if echo is None
+            else kit.ReadResult(resource_id, {"said": echo["text"]}, echo)
+        )
 
     async def update(
-        self, context: kit.Context, resource_id: str, state: dict[str, Any], inputs: dict[str, Any]
+        self,
+        context: kit.Context,
+        resource_id: str,
+        state: dict[str, Any],
+        inputs: dict[str, Any],
     ) -> dict[str, Any]:
         self.world[resource_id] = inputs
         return {"said": inputs["text"], "key": "k"}
 
-    async def delete(self, context: kit.Context, resource_id: str, state: dict[str, Any]) -> None:
+    async def delete(
+        self, context: kit.Context, resource_id: str, state: dict[str, Any]
+    ) -> None:
         self.world.pop(resource_id, None)
 
 
@@ -80,4 +114,7 @@ async def close() -> None:
 
 if __name__ == "__main__":
     functions = {"echo:index:shout": shout}
-    server.serve(provider.Plugin("echo", "0.1.0", [Echo()], invoke=functions, close=close), sys.argv[1:])
+    server.serve(
+        provider.Plugin("echo", "0.1.0", [Echo()], invoke=functions, close=close),
+        sys.argv[1:],
+    )

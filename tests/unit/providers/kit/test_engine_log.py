@@ -5,8 +5,6 @@ import concurrent.futures
 import contextlib
 import pathlib
 import sys
-from collections.abc import Iterator
-from typing import Any
 
 import grpc
 import pytest
@@ -23,10 +21,10 @@ ECHO = "echo:index:Echo"
 class _Stub:
     """Takes the longer for a line the shorter it is; says nothing to a line that is empty."""
 
-    def __init__(self) -> None:
+    def __init__(self):
         self.shown: list[str] = []
 
-    async def Log(self, request: Any) -> None:
+    async def Log(self, request):
         if request.message == "":
             await asyncio.Event().wait()
         await asyncio.sleep(1 / len(request.message))
@@ -34,16 +32,16 @@ class _Stub:
 
 
 class _Engine(engine_pb2_grpc.EngineServicer):
-    def __init__(self) -> None:
+    def __init__(self):
         self.shown: list[str] = []
 
-    def Log(self, request: Any, context: Any) -> empty_pb2.Empty:
+    def Log(self, request, context):
         self.shown.append(request.message)
         return empty_pb2.Empty()
 
 
 @pytest.fixture
-def stub(monkeypatch: pytest.MonkeyPatch) -> _Stub:
+def stub(monkeypatch):
     made = _Stub()
     monkeypatch.setattr(grpc.aio, "insecure_channel", lambda _address: None)
     monkeypatch.setattr(engine_pb2_grpc, "EngineStub", lambda _channel: made)
@@ -51,7 +49,7 @@ def stub(monkeypatch: pytest.MonkeyPatch) -> _Stub:
 
 
 @contextlib.contextmanager
-def serving(engine: _Engine) -> Iterator[str]:
+def serving(engine):
     server = grpc.server(concurrent.futures.ThreadPoolExecutor(4))
     engine_pb2_grpc.add_EngineServicer_to_server(engine, server)
     port = server.add_insecure_port("127.0.0.1:0")
@@ -62,8 +60,8 @@ def serving(engine: _Engine) -> Iterator[str]:
         server.stop(None).wait()
 
 
-def test_lines_arrive_in_order_before_the_flush_ends(stub: _Stub) -> None:
-    async def main() -> None:
+def test_lines_arrive_in_order_before_the_flush_ends(stub):
+    async def main():
         log = engine_log.EngineLog("engine")
         log.info("urn", "one")
         log.progress("urn", "and two")
@@ -75,8 +73,8 @@ def test_lines_arrive_in_order_before_the_flush_ends(stub: _Stub) -> None:
     assert stub.shown == ["one", "and two", "and at last three"]
 
 
-def test_an_unresponsive_engine_delays_an_operation_only_briefly(stub: _Stub) -> None:
-    async def main() -> float:
+def test_an_unresponsive_engine_delays_an_operation_only_briefly(stub):
+    async def main():
         log = engine_log.EngineLog("engine")
         log.info("urn", "")
         started = asyncio.get_running_loop().time()
@@ -86,14 +84,14 @@ def test_an_unresponsive_engine_delays_an_operation_only_briefly(stub: _Stub) ->
     assert virtual_time.run(main()) == pytest.approx(1, abs=0.1)
 
 
-def test_what_an_operation_waits_for_is_repeated_with_its_age(stub: _Stub) -> None:
-    async def work(log: engine_log.EngineLog, urn: str, seconds: float) -> None:
+def test_what_an_operation_waits_for_is_repeated_with_its_age(stub):
+    async def work(log, urn, seconds):
         async with log.follow(urn):
             log.progress(urn, "waiting for SSH")
             await asyncio.sleep(seconds)
             log.progress(urn, "waiting for Docker")
 
-    async def main() -> None:
+    async def main():
         log = engine_log.EngineLog("engine")
         await asyncio.gather(work(log, "one", 25), work(log, "other", 5))
         await asyncio.sleep(60)
@@ -110,14 +108,14 @@ def test_what_an_operation_waits_for_is_repeated_with_its_age(stub: _Stub) -> No
     ]
 
 
-def test_a_step_that_failed_does_not_say_how_long_others_take(stub: _Stub) -> None:
-    async def fail(log: engine_log.EngineLog) -> None:
+def test_a_step_that_failed_does_not_say_how_long_others_take(stub):
+    async def fail(log):
         async with log.follow("one"):
             log.progress("one", "waiting")
             await asyncio.sleep(5)
             raise TimeoutError
 
-    async def main() -> None:
+    async def main():
         log = engine_log.EngineLog("engine")
         with pytest.raises(TimeoutError):
             await fail(log)
@@ -130,8 +128,8 @@ def test_a_step_that_failed_does_not_say_how_long_others_take(stub: _Stub) -> No
     assert stub.shown == ["waiting", "waiting", "waiting, 10 s"]
 
 
-def test_there_is_nothing_to_flush_without_an_engine() -> None:
-    async def main() -> float:
+def test_there_is_nothing_to_flush_without_an_engine():
+    async def main():
         log = engine_log.EngineLog("")
         log.info("urn", "unheard")
         started = asyncio.get_running_loop().time()
@@ -141,10 +139,13 @@ def test_there_is_nothing_to_flush_without_an_engine() -> None:
     assert virtual_time.run(main()) == 0
 
 
-def test_all_lines_of_an_operation_are_shown_when_it_ends() -> None:
+def test_all_lines_of_an_operation_are_shown_when_it_ends():
     engine = _Engine()
     script = pathlib.Path(__file__).with_name("echo_plugin.py")
-    with serving(engine) as address, run_command([sys.executable, str(script), address]) as echo:
+    with (
+        serving(engine) as address,
+        run_command([sys.executable, str(script), address]) as echo,
+    ):
         with pytest.raises(grpc.RpcError, match="lost its voice"):
             echo.create(ECHO, {"text": "hoarse", "times": 3})
 

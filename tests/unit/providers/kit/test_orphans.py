@@ -3,7 +3,6 @@
 import asyncio
 import os
 import subprocess
-from collections.abc import Iterator
 
 import pytest
 
@@ -12,7 +11,7 @@ from tests.doubles import virtual_time
 
 
 @pytest.fixture
-def engine(monkeypatch: pytest.MonkeyPatch) -> Iterator[subprocess.Popen[bytes]]:
+def engine(monkeypatch):
     """A process that stands for the one which started this, and ends when its input does."""
     process = subprocess.Popen(["cat"], stdin=subprocess.PIPE)
     monkeypatch.setattr(os, "getppid", lambda: process.pid)
@@ -21,17 +20,15 @@ def engine(monkeypatch: pytest.MonkeyPatch) -> Iterator[subprocess.Popen[bytes]]
     process.communicate()
 
 
-async def _kill(engine: subprocess.Popen[bytes], orphaned: asyncio.Task[None]) -> None:
+async def _kill(engine, orphaned):
     """Kill it once it is being watched."""
     await asyncio.sleep(0)
     assert not orphaned.done()
     engine.kill()
 
 
-def test_the_end_of_the_engine_is_noticed_without_polling(
-    engine: subprocess.Popen[bytes], monkeypatch: pytest.MonkeyPatch
-) -> None:
-    async def main() -> None:
+def test_the_end_of_the_engine_is_noticed_without_polling(engine, monkeypatch):
+    async def main():
         orphaned = asyncio.ensure_future(server._until_orphaned(engine.pid))
         await _kill(engine, orphaned)
         monkeypatch.delattr(asyncio, "sleep")
@@ -40,23 +37,21 @@ def test_the_end_of_the_engine_is_noticed_without_polling(
     virtual_time.run_in_real_time(main())
 
 
-def test_a_reused_process_number_counts_as_gone(
-    engine: subprocess.Popen[bytes], monkeypatch: pytest.MonkeyPatch
-) -> None:
+def test_a_reused_process_number_counts_as_gone(engine, monkeypatch):
     # Another process may have its number by now, as this one has.
     monkeypatch.setattr(os, "getppid", lambda: 1)
 
     virtual_time.run(asyncio.wait_for(server._until_orphaned(engine.pid), 30))
 
 
-def test_an_engine_that_ended_before_is_noticed(engine: subprocess.Popen[bytes]) -> None:
+def test_an_engine_that_ended_before_is_noticed(engine):
     engine.kill()
     engine.communicate()
 
     virtual_time.run(asyncio.wait_for(server._until_orphaned(engine.pid), 30))
 
 
-def test_without_pidfd_the_parent_is_polled(monkeypatch: pytest.MonkeyPatch) -> None:
+def test_without_pidfd_the_parent_is_polled(monkeypatch):
     parents = iter([7, 7, 1])
     monkeypatch.delattr(os, "pidfd_open")
     monkeypatch.setattr(os, "getppid", lambda: next(parents))

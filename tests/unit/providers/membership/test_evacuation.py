@@ -20,7 +20,7 @@ _WORKERS = {"Constraints": ["node.role==worker"]}
 _MINUTE = 60 * 10**9
 
 
-def _spec(image: str = "web@sha256:1", replicas: int = 2, **options: Any) -> dict[str, Any]:
+def _spec(image="web@sha256:1", replicas=2, **options):
     return {
         "Labels": {"com.docker.stack.namespace": "shop"},
         "TaskTemplate": {"ContainerSpec": {"Image": image}, "Placement": _WORKERS},
@@ -30,7 +30,7 @@ def _spec(image: str = "web@sha256:1", replicas: int = 2, **options: Any) -> dic
     }
 
 
-def _make(fault: str = "", **options: Any) -> tuple[swarm_provider.SwarmProvider, swarm_provider.Resource]:
+def _make(fault="", **options):
     """Create a service on two workers, give the second one a fault, and return the first node."""
     provider = swarm_provider.SwarmProvider("manager-0", "worker-0", "worker-1")
     nodes = provider.join_all()
@@ -39,9 +39,12 @@ def _make(fault: str = "", **options: Any) -> tuple[swarm_provider.SwarmProvider
     return provider, nodes["worker-0"]
 
 
-def _running_on(provider: swarm_provider.SwarmProvider, node_id: str) -> int:
+def _running_on(provider, node_id):
     tasks = provider.swarm.objects.tasks.values()
-    return sum(task["NodeID"] == node_id and task["Status"]["State"] == "running" for task in tasks)
+    return sum(
+        task["NodeID"] == node_id and task["Status"]["State"] == "running"
+        for task in tasks
+    )
 
 
 @pytest.mark.parametrize(
@@ -49,20 +52,22 @@ def _running_on(provider: swarm_provider.SwarmProvider, node_id: str) -> int:
     [
         (
             "broken",
-            "failed: the update is paused: update paused due to failure or early termination of task task-0010; its "
+            "failed: the update is paused: update paused due to failure or early "
+            "termination of task task-0010; its "
             "tasks say: task: non-zero exit (1)",
         ),
         ("slow", "too slow: 1 of 2 tasks run the wanted spec, 1 outdated"),
     ],
 )
-def test_a_node_stays_while_its_tasks_have_no_successor(fault: str, reason: str) -> None:
+def test_a_node_stays_while_its_tasks_have_no_successor(fault, reason):
     provider, node = _make(fault)
 
     with pytest.raises(kit.ResourceError) as caught:
         provider.delete(node)
 
     assert str(caught.value) == (
-        "Node 'worker-0' is not drained, since that would stop healthy tasks without a replacement: service "
+        "Node 'worker-0' is not drained, since that would stop healthy tasks without "
+        "a replacement: service "
         f"'shop_web' ({reason}); fix that, then run again."
     )
     assert _running_on(provider, node.id) == 1
@@ -74,10 +79,12 @@ _ONE = {"replicas": 1, "UpdateConfig": {"Order": "stop-first"}}
 
 
 @pytest.mark.parametrize("fault", ["broken", "slow", "full"])
-def test_a_service_that_cannot_start_elsewhere_returns_and_its_node_stays(fault: str) -> None:
+def test_a_service_that_cannot_start_elsewhere_returns_and_its_node_stays(fault):
     provider, node = _make(fault, **_ONE)
 
-    with pytest.raises(kit.ResourceError, match="is not drained, since that would stop healthy tasks"):
+    with pytest.raises(
+        kit.ResourceError, match="is not drained, since that would stop healthy tasks"
+    ):
         provider.delete(node)
 
     assert _running_on(provider, node.id) == 1
@@ -86,7 +93,7 @@ def test_a_service_that_cannot_start_elsewhere_returns_and_its_node_stays(fault:
     assert node.id not in str(provider.swarm.objects.stored["services"])
 
 
-def test_a_service_that_has_just_started_and_cannot_run_anywhere_keeps_no_node() -> None:
+def test_a_service_that_has_just_started_and_cannot_run_anywhere_keeps_no_node():
     provider, node = _make("broken", **_ONE)
     (service,) = provider.swarm.objects.stored["services"].values()
     service["Spec"]["TaskTemplate"]["ForceUpdate"] = 1
@@ -97,7 +104,7 @@ def test_a_service_that_has_just_started_and_cannot_run_anywhere_keeps_no_node()
     assert node.id not in provider.swarm.nodes
 
 
-def test_the_next_run_continues_once_the_fault_is_fixed() -> None:
+def test_the_next_run_continues_once_the_fault_is_fixed():
     provider, node = _make("slow")
     with pytest.raises(kit.ResourceError):
         provider.delete(node)
@@ -109,7 +116,7 @@ def test_the_next_run_continues_once_the_fault_is_fixed() -> None:
     assert "node.id!=" not in str(provider.swarm.objects.stored["services"])
 
 
-def test_a_leave_that_was_interrupted_can_be_taken_back() -> None:
+def test_a_leave_that_was_interrupted_can_be_taken_back():
     provider, node = _make("slow")
     provider.machines.interrupt_at = len(provider.machines.changes) + 3
     with pytest.raises(asyncio.CancelledError):
@@ -126,28 +133,33 @@ def test_a_leave_that_was_interrupted_can_be_taken_back() -> None:
     assert "node.id!=" not in str(provider.swarm.objects.stored["services"])
 
 
-def test_a_node_that_somebody_has_drained_stays_so_until_a_refresh() -> None:
+def test_a_node_that_somebody_has_drained_stays_so_until_a_refresh():
     provider, node = _make()
     provider.swarm.nodes[node.id]["Spec"]["Availability"] = "drain"
 
     assert provider.find_drift(node) == {}
 
 
-def test_a_service_without_another_node_stays_until_the_drain_with_a_warning() -> None:
+def test_a_service_without_another_node_stays_until_the_drain_with_a_warning():
     provider, node = _make("full")
 
     provider.delete(node)
 
     assert provider.names("worker") == ["worker-1"]
     assert provider.warnings == [
-        "Service 'shop_web' has no other node than 'worker-0' for all of its tasks: no suitable node (scheduling "
+        "Service 'shop_web' has no other node than 'worker-0' for all of its tasks: "
+        "no suitable node (scheduling "
         "constraints not satisfied on 3 nodes)."
     ]
 
 
-def test_tasks_wait_for_room_that_is_soon_free() -> None:
+def test_tasks_wait_for_room_that_is_soon_free():
     provider, node = _make()
-    other = next(name for name, item in provider.swarm.nodes.items() if item["Description"]["Hostname"] == "worker-1")
+    other = next(
+        name
+        for name, item in provider.swarm.nodes.items()
+        if item["Description"]["Hostname"] == "worker-1"
+    )
     provider.swarm.objects.faults = memory_tasks.PassingFault("full", 20, other)
 
     provider.delete(node)
@@ -156,17 +168,20 @@ def test_tasks_wait_for_room_that_is_soon_free() -> None:
     assert _running_on(provider, other) == 2
 
 
-def test_a_global_service_that_runs_nowhere_does_not_block_a_leave() -> None:
+def test_a_global_service_that_runs_nowhere_does_not_block_a_leave():
     provider, node = _make()
     with pytest.raises(kit.InitializationFailed):
-        provider.create("Service", {"name": "edge", "spec": {**_spec("broken"), "Mode": {"Global": {}}}})
+        provider.create(
+            "Service",
+            {"name": "edge", "spec": {**_spec("broken"), "Mode": {"Global": {}}}},
+        )
 
     provider.delete(node)
 
     assert provider.names("worker") == ["worker-1"]
 
 
-def test_failing_tasks_do_not_block_a_leave() -> None:
+def test_failing_tasks_do_not_block_a_leave():
     provider, node = _make("broken")
     provider.swarm.objects.faults[node.id] = "broken"
     for task in provider.swarm.objects.tasks.values():
@@ -179,12 +194,13 @@ def test_failing_tasks_do_not_block_a_leave() -> None:
 
 
 @pytest.mark.parametrize("at", range(1, 40))
-def test_services_may_be_deleted_at_any_time_during_a_leave(at: int, monkeypatch: pytest.MonkeyPatch) -> None:
+def test_services_may_be_deleted_at_any_time_during_a_leave(at, monkeypatch):
     provider, node = _make()
     objects = provider.swarm.objects
-    plain, moments = objects.answer, iter(range(1, 1000))
+    plain = objects.answer
+    moments = iter(range(1, 1000))
 
-    def answer(*request: Any) -> Any:
+    def answer(*request):
         if next(moments) == at:
             objects.stored["services"].clear()
         return plain(*request)
@@ -196,11 +212,16 @@ def test_services_may_be_deleted_at_any_time_during_a_leave(at: int, monkeypatch
     assert provider.names("worker") == ["worker-1"]
 
 
-def test_a_drain_respects_grace_periods() -> None:
+def test_a_drain_respects_grace_periods():
     provider = swarm_provider.SwarmProvider("manager-0", "worker-0")
     node = provider.join_all()["worker-0"]
-    template = {"ContainerSpec": {"Image": "web@sha256:1", "StopGracePeriod": 5 * _MINUTE}}
-    provider.create("Service", {"name": "web", "spec": {"TaskTemplate": template, "Mode": {"Global": {}}}})
+    template = {
+        "ContainerSpec": {"Image": "web@sha256:1", "StopGracePeriod": 5 * _MINUTE}
+    }
+    provider.create(
+        "Service",
+        {"name": "web", "spec": {"TaskTemplate": template, "Mode": {"Global": {}}}},
+    )
     provider.swarm.objects.stopping_seconds = 250
 
     provider.delete(node)
@@ -211,20 +232,34 @@ def test_a_drain_respects_grace_periods() -> None:
 # How a move is judged.
 
 
-def _node(node_id: str) -> dict[str, Any]:
+def _node(node_id):
     availability = "pause" if node_id == "leaving" else "active"
-    return {"ID": node_id, "Spec": {"Role": "worker", "Availability": availability}, "Status": {"State": "ready"}}
+    return {
+        "ID": node_id,
+        "Spec": {"Role": "worker", "Availability": availability},
+        "Status": {"State": "ready"},
+    }
 
 
-def _service(replicas: int = 1, update: str = "", **options: Any) -> dict[str, Any]:
-    template = {"ContainerSpec": {"Image": "web"}, "Placement": {"Constraints": ["node.id!=leaving"]}}
-    spec = {"Name": "web", "Mode": {"Replicated": {"Replicas": replicas}}, "TaskTemplate": template, **options}
-    return {"ID": "web", "Spec": spec, "UpdateStatus": {"State": update, "Message": "update paused"}}
+def _service(replicas=1, update="", **options):
+    template = {
+        "ContainerSpec": {"Image": "web"},
+        "Placement": {"Constraints": ["node.id!=leaving"]},
+    }
+    spec = {
+        "Name": "web",
+        "Mode": {"Replicated": {"Replicas": replicas}},
+        "TaskTemplate": template,
+        **options,
+    }
+    return {
+        "ID": "web",
+        "Spec": spec,
+        "UpdateStatus": {"State": update, "Message": "update paused"},
+    }
 
 
-def _task(
-    task_id: str, node_id: str, state: str = "running", error: str = "", wanted: str = "running"
-) -> dict[str, Any]:
+def _task(task_id, node_id, state="running", error="", wanted="running"):
     return {
         "ID": task_id,
         "Slot": 1,
@@ -236,7 +271,10 @@ def _task(
 
 
 _GOOD = _task("good", "leaving")
-_FAILURES = [_task(f"bad-{number}", "other", "rejected", "No such image", "shutdown") for number in range(3)]
+_FAILURES = [
+    _task(f"bad-{number}", "other", "rejected", "No such image", "shutdown")
+    for number in range(3)
+]
 _ALONE = "0 of 1 tasks run the wanted spec, 1 outdated"
 
 
@@ -246,7 +284,11 @@ _ALONE = "0 of 1 tasks run the wanted spec, 1 outdated"
         (_service(), [_task("new", "other")], Move(Outcome.MOVED)),
         (_service(), [_GOOD], None),
         (_service(), [_GOOD, _task("new", "other")], None),
-        (_service(), [_task("good", "leaving", wanted="shutdown"), _task("new", "other")], None),
+        (
+            _service(),
+            [_task("good", "leaving", wanted="shutdown"), _task("new", "other")],
+            None,
+        ),
         (_service(), [_GOOD, *_FAILURES[:2]], None),
         (
             _service(),
@@ -263,25 +305,45 @@ _ALONE = "0 of 1 tasks run the wanted spec, 1 outdated"
             [_task("restarted", "leaving"), *_FAILURES],
             Move(Outcome.FAILED, f"{_ALONE}; its tasks say: No such image"),
         ),
-        (_service(update="paused"), [_GOOD], Move(Outcome.FAILED, "the update is paused: update paused")),
+        (
+            _service(update="paused"),
+            [_GOOD],
+            Move(Outcome.FAILED, "the update is paused: update paused"),
+        ),
         (
             _service(),
-            [_GOOD, _task("new", "", "pending", "no suitable node (insufficient resources)")],
+            [
+                _GOOD,
+                _task(
+                    "new", "", "pending", "no suitable node (insufficient resources)"
+                ),
+            ],
             Move(Outcome.NOWHERE, "no suitable node (insufficient resources)"),
         ),
     ],
 )
-def test_a_move_is_judged(service: dict[str, Any], tasks: list[Any], move: Move | None) -> None:
+def test_a_move_is_judged(service, tasks, move):
     start = judgement.make_baseline([_GOOD])
 
-    assert moves.judge_move(service, tasks, [_node("leaving"), _node("other")], "leaving", start).move == move
+    assert (
+        moves.judge_move(
+            service, tasks, [_node("leaving"), _node("other")], "leaving", start
+        ).move
+        == move
+    )
 
 
-def test_failures_before_the_move_do_not_count() -> None:
+def test_failures_before_the_move_do_not_count():
     start = judgement.make_baseline([_GOOD, *_FAILURES])
 
     assert (
-        moves.judge_move(_service(), [_GOOD, *_FAILURES], [_node("leaving"), _node("other")], "leaving", start).move
+        moves.judge_move(
+            _service(),
+            [_GOOD, *_FAILURES],
+            [_node("leaving"), _node("other")],
+            "leaving",
+            start,
+        ).move
         is None
     )
 
@@ -300,9 +362,12 @@ def test_failures_before_the_move_do_not_count() -> None:
     ],
 )
 def test_a_drain_must_not_stop_a_healthy_service(
-    outcome: Outcome, serves: bool, is_only: bool, returns: bool, is_lost: bool
-) -> None:
-    assert evacuation.Presence(serves, is_only).is_lost(Move(outcome), returns=returns) is is_lost
+    outcome, serves, is_only, returns, is_lost
+):
+    assert (
+        evacuation.Presence(serves, is_only).is_lost(Move(outcome), returns=returns)
+        is is_lost
+    )
 
 
 # How long a move may take.
@@ -311,68 +376,88 @@ def test_a_drain_must_not_stop_a_healthy_service(
 class _Slow(SwarmClient):
     """A swarm whose service moves one task at a time; requests may fail for a while."""
 
-    def __init__(self, tasks: int, every: float, error: Exception | None, until: float, spec: dict[str, Any]) -> None:
+    def __init__(self, tasks, every, error, until, spec):
         super().__init__(swarm_provider.SwarmProvider().machines, [])
-        self._tasks, self._every, self._error, self._until = tasks, every, error, until
+        self._tasks = tasks
+        self._every = every
+        self._error = error
+        self._until = until
         self._spec = spec
         self._began = waiting.get_time()
 
-    async def request(self, method: str, path: str, **options: Any) -> Any:
+    async def request(self, method, path, **options):
         assert method == "GET"
         age = waiting.get_time() - self._began
         if self._error is not None and age < self._until:
             raise self._error
         moved = min(self._tasks, int(age / self._every))
-        old_tasks, new_tasks = range(moved, self._tasks), range(moved)
+        old_tasks = range(moved, self._tasks)
+        new_tasks = range(moved)
         answers: dict[str, Any] = {
             "/services/web": _service(self._tasks, **self._spec),
-            "/tasks": [*(_task(f"t{n}", "leaving") for n in old_tasks), *(_task(f"n{n}", "other") for n in new_tasks)],
+            "/tasks": [
+                *(_task(f"t{n}", "leaving") for n in old_tasks),
+                *(_task(f"n{n}", "other") for n in new_tasks),
+            ],
             "/nodes": [_node("leaving"), _node("other")],
         }
-        assert json.loads(options.get("query", {}).get("filters", "{}")) in ({}, {"service": ["web"]})
+        assert json.loads(options.get("query", {}).get("filters", "{}")) in (
+            {},
+            {"service": ["web"]},
+        )
         return answers[path]
 
 
-def _wait(tasks: int, every: float, error: Exception | None = None, until: float = 0, **spec: Any) -> Move:
-    async def main() -> Move:
-        start = judgement.make_baseline([_task(f"t{n}", "leaving") for n in range(tasks)])
+def _wait(tasks, every, error=None, until=0, **spec):
+    async def main():
+        start = judgement.make_baseline(
+            [_task(f"t{n}", "leaving") for n in range(tasks)]
+        )
         client = _Slow(tasks, every, error, until, spec)
-        return await moves.wait_until_moved(client, "web", "leaving", start, seconds=180)
+        return await moves.wait_until_moved(
+            client, "web", "leaving", start, seconds=180
+        )
 
     return virtual_time.run(main())
 
 
-def test_a_move_may_take_long_while_it_makes_progress() -> None:
+def test_a_move_may_take_long_while_it_makes_progress():
     assert _wait(5, every=170) == Move(Outcome.MOVED)
 
 
-def test_a_move_without_progress_is_too_slow() -> None:
+def test_a_move_without_progress_is_too_slow():
     assert _wait(1, every=200) == Move(Outcome.TOO_SLOW, _ALONE)
 
 
-def test_a_move_respects_the_update_delay() -> None:
-    assert _wait(2, every=400, UpdateConfig={"Delay": 5 * _MINUTE}) == Move(Outcome.MOVED)
+def test_a_move_respects_the_update_delay():
+    assert _wait(2, every=400, UpdateConfig={"Delay": 5 * _MINUTE}) == Move(
+        Outcome.MOVED
+    )
 
 
 @pytest.mark.parametrize(
     "error",
     [
-        waiting.DeadlineReached("Waited 60 s for a manager that answers; last seen: nothing."),
+        waiting.DeadlineReached(
+            "Waited 60 s for a manager that answers; last seen: nothing."
+        ),
         NoManager("No manager of the swarm answers."),
         QuorumLost("The swarm has lost its quorum."),
         HostUnreachable("Host 'manager-0' cannot be reached over SSH: no answer."),
     ],
 )
-def test_a_move_survives_transient_errors(error: Exception) -> None:
+def test_a_move_survives_transient_errors(error):
     assert _wait(1, every=10, error=error, until=100) == Move(Outcome.MOVED)
 
 
-def test_a_lasting_error_becomes_the_reason() -> None:
-    move = _wait(1, every=10, error=NoManager("No manager of the swarm answers."), until=1000)
+def test_a_lasting_error_becomes_the_reason():
+    move = _wait(
+        1, every=10, error=NoManager("No manager of the swarm answers."), until=1000
+    )
 
     assert move == Move(Outcome.TOO_SLOW, "No manager of the swarm answers")
 
 
-def test_a_refused_request_ends_the_move() -> None:
+def test_a_refused_request_ends_the_move():
     with pytest.raises(EngineError, match="disk full"):
         _wait(1, every=10, error=EngineError(500, "disk full"), until=1000)

@@ -5,13 +5,15 @@ import pytest
 from tests.doubles import swarm_provider
 
 
-def _make(count: int) -> tuple[swarm_provider.SwarmProvider, dict[str, swarm_provider.Resource]]:
-    provider = swarm_provider.SwarmProvider(*(f"manager-{number}" for number in range(count)))
+def _make(count):
+    provider = swarm_provider.SwarmProvider(
+        *(f"manager-{number}" for number in range(count))
+    )
     return provider, provider.join_all()
 
 
 @pytest.mark.parametrize(("count", "lost"), [(3, 1), (5, 2), (7, 3)])
-def test_as_many_managers_as_the_quorum_allows_can_be_lost_and_come_back(count: int, lost: int) -> None:
+def test_as_many_managers_as_the_quorum_allows_can_be_lost_and_come_back(count, lost):
     provider, _ = _make(count)
     for host in provider.managers[-lost:]:
         provider.machines.kill(host)
@@ -27,7 +29,7 @@ def test_as_many_managers_as_the_quorum_allows_can_be_lost_and_come_back(count: 
 
 
 @pytest.mark.parametrize("lost", ["manager-1", "manager-2"])
-def test_one_of_three_managers_stays_although_another_is_dead(lost: str) -> None:
+def test_one_of_three_managers_stays_although_another_is_dead(lost):
     provider, nodes = _make(3)
     swarm = provider.make_swarm()
     provider.machines.kill(lost)
@@ -41,7 +43,7 @@ def test_one_of_three_managers_stays_although_another_is_dead(lost: str) -> None
     assert len(provider.swarm.nodes) == 1
 
 
-def test_a_dead_manager_leaves_the_list_even_if_a_refresh_has_forgotten_it() -> None:
+def test_a_dead_manager_leaves_the_list_even_if_a_refresh_has_forgotten_it():
     provider, nodes = _make(5)
     swarm = provider.make_swarm()
     provider.machines.kill("manager-3")
@@ -53,7 +55,7 @@ def test_a_dead_manager_leaves_the_list_even_if_a_refresh_has_forgotten_it() -> 
     assert len(provider.swarm.nodes) == 3
 
 
-def test_existing_hosts_leave_at_the_end_although_a_manager_is_dead() -> None:
+def test_existing_hosts_leave_at_the_end_although_a_manager_is_dead():
     provider, nodes = _make(3)
     provider.machines.kill("manager-1")
 

@@ -5,7 +5,10 @@ import asyncio
 import pytest
 
 from azure_swarm.providers import kit
-from azure_swarm.providers.swarm.transport.swarm_client import SwarmClient, SwarmClientSource
+from azure_swarm.providers.swarm.transport.swarm_client import (
+    SwarmClient,
+    SwarmClientSource,
+)
 from azure_swarm.providers.swarm.types.nodes import SwarmNode
 from tests.doubles import memory_swarm, swarm_provider, virtual_time
 from tests.doubles.provider_process import ProviderProcess
@@ -19,11 +22,13 @@ _SPEC = {
 }
 
 
-def _three() -> swarm_provider.SwarmProvider:
-    return swarm_provider.SwarmProvider("manager-0", "manager-1", "manager-2", "worker-0", "worker-1")
+def _three():
+    return swarm_provider.SwarmProvider(
+        "manager-0", "manager-1", "manager-2", "worker-0", "worker-1"
+    )
 
 
-def test_a_swarm_starts_on_the_first_manager() -> None:
+def test_a_swarm_starts_on_the_first_manager():
     provider = swarm_provider.SwarmProvider("manager-0", "manager-1")
 
     resource = provider.make_swarm(autolock=True, taskHistoryLimit=2)
@@ -34,16 +39,17 @@ def test_a_swarm_starts_on_the_first_manager() -> None:
     assert provider.swarm.spec["Orchestration"]["TaskHistoryRetentionLimit"] == 2
 
 
-def test_a_second_create_adopts_the_swarm() -> None:
+def test_a_second_create_adopts_the_swarm():
     provider = swarm_provider.SwarmProvider("manager-0", "manager-1")
 
-    first, second = provider.make_swarm(), provider.make_swarm()
+    first = provider.make_swarm()
+    second = provider.make_swarm()
 
     assert first.id == second.id
     assert len(provider.machines.swarms) == 1
 
 
-def test_a_swarm_starts_after_an_interrupted_join() -> None:
+def test_a_swarm_starts_after_an_interrupted_join():
     provider = swarm_provider.SwarmProvider("manager-0")
     provider.machines.all["manager-0"].state = "pending"
 
@@ -52,17 +58,19 @@ def test_a_swarm_starts_after_an_interrupted_join() -> None:
     assert provider.names("manager") == ["manager-0"]
 
 
-def test_all_nodes_join_in_their_roles() -> None:
+def test_all_nodes_join_in_their_roles():
     provider = _three()
 
     nodes = provider.join_all()
 
     assert provider.names("manager") == ["manager-0", "manager-1", "manager-2"]
     assert provider.names("worker") == ["worker-0", "worker-1"]
-    assert nodes["worker-0"].state["address"] == provider.machines.all["worker-0"].address
+    assert (
+        nodes["worker-0"].state["address"] == provider.machines.all["worker-0"].address
+    )
 
 
-def test_a_second_create_of_a_node_adopts_it() -> None:
+def test_a_second_create_of_a_node_adopts_it():
     provider = _three()
     resource = provider.join_all()["worker-0"]
 
@@ -72,7 +80,7 @@ def test_a_second_create_of_a_node_adopts_it() -> None:
     assert len(provider.swarm.nodes) == 5
 
 
-def test_labels_and_role_change_in_place() -> None:
+def test_labels_and_role_change_in_place():
     provider = _three()
     resource = provider.join_all()["worker-0"]
 
@@ -82,7 +90,7 @@ def test_labels_and_role_change_in_place() -> None:
     assert "worker-0" in provider.names("manager")
 
 
-def test_a_worker_leaves_and_its_entry_is_removed() -> None:
+def test_a_worker_leaves_and_its_entry_is_removed():
     provider = _three()
     resource = provider.join_all()["worker-0"]
 
@@ -93,7 +101,7 @@ def test_a_worker_leaves_and_its_entry_is_removed() -> None:
     assert resource.id not in provider.swarm.nodes
 
 
-def test_all_managers_can_leave() -> None:
+def test_all_managers_can_leave():
     provider = _three()
     nodes = provider.join_all()
 
@@ -104,7 +112,7 @@ def test_all_managers_can_leave() -> None:
     assert {machine.state for machine in provider.machines.all.values()} == {"inactive"}
 
 
-def test_the_leader_leaves_and_another_is_elected() -> None:
+def test_the_leader_leaves_and_another_is_elected():
     provider = _three()
     nodes = provider.join_all()
 
@@ -113,7 +121,7 @@ def test_the_leader_leaves_and_another_is_elected() -> None:
     assert provider.names("manager") == ["manager-1", "manager-2"]
 
 
-def test_all_managers_are_replaced_without_a_second_swarm() -> None:
+def test_all_managers_are_replaced_without_a_second_swarm():
     provider = _three()
     old = provider.join_all()
     swarm_id = provider.swarm.id
@@ -122,7 +130,11 @@ def test_all_managers_are_replaced_without_a_second_swarm() -> None:
         provider.machines.boot(host)
 
     for host in provider.managers:
-        provider.create("SwarmNode", {"host": host, "role": "manager"}, book=["manager-0", "manager-1", "manager-2"])
+        provider.create(
+            "SwarmNode",
+            {"host": host, "role": "manager"},
+            book=["manager-0", "manager-1", "manager-2"],
+        )
     for host in ("manager-2", "manager-1", "manager-0"):
         provider.delete(old[host])
 
@@ -130,7 +142,7 @@ def test_all_managers_are_replaced_without_a_second_swarm() -> None:
     assert provider.names("manager") == provider.managers
 
 
-def test_the_address_book_has_old_and_new_managers() -> None:
+def test_the_address_book_has_old_and_new_managers():
     provider = swarm_provider.SwarmProvider("manager-0")
     resource = provider.make_swarm()
     provider.managers = ["manager-1"]
@@ -139,10 +151,12 @@ def test_the_address_book_has_old_and_new_managers() -> None:
     after = provider.update(resource, managers=["manager-1"])
 
     assert after.state["addressBook"] == ["manager-1", "manager-0"]
-    assert provider.diff(resource, managers=["manager-1"]) == {"managers[0]": kit.Change(kit.ChangeKind.UPDATE)}
+    assert provider.diff(resource, managers=["manager-1"]) == {
+        "managers[0]": kit.Change(kit.ChangeKind.UPDATE)
+    }
 
 
-def test_the_address_book_has_each_manager_once_by_its_wanted_name() -> None:
+def test_the_address_book_has_each_manager_once_by_its_wanted_name():
     provider = swarm_provider.SwarmProvider("manager-0")
     resource = provider.make_swarm()
     machine = provider.machines.all["manager-0"]
@@ -154,8 +168,9 @@ def test_the_address_book_has_each_manager_once_by_its_wanted_name() -> None:
     assert after.state["addressBook"] == ["manager-0.example.org"]
 
 
-def test_a_diff_of_the_swarm_remembers_the_address_book() -> None:
-    source, client = SwarmClientSource(), SwarmClient(swarm_provider.SwarmProvider().machines, ["manager-1"])
+def test_a_diff_of_the_swarm_remembers_the_address_book():
+    source = SwarmClientSource()
+    client = SwarmClient(swarm_provider.SwarmProvider().machines, ["manager-1"])
     source.set(client)
 
     swarm_provider.make_type("Swarm", source).diff({"addressBook": ["manager-0"]}, {})
@@ -163,9 +178,10 @@ def test_a_diff_of_the_swarm_remembers_the_address_book() -> None:
     assert client.known_managers == ["manager-1", "manager-0"]
 
 
-def test_tokens_rotate_only_on_request() -> None:
+def test_tokens_rotate_only_on_request():
     provider = swarm_provider.SwarmProvider("manager-0")
-    resource, before = provider.make_swarm(), dict(provider.swarm.tokens)
+    resource = provider.make_swarm()
+    before = dict(provider.swarm.tokens)
 
     provider.update(resource, autolock=True)
     unchanged = dict(provider.swarm.tokens)
@@ -176,7 +192,7 @@ def test_tokens_rotate_only_on_request() -> None:
     assert provider.swarm.tokens["Manager"] != before["Manager"]
 
 
-def test_a_conflicting_write_is_repeated() -> None:
+def test_a_conflicting_write_is_repeated():
     provider = swarm_provider.SwarmProvider("manager-0")
     resource = provider.join_all()["manager-0"]
     provider.swarm.objects.conflicts = 1
@@ -187,7 +203,7 @@ def test_a_conflicting_write_is_repeated() -> None:
 
 
 @pytest.mark.parametrize("host", ["worker-0", "manager-1"])
-def test_a_new_machine_replaces_the_dead_one_of_the_same_name(host: str) -> None:
+def test_a_new_machine_replaces_the_dead_one_of_the_same_name(host):
     provider = _three()
     old = provider.join_all()[host]
     provider.machines.kill(host)
@@ -201,7 +217,7 @@ def test_a_new_machine_replaces_the_dead_one_of_the_same_name(host: str) -> None
 
 
 @pytest.mark.parametrize("host", ["worker-0", "manager-1"])
-def test_the_managers_remove_a_dead_machine(host: str) -> None:
+def test_the_managers_remove_a_dead_machine(host):
     provider = _three()
     resource = provider.join_all()[host]
     provider.machines.kill(host)
@@ -211,12 +227,15 @@ def test_the_managers_remove_a_dead_machine(host: str) -> None:
     assert resource.id not in provider.swarm.nodes
 
 
-def test_destroy_goes_on_when_the_managers_have_left_and_another_host_is_gone() -> None:
+def test_destroy_goes_on_when_the_managers_have_left_and_another_host_is_gone():
     provider = swarm_provider.SwarmProvider("manager-0", "worker-0")
-    swarm, nodes = provider.make_swarm(), {host: provider.join(host) for host in ("manager-0", "worker-0")}
+    swarm = provider.make_swarm()
+    nodes = {host: provider.join(host) for host in ("manager-0", "worker-0")}
     service = provider.create("Service", {"name": "web", "spec": _SPEC})
     manager = provider.machines.all["manager-0"]
-    manager.state, manager.node_id, manager.swarm = "inactive", "", None
+    manager.state = "inactive"
+    manager.node_id = ""
+    manager.swarm = None
     provider.machines.kill("worker-0")
 
     for resource in (service, nodes["worker-0"], nodes["manager-0"], swarm):
@@ -225,7 +244,7 @@ def test_destroy_goes_on_when_the_managers_have_left_and_another_host_is_gone() 
     assert provider.warnings == []
 
 
-def test_a_host_leaves_by_itself_when_no_manager_is_left() -> None:
+def test_a_host_leaves_by_itself_when_no_manager_is_left():
     provider = swarm_provider.SwarmProvider("manager-0", "worker-0")
     resource = provider.join_all()["worker-0"]
     provider.machines.kill("manager-0")
@@ -235,56 +254,69 @@ def test_a_host_leaves_by_itself_when_no_manager_is_left() -> None:
     assert provider.machines.all["worker-0"].state == "inactive"
 
 
-def test_a_host_of_another_swarm_is_refused_and_stays_there() -> None:
+def test_a_host_of_another_swarm_is_refused_and_stays_there():
     provider = _three()
     provider.join_all()
     foreign = swarm_provider.SwarmProvider("manager-9", first_id=900)
     foreign.make_swarm()
     provider.machines.all["manager-9"] = foreign.machines.all["manager-9"]
 
-    with pytest.raises(kit.ResourceError, match="Host 'manager-9' is a member of another swarm"):
+    with pytest.raises(
+        kit.ResourceError, match="Host 'manager-9' is a member of another swarm"
+    ):
         provider.join("manager-9")
 
     assert foreign.names("manager") == ["manager-9"]
 
 
-def test_a_node_that_joins_and_then_fails_stays_in_the_state() -> None:
+def test_a_node_that_joins_and_then_fails_stays_in_the_state():
     provider = _three()
     provider.join_all()
     provider.machines.boot("manager-3")
     provider.machines.kill("manager-2")
-    # manager-2 is dead but still expected, so no worker becomes a manager. manager-3 has already joined as a worker.
+    # manager-2 is dead but still expected, so no worker becomes a manager. manager-3
+    # has already joined as a worker.
 
-    async def add() -> None:
+    async def add():
         provider.swarm.add(provider.machines.all["manager-3"], "worker", "drain")
 
     virtual_time.run(add())
 
-    with pytest.raises(kit.InitializationFailed, match="Waited 180 s for an elected leader") as caught:
+    with pytest.raises(
+        kit.InitializationFailed, match="Waited 180 s for an elected leader"
+    ) as caught:
         provider.join("manager-3")
 
     assert caught.value.resource_id == provider.machines.all["manager-3"].node_id
 
 
-def test_managers_join_one_at_a_time() -> None:
+def test_managers_join_one_at_a_time():
     provider = _three()
     provider.make_swarm()
 
-    async def join_all() -> None:
+    async def join_all():
         source = SwarmClientSource()
         source.set(SwarmClient(provider.machines, provider.managers))
         node = SwarmNode(source)
-        inputs = [node.check({"host": host, "role": "manager"}, {}).inputs for host in provider.managers]
-        await asyncio.gather(*(node.create(provider.context(), wanted) for wanted in inputs))
+        inputs = [
+            node.check({"host": host, "role": "manager"}, {}).inputs
+            for host in provider.managers
+        ]
+        await asyncio.gather(
+            *(node.create(provider.context(), wanted) for wanted in inputs)
+        )
 
     virtual_time.run(join_all())
 
     joins = [index for index, line in enumerate(provider.progress) if line == "promote"]
     assert provider.names("manager") == provider.managers
-    assert "waiting for a leader and reachable managers" in provider.progress[joins[0] : joins[1]]
+    assert (
+        "waiting for a leader and reachable managers"
+        in provider.progress[joins[0] : joins[1]]
+    )
 
 
-def test_traffic_stops_before_tasks_move_and_waits_for_the_load_balancer() -> None:
+def test_traffic_stops_before_tasks_move_and_waits_for_the_load_balancer():
     provider = _three()
     provider.join_all()
     provider.create("Service", {"name": "web", "spec": _SPEC})
@@ -307,7 +339,7 @@ def test_traffic_stops_before_tasks_move_and_waits_for_the_load_balancer() -> No
     assert provider.machines.times[2] - provider.machines.times[0] > 15
 
 
-def test_a_drain_moves_tasks_first_and_waits_for_the_load_balancer() -> None:
+def test_a_drain_moves_tasks_first_and_waits_for_the_load_balancer():
     provider = _three()
     provider.join_all()
     provider.create("Service", {"name": "web", "spec": _SPEC})
@@ -326,7 +358,7 @@ def test_a_drain_moves_tasks_first_and_waits_for_the_load_balancer() -> None:
     assert provider.swarm.nodes[resource.id]["Spec"]["Availability"] == "active"
 
 
-def test_a_leave_does_not_wait_for_traffic_without_services() -> None:
+def test_a_leave_does_not_wait_for_traffic_without_services():
     provider = _three()
     provider.join_all()
     resource = provider.update(provider.join("worker-0"), drainSeconds=1000)
@@ -337,15 +369,16 @@ def test_a_leave_does_not_wait_for_traffic_without_services() -> None:
     assert provider.machines.times[-1] - provider.machines.times[before] < 30
 
 
-def test_a_swarm_whose_component_was_renamed_goes_on() -> None:
+def test_a_swarm_whose_component_was_renamed_goes_on():
     provider = swarm_provider.SwarmProvider("manager-0", "worker-0")
     nodes = provider.join_all()
     resources = [provider.make_swarm(), nodes["manager-0"], nodes["worker-0"]]
 
-    async def rename() -> None:
-        # To Pulumi, a new name is a new resource. It creates all new ones before it deletes the old ones, and each
-        # provider resource has a process.
-        new, old = ProviderProcess(provider._make_client()), ProviderProcess(provider._make_client())
+    async def rename():
+        # To Pulumi, a new name is a new resource. It creates all new ones before it
+        # deletes the old ones, and each provider resource has a process.
+        new = ProviderProcess(provider._make_client())
+        old = ProviderProcess(provider._make_client())
         for resource in resources:
             assert (await new.create(resource.kind, resource.inputs)).id == resource.id
         for resource in reversed(resources):
@@ -358,8 +391,10 @@ def test_a_swarm_whose_component_was_renamed_goes_on() -> None:
 
 
 @pytest.mark.parametrize("host", ["manager-1", "worker-0"])
-def test_an_up_lets_a_host_join_again_that_slept_until_its_certificate_expired(host: str) -> None:
-    provider = swarm_provider.SwarmProvider("manager-0", "manager-1", "manager-2", "worker-0")
+def test_an_up_lets_a_host_join_again_that_slept_until_its_certificate_expired(host):
+    provider = swarm_provider.SwarmProvider(
+        "manager-0", "manager-1", "manager-2", "worker-0"
+    )
     node = provider.join_all()[host]
     provider.machines.expire(host)
     provider.swarm.nodes[node.id]["silence"] = memory_swarm.NOTICE_STEPS

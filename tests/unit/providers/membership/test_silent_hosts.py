@@ -1,4 +1,6 @@
-"""Hosts that do not answer, or that the managers do not hear from: they get time, and can be removed."""
+"""Hosts that do not answer, or that the managers do not hear from: they get time, and
+can be removed.
+"""
 
 import asyncio
 import math
@@ -6,32 +8,38 @@ import math
 import pytest
 
 from azure_swarm.engine_api import constraints
-from azure_swarm.providers import kit
 from tests.doubles import swarm_provider, virtual_time
 
-_SPEC = {"TaskTemplate": {"ContainerSpec": {"Image": "web@sha256:1"}}, "Mode": {"Replicated": {"Replicas": 3}}}
+_SPEC = {
+    "TaskTemplate": {"ContainerSpec": {"Image": "web@sha256:1"}},
+    "Mode": {"Replicated": {"Replicas": 3}},
+}
 
 
-def _make() -> tuple[swarm_provider.SwarmProvider, swarm_provider.Resource]:
-    provider = swarm_provider.SwarmProvider("manager-0", "manager-1", "manager-2", "worker-0", "worker-1")
+def _make():
+    provider = swarm_provider.SwarmProvider(
+        "manager-0", "manager-1", "manager-2", "worker-0", "worker-1"
+    )
     return provider, provider.join_all()["worker-1"]
 
 
-def _cut_off(provider: swarm_provider.SwarmProvider, host: str) -> None:
+def _cut_off(provider, host):
     """Let the managers miss a host's heartbeats until they list it as down."""
     provider.machines.all[host].reaches_managers = False
     for _ in range(10):
         provider.machines.step()
 
 
-def test_a_worker_that_has_just_restarted_stays_the_same_node() -> None:
+def test_a_worker_that_has_just_restarted_stays_the_same_node():
     provider, node = _make()
     worker = provider.machines.all["worker-1"]
     worker.state = "pending"
     _cut_off(provider, "worker-1")
 
-    async def update(type_: kit.ResourceType) -> None:
-        asyncio.get_running_loop().call_later(20, vars(worker).update, {"reaches_managers": True, "state": "active"})
+    async def update(type_):
+        asyncio.get_running_loop().call_later(
+            20, vars(worker).update, {"reaches_managers": True, "state": "active"}
+        )
         await type_.update(provider.context(), node.id, node.state, node.inputs)
 
     provider.run("SwarmNode", update)
@@ -40,7 +48,7 @@ def test_a_worker_that_has_just_restarted_stays_the_same_node() -> None:
     assert "POST /swarm/leave" not in provider.machines.changes
 
 
-def test_a_worker_that_no_longer_finds_its_managers_joins_again() -> None:
+def test_a_worker_that_no_longer_finds_its_managers_joins_again():
     provider, node = _make()
     worker = provider.machines.all["worker-1"]
     worker.state = "pending"
@@ -48,8 +56,10 @@ def test_a_worker_that_no_longer_finds_its_managers_joins_again() -> None:
     start = virtual_time.get_time()
     worker.reaches_managers = False
 
-    async def update(type_: kit.ResourceType) -> None:
-        asyncio.get_running_loop().call_later(70, vars(worker).update, {"reaches_managers": True})
+    async def update(type_):
+        asyncio.get_running_loop().call_later(
+            70, vars(worker).update, {"reaches_managers": True}
+        )
         await type_.update(provider.context(), node.id, node.state, node.inputs)
 
     provider.run("SwarmNode", update)
@@ -59,7 +69,7 @@ def test_a_worker_that_no_longer_finds_its_managers_joins_again() -> None:
 
 
 @pytest.mark.parametrize("host", ["worker-1", "manager-2"])
-def test_the_managers_empty_and_remove_a_host_without_ssh(host: str) -> None:
+def test_the_managers_empty_and_remove_a_host_without_ssh(host):
     provider, _ = _make()
     provider.create("Service", {"name": "web", "spec": _SPEC})
     node = provider.join(host)
@@ -67,28 +77,36 @@ def test_the_managers_empty_and_remove_a_host_without_ssh(host: str) -> None:
 
     provider.delete(node)
 
-    running = [task for task in provider.swarm.objects.tasks.values() if task["Status"]["State"] == "running"]
+    running = [
+        task
+        for task in provider.swarm.objects.tasks.values()
+        if task["Status"]["State"] == "running"
+    ]
     assert node.id not in provider.swarm.nodes
     assert len(running) == 3
     assert node.id not in [task["NodeID"] for task in running]
     assert provider.warnings == [
-        f"Host '{host}' does not answer over SSH, although the managers hear from it. If it cannot be repaired or "
+        f"Host '{host}' does not answer over SSH, although the managers hear from it. "
+        "If it cannot be repaired or "
         "emptied, stop its machine, then run again."
     ]
 
 
-def test_a_host_whose_ssh_is_away_for_a_moment_leaves_in_order() -> None:
+def test_a_host_whose_ssh_is_away_for_a_moment_leaves_in_order():
     provider, node = _make()
     provider.machines.all["worker-1"].booted_at = virtual_time.get_time() + 30
 
     provider.delete(node)
 
-    assert provider.machines.changes[-2:] == ["POST /swarm/leave", f"DELETE /nodes/{node.id}"]
+    assert provider.machines.changes[-2:] == [
+        "POST /swarm/leave",
+        f"DELETE /nodes/{node.id}",
+    ]
     assert provider.warnings == []
 
 
 @pytest.mark.parametrize("host", ["worker-1", "manager-2"])
-def test_a_host_that_the_managers_do_not_hear_from_leaves_by_force(host: str) -> None:
+def test_a_host_that_the_managers_do_not_hear_from_leaves_by_force(host):
     provider, _ = _make()
     node = provider.join(host)
     _cut_off(provider, host)
@@ -99,10 +117,12 @@ def test_a_host_that_the_managers_do_not_hear_from_leaves_by_force(host: str) ->
     assert node.id not in provider.swarm.nodes
 
 
-def test_a_node_that_dies_while_it_is_emptied_leaves_no_constraint() -> None:
+def test_a_node_that_dies_while_it_is_emptied_leaves_no_constraint():
     provider, node = _make()
     service = provider.create("Service", {"name": "web", "spec": _SPEC})
-    constraints.exclude_node(provider.swarm.objects.stored["services"][service.id]["Spec"], node.id)
+    constraints.exclude_node(
+        provider.swarm.objects.stored["services"][service.id]["Spec"], node.id
+    )
     provider.machines.kill("worker-1")
 
     provider.delete(node)
@@ -110,10 +130,12 @@ def test_a_node_that_dies_while_it_is_emptied_leaves_no_constraint() -> None:
     assert node.id not in str(provider.swarm.objects.stored["services"])
 
 
-def test_the_successor_of_a_node_that_died_while_it_was_emptied_frees_the_services() -> None:
+def test_the_successor_of_a_node_that_died_while_it_was_emptied_frees_the_services():
     provider, node = _make()
     service = provider.create("Service", {"name": "web", "spec": _SPEC})
-    constraints.exclude_node(provider.swarm.objects.stored["services"][service.id]["Spec"], node.id)
+    constraints.exclude_node(
+        provider.swarm.objects.stored["services"][service.id]["Spec"], node.id
+    )
     provider.machines.kill("worker-1")
     provider.machines.boot("worker-1")
 

@@ -5,12 +5,12 @@ import asyncio
 import pytest
 
 from azure_swarm.providers import kit
-from tests.doubles import memory_swarm, swarm_provider, virtual_time
+from tests.doubles import swarm_provider, virtual_time
 
 _DRAIN_SECONDS = 15
 
 
-def _make() -> tuple[swarm_provider.SwarmProvider, swarm_provider.Resource]:
+def _make():
     provider = swarm_provider.SwarmProvider("manager-0", "worker-0")
     provider.make_swarm()
     provider.join("manager-0")
@@ -21,11 +21,13 @@ def _make() -> tuple[swarm_provider.SwarmProvider, swarm_provider.Resource]:
     return provider, node
 
 
-def _forget(machine: memory_swarm.Machine) -> None:
-    machine.state, machine.node_id, machine.swarm = "inactive", "", None
+def _forget(machine):
+    machine.state = "inactive"
+    machine.node_id = ""
+    machine.swarm = None
 
 
-def test_a_node_leaves_at_once_when_every_manager_has_left() -> None:
+def test_a_node_leaves_at_once_when_every_manager_has_left():
     provider, node = _make()
     _forget(provider.machines.all["manager-0"])
 
@@ -36,7 +38,7 @@ def test_a_node_leaves_at_once_when_every_manager_has_left() -> None:
     assert provider.warnings == []
 
 
-def test_a_node_leaves_in_order_when_a_manager_comes_back() -> None:
+def test_a_node_leaves_in_order_when_a_manager_comes_back():
     provider, node = _make()
     provider.machines.all["manager-0"].booted_at = virtual_time.get_time() + 20
 
@@ -48,7 +50,7 @@ def test_a_node_leaves_in_order_when_a_manager_comes_back() -> None:
     assert provider.warnings == []
 
 
-def test_a_node_whose_managers_are_gone_stops_its_traffic_before_it_leaves_by_force() -> None:
+def test_a_node_whose_managers_are_gone_stops_its_traffic_before_it_leaves_by_force():
     provider, node = _make()
     provider.machines.kill("manager-0")
     start = virtual_time.get_time()
@@ -60,11 +62,12 @@ def test_a_node_whose_managers_are_gone_stops_its_traffic_before_it_leaves_by_fo
     assert provider.machines.times[1] - provider.machines.times[0] > _DRAIN_SECONDS
     assert provider.machines.all["worker-0"].state == "inactive"
     assert provider.warnings == [
-        "No manager of the swarm answers (manager-0), so node 'worker-0' leaves by force once its traffic has stopped."
+        "No manager of the swarm answers (manager-0), "
+        "so node 'worker-0' leaves by force once its traffic has stopped."
     ]
 
 
-def test_a_run_waits_only_once_for_silent_managers() -> None:
+def test_a_run_waits_only_once_for_silent_managers():
     provider = swarm_provider.SwarmProvider("manager-0", "worker-0", "worker-1")
     nodes = provider.join_all()
     provider.machines.kill("manager-0")
@@ -75,11 +78,15 @@ def test_a_run_waits_only_once_for_silent_managers() -> None:
         [
             (
                 "SwarmNode",
-                lambda type_: type_.delete(provider.context(), nodes["worker-0"].id, nodes["worker-0"].state),
+                lambda type_: type_.delete(
+                    provider.context(), nodes["worker-0"].id, nodes["worker-0"].state
+                ),
             ),
             (
                 "SwarmNode",
-                lambda type_: type_.delete(provider.context(), nodes["worker-1"].id, nodes["worker-1"].state),
+                lambda type_: type_.delete(
+                    provider.context(), nodes["worker-1"].id, nodes["worker-1"].state
+                ),
             ),
         ]
     )
@@ -87,26 +94,28 @@ def test_a_run_waits_only_once_for_silent_managers() -> None:
     assert provider.machines.times[-1] < start + 40
 
 
-def test_a_node_leaves_by_force_even_if_its_traffic_goes_on(monkeypatch: pytest.MonkeyPatch) -> None:
+def test_a_node_leaves_by_force_even_if_its_traffic_goes_on(monkeypatch):
     provider, node = _make()
     provider.machines.kill("manager-0")
 
-    async def fail(host: str, _command: str, *, seconds: float = 60) -> str:
+    async def fail(host, _command, *, seconds=60):
         await asyncio.sleep(0)
-        raise kit.ResourceError(f"A command on host '{host}' failed within {seconds:g} s.")
+        raise kit.ResourceError(
+            f"A command on host '{host}' failed within {seconds:g} s."
+        )
 
     monkeypatch.setattr(provider.machines, "run", fail)
 
     provider.delete(node)
 
     assert provider.machines.changes == ["POST /swarm/leave"]
-    assert (
-        provider.warnings[1]
-        == "Node 'worker-0' leaves although requests may still arrive: A command on host 'worker-0' failed within 60 s."
+    assert provider.warnings[1] == (
+        "Node 'worker-0' leaves although requests may still arrive: "
+        "A command on host 'worker-0' failed within 60 s."
     )
 
 
-def test_a_node_stays_in_the_state_while_neither_its_host_nor_a_manager_answers() -> None:
+def test_a_node_stays_in_the_state_while_neither_its_host_nor_a_manager_answers():
     provider, node = _make()
     provider.machines.kill("manager-0")
     provider.machines.kill("worker-0")
@@ -115,15 +124,16 @@ def test_a_node_stays_in_the_state_while_neither_its_host_nor_a_manager_answers(
         provider.delete(node)
 
     assert str(caught.value) == (
-        "Node 'worker-0' may still be alive: neither its host nor a manager answers (manager-0). If they are gone for "
+        "Node 'worker-0' may still be alive: neither its host nor a manager answers "
+        "(manager-0). If they are gone for "
         "good, refresh with AZURE_SWARM_FORCE=1."
     )
 
 
-def test_a_worker_does_not_leave_by_force_if_its_managers_answered_before() -> None:
+def test_a_worker_does_not_leave_by_force_if_its_managers_answered_before():
     provider, node = _make()
 
-    async def lose_managers(type_: kit.ResourceType) -> None:
+    async def lose_managers(type_):
         await type_.find_drift(provider.context(), node.id, node.state, node.inputs)
         provider.machines.all["manager-0"].booted_at = virtual_time.get_time() + 600
         await type_.delete(provider.context(), node.id, node.state)
@@ -135,7 +145,7 @@ def test_a_worker_does_not_leave_by_force_if_its_managers_answered_before() -> N
 
 
 @pytest.mark.parametrize("state", ["pending", "active"])
-def test_a_manager_never_leaves_by_force_while_others_may_be_alive(state: str) -> None:
+def test_a_manager_never_leaves_by_force_while_others_may_be_alive(state):
     provider = swarm_provider.SwarmProvider("manager-0", "manager-1", "manager-2")
     node = provider.join_all()["manager-2"]
     provider.managers = ["manager-0"]

@@ -1,15 +1,17 @@
 """What an update of a service changes, in words."""
 
 import re
-from typing import Any
 
 import pytest
 
 from azure_swarm.providers.swarm.services import changes
 
 
-def _make_spec(**container: Any) -> dict[str, Any]:
-    return {"TaskTemplate": {"ContainerSpec": {"Image": "web:1", **container}}, "Mode": {"Replicated": {"Replicas": 2}}}
+def _make_spec(**container):
+    return {
+        "TaskTemplate": {"ContainerSpec": {"Image": "web:1", **container}},
+        "Mode": {"Replicated": {"Replicas": 2}},
+    }
 
 
 @pytest.mark.parametrize(
@@ -20,19 +22,36 @@ def _make_spec(**container: Any) -> dict[str, Any]:
         ("Command", ["serve", "hunter2"]),
         ("Labels", {"traefik.basicauth": "hunter2"}),
         ("Healthcheck", {"Test": ["CMD", "ping", "hunter2"]}),
-        ("Mounts", [{"Target": "/x", "VolumeOptions": {"DriverConfig": {"Options": {"o": "password=hunter2"}}}}]),
+        (
+            "Mounts",
+            [
+                {
+                    "Target": "/x",
+                    "VolumeOptions": {
+                        "DriverConfig": {"Options": {"o": "password=hunter2"}}
+                    },
+                }
+            ],
+        ),
     ],
 )
-def test_free_text_is_shown_as_a_hash(place: str, value: Any) -> None:
-    (difference,) = changes.list_changes(_make_spec(**{place: value}), _make_spec())[-1:]
+def test_free_text_is_shown_as_a_hash(place, value):
+    (difference,) = changes.list_changes(_make_spec(**{place: value}), _make_spec())[
+        -1:
+    ]
 
     assert "hunter2" not in difference
-    assert re.fullmatch(rf"TaskTemplate.ContainerSpec.{place}.*: \(absent\) -> #[0-9a-f]{{8}}", difference)
+    assert re.fullmatch(
+        rf"TaskTemplate.ContainerSpec.{place}.*: \(absent\) -> #[0-9a-f]{{8}}",
+        difference,
+    )
 
 
-def test_a_manual_scale_to_0_is_a_change() -> None:
+def test_a_manual_scale_to_0_is_a_change():
     live = {**_make_spec(), "Mode": {"Replicated": {"Replicas": 0}}}
 
-    differences = changes.list_changes({**_make_spec(), "Mode": {"Replicated": {}}}, live)
+    differences = changes.list_changes(
+        {**_make_spec(), "Mode": {"Replicated": {}}}, live
+    )
 
     assert differences == ["Mode.Replicated.Replicas: 0 -> (absent)"]

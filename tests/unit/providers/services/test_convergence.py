@@ -1,7 +1,5 @@
 """How failures are explained: by the log of the node's engine, and by that of a task."""
 
-from typing import Any
-
 import pytest
 
 from azure_swarm.providers.swarm.services import convergence
@@ -15,44 +13,53 @@ _LINE = (
 _FULL = '"write /var/lib/docker/tmp/GetImageBlob1: no space left on device"'
 
 
-def _make_task(node_id: str, error: str) -> dict[str, Any]:
-    return {"ID": "t1", "NodeID": node_id, "Status": {"State": "rejected", "Err": error}}
+def _make_task(node_id, error):
+    return {
+        "ID": "t1",
+        "NodeID": node_id,
+        "Status": {"State": "rejected", "Err": error},
+    }
 
 
-def _quote(provider: swarm_provider.SwarmProvider, task: dict[str, Any]) -> str:
-    return virtual_time.run(convergence.quote_pull_error(SwarmClient(provider.machines, provider.managers), [task]))
+def _quote(provider, task):
+    return virtual_time.run(
+        convergence.quote_pull_error(
+            SwarmClient(provider.machines, provider.managers), [task]
+        )
+    )
 
 
-def _join(journal: str) -> tuple[swarm_provider.SwarmProvider, str]:
+def _join(journal):
     provider = swarm_provider.SwarmProvider("manager-0", "worker-0")
     node_id = provider.join_all()["worker-0"].id
     provider.machines.all["worker-0"].journal = journal
     return provider, node_id
 
 
-def test_the_engines_log_has_the_cause_of_a_missing_image() -> None:
+def test_the_engines_log_has_the_cause_of_a_missing_image():
     provider, node_id = _join(_LINE.format(_FULL))
 
     sentence = _quote(provider, _make_task(node_id, "No such image: shop/api@sha256:1"))
 
     assert sentence == (
-        " Host 'worker-0' could not pull it: write /var/lib/docker/tmp/GetImageBlob1: no space left on device."
+        " Host 'worker-0' could not pull it: write /var/lib/docker/tmp/GetImageBlob1: "
+        "no space left on device."
     )
 
 
-def test_other_failures_have_no_pull_error() -> None:
+def test_other_failures_have_no_pull_error():
     provider, node_id = _join(_LINE.format(_FULL))
 
     assert _quote(provider, _make_task(node_id, "task: non-zero exit (1)")) == ""
 
 
-def test_an_empty_log_adds_nothing() -> None:
+def test_an_empty_log_adds_nothing():
     provider, node_id = _join("")
 
     assert _quote(provider, _make_task(node_id, "No such image: a")) == ""
 
 
-def test_an_unreachable_node_adds_nothing() -> None:
+def test_an_unreachable_node_adds_nothing():
     provider, node_id = _join(_LINE.format(_FULL))
     provider.machines.kill("worker-0")
 
@@ -63,19 +70,36 @@ def test_an_unreachable_node_adds_nothing() -> None:
 @pytest.mark.parametrize(
     ("status", "outputs", "sentence"),
     [
-        ("unhealthy", ["no route\n", ""], " Its health check failed on host 'worker-0': no route."),
-        ("unhealthy", [""], " Its health check failed on host 'worker-0': it gave no reason."),
+        (
+            "unhealthy",
+            ["no route\n", ""],
+            " Its health check failed on host 'worker-0': no route.",
+        ),
+        (
+            "unhealthy",
+            [""],
+            " Its health check failed on host 'worker-0': it gave no reason.",
+        ),
         ("healthy", ["no route"], ""),
         ("", [], ""),
     ],
 )
 def test_the_health_check_explains_a_task_that_ended_without_an_error(
-    status: str, outputs: list[str], sentence: str
-) -> None:
+    status, outputs, sentence
+):
     provider, node_id = _join("")
-    health = {"Status": status, "Log": [{"ExitCode": 1, "Output": text} for text in outputs]}
-    provider.machines.all["worker-0"].containers["c1"] = {"State": {"Health": health} if status else {}}
-    task = {"ID": "t1", "NodeID": node_id, "Status": {"State": "complete", "ContainerStatus": {"ContainerID": "c1"}}}
+    health = {
+        "Status": status,
+        "Log": [{"ExitCode": 1, "Output": text} for text in outputs],
+    }
+    provider.machines.all["worker-0"].containers["c1"] = {
+        "State": {"Health": health} if status else {}
+    }
+    task = {
+        "ID": "t1",
+        "NodeID": node_id,
+        "Status": {"State": "complete", "ContainerStatus": {"ContainerID": "c1"}},
+    }
     client = SwarmClient(provider.machines, provider.managers)
 
     assert virtual_time.run(convergence.quote_health_check(client, [task])) == sentence
@@ -84,12 +108,18 @@ def test_the_health_check_explains_a_task_that_ended_without_an_error(
 @pytest.mark.parametrize(
     ("text", "cause"),
     [
-        (r'"Get \"https://r/v2/\": no basic auth credentials"', 'Get "https://r/v2/": no basic auth credentials'),
+        (
+            r'"Get \"https://r/v2/\": no basic auth credentials"',
+            'Get "https://r/v2/": no basic auth credentials',
+        ),
         ("EOF", "EOF"),
-        (r'"unexpected status: \x1b[31m502\x1b[0m"', r"unexpected status: \x1b[31m502\x1b[0m"),
+        (
+            r'"unexpected status: \x1b[31m502\x1b[0m"',
+            r"unexpected status: \x1b[31m502\x1b[0m",
+        ),
     ],
 )
-def test_a_logged_error_is_unquoted(text: str, cause: str) -> None:
+def test_a_logged_error_is_unquoted(text, cause):
     assert convergence.read_logged_error(_LINE.format(text)) == cause
 
 
@@ -102,5 +132,5 @@ def test_a_logged_error_is_unquoted(text: str, cause: str) -> None:
         (b"a terminal's log\n", b"a terminal's log\n"),
     ],
 )
-def test_frames_are_stripped_from_a_log(stream: bytes, text: bytes) -> None:
+def test_frames_are_stripped_from_a_log(stream, text):
     assert convergence.strip_frames(stream) == text

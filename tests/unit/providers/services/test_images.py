@@ -1,7 +1,6 @@
 """Images with a tag are pinned to the digest that their registry gives."""
 
 import asyncio
-from typing import Any
 
 import pytest
 
@@ -12,29 +11,36 @@ from tests.doubles import swarm_provider
 _MOVED = {"spec.TaskTemplate.ContainerSpec.Image": kit.Change(kit.ChangeKind.UPDATE)}
 
 
-def _service(image: Any = "web:1", name: str = "shop_web", **container: Any) -> dict[str, Any]:
+def _service(image="web:1", name="shop_web", **container):
     template = {"ContainerSpec": {"Image": image, **container}}
-    return {"name": name, "spec": {"TaskTemplate": template, "Mode": {"Replicated": {"Replicas": 2}}}}
+    return {
+        "name": name,
+        "spec": {"TaskTemplate": template, "Mode": {"Replicated": {"Replicas": 2}}},
+    }
 
 
-def _shop() -> swarm_provider.SwarmProvider:
+def _shop():
     provider = swarm_provider.SwarmProvider("manager-0")
     provider.join_all()
     provider.swarm.objects.digests = {"web:1": "sha256:aa", "web:2": "sha256:bb"}
     return provider
 
 
-def _move_tag(provider: swarm_provider.SwarmProvider) -> None:
+def _move_tag(provider):
     provider.swarm.objects.digests["web:1"] = "sha256:cc"
 
 
-def _list_images(provider: swarm_provider.SwarmProvider) -> list[str]:
+def _list_images(provider):
     """Return the images of the running tasks."""
     tasks = provider.swarm.objects.tasks.values()
-    return [task["Spec"]["ContainerSpec"]["Image"] for task in tasks if task["Status"]["State"] == "running"]
+    return [
+        task["Spec"]["ContainerSpec"]["Image"]
+        for task in tasks
+        if task["Status"]["State"] == "running"
+    ]
 
 
-def test_a_new_service_gets_the_digest_of_its_tag() -> None:
+def test_a_new_service_gets_the_digest_of_its_tag():
     provider = _shop()
 
     provider.foresee("Service", _service())
@@ -46,7 +52,7 @@ def test_a_new_service_gets_the_digest_of_its_tag() -> None:
     assert provider.read(service) == service
 
 
-def test_a_tag_that_has_moved_is_an_update_of_all_tasks() -> None:
+def test_a_tag_that_has_moved_is_an_update_of_all_tasks():
     provider = _shop()
     service = provider.create("Service", _service())
     _move_tag(provider)
@@ -58,7 +64,8 @@ def test_a_tag_that_has_moved_is_an_update_of_all_tasks() -> None:
 
     assert drift == _MOVED
     assert news == [
-        "Service 'shop_web' gets another image, since the tag has moved: web:1@sha256:aa -> web:1@sha256:cc."
+        "Service 'shop_web' gets another image, since the tag has moved: "
+        "web:1@sha256:aa -> web:1@sha256:cc."
     ]
     assert _list_images(provider) == ["web:1@sha256:cc"] * 2
     assert provider.find_drift(service) == {}
@@ -67,13 +74,26 @@ def test_a_tag_that_has_moved_is_an_update_of_all_tasks() -> None:
 @pytest.mark.parametrize(
     ("before", "after", "news"),
     [
-        ("web:1", "web:2", ["Service 'shop_web' gets another image: web:1@sha256:aa -> web:2@sha256:bb."]),
-        ("web@sha256:cc", "web:1", ["Service 'shop_web' gets another image: web@sha256:cc -> web:1@sha256:aa."]),
+        (
+            "web:1",
+            "web:2",
+            [
+                "Service 'shop_web' gets another image: web:1@sha256:aa -> web:2@sha256:bb."
+            ],
+        ),
+        (
+            "web@sha256:cc",
+            "web:1",
+            [
+                "Service 'shop_web' gets another image: web@sha256:cc -> web:1@sha256:aa."
+            ],
+        ),
         (
             "web:1",
             "web:3",
             [
-                "Service 'shop_web' gets the image web:3 without a digest, so each node pulls what the tag means at "
+                "Service 'shop_web' gets the image web:3 without a digest, "
+                "so each node pulls what the tag means at "
                 "that moment. The registry's answer: manifest unknown: manifest unknown"
             ],
         ),
@@ -82,7 +102,7 @@ def test_a_tag_that_has_moved_is_an_update_of_all_tasks() -> None:
         ("web:1", kit.UNKNOWN, []),
     ],
 )
-def test_a_preview_names_the_digests_unless_pulumis_diff_does(before: str, after: Any, news: list[str]) -> None:
+def test_a_preview_names_the_digests_unless_pulumis_diff_does(before, after, news):
     provider = _shop()
     service = provider.create("Service", _service(before))
 
@@ -92,7 +112,7 @@ def test_a_preview_names_the_digests_unless_pulumis_diff_does(before: str, after
 
 
 @pytest.mark.parametrize("digests", [{}, {"other:1": "sha256:dd"}])
-def test_a_registry_that_gives_no_digest_changes_nothing(digests: dict[str, str]) -> None:
+def test_a_registry_that_gives_no_digest_changes_nothing(digests):
     provider = _shop()
     service = provider.create("Service", _service())
     provider.swarm.objects.digests = digests
@@ -105,7 +125,7 @@ def test_a_registry_that_gives_no_digest_changes_nothing(digests: dict[str, str]
     assert provider.warnings == []
 
 
-def test_a_service_without_a_digest_gets_one_from_the_next_up() -> None:
+def test_a_service_without_a_digest_gets_one_from_the_next_up():
     provider = _shop()
     provider.swarm.objects.digests = {}
     service = provider.create("Service", _service())
@@ -114,9 +134,13 @@ def test_a_service_without_a_digest_gets_one_from_the_next_up() -> None:
     assert provider.find_drift(service) == _MOVED
 
 
-def test_a_run_asks_for_each_tag_once_and_for_no_digest() -> None:
+def test_a_run_asks_for_each_tag_once_and_for_no_digest():
     provider = _shop()
-    inputs = [_service("web:1", "a"), _service("web:1", "b"), _service("web:2@sha256:bb", "c")]
+    inputs = [
+        _service("web:1", "a"),
+        _service("web:1", "b"),
+        _service("web:2@sha256:bb", "c"),
+    ]
     services = [provider.create("Service", service) for service in inputs]
     provider.swarm.objects.resolved.clear()
 
@@ -125,30 +149,39 @@ def test_a_run_asks_for_each_tag_once_and_for_no_digest() -> None:
     assert provider.swarm.objects.resolved == ["web:1"]
 
 
-def test_a_silent_registry_delays_a_preview_once() -> None:
+def test_a_silent_registry_delays_a_preview_once():
     provider = _shop()
-    services = [provider.create("Service", _service(f"web:{number}", f"a{number}")) for number in (1, 2)]
+    services = [
+        provider.create("Service", _service(f"web:{number}", f"a{number}"))
+        for number in (1, 2)
+    ]
     provider.swarm.objects.registry_seconds = 60
 
     assert _find_drift_of_all(provider, services) == pytest.approx(5, abs=0.1)
 
 
-def _find_drift_of_all(provider: swarm_provider.SwarmProvider, services: list[swarm_provider.Resource]) -> float:
+def _find_drift_of_all(provider, services):
     """Look at one service after another in one run, and return how long that takes."""
 
-    async def look(type_: kit.ResourceType) -> float:
+    async def look(type_):
         start = asyncio.get_running_loop().time()
         for service in services:
-            assert await type_.find_drift(provider.context(), service.id, service.state, service.inputs) == {}
+            assert (
+                await type_.find_drift(
+                    provider.context(), service.id, service.state, service.inputs
+                )
+                == {}
+            )
         return asyncio.get_running_loop().time() - start
 
     return provider.run("Service", look)
 
 
 @pytest.mark.parametrize(
-    ("resolve_image", "other"), [(ResolveImage.CHANGED, "web:2@sha256:bb"), (ResolveImage.NEVER, "web:2")]
+    ("resolve_image", "other"),
+    [(ResolveImage.CHANGED, "web:2@sha256:bb"), (ResolveImage.NEVER, "web:2")],
 )
-def test_a_setting_ignores_tags_that_move(resolve_image: ResolveImage, other: str) -> None:
+def test_a_setting_ignores_tags_that_move(resolve_image, other):
     provider = _shop()
     service = provider.create("Service", _service())
     provider.resolve_image = resolve_image
@@ -164,7 +197,7 @@ def test_a_setting_ignores_tags_that_move(resolve_image: ResolveImage, other: st
     assert _list_images(provider) == [other] * 2
 
 
-def test_an_adopted_service_keeps_its_tasks_until_the_tag_moves() -> None:
+def test_an_adopted_service_keeps_its_tasks_until_the_tag_moves():
     provider = _shop()
     provider.create("Service", _service("web:1@sha256:aa"))
 
@@ -172,9 +205,12 @@ def test_an_adopted_service_keeps_its_tasks_until_the_tag_moves() -> None:
     _move_tag(provider)
     provider.foresee("Service", _service())
 
-    assert provider.infos == ["Service 'shop_web' exists already and is adopted as it is; no task restarts."]
+    assert provider.infos == [
+        "Service 'shop_web' exists already and is adopted as it is; no task restarts."
+    ]
     assert provider.warnings == [
-        "Service 'shop_web' gets another image, since the tag has moved: web:1@sha256:aa -> web:1@sha256:cc.",
+        "Service 'shop_web' gets another image, since the tag has moved: "
+        "web:1@sha256:aa -> web:1@sha256:cc.",
         "Service 'shop_web' exists already and is adopted; its tasks restart. Changes:\n"
         "  TaskTemplate.ContainerSpec.Image: 'web:1@sha256:aa' -> 'web:1@sha256:cc'",
     ]

@@ -1,7 +1,5 @@
 """When a job is complete, pending or failed."""
 
-from typing import Any
-
 import pytest
 
 from azure_swarm.providers.swarm.services import judgement
@@ -29,7 +27,9 @@ from tests.doubles.api_objects import make_node, make_service, make_task
             id="as many tasks as may run at once",
         ),
         pytest.param(
-            make_service({"ReplicatedJob": {"MaxConcurrent": 0, "TotalCompletions": 0}}),
+            make_service(
+                {"ReplicatedJob": {"MaxConcurrent": 0, "TotalCompletions": 0}}
+            ),
             [],
             [make_node()],
             Verdict.DONE,
@@ -45,7 +45,9 @@ from tests.doubles.api_objects import make_node, make_service, make_task
             id="one task by default",
         ),
         pytest.param(
-            make_service({"ReplicatedJob": {}}, JobStatus={"JobIteration": {"Index": 7}}),
+            make_service(
+                {"ReplicatedJob": {}}, JobStatus={"JobIteration": {"Index": 7}}
+            ),
             [
                 make_task("complete", JobIteration={"Index": 6}, error="old"),
                 make_task("running", JobIteration={"Index": 7}),
@@ -56,7 +58,9 @@ from tests.doubles.api_objects import make_node, make_service, make_task
             id="an earlier run does not count",
         ),
         pytest.param(
-            make_service({"ReplicatedJob": {}}, JobStatus={"JobIteration": {"Index": 7}}),
+            make_service(
+                {"ReplicatedJob": {}}, JobStatus={"JobIteration": {"Index": 7}}
+            ),
             [make_task("complete", JobIteration={"Index": 7})],
             [make_node()],
             Verdict.DONE,
@@ -72,7 +76,9 @@ from tests.doubles.api_objects import make_node, make_service, make_task
             id="global job: one task per node",
         ),
         pytest.param(
-            make_service({"ReplicatedJob": {}}, template={"RestartPolicy": {"Condition": "none"}}),
+            make_service(
+                {"ReplicatedJob": {}}, template={"RestartPolicy": {"Condition": "none"}}
+            ),
             [make_task("failed", error="exit 1")],
             [make_node()],
             Verdict.FAILED,
@@ -80,7 +86,9 @@ from tests.doubles.api_objects import make_node, make_service, make_task
             id="failed without restarts",
         ),
         pytest.param(
-            make_service({"ReplicatedJob": {}}, template={"RestartPolicy": {"Condition": "none"}}),
+            make_service(
+                {"ReplicatedJob": {}}, template={"RestartPolicy": {"Condition": "none"}}
+            ),
             [make_task("failed", error="exit 1"), make_task("starting")],
             [make_node()],
             Verdict.FAILED,
@@ -88,7 +96,9 @@ from tests.doubles.api_objects import make_node, make_service, make_task
             id="failed although it is restarted",
         ),
         pytest.param(
-            make_service({"ReplicatedJob": {}}, template={"RestartPolicy": {"Condition": "none"}}),
+            make_service(
+                {"ReplicatedJob": {}}, template={"RestartPolicy": {"Condition": "none"}}
+            ),
             [],
             [make_node()],
             Verdict.PENDING,
@@ -96,7 +106,9 @@ from tests.doubles.api_objects import make_node, make_service, make_task
             id="not started",
         ),
         pytest.param(
-            make_service({"ReplicatedJob": {}}, template={"RestartPolicy": {"MaxAttempts": 1}}),
+            make_service(
+                {"ReplicatedJob": {}}, template={"RestartPolicy": {"MaxAttempts": 1}}
+            ),
             [make_task("failed", error="x")] * 2,
             [make_node()],
             Verdict.FAILED,
@@ -104,7 +116,9 @@ from tests.doubles.api_objects import make_node, make_service, make_task
             id="no restart is left",
         ),
         pytest.param(
-            make_service({"ReplicatedJob": {}}, template={"RestartPolicy": {"MaxAttempts": 1}}),
+            make_service(
+                {"ReplicatedJob": {}}, template={"RestartPolicy": {"MaxAttempts": 1}}
+            ),
             [make_task("failed", error="x")],
             [make_node()],
             Verdict.PENDING,
@@ -136,7 +150,10 @@ from tests.doubles.api_objects import make_node, make_service, make_task
             id="failures do not count after another slot completes",
         ),
         pytest.param(
-            make_service({"ReplicatedJob": {"TotalCompletions": 2}}, template={"RestartPolicy": {"Condition": "none"}}),
+            make_service(
+                {"ReplicatedJob": {"TotalCompletions": 2}},
+                template={"RestartPolicy": {"Condition": "none"}},
+            ),
             [make_task("complete"), make_task("running", Slot=2)],
             [make_node()],
             Verdict.PENDING,
@@ -145,13 +162,7 @@ from tests.doubles.api_objects import make_node, make_service, make_task
         ),
     ],
 )
-def test_a_job_is_judged(
-    service: dict[str, Any],
-    tasks: list[dict[str, Any]],
-    nodes: list[dict[str, Any]],
-    verdict: Verdict,
-    text: str,
-) -> None:
+def test_a_job_is_judged(service, tasks, nodes, verdict, text):
     result = judgement.judge(service, tasks, nodes)
 
     assert (result.verdict, result.text) == (verdict, text)

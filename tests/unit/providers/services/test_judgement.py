@@ -19,7 +19,12 @@ _ON_FAILURE = {"Condition": "on-failure"}
     ("service", "tasks", "nodes", "verdict", "text"),
     [
         pytest.param(
-            make_service(), [make_task()], [make_node()], Verdict.DONE, "1 of 1 tasks run the wanted spec", id="done"
+            make_service(),
+            [make_task()],
+            [make_node()],
+            Verdict.DONE,
+            "1 of 1 tasks run the wanted spec",
+            id="done",
         ),
         pytest.param(
             make_service({"Replicated": {"Replicas": 0}}),
@@ -110,7 +115,12 @@ _ON_FAILURE = {"Condition": "on-failure"}
             id="a completed update is done",
         ),
         pytest.param(
-            make_service(UpdateStatus={"State": "paused", "Message": "update paused due to failure"}),
+            make_service(
+                UpdateStatus={
+                    "State": "paused",
+                    "Message": "update paused due to failure",
+                }
+            ),
             [make_task(error="exit 1")],
             [make_node()],
             Verdict.FAILED,
@@ -159,7 +169,10 @@ _ON_FAILURE = {"Condition": "on-failure"}
         ),
         pytest.param(
             make_service(_TWO, template={"RestartPolicy": _TWICE}),
-            [make_restarted("running", _TWICE, Slot=2), *[make_restarted("failed", _TWICE, error="exit 1")] * 3],
+            [
+                make_restarted("running", _TWICE, Slot=2),
+                *[make_restarted("failed", _TWICE, error="exit 1")] * 3,
+            ],
             [make_node()],
             Verdict.FAILED,
             "1 of 2 tasks run the wanted spec; its tasks say: exit 1",
@@ -183,7 +196,10 @@ _ON_FAILURE = {"Condition": "on-failure"}
         ),
         pytest.param(
             make_service(template={"RestartPolicy": _ON_FAILURE}),
-            [make_restarted("failed", _ON_FAILURE, error="exit 1"), make_restarted("complete", _ON_FAILURE)],
+            [
+                make_restarted("failed", _ON_FAILURE, error="exit 1"),
+                make_restarted("complete", _ON_FAILURE),
+            ],
             [make_node()],
             Verdict.DONE,
             "0 of 1 tasks run the wanted spec, 1 complete",
@@ -215,7 +231,11 @@ _ON_FAILURE = {"Condition": "on-failure"}
         ),
         pytest.param(
             make_service(_TWO),
-            [make_task("failed", Slot=1), make_task("failed", Slot=1), make_task("failed", Slot=2)],
+            [
+                make_task("failed", Slot=1),
+                make_task("failed", Slot=1),
+                make_task("failed", Slot=2),
+            ],
             [make_node()],
             Verdict.PENDING,
             "0 of 2 tasks run the wanted spec",
@@ -238,7 +258,9 @@ _ON_FAILURE = {"Condition": "on-failure"}
             id="failures of the old spec do not count",
         ),
         pytest.param(
-            make_service(template={"Placement": {"Constraints": ["node.labels.disk==ssd"]}}),
+            make_service(
+                template={"Placement": {"Constraints": ["node.labels.disk==ssd"]}}
+            ),
             [make_task()],
             [make_node()],
             Verdict.PENDING,
@@ -246,7 +268,9 @@ _ON_FAILURE = {"Condition": "on-failure"}
             id="a task runs on a node that no longer satisfies the placement",
         ),
         pytest.param(
-            make_service(template={"Placement": {"Constraints": ["node.labels.disk==ssd"]}}),
+            make_service(
+                template={"Placement": {"Constraints": ["node.labels.disk==ssd"]}}
+            ),
             [make_task()],
             [make_node(Labels={"disk": "ssd"})],
             Verdict.DONE,
@@ -256,7 +280,12 @@ _ON_FAILURE = {"Condition": "on-failure"}
         pytest.param(
             make_service({"Global": {}}),
             [make_task()],
-            [make_node(), make_node("n2"), make_node("n3", state="down"), make_node("n4", availability="drain")],
+            [
+                make_node(),
+                make_node("n2"),
+                make_node("n3", state="down"),
+                make_node("n4", availability="drain"),
+            ],
             Verdict.PENDING,
             "1 of 2 tasks run the wanted spec",
             id="global: one task per active node",
@@ -270,7 +299,10 @@ _ON_FAILURE = {"Condition": "on-failure"}
             id="global: a paused node keeps its outdated task",
         ),
         pytest.param(
-            make_service({"Global": {}}, template={"Placement": {"Constraints": ["node.role==manager"]}}),
+            make_service(
+                {"Global": {}},
+                template={"Placement": {"Constraints": ["node.role==manager"]}},
+            ),
             [],
             [make_node()],
             Verdict.DONE,
@@ -279,20 +311,17 @@ _ON_FAILURE = {"Condition": "on-failure"}
         ),
     ],
 )
-def test_a_service_is_judged(
-    service: dict[str, Any],
-    tasks: list[dict[str, Any]],
-    nodes: list[dict[str, Any]],
-    verdict: Verdict,
-    text: str,
-) -> None:
+def test_a_service_is_judged(service, tasks, nodes, verdict, text):
     result = judgement.judge(service, tasks, nodes)
 
     assert (result.verdict, result.text) == (verdict, text)
 
 
-def test_the_latest_three_distinct_errors_are_quoted() -> None:
-    tasks = [make_task("failed", error=error, UpdatedAt=at, Slot=at) for at, error in enumerate("abbcda", start=1)]
+def test_the_latest_three_distinct_errors_are_quoted():
+    tasks = [
+        make_task("failed", error=error, UpdatedAt=at, Slot=at)
+        for at, error in enumerate("abbcda", start=1)
+    ]
 
     text = judgement.judge(make_service(), tasks, [make_node()]).text
 

@@ -1,7 +1,6 @@
-"""A running service gets the keepalive time with the next change that restarts its tasks, and not before."""
-
-from collections.abc import Mapping
-from typing import Any
+"""A running service gets the keepalive time with the next change that restarts its
+tasks, and not before.
+"""
 
 import pytest
 
@@ -11,7 +10,7 @@ from tests.doubles import swarm_provider
 _SYSCTL = 'spec.TaskTemplate.ContainerSpec.Sysctls["net.ipv4.tcp_keepalive_time"]'
 
 
-def _spec(sysctls: Mapping[str, str], image: str = "web:1", replicas: int = 2) -> dict[str, Any]:
+def _spec(sysctls, image="web:1", replicas=2):
     return {
         "Labels": {"com.docker.stack.namespace": "shop"},
         "TaskTemplate": {"ContainerSpec": {"Image": image, "Sysctls": dict(sysctls)}},
@@ -20,7 +19,7 @@ def _spec(sysctls: Mapping[str, str], image: str = "web:1", replicas: int = 2) -
 
 
 @pytest.fixture
-def provider() -> swarm_provider.SwarmProvider:
+def provider():
     """A swarm with a service that `docker stack deploy` has created."""
     created = swarm_provider.SwarmProvider("manager-0", "worker-0")
     created.join_all()
@@ -28,29 +27,36 @@ def provider() -> swarm_provider.SwarmProvider:
     return created
 
 
-def _adopt(provider: swarm_provider.SwarmProvider) -> swarm_provider.Resource:
-    return provider.create("Service", {"name": "shop_web", "spec": _spec({"a": "1", **comparison.KEEPALIVE})})
+def _adopt(provider):
+    return provider.create(
+        "Service",
+        {"name": "shop_web", "spec": _spec({"a": "1", **comparison.KEEPALIVE})},
+    )
 
 
-def _list_tasks(provider: swarm_provider.SwarmProvider) -> set[str]:
+def _list_tasks(provider):
     tasks = provider.swarm.objects.tasks.values()
     return {task["ID"] for task in tasks if task["DesiredState"] == "running"}
 
 
-def test_a_service_that_lacks_only_this_is_adopted_as_it_is(provider: swarm_provider.SwarmProvider) -> None:
-    before, wanted = _list_tasks(provider), _spec({"a": "1", **comparison.KEEPALIVE})
+def test_a_service_that_lacks_only_this_is_adopted_as_it_is(provider):
+    before = _list_tasks(provider)
+    wanted = _spec({"a": "1", **comparison.KEEPALIVE})
 
     provider.foresee("Service", {"name": "shop_web", "spec": wanted})
     resource = _adopt(provider)
 
-    assert provider.infos == ["Service 'shop_web' exists already and is adopted as it is; no task restarts."]
+    assert provider.infos == [
+        "Service 'shop_web' exists already and is adopted as it is; no task restarts."
+    ]
     assert _list_tasks(provider) == before
     assert provider.diff(resource, spec=wanted) == {}
     assert provider.read(resource) == resource
 
 
-def test_more_replicas_do_not_restart_the_others(provider: swarm_provider.SwarmProvider) -> None:
-    before, resource = _list_tasks(provider), _adopt(provider)
+def test_more_replicas_do_not_restart_the_others(provider):
+    before = _list_tasks(provider)
+    resource = _adopt(provider)
     scaled = _spec({"a": "1", **comparison.KEEPALIVE}, replicas=3)
 
     changes = provider.diff(resource, spec=scaled)
@@ -61,19 +67,27 @@ def test_more_replicas_do_not_restart_the_others(provider: swarm_provider.SwarmP
     assert provider.diff(updated, spec=scaled) == {}
 
 
-def test_another_image_brings_it_and_the_preview_says_so(provider: swarm_provider.SwarmProvider) -> None:
-    resource, changed = _adopt(provider), _spec({"a": "1", **comparison.KEEPALIVE}, "web:2")
+def test_another_image_brings_it_and_the_preview_says_so(provider):
+    resource = _adopt(provider)
+    changed = _spec({"a": "1", **comparison.KEEPALIVE}, "web:2")
 
     changes = provider.diff(resource, spec=changed)
     updated = provider.update(resource, spec=changed)
 
     assert sorted(changes) == ["spec.TaskTemplate.ContainerSpec.Image", _SYSCTL]
     live = provider.swarm.objects.stored["services"][resource.id]["Spec"]
-    assert live["TaskTemplate"]["ContainerSpec"]["Sysctls"] == {"a": "1", **comparison.KEEPALIVE}
+    assert live["TaskTemplate"]["ContainerSpec"]["Sysctls"] == {
+        "a": "1",
+        **comparison.KEEPALIVE,
+    }
     assert provider.diff(updated, spec=changed) == {}
 
 
-def test_a_time_of_the_files_own_restarts_tasks(provider: swarm_provider.SwarmProvider) -> None:
+def test_a_time_of_the_files_own_restarts_tasks(provider):
     resource = _adopt(provider)
 
-    assert list(provider.diff(resource, spec=_spec({"a": "1", "net.ipv4.tcp_keepalive_time": "60"}))) == [_SYSCTL]
+    assert list(
+        provider.diff(
+            resource, spec=_spec({"a": "1", "net.ipv4.tcp_keepalive_time": "60"})
+        )
+    ) == [_SYSCTL]

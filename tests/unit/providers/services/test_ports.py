@@ -1,6 +1,6 @@
-"""Things that only one service can have, published ports and a name, when another service gets them."""
-
-from typing import Any
+"""Things that only one service can have, published ports and a name, when another
+service gets them.
+"""
 
 import pytest
 
@@ -10,52 +10,59 @@ from tests.doubles import swarm_provider
 _UPDATE = kit.Change(kit.ChangeKind.UPDATE)
 
 
-def _spec(*ports: int, image: str = "web@sha256:1", **more: Any) -> dict[str, Any]:
+def _spec(*ports, image="web@sha256:1", **more):
     common = {"Protocol": "tcp", "TargetPort": 80, "PublishMode": "ingress"}
     return {
         "Labels": {"com.docker.stack.namespace": "shop"},
         "TaskTemplate": {"ContainerSpec": {"Image": image}},
         "Mode": {"Replicated": {"Replicas": 2}},
-        "EndpointSpec": {"Ports": [{**common, "PublishedPort": port} for port in ports]},
+        "EndpointSpec": {
+            "Ports": [{**common, "PublishedPort": port} for port in ports]
+        },
         **more,
     }
 
 
-def _edge(image: str = "edge@sha256:1") -> dict[str, Any]:
+def _edge(image="edge@sha256:1"):
     """Return a service that publishes port 80 on every node."""
     spec = _spec(80, image=image, Mode={"Global": {}})
     spec["EndpointSpec"]["Ports"][0]["PublishMode"] = "host"
     return spec
 
 
-def _shop() -> swarm_provider.SwarmProvider:
+def _shop():
     provider = swarm_provider.SwarmProvider("manager-0", "worker-0", "worker-1")
     provider.join_all()
     return provider
 
 
-def _create(provider: swarm_provider.SwarmProvider, name: str, spec: dict[str, Any]) -> swarm_provider.Resource:
+def _create(provider, name, spec):
     return provider.create("Service", {"name": name, "spec": spec})
 
 
-def _read_ports(provider: swarm_provider.SwarmProvider) -> dict[str, list[int]]:
+def _read_ports(provider):
     """Return the published ports on the swarm, by service."""
     services = provider.swarm.objects.stored["services"].values()
     return {
-        service["Spec"]["Name"]: [port["PublishedPort"] for port in service["Spec"]["EndpointSpec"].get("Ports", [])]
+        service["Spec"]["Name"]: [
+            port["PublishedPort"]
+            for port in service["Spec"]["EndpointSpec"].get("Ports", [])
+        ]
         for service in services
     }
 
 
-def _list_nodes(provider: swarm_provider.SwarmProvider, service: swarm_provider.Resource) -> set[str]:
+def _list_nodes(provider, service):
     """List the nodes on which a service runs."""
     tasks = provider.swarm.objects.tasks.values()
     return {
-        task["NodeID"] for task in tasks if task["ServiceID"] == service.id and task["Status"]["State"] == "running"
+        task["NodeID"]
+        for task in tasks
+        if task["ServiceID"] == service.id and task["Status"]["State"] == "running"
     }
 
 
-def test_a_renamed_service_takes_the_port() -> None:
+def test_a_renamed_service_takes_the_port():
     provider = _shop()
     old = _create(provider, "shop_web", _spec(80))
 
@@ -65,7 +72,7 @@ def test_a_renamed_service_takes_the_port() -> None:
     provider.delete(old)
 
 
-def test_a_service_that_does_not_run_takes_no_port() -> None:
+def test_a_service_that_does_not_run_takes_no_port():
     provider = _shop()
     _create(provider, "shop_web", _spec(80))
 
@@ -75,33 +82,45 @@ def test_a_service_that_does_not_run_takes_no_port() -> None:
     assert _read_ports(provider) == {"shop_web": [80], "shop_front": []}
 
 
-def test_a_service_of_a_renamed_application_takes_the_port() -> None:
+def test_a_service_of_a_renamed_application_takes_the_port():
     provider = _shop()
     program = {"azure-swarm.program": "infra/prod"}
-    _create(provider, "shop_web", _spec(80, Labels={"com.docker.stack.namespace": "shop", **program}))
+    _create(
+        provider,
+        "shop_web",
+        _spec(80, Labels={"com.docker.stack.namespace": "shop", **program}),
+    )
 
-    _create(provider, "store_web", _spec(80, Labels={"com.docker.stack.namespace": "store", **program}))
+    _create(
+        provider,
+        "store_web",
+        _spec(80, Labels={"com.docker.stack.namespace": "store", **program}),
+    )
 
     assert _read_ports(provider) == {"shop_web": [], "store_web": [80]}
 
 
 @pytest.mark.parametrize("operation", ["foresee", "create"])
-def test_the_port_of_another_program_is_refused(operation: str) -> None:
+def test_the_port_of_another_program_is_refused(operation):
     provider = _shop()
-    _create(provider, "other_web", _spec(80, Labels={"azure-swarm.program": "infra/test"}))
+    _create(
+        provider, "other_web", _spec(80, Labels={"azure-swarm.program": "infra/test"})
+    )
 
     with pytest.raises(kit.ResourceError) as caught:
         getattr(provider, operation)("Service", {"name": "shop_web", "spec": _spec(80)})
 
     assert str(caught.value) == (
-        "Service 'shop_web' publishes port 80, which service 'other_web' of another program has; remove that "
+        "Service 'shop_web' publishes port 80, which service 'other_web' of another "
+        "program has; remove that "
         "service or choose another port."
     )
 
 
-def test_two_services_swap_their_ports() -> None:
+def test_two_services_swap_their_ports():
     provider = _shop()
-    web, api = _create(provider, "shop_web", _spec(80)), _create(provider, "shop_api", _spec(81))
+    web = _create(provider, "shop_web", _spec(80))
+    api = _create(provider, "shop_api", _spec(81))
 
     provider.update(web, spec=_spec(81))
     provider.update(api, spec=_spec(80))
@@ -109,19 +128,24 @@ def test_two_services_swap_their_ports() -> None:
     assert _read_ports(provider) == {"shop_web": [81], "shop_api": [80]}
 
 
-def test_a_port_that_both_services_want_stays_where_it_is() -> None:
+def test_a_port_that_both_services_want_stays_where_it_is():
     provider = _shop()
     web = _create(provider, "shop_web", _spec(80))
 
-    async def create_beside(type_: kit.ResourceType) -> None:
+    async def create_beside(type_):
         type_.check(web.inputs, {})
-        await type_.create(provider.context(), type_.check({"name": "shop_api", "spec": _spec(80)}, {}).inputs)
+        await type_.create(
+            provider.context(),
+            type_.check({"name": "shop_api", "spec": _spec(80)}, {}).inputs,
+        )
 
-    with pytest.raises(kit.ResourceError, match="port '80' is already in use by service 'shop_web'"):
+    with pytest.raises(
+        kit.ResourceError, match="port '80' is already in use by service 'shop_web'"
+    ):
         provider.run("Service", create_beside)
 
 
-def test_a_preview_says_that_a_port_moves() -> None:
+def test_a_preview_says_that_a_port_moves():
     provider = _shop()
     _create(provider, "shop_web", _spec(80))
     api = _create(provider, "shop_api", _spec())
@@ -130,12 +154,14 @@ def test_a_preview_says_that_a_port_moves() -> None:
     provider.preview_update(api, spec=_spec(80))
 
     assert provider.warnings == [
-        "Port 80 moves from service 'shop_web' to 'shop_front', and does not answer for some seconds.",
-        "Port 80 moves from service 'shop_web' to 'shop_api', and does not answer for some seconds.",
+        "Port 80 moves from service 'shop_web' to 'shop_front', "
+        "and does not answer for some seconds.",
+        "Port 80 moves from service 'shop_web' to 'shop_api', "
+        "and does not answer for some seconds.",
     ]
 
 
-def test_a_port_of_the_nodes_moves_from_node_to_node() -> None:
+def test_a_port_of_the_nodes_moves_from_node_to_node():
     provider = _shop()
     old = _create(provider, "shop_edge", _edge())
 
@@ -145,10 +171,16 @@ def test_a_port_of_the_nodes_moves_from_node_to_node() -> None:
     assert len(_list_nodes(provider, new)) == 3
 
 
-def test_services_on_different_nodes_share_a_port() -> None:
+def test_services_on_different_nodes_share_a_port():
     provider = _shop()
     first, second = (
-        {**_edge(), "TaskTemplate": {**_edge()["TaskTemplate"], "Placement": {"Constraints": [f"node.role=={role}"]}}}
+        {
+            **_edge(),
+            "TaskTemplate": {
+                **_edge()["TaskTemplate"],
+                "Placement": {"Constraints": [f"node.role=={role}"]},
+            },
+        }
         for role in ("worker", "manager")
     )
     old = _create(provider, "shop_edge", first)
@@ -162,9 +194,12 @@ def test_services_on_different_nodes_share_a_port() -> None:
 
 @pytest.mark.parametrize(
     ("spec", "lost"),
-    [(_spec(80), "spec.EndpointSpec.Ports"), (_edge(), "spec.TaskTemplate.Placement.Constraints")],
+    [
+        (_spec(80), "spec.EndpointSpec.Ports"),
+        (_edge(), "spec.TaskTemplate.Placement.Constraints"),
+    ],
 )
-def test_a_rename_that_is_taken_back_gives_the_port_back(spec: dict[str, Any], lost: str) -> None:
+def test_a_rename_that_is_taken_back_gives_the_port_back(spec, lost):
     provider = _shop()
     old = _create(provider, "shop_web", spec)
     assert provider.find_drift(old) == {}
@@ -178,8 +213,15 @@ def test_a_rename_that_is_taken_back_gives_the_port_back(spec: dict[str, Any], l
     assert _read_ports(provider) == {"shop_web": [80]}
 
 
-@pytest.mark.parametrize("spec", [kit.UNKNOWN, {"TaskTemplate": kit.UNKNOWN}, {**_spec(), "EndpointSpec": kit.UNKNOWN}])
-def test_an_unknown_spec_has_no_drift(spec: Any) -> None:
+@pytest.mark.parametrize(
+    "spec",
+    [
+        kit.UNKNOWN,
+        {"TaskTemplate": kit.UNKNOWN},
+        {**_spec(), "EndpointSpec": kit.UNKNOWN},
+    ],
+)
+def test_an_unknown_spec_has_no_drift(spec):
     provider = _shop()
     service = _create(provider, "shop_web", _spec(80))
     service.state["spec"] = spec
@@ -187,7 +229,7 @@ def test_an_unknown_spec_has_no_drift(spec: Any) -> None:
     assert provider.find_drift(service) == {}
 
 
-def test_a_service_of_another_mode_is_replaced() -> None:
+def test_a_service_of_another_mode_is_replaced():
     provider = _shop()
     old = _create(provider, "shop_web", _spec(80))
     wanted = {"name": "shop_web", "spec": _spec(80, Mode={"Global": {}})}
@@ -196,7 +238,8 @@ def test_a_service_of_another_mode_is_replaced() -> None:
     new = provider.create("Service", wanted)
 
     assert provider.warnings == [
-        "Service 'shop_web' is deleted and created again, since swarm cannot change its mode from Replicated to "
+        "Service 'shop_web' is deleted and created again, "
+        "since swarm cannot change its mode from Replicated to "
         "Global; it does not answer in between."
     ]
     assert list(provider.swarm.objects.stored["services"]) == [new.id]

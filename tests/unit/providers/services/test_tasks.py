@@ -1,7 +1,5 @@
 """Single tasks: whether they run the wanted template, are alive, and how long they take to stop."""
 
-from typing import Any
-
 import pytest
 
 from azure_swarm.providers.swarm.services import judgement
@@ -10,7 +8,7 @@ from tests.doubles.api_objects import make_node
 _MINUTE = 60 * 10**9
 
 
-def _task(state: str = "running", error: str = "", node_id: str = "n1") -> dict[str, Any]:
+def _task(state="running", error="", node_id="n1"):
     return {"NodeID": node_id, "Status": {"State": state, "Err": error}}
 
 
@@ -22,14 +20,26 @@ def _task(state: str = "running", error: str = "", node_id: str = "n1") -> dict[
         ({"Placement": {"Constraints": ["a==b"]}}, {}, True),
         ({"Runtime": "container"}, {}, True),
         ({"Resources": {"Limits": {}, "Reservations": None}}, {}, True),
-        ({"Resources": {"Limits": {"Pids": 1}}}, {"Resources": {"Limits": {"Pids": 2}}}, False),
-        ({"ContainerSpec": {"Env": ["A=1"]}}, {"ContainerSpec": {"Env": ["A=2"]}}, False),
-        ({"ContainerSpec": {"Args": ["", "x"]}}, {"ContainerSpec": {"Args": ["x"]}}, False),
+        (
+            {"Resources": {"Limits": {"Pids": 1}}},
+            {"Resources": {"Limits": {"Pids": 2}}},
+            False,
+        ),
+        (
+            {"ContainerSpec": {"Env": ["A=1"]}},
+            {"ContainerSpec": {"Env": ["A=2"]}},
+            False,
+        ),
+        (
+            {"ContainerSpec": {"Args": ["", "x"]}},
+            {"ContainerSpec": {"Args": ["x"]}},
+            False,
+        ),
         ({"ContainerSpec": {"Mounts": []}}, {"ContainerSpec": {}}, True),
         ({}, {"Networks": [{"Target": "n"}]}, False),
     ],
 )
-def test_a_task_comes_from_the_wanted_template(wanted: dict[str, Any], has: dict[str, Any], same: bool) -> None:
+def test_a_task_comes_from_the_wanted_template(wanted, has, same):
     service = {"Spec": {"TaskTemplate": wanted}}
 
     assert judgement.runs_wanted(service, {"Spec": has}) is same
@@ -43,31 +53,40 @@ def test_a_task_comes_from_the_wanted_template(wanted: dict[str, Any], has: dict
         (_task("running", error="no suitable node"), False),
     ],
 )
-def test_a_task_without_a_node_is_found(task: dict[str, Any], waits: bool) -> None:
+def test_a_task_without_a_node_is_found(task, waits):
     assert judgement.finds_no_node([_task(), task]) is waits
 
 
-@pytest.mark.parametrize("state", ["complete", "shutdown", "failed", "rejected", "remove", "orphaned"])
-def test_ended_tasks_are_not_alive(state: str) -> None:
+@pytest.mark.parametrize(
+    "state", ["complete", "shutdown", "failed", "rejected", "remove", "orphaned"]
+)
+def test_ended_tasks_are_not_alive(state):
     assert judgement.list_alive([_task(state)], [make_node()]) == []
 
 
-def test_a_task_that_waits_for_a_node_is_alive() -> None:
+def test_a_task_that_waits_for_a_node_is_alive():
     waiting = _task("pending", node_id="")
 
     assert judgement.list_alive([waiting], []) == [waiting]
 
 
-def _template(grace: int | None = None) -> dict[str, Any]:
+def _template(grace=None):
     return {"ContainerSpec": {} if grace is None else {"StopGracePeriod": grace}}
 
 
-def test_the_longest_grace_period_counts() -> None:
-    assert judgement.find_grace_seconds([{"Spec": _template(_MINUTE)}, {"Spec": _template(5 * _MINUTE)}]) == 300
+def test_the_longest_grace_period_counts():
+    assert (
+        judgement.find_grace_seconds(
+            [{"Spec": _template(_MINUTE)}, {"Spec": _template(5 * _MINUTE)}]
+        )
+        == 300
+    )
 
 
-@pytest.mark.parametrize(("tasks", "seconds"), [([], 0), ([{"Spec": _template()}], 10), ([{"Spec": {}}], 10)])
-def test_the_default_grace_period_is_the_engines(tasks: list[dict[str, Any]], seconds: float) -> None:
+@pytest.mark.parametrize(
+    ("tasks", "seconds"), [([], 0), ([{"Spec": _template()}], 10), ([{"Spec": {}}], 10)]
+)
+def test_the_default_grace_period_is_the_engines(tasks, seconds):
     assert judgement.find_grace_seconds(tasks) == seconds
 
 
@@ -80,5 +99,5 @@ def test_the_default_grace_period_is_the_engines(tasks: list[dict[str, Any]], se
         ({"TaskTemplate": _template(), "UpdateConfig": {}}, 10),
     ],
 )
-def test_a_step_of_an_update_is_a_grace_period_and_a_delay(spec: dict[str, Any], seconds: float) -> None:
+def test_a_step_of_an_update_is_a_grace_period_and_a_delay(spec, seconds):
     assert judgement.get_step_seconds({"Spec": spec}) == seconds

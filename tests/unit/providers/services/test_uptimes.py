@@ -1,28 +1,29 @@
 """When the tasks of a new or changed service have stayed up."""
 
-from typing import Any
-
 import pytest
 
 from tests.doubles import memory_tasks, swarm_provider, virtual_time
 
 
-def _spec(**template: Any) -> dict[str, Any]:
+def _spec(**template):
     container = {"Image": "web@sha256:1", **template.pop("ContainerSpec", {})}
-    return {"TaskTemplate": {"ContainerSpec": container, **template}, "Mode": {"Replicated": {"Replicas": 2}}}
+    return {
+        "TaskTemplate": {"ContainerSpec": container, **template},
+        "Mode": {"Replicated": {"Replicas": 2}},
+    }
 
 
-def _make_shop() -> swarm_provider.SwarmProvider:
+def _make_shop():
     provider = swarm_provider.SwarmProvider("manager-0", "worker-0")
     provider.join_all()
     return provider
 
 
-def _create(provider: swarm_provider.SwarmProvider, spec: dict[str, Any]) -> swarm_provider.Resource:
+def _create(provider, spec):
     return provider.create("Service", {"name": "shop_web", "spec": spec})
 
 
-def _running(provider: swarm_provider.SwarmProvider) -> set[str]:
+def _running(provider):
     tasks = provider.swarm.objects.tasks.values()
     return {task["ID"] for task in tasks if task["Status"]["State"] == "running"}
 
@@ -31,12 +32,16 @@ def _running(provider: swarm_provider.SwarmProvider) -> set[str]:
     ("options", "check", "seconds"),
     [
         pytest.param({}, {}, 5, id="default"),
-        pytest.param({"UpdateConfig": {"Monitor": 30 * 10**9}}, {}, 30, id="monitor period"),
-        pytest.param({}, {"Healthcheck": {"Test": ["CMD", "true"]}}, 0, id="health check"),
+        pytest.param(
+            {"UpdateConfig": {"Monitor": 30 * 10**9}}, {}, 30, id="monitor period"
+        ),
+        pytest.param(
+            {}, {"Healthcheck": {"Test": ["CMD", "true"]}}, 0, id="health check"
+        ),
         pytest.param({}, {"Healthcheck": {"Test": ["NONE"]}}, 5, id="no health check"),
     ],
 )
-def test_new_tasks_must_stay_up(options: dict[str, Any], check: dict[str, Any], seconds: float) -> None:
+def test_new_tasks_must_stay_up(options, check, seconds):
     provider = _make_shop()
     start = virtual_time.get_time()
 
@@ -45,17 +50,18 @@ def test_new_tasks_must_stay_up(options: dict[str, Any], check: dict[str, Any], 
     assert seconds <= virtual_time.get_time() - start < seconds + 4
 
 
-def _time_create(monitor: float) -> float:
-    provider, start = _make_shop(), virtual_time.get_time()
+def _time_create(monitor):
+    provider = _make_shop()
+    start = virtual_time.get_time()
     _create(provider, {**_spec(), "UpdateConfig": {"Monitor": int(monitor * 1e9)}})
     return virtual_time.get_time() - start
 
 
-def test_a_service_is_complete_as_soon_as_the_monitor_period_is_over() -> None:
+def test_a_service_is_complete_as_soon_as_the_monitor_period_is_over():
     assert _time_create(5.5) - _time_create(5) == pytest.approx(0.5, abs=0.05)
 
 
-def test_tasks_that_have_been_up_are_complete_at_once() -> None:
+def test_tasks_that_have_been_up_are_complete_at_once():
     provider = _make_shop()
     service = _create(provider, _spec())
     start = virtual_time.get_time()
@@ -65,19 +71,27 @@ def test_tasks_that_have_been_up_are_complete_at_once() -> None:
     assert virtual_time.get_time() - start < 1
 
 
-def test_an_application_may_exit_until_its_database_answers() -> None:
+def test_an_application_may_exit_until_its_database_answers():
     provider = _make_shop()
-    provider.swarm.objects.faults = memory_tasks.PassingFault("broken", 60, *provider.swarm.nodes)
+    provider.swarm.objects.faults = memory_tasks.PassingFault(
+        "broken", 60, *provider.swarm.nodes
+    )
 
     _create(provider, _spec())
 
     assert len(_running(provider)) == 2
-    assert "0 of 2 tasks run the wanted spec; its tasks say: task: non-zero exit (1)" in provider.progress
+    assert (
+        "0 of 2 tasks run the wanted spec; its tasks say: task: non-zero exit (1)"
+        in provider.progress
+    )
 
 
-def test_a_changed_port_is_complete_when_every_task_has_it() -> None:
+def test_a_changed_port_is_complete_when_every_task_has_it():
     provider = _make_shop()
-    ports = [{"Protocol": "tcp", "TargetPort": 80, "PublishedPort": port} for port in (80, 81)]
+    ports = [
+        {"Protocol": "tcp", "TargetPort": 80, "PublishedPort": port}
+        for port in (80, 81)
+    ]
     service = _create(provider, {**_spec(), "EndpointSpec": {"Ports": ports[:1]}})
     before = _running(provider)
 
@@ -86,10 +100,14 @@ def test_a_changed_port_is_complete_when_every_task_has_it() -> None:
     assert before & _running(provider) == set()
 
 
-def test_a_one_shot_service_is_complete_when_it_has_run() -> None:
+def test_a_one_shot_service_is_complete_when_it_has_run():
     provider = _make_shop()
     container = {"Command": ["sh", "-c", "exit 0"]}
 
-    _create(provider, _spec(ContainerSpec=container, RestartPolicy={"Condition": "none"}))
+    _create(
+        provider, _spec(ContainerSpec=container, RestartPolicy={"Condition": "none"})
+    )
 
-    assert [task["Status"]["State"] for task in provider.swarm.objects.tasks.values()] == ["complete"] * 2
+    assert [
+        task["Status"]["State"] for task in provider.swarm.objects.tasks.values()
+    ] == ["complete"] * 2

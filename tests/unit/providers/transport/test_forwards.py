@@ -1,28 +1,27 @@
 """Local addresses that end at a host, against an OpenSSH server on this machine."""
 
 import asyncio
-from collections.abc import Iterator
 
 import pytest
 
 from azure_swarm.providers import kit
-from azure_swarm.providers.swarm.transport import forwards, ssh_hosts
+from azure_swarm.providers.swarm.transport import forwards
 from tests.doubles import ssh_server
 
 
 @pytest.fixture(scope="module")
-def server(tmp_path_factory: pytest.TempPathFactory) -> Iterator[ssh_server.Server]:
+def server(tmp_path_factory):
     with ssh_server.serve(tmp_path_factory.mktemp("sshd")) as running:
         yield running
 
 
-async def _echo(reader: asyncio.StreamReader, writer: asyncio.StreamWriter) -> None:
+async def _echo(reader, writer):
     """Answer once the client has finished sending, as a server of HTTP/1.0 does."""
     writer.write((await reader.read()).upper())
     writer.close()
 
 
-async def _ask(address: str, question: bytes) -> bytes:
+async def _ask(address, question):
     host, _, port = address.rpartition(":")
     reader, writer = await asyncio.open_connection(host, int(port))
     writer.write(question)
@@ -32,12 +31,15 @@ async def _ask(address: str, question: bytes) -> bytes:
     return answer
 
 
-def test_a_local_port_ends_at_the_host(server: ssh_server.Server) -> None:
-    address, question = f"127.0.0.1:{ssh_server.find_port()}", b"question " * 100_000
+def test_a_local_port_ends_at_the_host(server):
+    address = f"127.0.0.1:{ssh_server.find_port()}"
+    question = b"question " * 100_000
 
-    async def ask(hosts: ssh_hosts.SshHosts) -> list[bytes]:
+    async def ask(hosts):
         far = await asyncio.start_server(_echo, "127.0.0.1", 0)
-        opened = forwards.Forwards(hosts, {address: f"{ssh_server.HOST}:{far.sockets[0].getsockname()[1]}"})
+        opened = forwards.Forwards(
+            hosts, {address: f"{ssh_server.HOST}:{far.sockets[0].getsockname()[1]}"}
+        )
         answers = [await _ask(address, question) for _ in range(2)]
         opened.close()
         return answers
@@ -45,10 +47,11 @@ def test_a_local_port_ends_at_the_host(server: ssh_server.Server) -> None:
     assert ssh_server.run(server, ask) == [question.upper()] * 2
 
 
-def test_a_client_waits_until_the_server_has_started(server: ssh_server.Server) -> None:
-    address, port = f"127.0.0.1:{ssh_server.find_port()}", ssh_server.find_port()
+def test_a_client_waits_until_the_server_has_started(server):
+    address = f"127.0.0.1:{ssh_server.find_port()}"
+    port = ssh_server.find_port()
 
-    async def ask(hosts: ssh_hosts.SshHosts) -> bytes:
+    async def ask(hosts):
         opened = forwards.Forwards(hosts, {address: f"{ssh_server.HOST}:{port}"})
         asking = asyncio.ensure_future(_ask(address, b"question"))
         await asyncio.wait([asking], timeout=0.5)
@@ -60,14 +63,14 @@ def test_a_client_waits_until_the_server_has_started(server: ssh_server.Server) 
     assert ssh_server.run(server, ask) == b"QUESTION"
 
 
-def test_a_client_is_disconnected_if_the_host_refuses(
-    server: ssh_server.Server, monkeypatch: pytest.MonkeyPatch
-) -> None:
+def test_a_client_is_disconnected_if_the_host_refuses(server, monkeypatch):
     monkeypatch.setattr(forwards, "PATIENCE_SECONDS", 0.5)
     address = f"127.0.0.1:{ssh_server.find_port()}"
 
-    async def ask(hosts: ssh_hosts.SshHosts) -> bytes:
-        opened = forwards.Forwards(hosts, {address: f"{ssh_server.HOST}:{ssh_server.find_port()}"})
+    async def ask(hosts):
+        opened = forwards.Forwards(
+            hosts, {address: f"{ssh_server.HOST}:{ssh_server.find_port()}"}
+        )
         answer = await _ask(address, b"question")
         opened.close()
         return answer
@@ -75,10 +78,15 @@ def test_a_client_is_disconnected_if_the_host_refuses(
     assert ssh_server.run(server, ask) == b""
 
 
-def test_an_address_in_use_is_named(server: ssh_server.Server) -> None:
-    async def ask(hosts: ssh_hosts.SshHosts) -> None:
+def test_an_address_in_use_is_named(server):
+    async def ask(hosts):
         other = await asyncio.start_server(_echo, "127.0.0.1", 0)
-        forwards.Forwards(hosts, {f"127.0.0.1:{other.sockets[0].getsockname()[1]}": "host-0:5000"})
+        forwards.Forwards(
+            hosts, {f"127.0.0.1:{other.sockets[0].getsockname()[1]}": "host-0:5000"}
+        )
 
-    with pytest.raises(kit.ResourceError, match=r"The address 127\.0\.0\.1:\d+ on this machine cannot be used"):
+    with pytest.raises(
+        kit.ResourceError,
+        match=r"The address 127\.0\.0\.1:\d+ on this machine cannot be used",
+    ):
         ssh_server.run(server, ask)

@@ -2,8 +2,7 @@
 
 import asyncio
 import math
-from collections.abc import Awaitable, Callable
-from typing import Any, TypeVar
+from typing import TypeVar
 
 import pytest
 
@@ -22,35 +21,35 @@ class _CountingMachines(memory_swarm.Machines):
 
     requests = 0
 
-    async def engine(self, host: str) -> memory_engine.Engine:
+    async def engine(self, host):
         self.requests += 1
         return await super().engine(host)
 
 
-def _use(machines: memory_swarm.Machines, managers: list[str], use: Callable[[SwarmClient], Awaitable[_T]]) -> _T:
-    async def main() -> _T:
+def _use(machines, managers, use):
+    async def main():
         return await use(SwarmClient(machines, managers))
 
     return virtual_time.run(main())
 
 
-def test_any_known_manager_can_answer() -> None:
+def test_any_known_manager_can_answer():
     provider = swarm_provider.SwarmProvider("manager-0", "manager-1")
     provider.join_all()
     provider.machines.boot("manager-2")
 
-    async def use(client: SwarmClient) -> str:
+    async def use(client):
         client.remember(["manager-1", "manager-1"])
         return await client.cluster_id()
 
     assert _use(provider.machines, ["manager-2", "manager-9"], use) == provider.swarm.id
 
 
-def test_another_manager_answers_when_the_first_dies() -> None:
+def test_another_manager_answers_when_the_first_dies():
     provider = swarm_provider.SwarmProvider("manager-0", "manager-1", "manager-2")
     provider.join_all()
 
-    async def use(client: SwarmClient) -> int:
+    async def use(client):
         await client.list_nodes()
         provider.machines.kill(client._manager)
         return len(await client.list_nodes())
@@ -58,24 +57,29 @@ def test_another_manager_answers_when_the_first_dies() -> None:
     assert _use(provider.machines, provider.managers, use) == 3
 
 
-def test_services_that_wait_at_once_share_one_list_of_nodes() -> None:
+def test_services_that_wait_at_once_share_one_list_of_nodes():
     provider = swarm_provider.SwarmProvider("manager-0")
     provider.join_all()
 
-    async def use(client: SwarmClient) -> list[int]:
-        first = await asyncio.gather(*(client.read_shared("/nodes", 1) for _ in range(3)))
+    async def use(client):
+        first = await asyncio.gather(
+            *(client.read_shared("/nodes", 1) for _ in range(3))
+        )
         await asyncio.sleep(1)
         later = await client.read_shared("/nodes", 1)
-        return [len({id(nodes) for nodes in first}), len({id(nodes) for nodes in (*first, later)})]
+        return [
+            len({id(nodes) for nodes in first}),
+            len({id(nodes) for nodes in (*first, later)}),
+        ]
 
     assert _use(provider.machines, provider.managers, use) == [1, 2]
 
 
-def test_a_list_that_could_not_be_read_is_read_again() -> None:
+def test_a_list_that_could_not_be_read_is_read_again():
     provider = swarm_provider.SwarmProvider("manager-0")
     provider.join_all()
 
-    async def use(client: SwarmClient) -> int:
+    async def use(client):
         provider.machines.all["manager-0"].booted_at = waiting.get_time() + 60
         with pytest.raises(NoManager):
             await client.read_shared("/nodes", math.inf)
@@ -86,11 +90,11 @@ def test_a_list_that_could_not_be_read_is_read_again() -> None:
 
 
 @pytest.mark.parametrize(("seconds", "returns"), [(10, True), (100, False)])
-def test_a_manager_that_has_answered_before_gets_time_to_return(seconds: float, returns: bool) -> None:
+def test_a_manager_that_has_answered_before_gets_time_to_return(seconds, returns):
     provider = swarm_provider.SwarmProvider("manager-0")
     provider.join_all()
 
-    async def use(client: SwarmClient) -> tuple[bool, float]:
+    async def use(client):
         await client.list_nodes()
         start = waiting.get_time()
         provider.machines.all["manager-0"].booted_at = start + seconds
@@ -102,8 +106,10 @@ def test_a_manager_that_has_answered_before_gets_time_to_return(seconds: float, 
     assert took < 40
 
 
-def _lose_quorum() -> swarm_provider.SwarmProvider:
-    provider = swarm_provider.SwarmProvider("manager-0", "manager-1", "manager-2", "worker-0")
+def _lose_quorum():
+    provider = swarm_provider.SwarmProvider(
+        "manager-0", "manager-1", "manager-2", "worker-0"
+    )
     provider.join_all()
     provider.machines.kill("manager-0")
     provider.machines.kill("manager-1")
@@ -111,17 +117,20 @@ def _lose_quorum() -> swarm_provider.SwarmProvider:
 
 
 LOST = (
-    "The swarm has lost its quorum (manager-0: cannot be reached, manager-1: cannot be reached, manager-2: no leader): "
-    "tasks keep running, but nothing can be changed. Bring another manager back; if they are gone for good, run "
-    "'docker swarm init --force-new-cluster --advertise-addr 10.0.0.12 > /dev/null' on manager-2, then refresh and up. "
+    "The swarm has lost its quorum (manager-0: cannot be reached, manager-1: "
+    "cannot be reached, manager-2: no leader): "
+    "tasks keep running, but nothing can be changed. Bring another manager back; "
+    "if they are gone for good, run "
+    "'docker swarm init --force-new-cluster --advertise-addr 10.0.0.12 > /dev/null' "
+    "on manager-2, then refresh and up. "
     "docs/troubleshooting.md says what to do with autolock, which refuses that command."
 )
 
 
-def test_a_lost_quorum_raises_an_error_with_the_recovery_command() -> None:
+def test_a_lost_quorum_raises_an_error_with_the_recovery_command():
     provider = _lose_quorum()
 
-    async def use(client: SwarmClient) -> float:
+    async def use(client):
         started = waiting.get_time()
         with pytest.raises(QuorumLost) as caught:
             await client.list_nodes()
@@ -131,7 +140,7 @@ def test_a_lost_quorum_raises_an_error_with_the_recovery_command() -> None:
     assert 60 <= _use(provider.machines, provider.managers, use) < 70
 
 
-def test_an_up_without_changes_reports_a_lost_quorum() -> None:
+def test_an_up_without_changes_reports_a_lost_quorum():
     provider = swarm_provider.SwarmProvider("manager-0", "manager-1", "manager-2")
     swarm = provider.make_swarm()
     nodes = [provider.join(host) for host in provider.machines.all]
@@ -140,15 +149,17 @@ def test_an_up_without_changes_reports_a_lost_quorum() -> None:
     provider.machines.kill("manager-0")
     provider.machines.kill("manager-1")
 
-    assert provider.find_drift(swarm) == {"addressBook": kit.Change(kit.ChangeKind.UPDATE)}
+    assert provider.find_drift(swarm) == {
+        "addressBook": kit.Change(kit.ChangeKind.UPDATE)
+    }
     with pytest.raises(QuorumLost):
         provider.update(swarm)
 
 
-def test_many_requests_share_one_wait_for_a_lost_quorum() -> None:
+def test_many_requests_share_one_wait_for_a_lost_quorum():
     provider = _lose_quorum()
 
-    async def use(client: SwarmClient) -> float:
+    async def use(client):
         started = waiting.get_time()
         for _ in range(5):
             with pytest.raises(QuorumLost):
@@ -158,16 +169,25 @@ def test_many_requests_share_one_wait_for_a_lost_quorum() -> None:
     assert _use(provider.machines, provider.managers, use) < 70
 
 
-def test_a_request_waits_for_an_election() -> None:
+def test_a_request_waits_for_an_election():
     provider = swarm_provider.SwarmProvider("manager-0", "manager-1", "manager-2")
     provider.join_all()
     provider.machines.kill("manager-0")
 
-    assert len(_use(provider.machines, provider.managers, lambda client: client.list_nodes())) == 3
+    assert (
+        len(
+            _use(
+                provider.machines, provider.managers, lambda client: client.list_nodes()
+            )
+        )
+        == 3
+    )
 
 
-def test_resources_in_a_swarm_without_quorum_are_not_reported_gone() -> None:
-    provider = swarm_provider.SwarmProvider("manager-0", "manager-1", "manager-2", "worker-0")
+def test_resources_in_a_swarm_without_quorum_are_not_reported_gone():
+    provider = swarm_provider.SwarmProvider(
+        "manager-0", "manager-1", "manager-2", "worker-0"
+    )
     swarm = provider.make_swarm()
     nodes = [provider.join(host) for host in provider.machines.all]
     provider.machines.kill("manager-0")
@@ -181,7 +201,7 @@ def test_resources_in_a_swarm_without_quorum_are_not_reported_gone() -> None:
     assert provider.machines.all["worker-0"].state == "active"
 
 
-def test_no_second_swarm_starts_beside_one_without_quorum() -> None:
+def test_no_second_swarm_starts_beside_one_without_quorum():
     provider = _lose_quorum()
 
     with pytest.raises(QuorumLost) as caught:
@@ -190,20 +210,20 @@ def test_no_second_swarm_starts_beside_one_without_quorum() -> None:
     assert str(caught.value) == LOST
 
 
-def test_many_requests_query_a_lost_host_only_once() -> None:
+def test_many_requests_query_a_lost_host_only_once():
     machines = _CountingMachines()
 
-    async def use(client: SwarmClient) -> list[bool]:
+    async def use(client):
         return [await client.exists() for _ in range(10)]
 
     assert _use(machines, ["manager-0"], use) == [False] * 10
     assert machines.requests == 1
 
 
-def test_an_expected_manager_is_queried_again() -> None:
+def test_an_expected_manager_is_queried_again():
     machines = _CountingMachines()
 
-    async def use(client: SwarmClient) -> bool:
+    async def use(client):
         before = await client.exists()
         client.expect_manager()
         return before or await client.exists()
@@ -212,18 +232,23 @@ def test_an_expected_manager_is_queried_again() -> None:
     assert machines.requests == 2
 
 
-def test_the_error_names_the_state_of_each_manager() -> None:
+def test_the_error_names_the_state_of_each_manager():
     machines = memory_swarm.Machines("manager-0")
 
     with pytest.raises(NoManager) as caught:
         _use(machines, ["manager-0", "manager-1"], lambda client: client.manager())
 
-    states, cause = str(caught.value).removeprefix("No manager of the swarm answers (").split("): ")
-    assert sorted(states.split(", ")) == ["manager-0: inactive", "manager-1: cannot be reached"]
+    states, cause = (
+        str(caught.value).removeprefix("No manager of the swarm answers (").split("): ")
+    )
+    assert sorted(states.split(", ")) == [
+        "manager-0: inactive",
+        "manager-1: cannot be reached",
+    ]
     assert cause == "Host 'manager-1' cannot be reached over SSH: no answer."
 
 
-def test_the_error_has_no_cause_for_managers_that_answer() -> None:
+def test_the_error_has_no_cause_for_managers_that_answer():
     machines = memory_swarm.Machines("manager-0")
 
     with pytest.raises(NoManager) as caught:
@@ -232,12 +257,16 @@ def test_the_error_has_no_cause_for_managers_that_answer() -> None:
     assert str(caught.value) == "No manager of the swarm answers (manager-0: inactive)."
 
 
-def test_a_refused_request_is_not_repeated() -> None:
+def test_a_refused_request_is_not_repeated():
     provider = swarm_provider.SwarmProvider("manager-0")
     provider.join_all()
 
     with pytest.raises(EngineError) as caught:
-        _use(provider.machines, provider.managers, lambda client: client.request("GET", "/nodes/none"))
+        _use(
+            provider.machines,
+            provider.managers,
+            lambda client: client.request("GET", "/nodes/none"),
+        )
 
     assert caught.value.status == 404
 
@@ -248,24 +277,24 @@ class _RefusingEngine(memory_engine.Engine):
     refusals: list[EngineError]
     path = ""
 
-    async def request(self, method: str, path: str, **options: Any) -> Any:
+    async def request(self, method, path, **options):
         if path == self.path and self.refusals:
             raise self.refusals.pop()
         return await super().request(method, path, **options)
 
 
-def _refuse(
-    provider: swarm_provider.SwarmProvider, path: str, *refusals: EngineError, only: str = ""
-) -> list[EngineError]:
+def _refuse(provider, path, *refusals, only=""):
     """Make the engines refuse a path, and return the list of the remaining refusals."""
-    remaining, plain = list(refusals), provider.machines.engine
+    remaining = list(refusals)
+    plain = provider.machines.engine
 
-    async def get_engine(host: str) -> memory_engine.Engine:
+    async def get_engine(host):
         engine = await plain(host)
         if only not in ("", host):
             return engine
         refusing = _RefusingEngine(provider.machines, engine._machine)
-        refusing.refusals, refusing.path = remaining, path
+        refusing.refusals = remaining
+        refusing.path = path
         return refusing
 
     provider.machines.engine = get_engine  # type: ignore[method-assign]
@@ -276,19 +305,32 @@ def _refuse(
     ("status", "text"),
     [
         (404, "network minecraft_default not found"),
-        (409, "rpc error: code = AlreadyExists desc = name raft: stopped conflicts with an existing object"),
+        (
+            409,
+            "rpc error: code = AlreadyExists desc = name raft: "
+            "stopped conflicts with an existing object",
+        ),
         (404, "service code = Unavailable not found"),
         (500, "service minecraft_web cannot be updated"),
-        (500, "rpc error: code = Unknown desc = raft: raft message is too large and can't be sent"),
+        (
+            500,
+            "rpc error: code = Unknown desc = raft: raft message is too large and can't be sent",
+        ),
     ],
 )
-def test_a_refusal_is_final_even_if_a_name_in_it_looks_transient(status: int, text: str) -> None:
+def test_a_refusal_is_final_even_if_a_name_in_it_looks_transient(status, text):
     provider = swarm_provider.SwarmProvider("manager-0")
     provider.join_all()
-    remaining = _refuse(provider, "/configs", EngineError(status, "again"), EngineError(status, text))
+    remaining = _refuse(
+        provider, "/configs", EngineError(status, "again"), EngineError(status, text)
+    )
 
     with pytest.raises(EngineError) as caught:
-        _use(provider.machines, provider.managers, lambda client: client.request("GET", "/configs"))
+        _use(
+            provider.machines,
+            provider.managers,
+            lambda client: client.request("GET", "/configs"),
+        )
 
     assert str(caught.value) == text
     assert len(remaining) == 1
@@ -297,37 +339,73 @@ def test_a_refusal_is_final_even_if_a_name_in_it_looks_transient(status: int, te
 @pytest.mark.parametrize(
     ("status", "text"),
     [
-        (503, "rpc error: code = Unknown desc = The swarm does not have a leader. It's possible that too few managers"),
-        (503, "This node is not a swarm manager. Worker nodes can't be used to view or modify cluster state."),
+        (
+            503,
+            "rpc error: code = Unknown desc = The swarm does not have a leader. "
+            "It's possible that too few managers",
+        ),
+        (
+            503,
+            "This node is not a swarm manager. Worker nodes can't be used to view or "
+            "modify cluster state.",
+        ),
         (503, "rpc error: code = Unavailable desc = transport is closing"),
         (500, "rpc error: code = DeadlineExceeded desc = context deadline exceeded"),
         (500, "rpc error: code = Canceled desc = context canceled"),
-        (500, "rpc error: code = Canceled desc = grpc: the client connection is closing"),
-        (500, "rpc error: code = Unknown desc = raft: failed to process the request: node lost leader status"),
+        (
+            500,
+            "rpc error: code = Canceled desc = grpc: the client connection is closing",
+        ),
+        (
+            500,
+            "rpc error: code = Unknown desc = raft: failed to process the request: "
+            "node lost leader status",
+        ),
         (500, "rpc error: code = Unknown desc = raft: no elected cluster leader"),
-        (500, "rpc error: code = Unknown desc = raft: node is not yet part of a raft cluster"),
+        (
+            500,
+            "rpc error: code = Unknown desc = raft: node is not yet part of a raft cluster",
+        ),
         (500, "rpc error: code = Unknown desc = raft: stopped"),
-        (400, "node n1 is a cluster manager and is a member of the raft cluster. It must be demoted to worker first"),
+        (
+            400,
+            "node n1 is a cluster manager and is a member of the raft cluster. "
+            "It must be demoted to worker first",
+        ),
     ],
 )
-def test_transient_errors_are_waited_out(status: int, text: str) -> None:
+def test_transient_errors_are_waited_out(status, text):
     provider = swarm_provider.SwarmProvider("manager-0")
     provider.join_all()
     remaining = _refuse(provider, "/configs", EngineError(status, text))
 
-    assert _use(provider.machines, provider.managers, lambda client: client.request("GET", "/configs")) == []
+    assert (
+        _use(
+            provider.machines,
+            provider.managers,
+            lambda client: client.request("GET", "/configs"),
+        )
+        == []
+    )
     assert remaining == []
 
 
-def test_a_manager_with_a_failing_engine_is_skipped() -> None:
+def test_a_manager_with_a_failing_engine_is_skipped():
     provider = swarm_provider.SwarmProvider("manager-0", "manager-1")
     provider.join_all()
     _refuse(provider, "/info", EngineError(500, "disk full"), only="manager-0")
 
-    assert len(_use(provider.machines, provider.managers, lambda client: client.list_nodes())) == 2
+    assert (
+        len(
+            _use(
+                provider.machines, provider.managers, lambda client: client.list_nodes()
+            )
+        )
+        == 2
+    )
 
 
-def test_the_error_has_the_cause_for_each_manager() -> None:
+def test_the_error_has_the_cause_for_each_manager():
     provider = swarm_provider.SwarmProvider("manager-0", "manager-1")
     provider.machines.kill("manager-1")
     _refuse(provider, "/info", EngineError(500, "disk full."), only="manager-0")
@@ -342,13 +420,13 @@ def test_the_error_has_the_cause_for_each_manager() -> None:
     ]
 
 
-def test_other_queries_are_cancelled_once_a_manager_answers() -> None:
+def test_other_queries_are_cancelled_once_a_manager_answers():
     provider = swarm_provider.SwarmProvider("manager-0")
     provider.join_all()
     cancelled: list[str] = []
     plain = provider.machines.engine
 
-    async def engine(host: str) -> memory_engine.Engine:
+    async def engine(host):
         if host == "manager-0":
             return await plain(host)
         try:
@@ -359,7 +437,7 @@ def test_other_queries_are_cancelled_once_a_manager_answers() -> None:
 
     provider.machines.engine = engine  # type: ignore[method-assign]
 
-    async def use(client: SwarmClient) -> list[str]:
+    async def use(client):
         await client.manager()
         return list(cancelled)
 

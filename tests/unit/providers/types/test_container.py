@@ -6,7 +6,11 @@ import pytest
 
 from tests.doubles import swarm_provider
 
-_STATE: dict[str, Any] = {"host": "host-0", "name": "registry", "spec": {"Image": "registry:3"}}
+_STATE: dict[str, Any] = {
+    "host": "host-0",
+    "name": "registry",
+    "spec": {"Image": "registry:3"},
+}
 
 
 @pytest.mark.parametrize(
@@ -15,8 +19,8 @@ _STATE: dict[str, Any] = {"host": "host-0", "name": "registry", "spec": {"Image"
     ids=["same ports", "another host"],
 )
 def test_a_change_replaces_a_container_that_goes_first_if_both_need_its_ports(
-    change: dict[str, Any], deletes_first: bool
-) -> None:
+    change, deletes_first
+):
     container = swarm_provider.make_type("Container")
 
     changes = container.diff(_STATE, _STATE | change)

@@ -6,23 +6,33 @@ from azure_swarm.providers import kit
 from tests.doubles import swarm_provider, virtual_time
 
 
-def test_a_ready_host_reports_its_engine() -> None:
-    host = swarm_provider.SwarmProvider("host-0").create("HostReady", {"host": "host-0"})
+def test_a_ready_host_reports_its_engine():
+    host = swarm_provider.SwarmProvider("host-0").create(
+        "HostReady", {"host": "host-0"}
+    )
 
-    assert (host.state["engineVersion"], host.state["cpus"], host.state["memoryBytes"]) == ("20.10.24", 2, 2**32)
+    assert (
+        host.state["engineVersion"],
+        host.state["cpus"],
+        host.state["memoryBytes"],
+    ) == ("20.10.24", 2, 2**32)
 
 
-def test_the_create_waits_for_a_booting_host() -> None:
+def test_the_create_waits_for_a_booting_host():
     provider = swarm_provider.SwarmProvider("host-0")
     provider.machines.all["host-0"].booted_at = 1_000_300
 
     host = provider.create("HostReady", {"host": "host-0"})
 
     assert host.id == "host-0"
-    assert provider.progress == ["waiting for SSH", "waiting for cloud-init", "waiting for Docker's engine"]
+    assert provider.progress == [
+        "waiting for SSH",
+        "waiting for cloud-init",
+        "waiting for Docker's engine",
+    ]
 
 
-def test_a_host_that_never_answers_fails_after_the_users_own_timeout() -> None:
+def test_a_host_that_never_answers_fails_after_the_users_own_timeout():
     provider = swarm_provider.SwarmProvider("host-0")
     provider.machines.kill("host-0")
 
@@ -35,7 +45,7 @@ def test_a_host_that_never_answers_fails_after_the_users_own_timeout() -> None:
     )
 
 
-def test_a_login_from_before_the_docker_group_is_repeated() -> None:
+def test_a_login_from_before_the_docker_group_is_repeated():
     provider = swarm_provider.SwarmProvider("host-0")
     provider.machines.all["host-0"].docker_group_at_login = False
 
@@ -48,10 +58,11 @@ def test_a_login_from_before_the_docker_group_is_repeated() -> None:
         "",
         '{"status": "disabled"}',
         # cloud-init 24: warnings are recoverable errors and no failure.
-        '{"status": "done", "extended_status": "degraded done", "errors": [], "recoverable_errors": {"WARNING": []}}',
+        '{"status": "done", "extended_status": "degraded done", "errors": [], '
+        '"recoverable_errors": {"WARNING": []}}',
     ],
 )
-def test_a_host_without_failures_is_ready(answer: str) -> None:
+def test_a_host_without_failures_is_ready(answer):
     provider = swarm_provider.SwarmProvider("host-0")
     provider.machines.all["host-0"].cloud_init = answer
 
@@ -63,7 +74,8 @@ def test_a_host_without_failures_is_ready(answer: str) -> None:
     [
         # cloud-init 22.4, as Debian 12 has it.
         (
-            '{"status": "error", "errors": ["(\'scripts-user\', RuntimeError(\'runparts\'))"], "detail": "x"}',
+            '{"status": "error", "errors": ["(\'scripts-user\', '
+            'RuntimeError(\'runparts\'))"], "detail": "x"}',
             "Cloud-init failed on host 'host-0': ('scripts-user', RuntimeError('runparts')).",
         ),
         (
@@ -73,7 +85,7 @@ def test_a_host_without_failures_is_ready(answer: str) -> None:
         ("no json", "Cloud-init on host 'host-0' reported no status; got 'no json'."),
     ],
 )
-def test_the_hosts_own_errors_are_quoted(answer: str, error: str) -> None:
+def test_the_hosts_own_errors_are_quoted(answer, error):
     provider = swarm_provider.SwarmProvider("host-0")
     provider.machines.all["host-0"].cloud_init = answer
 
@@ -83,7 +95,7 @@ def test_the_hosts_own_errors_are_quoted(answer: str, error: str) -> None:
     assert str(caught.value) == error
 
 
-def test_a_failure_quotes_the_end_of_the_hosts_log() -> None:
+def test_a_failure_quotes_the_end_of_the_hosts_log():
     provider = swarm_provider.SwarmProvider("host-0")
     machine = provider.machines.all["host-0"]
     machine.cloud_init = '{"status": "error"}'
@@ -93,11 +105,16 @@ def test_a_failure_quotes_the_end_of_the_hosts_log() -> None:
         provider.create("HostReady", {"host": "host-0"})
 
 
-def test_a_host_must_run_the_requested_engine() -> None:
+def test_a_host_must_run_the_requested_engine():
     provider = swarm_provider.SwarmProvider("host-0")
-    provider.machines.all["host-0"].installation_log = "docker.io is already the newest version\n"
+    provider.machines.all[
+        "host-0"
+    ].installation_log = "docker.io is already the newest version\n"
 
-    assert provider.create("HostReady", {"host": "host-0", "dockerVersion": "20.10.24"}).id == "host-0"
+    assert (
+        provider.create("HostReady", {"host": "host-0", "dockerVersion": "20.10.24"}).id
+        == "host-0"
+    )
     with pytest.raises(kit.ResourceError) as caught:
         provider.create("HostReady", {"host": "host-0", "dockerVersion": "28.5.1"})
 
@@ -107,9 +124,11 @@ def test_a_host_must_run_the_requested_engine() -> None:
     )
 
 
-def test_an_existing_host_may_have_a_failed_cloud_init() -> None:
+def test_an_existing_host_may_have_a_failed_cloud_init():
     provider = swarm_provider.SwarmProvider("host-0")
-    provider.machines.all["host-0"].cloud_init = '{"status": "error", "errors": ["old"]}'
+    provider.machines.all[
+        "host-0"
+    ].cloud_init = '{"status": "error", "errors": ["old"]}'
 
     host = provider.create("HostReady", {"host": "host-0", "existing": True})
 
@@ -117,7 +136,7 @@ def test_an_existing_host_may_have_a_failed_cloud_init() -> None:
     assert provider.read(host) == host
 
 
-def test_a_refresh_needs_an_answer_of_the_host() -> None:
+def test_a_refresh_needs_an_answer_of_the_host():
     provider = swarm_provider.SwarmProvider("host-0")
     host = provider.create("HostReady", {"host": "host-0"})
     before = provider.read(host)
@@ -128,14 +147,14 @@ def test_a_refresh_needs_an_answer_of_the_host() -> None:
         provider.read(host)
 
 
-def test_a_new_timeout_changes_only_the_state() -> None:
+def test_a_new_timeout_changes_only_the_state():
     provider = swarm_provider.SwarmProvider("host-0")
     host = provider.create("HostReady", {"host": "host-0"})
 
     assert provider.update(host, timeoutSeconds=5).state["timeoutSeconds"] == 5
 
 
-def test_another_access_is_no_change_if_a_host_answers_by_it() -> None:
+def test_another_access_is_no_change_if_a_host_answers_by_it():
     provider = swarm_provider.SwarmProvider("manager-0", "manager-1")
     host = provider.create("HostReady", {"host": "manager-0", "access": "192.0.2.1"})
     provider.machines.kill("manager-0")
@@ -146,7 +165,7 @@ def test_another_access_is_no_change_if_a_host_answers_by_it() -> None:
 
 
 @pytest.mark.parametrize("before", ["192.0.2.1", None])
-def test_an_update_fails_if_no_host_answers_by_the_new_access(before: str | None) -> None:
+def test_an_update_fails_if_no_host_answers_by_the_new_access(before):
     """A state of an older program has noted none."""
     provider = swarm_provider.SwarmProvider("manager-0")
     host = provider.create("HostReady", {"host": "manager-0", "access": before})
@@ -158,13 +177,15 @@ def test_an_update_fails_if_no_host_answers_by_the_new_access(before: str | None
 
     assert found == {"access": kit.Change(kit.ChangeKind.UPDATE)}
     assert str(caught.value) == (
-        "Waited 180 s for a host to answer by the new access, 'ssh -W %h:%p gaet'; last seen: Host 'manager-0' cannot "
-        "be reached over SSH: no answer. The old way to the hosts stays: correct 'access' or 'proxyCommand', or set it "
+        "Waited 180 s for a host to answer by the new access, 'ssh -W %h:%p gaet'; "
+        "last seen: Host 'manager-0' cannot "
+        "be reached over SSH: no answer. The old way to the hosts stays: "
+        "correct 'access' or 'proxyCommand', or set it "
         "back, then run 'up' again."
     )
 
 
-def test_a_new_jump_host_has_time_to_boot() -> None:
+def test_a_new_jump_host_has_time_to_boot():
     provider = swarm_provider.SwarmProvider("manager-0")
     host = provider.create("HostReady", {"host": "manager-0", "access": "192.0.2.1"})
     provider.machines.all["manager-0"].booted_at = virtual_time.get_time() + 60
@@ -172,7 +193,7 @@ def test_a_new_jump_host_has_time_to_boot() -> None:
     assert provider.update(host, access="192.0.2.2").state["access"] == "192.0.2.2"
 
 
-def test_a_host_outside_the_swarm_stops_serving_before_it_is_deleted() -> None:
+def test_a_host_outside_the_swarm_stops_serving_before_it_is_deleted():
     provider = swarm_provider.SwarmProvider("host-0")
     host = provider.create("HostReady", {"host": "host-0", "drainSeconds": 10})
 
@@ -183,7 +204,7 @@ def test_a_host_outside_the_swarm_stops_serving_before_it_is_deleted() -> None:
     assert virtual_time.get_time() > leaving_since + 10
 
 
-def test_any_other_host_is_deleted_without_a_request() -> None:
+def test_any_other_host_is_deleted_without_a_request():
     provider = swarm_provider.SwarmProvider("host-0")
     host = provider.create("HostReady", {"host": "host-0"})
     provider.machines.kill("host-0")

@@ -11,15 +11,25 @@ from azure_swarm.providers.swarm.types import objects
 from tests.doubles import swarm_provider, virtual_time
 
 _LABELS = {"com.docker.stack.namespace": "shop"}
-_CONTENT = {"name": "shop_motd", "data": base64.b64encode(b"hello").decode(), "labels": _LABELS}
-_NETWORK: dict[str, Any] = {"name": "shop_back", "spec": {"Driver": "overlay", "Labels": _LABELS}}
+_CONTENT = {
+    "name": "shop_motd",
+    "data": base64.b64encode(b"hello").decode(),
+    "labels": _LABELS,
+}
+_NETWORK: dict[str, Any] = {
+    "name": "shop_back",
+    "spec": {"Driver": "overlay", "Labels": _LABELS},
+}
 _SERVICE: dict[str, Any] = {
     "name": "shop_web",
-    "spec": {"Labels": _LABELS, "TaskTemplate": {"ContainerSpec": {"Image": "web@sha256:1"}}},
+    "spec": {
+        "Labels": _LABELS,
+        "TaskTemplate": {"ContainerSpec": {"Image": "web@sha256:1"}},
+    },
 }
 
 
-def _lose(path: str) -> swarm_provider.SwarmProvider:
+def _lose(path):
     provider = swarm_provider.SwarmProvider("manager-0", "worker-0")
     provider.join_all()
     provider.machines.lost_answers = [path]
@@ -36,7 +46,7 @@ def _lose(path: str) -> swarm_provider.SwarmProvider:
         ("Service", "services", _SERVICE),
     ],
 )
-def test_an_object_whose_answer_was_lost_is_adopted(kind: str, path: str, inputs: dict[str, Any]) -> None:
+def test_an_object_whose_answer_was_lost_is_adopted(kind, path, inputs):
     provider = _lose(f"/{path}/create")
 
     resource = provider.create(kind, inputs)
@@ -46,38 +56,46 @@ def test_an_object_whose_answer_was_lost_is_adopted(kind: str, path: str, inputs
     assert provider.machines.changes.count(f"POST /{path}/create") == 2
 
 
-def test_an_adopted_service_is_not_written_again() -> None:
+def test_an_adopted_service_is_not_written_again():
     provider = _lose("/services/create")
 
-    resource = provider.create("Service", {**_SERVICE, "spec": {**_SERVICE["spec"], "Mode": {"ReplicatedJob": {}}}})
+    resource = provider.create(
+        "Service",
+        {**_SERVICE, "spec": {**_SERVICE["spec"], "Mode": {"ReplicatedJob": {}}}},
+    )
 
     assert f"POST /services/{resource.id}/update" not in provider.machines.changes
 
 
-def test_a_network_with_a_hash_in_its_name_is_adopted() -> None:
+def test_a_network_with_a_hash_in_its_name_is_adopted():
     provider = _lose("/networks/create")
     provider.machines.lost_answers = []
     plain = provider.create("Network", _NETWORK)
     provider.machines.lost_answers = ["/networks/create"]
 
-    resource = provider.create("Network", {**_NETWORK, "spec": {**_NETWORK["spec"], "Attachable": True}})
+    resource = provider.create(
+        "Network", {**_NETWORK, "spec": {**_NETWORK["spec"], "Attachable": True}}
+    )
 
     assert resource.id != plain.id
     assert resource.state["objectName"].startswith("shop_back-")
 
 
 @pytest.mark.parametrize("status", [403, 409])
-def test_a_foreign_name_raises_the_engines_error(status: int) -> None:
-    async def find() -> None:
+def test_a_foreign_name_raises_the_engines_error(status):
+    async def find():
         return None
 
     class Taken(SwarmClient):
-        async def request(self, method: str, path: str, **options: Any) -> Any:
+        async def request(self, method, path, **options):
             raise EngineError(status, "name conflicts with an existing object")
 
-    async def main() -> Any:
+    async def main():
         return await objects.create_or_find(
-            Taken(swarm_provider.SwarmProvider("manager-0").machines, []), "/configs", {}, find
+            Taken(swarm_provider.SwarmProvider("manager-0").machines, []),
+            "/configs",
+            {},
+            find,
         )
 
     with pytest.raises(EngineError, match="name conflicts with an existing object"):

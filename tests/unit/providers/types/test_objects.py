@@ -23,41 +23,44 @@ _NETWORK: dict[str, Any] = {
 }
 
 
-def _encode(text: str) -> str:
+def _encode(text):
     return base64.b64encode(text.encode()).decode()
 
 
-def _content(text: str = "hello", **more: Any) -> dict[str, Any]:
+def _content(text="hello", **more):
     return {"name": "shop_motd", "data": _encode(text), "labels": _LABELS, **more}
 
 
-def _manager() -> swarm_provider.SwarmProvider:
+def _manager():
     provider = swarm_provider.SwarmProvider("manager-0")
     provider.join_all()
     return provider
 
 
-@pytest.mark.parametrize(("kind", "inputs"), [("Network", _NETWORK), ("Config", _content()), ("Secret", _content())])
+@pytest.mark.parametrize(
+    ("kind", "inputs"),
+    [("Network", _NETWORK), ("Config", _content()), ("Secret", _content())],
+)
 class TestEveryObject:
-    def test_a_second_create_adopts(self, kind: str, inputs: dict[str, Any]) -> None:
+    def test_a_second_create_adopts(self, kind, inputs):
         provider = _manager()
 
         assert provider.create(kind, inputs).id == provider.create(kind, inputs).id
 
-    def test_a_refresh_without_changes_finds_no_drift(self, kind: str, inputs: dict[str, Any]) -> None:
+    def test_a_refresh_without_changes_finds_no_drift(self, kind, inputs):
         provider = _manager()
         resource = provider.create(kind, inputs)
 
         assert provider.read(resource) == resource
 
-    def test_a_refresh_finds_a_deleted_object(self, kind: str, inputs: dict[str, Any]) -> None:
+    def test_a_refresh_finds_a_deleted_object(self, kind, inputs):
         provider = _manager()
         resource = provider.create(kind, inputs)
         provider.swarm.objects.stored[f"{kind.lower()}s"].clear()
 
         assert provider.read(resource) is None
 
-    def test_an_object_exists_until_somebody_deletes_it(self, kind: str, inputs: dict[str, Any]) -> None:
+    def test_an_object_exists_until_somebody_deletes_it(self, kind, inputs):
         provider = _manager()
         existing = provider.create(kind, inputs)
         before = provider.find_drift(existing)
@@ -65,9 +68,11 @@ class TestEveryObject:
         provider.swarm.objects.stored[f"{kind.lower()}s"].clear()
 
         assert before == {}
-        assert [change.replace for change in provider.find_drift(existing).values()] == [True]
+        assert [
+            change.replace for change in provider.find_drift(existing).values()
+        ] == [True]
 
-    def test_an_object_can_be_deleted_twice(self, kind: str, inputs: dict[str, Any]) -> None:
+    def test_an_object_can_be_deleted_twice(self, kind, inputs):
         provider = _manager()
         resource = provider.create(kind, inputs)
 
@@ -76,15 +81,17 @@ class TestEveryObject:
 
         assert provider.swarm.objects.stored[f"{kind.lower()}s"] == {}
 
-    def test_an_object_is_gone_with_its_swarm(self, kind: str, inputs: dict[str, Any]) -> None:
+    def test_an_object_is_gone_with_its_swarm(self, kind, inputs):
         provider = _manager()
         resource = provider.create(kind, inputs)
         manager = provider.machines.all["manager-0"]
-        manager.state, manager.node_id, manager.swarm = "inactive", "", None
+        manager.state = "inactive"
+        manager.node_id = ""
+        manager.swarm = None
 
         provider.delete(resource)
 
-    def test_an_object_whose_swarm_does_not_answer_is_not_deleted(self, kind: str, inputs: dict[str, Any]) -> None:
+    def test_an_object_whose_swarm_does_not_answer_is_not_deleted(self, kind, inputs):
         provider = _manager()
         resource = provider.create(kind, inputs)
         provider.machines.kill("manager-0")
@@ -92,37 +99,50 @@ class TestEveryObject:
         with pytest.raises(kit.NoAnswer, match="No manager of the swarm answers"):
             provider.delete(resource)
 
-    def test_an_object_of_another_stack_is_refused(self, kind: str, inputs: dict[str, Any]) -> None:
+    def test_an_object_of_another_stack_is_refused(self, kind, inputs):
         provider = _manager()
         provider.create(kind, inputs)
         second = {"com.docker.stack.namespace": "blog"}
-        mine = {**inputs, "spec": {"Labels": second}} if kind == "Network" else {**inputs, "labels": second}
+        mine = (
+            {**inputs, "spec": {"Labels": second}}
+            if kind == "Network"
+            else {**inputs, "labels": second}
+        )
 
-        with pytest.raises(kit.ResourceError, match=f"{kind} 'shop_.*' exists already and belongs to stack 'shop'"):
+        with pytest.raises(
+            kit.ResourceError,
+            match=f"{kind} 'shop_.*' exists already and belongs to stack 'shop'",
+        ):
             provider.create(kind, mine)
 
 
 @pytest.mark.parametrize("kind", ["Config", "Secret"])
 class TestContent:
-    def test_other_content_has_another_name(self, kind: str) -> None:
-        first, second = (
-            swarm_provider.predict_create(kind, _content("a")),
-            swarm_provider.predict_create(kind, _content("b")),
-        )
+    def test_other_content_has_another_name(self, kind):
+        first = swarm_provider.predict_create(kind, _content("a"))
+        second = swarm_provider.predict_create(kind, _content("b"))
 
         assert first["objectName"].startswith("shop_motd-")
         assert len(first["objectName"]) == len("shop_motd-") + 10
         assert first["objectName"] != second["objectName"]
 
-    def test_a_preview_shows_the_final_name(self, kind: str) -> None:
+    def test_a_preview_shows_the_final_name(self, kind):
         resource = _manager().create(kind, _content())
 
-        assert resource.state["objectName"] == swarm_provider.predict_create(kind, _content())["objectName"]
+        assert (
+            resource.state["objectName"]
+            == swarm_provider.predict_create(kind, _content())["objectName"]
+        )
 
-    def test_unknown_content_has_an_unknown_name(self, kind: str) -> None:
-        assert swarm_provider.predict_create(kind, _content() | {"data": UNKNOWN})["objectName"] is UNKNOWN
+    def test_unknown_content_has_an_unknown_name(self, kind):
+        assert (
+            swarm_provider.predict_create(kind, _content() | {"data": UNKNOWN})[
+                "objectName"
+            ]
+            is UNKNOWN
+        )
 
-    def test_new_content_replaces_the_object_and_new_labels_do_not(self, kind: str) -> None:
+    def test_new_content_replaces_the_object_and_new_labels_do_not(self, kind):
         resource = _manager().create(kind, _content())
 
         changes = swarm_provider.diff(kind, resource.state, _content("b", labels={}))
@@ -130,7 +150,7 @@ class TestContent:
         assert changes["data"].replace is True
         assert changes['labels["com.docker.stack.namespace"]'].replace is False
 
-    def test_labels_change_in_place(self, kind: str) -> None:
+    def test_labels_change_in_place(self, kind):
         provider = _manager()
         resource = provider.create(kind, _content())
 
@@ -138,17 +158,27 @@ class TestContent:
 
         assert after.id == resource.id
         assert after.state["objectName"] == resource.state["objectName"]
-        assert provider.swarm.objects.stored[f"{kind.lower()}s"][resource.id]["Spec"]["Labels"]["a"] == "b"
+        assert (
+            provider.swarm.objects.stored[f"{kind.lower()}s"][resource.id]["Spec"][
+                "Labels"
+            ]["a"]
+            == "b"
+        )
 
-    def test_an_adopted_object_gets_the_wanted_labels(self, kind: str) -> None:
+    def test_an_adopted_object_gets_the_wanted_labels(self, kind):
         provider = _manager()
         resource = provider.create(kind, _content())
 
         provider.create(kind, _content(labels={**_LABELS, "a": "b"}))
 
-        assert provider.swarm.objects.stored[f"{kind.lower()}s"][resource.id]["Spec"]["Labels"]["a"] == "b"
+        assert (
+            provider.swarm.objects.stored[f"{kind.lower()}s"][resource.id]["Spec"][
+                "Labels"
+            ]["a"]
+            == "b"
+        )
 
-    def test_invalid_inputs_are_refused(self, kind: str) -> None:
+    def test_invalid_inputs_are_refused(self, kind):
         inputs = {"name": "n" * 54, "data": "no base64!", "labels": {"a": 1}}
 
         assert swarm_provider.failures(kind, inputs) == {
@@ -158,62 +188,101 @@ class TestContent:
             "labels.a": "a label must be a string; got 1",
         }
 
-    def test_the_longest_name_is_accepted(self, kind: str) -> None:
-        assert swarm_provider.failures(kind, {"name": "n" * 53, "data": "", "labels": UNKNOWN}) == {}
+    def test_the_longest_name_is_accepted(self, kind):
+        assert (
+            swarm_provider.failures(
+                kind, {"name": "n" * 53, "data": "", "labels": UNKNOWN}
+            )
+            == {}
+        )
 
 
-def test_templating_and_driver_reach_the_engine() -> None:
+def test_templating_and_driver_reach_the_engine():
     provider = _manager()
 
-    resource = provider.create("Secret", {"name": "s", "driver": {"Name": "vault"}, "templating": {"Name": "golang"}})
+    resource = provider.create(
+        "Secret",
+        {"name": "s", "driver": {"Name": "vault"}, "templating": {"Name": "golang"}},
+    )
 
     spec = provider.swarm.objects.stored["secrets"][resource.id]["Spec"]
-    assert (spec["Driver"], spec["Templating"]) == ({"Name": "vault"}, {"Name": "golang"})
+    assert (spec["Driver"], spec["Templating"]) == (
+        {"Name": "vault"},
+        {"Name": "golang"},
+    )
 
 
-def test_a_network_with_another_spec_is_replaced_before_the_old_one_is_deleted() -> None:
+def test_a_network_with_another_spec_is_replaced_before_the_old_one_is_deleted():
     provider = _manager()
     resource = provider.create("Network", _NETWORK)
 
     changes = provider.diff(resource, spec={**_NETWORK["spec"], "Attachable": False})
 
-    assert changes == {"spec.Attachable": kit.Change(kit.ChangeKind.UPDATE, replace=True)}
-    assert swarm_provider.make_type("Network").deletes_first(resource.state, resource.inputs) is False
+    assert changes == {
+        "spec.Attachable": kit.Change(kit.ChangeKind.UPDATE, replace=True)
+    }
+    assert (
+        swarm_provider.make_type("Network").deletes_first(
+            resource.state, resource.inputs
+        )
+        is False
+    )
 
 
-def test_a_network_spec_with_the_same_meaning_has_no_changes() -> None:
+def test_a_network_spec_with_the_same_meaning_has_no_changes():
     provider = _manager()
     resource = provider.create("Network", _NETWORK)
 
-    assert provider.diff(resource, spec={**_NETWORK["spec"], "Internal": None, "ConfigFrom": {}}) == {}
+    assert (
+        provider.diff(
+            resource, spec={**_NETWORK["spec"], "Internal": None, "ConfigFrom": {}}
+        )
+        == {}
+    )
 
 
-def test_a_network_in_use_says_what_to_do() -> None:
+def test_a_network_in_use_says_what_to_do():
     provider = _manager()
     resource = provider.create("Network", _NETWORK)
-    spec = {"TaskTemplate": {"ContainerSpec": {"Image": "web"}, "Networks": [{"Target": resource.id}]}}
+    spec = {
+        "TaskTemplate": {
+            "ContainerSpec": {"Image": "web"},
+            "Networks": [{"Target": resource.id}],
+        }
+    }
     provider.create("Service", {"name": "web", "spec": spec})
 
     with pytest.raises(kit.ResourceError) as caught:
         provider.delete(resource)
 
-    assert str(caught.value).startswith("Waited 60 s for network 'shop_back' to be free")
-    assert str(caught.value).endswith("Disconnect the containers that do not belong to the stack.")
+    assert str(caught.value).startswith(
+        "Waited 60 s for network 'shop_back' to be free"
+    )
+    assert str(caught.value).endswith(
+        "Disconnect the containers that do not belong to the stack."
+    )
 
 
-def test_a_secret_in_use_is_not_deleted() -> None:
+def test_a_secret_in_use_is_not_deleted():
     provider = _manager()
     resource = provider.create("Secret", _content())
-    spec = {"TaskTemplate": {"ContainerSpec": {"Image": "web", "Secrets": [{"SecretID": resource.id}]}}}
+    spec = {
+        "TaskTemplate": {
+            "ContainerSpec": {"Image": "web", "Secrets": [{"SecretID": resource.id}]}
+        }
+    }
     provider.create("Service", {"name": "web", "spec": spec})
 
     with pytest.raises(kit.ResourceError, match="is in use"):
         provider.delete(resource)
 
 
-def test_a_service_exists_until_somebody_deletes_it_and_while_nobody_answers() -> None:
+def test_a_service_exists_until_somebody_deletes_it_and_while_nobody_answers():
     provider = _manager()
-    spec = {"TaskTemplate": {"ContainerSpec": {"Image": "web"}}, "Mode": {"Replicated": {"Replicas": 1}}}
+    spec = {
+        "TaskTemplate": {"ContainerSpec": {"Image": "web"}},
+        "Mode": {"Replicated": {"Replicas": 1}},
+    }
     service = provider.create("Service", {"name": "web", "spec": spec})
     drift = [provider.find_drift(service)]
 

@@ -3,10 +3,7 @@
 import asyncio
 import contextlib
 import os
-import pathlib
 import urllib.parse
-from collections.abc import AsyncIterator, Callable, Coroutine, Iterable
-from typing import Any
 
 import pytest
 
@@ -45,20 +42,28 @@ _DEFAULT = {
 
 
 class _Endpoint(endpoint.Endpoint):
-    """The server, with its requests, the passwords in its answers, and a status with which it refuses the next one."""
+    """The server, with its requests, the passwords in its answers, and a status with
+    which it refuses the next one.
+    """
 
-    def answer(self, method: str, target: str, body: bytes, login: str) -> tuple[int, dict[str, str], kit.Plain]:
+    def answer(self, method, target, body, login):
         parts = urllib.parse.urlsplit(target)
         self.requests.append((method, parts.path, body.decode()))
         if parts.path == "/github":
             return 200, {}, {"value": urllib.parse.parse_qs(parts.query)["audience"][0]}
         if self.refusals and method == "POST" and "generateCredentials" in target:
-            return self.refusals.pop(), {"Retry-After": "0"}, {"error": {"code": "Busy", "message": "Not now."}}
+            return (
+                self.refusals.pop(),
+                {"Retry-After": "0"},
+                {"error": {"code": "Busy", "message": "Not now."}},
+            )
         status, headers, content = super().answer(method, target, body, login)
-        self.values.update(password["value"] for password in content.get("passwords", ()))
+        self.values.update(
+            password["value"] for password in content.get("passwords", ())
+        )
         return status, headers, content
 
-    def __init__(self, place: home.Home, types: Iterable[kit.ResourceType], values: set[str]) -> None:
+    def __init__(self, place, types, values):
         self.values = values
         self.requests: _Requests = []
         self.refusals: list[int] = []
@@ -68,13 +73,13 @@ class _Endpoint(endpoint.Endpoint):
 class _Cloud:
     """A registry with a token, and the server."""
 
-    def __init__(self, folder: pathlib.Path) -> None:
+    def __init__(self, folder):
         self.place = home.Home(folder, f"unit-{os.getpid()}", "/nowhere")
         self.azure = azure.Azure(folder)
         self.values: set[str] = set()
 
     @contextlib.asynccontextmanager
-    async def serve(self) -> AsyncIterator[_Endpoint]:
+    async def serve(self):
         server = _Endpoint(self.place, self.azure.types.values(), self.values)
         server.start()
         try:
@@ -83,29 +88,36 @@ class _Cloud:
             await asyncio.to_thread(server.shutdown)
             server.server_close()
 
-    def run(self, scenario: Callable[[kit.ResourceType, _Endpoint], Coroutine[Any, Any, Any]]) -> Any:
+    def run(self, scenario):
         """Run a scenario in real time, with a new process's resource type."""
 
-        async def main() -> Any:
+        async def main():
             async with self.serve() as server:
                 return await scenario(registry_password.RegistryPassword(), server)
 
         return virtual_time.run_in_real_time(main())
 
-    def list_valid(self) -> dict[str, str]:
+    def list_valid(self):
         """Return the passwords that the registry accepts, by name."""
         token = self.azure.types["Token"].require(_TOKEN)
-        hashes = {registries.hash_login("images-pull", value): value for value in self.values}
-        return {name: hashes[password["hash"]] for name, password in token.facts["passwords"].items()}
+        hashes = {
+            registries.hash_login("images-pull", value): value for value in self.values
+        }
+        return {
+            name: hashes[password["hash"]]
+            for name, password in token.facts["passwords"].items()
+        }
 
 
 @pytest.fixture
-def cloud(tmp_path: pathlib.Path, monkeypatch: pytest.MonkeyPatch) -> _Cloud:
+def cloud(tmp_path, monkeypatch):
     cloud = _Cloud(tmp_path)
     cloud.azure.create("ResourceGroup", _PLACE)
     cloud.azure.create("Registry", {**_REGISTRY, **_PLACE, "sku": {"name": "Basic"}})
     actions = ["repositories/*/content/read"]
-    cloud.azure.create("ScopeMap", {**_REGISTRY, "scopeMapName": "images-pull", "actions": actions})
+    cloud.azure.create(
+        "ScopeMap", {**_REGISTRY, "scopeMapName": "images-pull", "actions": actions}
+    )
     scope = {"scopeMapId": f"{_ID}/scopeMaps/images-pull"}
     cloud.azure.create("Token", {**_REGISTRY, "tokenName": "images-pull", **scope})
     certificates.ensure_bundle(tmp_path / "ca")
@@ -114,11 +126,13 @@ def cloud(tmp_path: pathlib.Path, monkeypatch: pytest.MonkeyPatch) -> _Cloud:
     return cloud
 
 
-async def _create(type_: kit.ResourceType) -> kit.CreateResult:
-    return await type_.create(azure.CONTEXT, type_.check({"tokenId": _TOKEN}, {}).inputs)
+async def _create(type_):
+    return await type_.create(
+        azure.CONTEXT, type_.check({"tokenId": _TOKEN}, {}).inputs
+    )
 
 
-async def _rotate(type_: kit.ResourceType, before: kit.CreateResult, rotation: str = "2027") -> kit.CreateResult:
+async def _rotate(type_, before, rotation="2027"):
     """Compare and create, as Pulumi does to replace a resource."""
     inputs = type_.check({"tokenId": _TOKEN, "rotation": rotation}, {}).inputs
     assert type_.diff(_get_state(before), inputs)["rotation"].replace is True
@@ -126,45 +140,54 @@ async def _rotate(type_: kit.ResourceType, before: kit.CreateResult, rotation: s
     return await type_.create(azure.CONTEXT, inputs)
 
 
-def _get_state(created: kit.CreateResult) -> dict[str, Any]:
+def _get_state(created):
     return {"tokenId": _TOKEN, "rotation": "", **created.outputs}
 
 
-async def _read(type_: kit.ResourceType, created: kit.CreateResult) -> kit.ReadResult | None:
+async def _read(type_, created):
     return await type_.read(azure.CONTEXT, created.id, _get_state(created))
 
 
-async def _delete(type_: kit.ResourceType, created: kit.CreateResult) -> None:
+async def _delete(type_, created):
     await type_.delete(azure.CONTEXT, created.id, _get_state(created))
 
 
-def test_a_rotation_keeps_the_old_password_until_that_is_deleted(cloud: _Cloud) -> None:
-    async def scenario(type_: kit.ResourceType, _: _Endpoint) -> None:
+def test_a_rotation_keeps_the_old_password_until_that_is_deleted(cloud):
+    async def scenario(type_, _):
         old = await _create(type_)
         new = await _rotate(type_, old)
-        assert cloud.list_valid() == {"password1": old.outputs["value"], "password2": new.outputs["value"]}
+        assert cloud.list_valid() == {
+            "password1": old.outputs["value"],
+            "password2": new.outputs["value"],
+        }
 
         await _delete(type_, old)
         assert cloud.list_valid() == {"password2": new.outputs["value"]}
 
         newest = await _rotate(type_, new, "2028")
-        assert cloud.list_valid() == {"password1": newest.outputs["value"], "password2": new.outputs["value"]}
+        assert cloud.list_valid() == {
+            "password1": newest.outputs["value"],
+            "password2": new.outputs["value"],
+        }
 
     cloud.run(scenario)
 
 
-def test_an_interrupted_rotation_never_takes_the_password_that_is_in_use(cloud: _Cloud) -> None:
+def test_an_interrupted_rotation_never_takes_the_password_that_is_in_use(cloud):
     old = cloud.run(lambda type_, _: _create(type_))
     # The process ended before Pulumi knew the result.
     cloud.run(lambda type_, _: _rotate(type_, old))
 
     new = cloud.run(lambda type_, _: _rotate(type_, old))
 
-    assert cloud.list_valid() == {"password1": old.outputs["value"], "password2": new.outputs["value"]}
+    assert cloud.list_valid() == {
+        "password1": old.outputs["value"],
+        "password2": new.outputs["value"],
+    }
 
 
-def test_the_end_of_an_old_rotation_does_not_delete_a_later_password(cloud: _Cloud) -> None:
-    async def scenario(type_: kit.ResourceType, _: _Endpoint) -> kit.CreateResult:
+def test_the_end_of_an_old_rotation_does_not_delete_a_later_password(cloud):
+    async def scenario(type_, _):
         first = await _create(type_)
         second = await _rotate(type_, first)
         # The first one was not deleted, since that `up` failed.
@@ -178,17 +201,20 @@ def test_the_end_of_an_old_rotation_does_not_delete_a_later_password(cloud: _Clo
     assert cloud.list_valid() == {"password1": third.outputs["value"]}
 
 
-def test_a_forced_replacement_gets_the_other_password(cloud: _Cloud) -> None:
+def test_a_forced_replacement_gets_the_other_password(cloud):
     old = cloud.run(lambda type_, _: _create(type_))
 
     # With `--replace`, Pulumi does not compare.
     new = cloud.run(lambda type_, _: _create(type_))
 
-    assert cloud.list_valid() == {"password1": old.outputs["value"], "password2": new.outputs["value"]}
+    assert cloud.list_valid() == {
+        "password1": old.outputs["value"],
+        "password2": new.outputs["value"],
+    }
 
 
-def test_a_refresh_finds_the_password_until_it_is_deleted(cloud: _Cloud) -> None:
-    async def scenario(type_: kit.ResourceType, _: _Endpoint) -> list[kit.ReadResult | None]:
+def test_a_refresh_finds_the_password_until_it_is_deleted(cloud):
+    async def scenario(type_, _):
         created = await _create(type_)
         before = await _read(type_, created)
         await _delete(type_, created)
@@ -201,24 +227,26 @@ def test_a_refresh_finds_the_password_until_it_is_deleted(cloud: _Cloud) -> None
     assert after is None
 
 
-def test_a_password_is_gone_with_its_token(cloud: _Cloud) -> None:
+def test_a_password_is_gone_with_its_token(cloud):
     created = cloud.run(lambda type_, _: _create(type_))
     cloud.azure.delete("Token", _TOKEN)
 
     assert cloud.run(lambda type_, _: _read(type_, created)) is None
 
 
-def test_azures_refusal_is_one_sentence(cloud: _Cloud) -> None:
+def test_azures_refusal_is_one_sentence(cloud):
     cloud.azure.delete("Token", _TOKEN)
 
-    with pytest.raises(kit.ResourceError, match=r"^Azure Resource Manager: .*images-pull was not found") as caught:
+    with pytest.raises(
+        kit.ResourceError, match=r"^Azure Resource Manager: .*images-pull was not found"
+    ) as caught:
         cloud.run(lambda type_, _: _create(type_))
 
     assert "\n" not in str(caught.value)
 
 
-def test_a_request_is_repeated_while_azure_is_busy(cloud: _Cloud) -> None:
-    async def scenario(type_: kit.ResourceType, server: _Endpoint) -> kit.CreateResult:
+def test_a_request_is_repeated_while_azure_is_busy(cloud):
+    async def scenario(type_, server):
         server.refusals = [429]
         return await _create(type_)
 
@@ -229,19 +257,24 @@ def test_a_request_is_repeated_while_azure_is_busy(cloud: _Cloud) -> None:
     ("login", "sent"),
     [
         ({}, "client_secret=sandbox"),
-        ({"ARM_CLIENT_SECRET": "", "ARM_USE_OIDC": "true", "ARM_OIDC_TOKEN": "proof"}, "client_assertion=proof"),
+        (
+            {
+                "ARM_CLIENT_SECRET": "",
+                "ARM_USE_OIDC": "true",
+                "ARM_OIDC_TOKEN": "proof",
+            },
+            "client_assertion=proof",
+        ),
         (_GITHUB, "client_assertion=api%3A%2F%2FAzureADTokenExchange"),
         ({**_GITHUB, "ARM_OIDC_AUDIENCE": "ours"}, "client_assertion=ours"),
         (_DEFAULT, "client_secret=default"),
     ],
 )
-def test_the_login_is_that_of_azure_native(
-    cloud: _Cloud, monkeypatch: pytest.MonkeyPatch, login: dict[str, str], sent: str
-) -> None:
+def test_the_login_is_that_of_azure_native(cloud, monkeypatch, login, sent):
     for name, value in login.items():
         monkeypatch.setenv(name, value.format(*cloud.place.arm_address))
 
-    async def scenario(type_: kit.ResourceType, server: _Endpoint) -> _Requests:
+    async def scenario(type_, server):
         await _create(type_)
         return server.requests
 
@@ -250,8 +283,10 @@ def test_the_login_is_that_of_azure_native(
 
 
 @pytest.fixture
-def az(tmp_path: pathlib.Path, monkeypatch: pytest.MonkeyPatch) -> pathlib.Path:
-    """A login that only the subscription of the registry leads to, in another cloud than the public one."""
+def az(tmp_path, monkeypatch):
+    """A login that only the subscription of the registry leads to, in another cloud
+    than the public one.
+    """
     program = tmp_path / "az"
     program.write_text(_AZ)
     program.chmod(0o755)
@@ -260,7 +295,7 @@ def az(tmp_path: pathlib.Path, monkeypatch: pytest.MonkeyPatch) -> pathlib.Path:
 
 
 @pytest.mark.usefixtures("az")
-def test_without_a_service_principal_the_login_is_that_of_az(cloud: _Cloud, monkeypatch: pytest.MonkeyPatch) -> None:
+def test_without_a_service_principal_the_login_is_that_of_az(cloud, monkeypatch):
     monkeypatch.delenv("ARM_CLIENT_SECRET")
 
     assert cloud.run(lambda type_, _: _create(type_)).outputs["value"]
@@ -274,7 +309,7 @@ def test_without_a_service_principal_the_login_is_that_of_az(cloud: _Cloud, monk
         (azure_login.Login.SECRET, "https://management.azure.com"),
     ],
 )
-def test_az_also_decides_on_the_cloud(login: azure_login.Login, host: str, monkeypatch: pytest.MonkeyPatch) -> None:
+def test_az_also_decides_on_the_cloud(login, host, monkeypatch):
     for name in ("ARM_METADATA_HOSTNAME", "ARM_ENVIRONMENT", "AZURE_ENVIRONMENT"):
         monkeypatch.delenv(name, raising=False)
 
@@ -282,53 +317,74 @@ def test_az_also_decides_on_the_cloud(login: azure_login.Login, host: str, monke
 
 
 @pytest.mark.parametrize("token_id", [_TOKEN, kit.UNKNOWN])
-def test_a_preview_refuses_a_missing_login(az: pathlib.Path, monkeypatch: pytest.MonkeyPatch, token_id: Any) -> None:
+def test_a_preview_refuses_a_missing_login(az, monkeypatch, token_id):
     az.write_text("#!/bin/sh\nexit 1\n")
     monkeypatch.delenv("ARM_CLIENT_SECRET", raising=False)
-    preview = registry_password.RegistryPassword().preview_create(azure.CONTEXT, {"tokenId": token_id})
+    preview = registry_password.RegistryPassword().preview_create(
+        azure.CONTEXT, {"tokenId": token_id}
+    )
 
-    with pytest.raises(kit.ResourceError, match=r"^'az' must be logged in .*: run 'az login'"):
+    with pytest.raises(
+        kit.ResourceError, match=r"^'az' must be logged in .*: run 'az login'"
+    ):
         virtual_time.run_in_real_time(preview)
 
 
-def test_a_login_that_fails_is_named(cloud: _Cloud, az: pathlib.Path, monkeypatch: pytest.MonkeyPatch) -> None:
+def test_a_login_that_fails_is_named(cloud, az, monkeypatch):
     monkeypatch.delenv("ARM_CLIENT_SECRET")
     az.write_text("#!/bin/sh\nexit 1\n")
 
-    with pytest.raises(kit.ResourceError, match="This was the login of 'az', since no ARM_ variable asks for another"):
+    with pytest.raises(
+        kit.ResourceError,
+        match="This was the login of 'az', since no ARM_ variable asks for another",
+    ):
         cloud.run(lambda type_, _: _create(type_))
 
 
-def test_an_unknown_cloud_is_named(cloud: _Cloud, monkeypatch: pytest.MonkeyPatch) -> None:
+def test_an_unknown_cloud_is_named(cloud, monkeypatch):
     monkeypatch.delenv("ARM_METADATA_HOSTNAME")
     monkeypatch.setenv("ARM_ENVIRONMENT", "germany")
 
-    with pytest.raises(kit.ResourceError, match="must be public, usgovernment or china; got 'germany'"):
+    with pytest.raises(
+        kit.ResourceError, match="must be public, usgovernment or china; got 'germany'"
+    ):
         cloud.run(lambda type_, _: _create(type_))
 
 
 class _Firewall:
     """A registry that lets this machine in at the third request."""
 
-    def __init__(self) -> None:
+    def __init__(self):
         self.requests = 0
 
-    def find_digest(self, _reference: str) -> str:
+    def find_digest(self, _reference):
         """Refuse or answer."""
         self.requests += 1
         if self.requests < 3:
-            raise image_registry.RegistryError("client with IP 198.51.100.7 is not allowed access", 403)
+            raise image_registry.RegistryError(
+                "client with IP 198.51.100.7 is not allowed access", 403
+            )
         return ""
 
 
-def test_new_rules_of_a_firewall_are_waited_for(monkeypatch: pytest.MonkeyPatch) -> None:
+def test_new_rules_of_a_firewall_are_waited_for(monkeypatch):
     firewall = _Firewall()
     monkeypatch.setattr(image_registry, "Repository", lambda *_: firewall)
-    state = {"tokenId": _TOKEN, "rotation": "", "value": "it", "name": "password1", "creationTime": "now"}
+    state = {
+        "tokenId": _TOKEN,
+        "rotation": "",
+        "value": "it",
+        "name": "password1",
+        "creationTime": "now",
+    }
     type_ = registry_password.RegistryPassword()
-    inputs = type_.check({"tokenId": _TOKEN, "server": "images", "sources": ["198.51.100.7"]}, {}).inputs
+    inputs = type_.check(
+        {"tokenId": _TOKEN, "server": "images", "sources": ["198.51.100.7"]}, {}
+    ).inputs
 
-    kept = virtual_time.run_in_real_time(type_.update(azure.CONTEXT, f"{_TOKEN}/password1", state, inputs))
+    kept = virtual_time.run_in_real_time(
+        type_.update(azure.CONTEXT, f"{_TOKEN}/password1", state, inputs)
+    )
 
     assert firewall.requests == 3
     assert kept == {key: state[key] for key in ("value", "name", "creationTime")}

@@ -2,8 +2,6 @@
 
 import asyncio
 import contextlib
-from collections.abc import Callable
-from typing import Any
 
 import pytest
 
@@ -12,33 +10,40 @@ from azure_swarm.providers.kit import UNKNOWN
 from tests.doubles import swarm_provider
 
 
-def _spec(image: str = "web@sha256:1", replicas: int = 2, **template: Any) -> dict[str, Any]:
+def _spec(image="web@sha256:1", replicas=2, **template):
     return {
         "Labels": {"com.docker.stack.namespace": "shop"},
-        "TaskTemplate": {"ContainerSpec": {"Image": image, "Env": ["A=1", "B=2"]}, **template},
+        "TaskTemplate": {
+            "ContainerSpec": {"Image": image, "Env": ["A=1", "B=2"]},
+            **template,
+        },
         "Mode": {"Replicated": {"Replicas": replicas}},
     }
 
 
-def _shop() -> swarm_provider.SwarmProvider:
+def _shop():
     provider = swarm_provider.SwarmProvider("manager-0", "worker-0", "worker-1")
     provider.join_all()
     return provider
 
 
-def _create(provider: swarm_provider.SwarmProvider, spec: dict[str, Any], **inputs: Any) -> swarm_provider.Resource:
+def _create(provider, spec, **inputs):
     return provider.create("Service", {"name": "shop_web", "spec": spec, **inputs})
 
 
-def _running(provider: swarm_provider.SwarmProvider) -> list[dict[str, Any]]:
-    return [task for task in provider.swarm.objects.tasks.values() if task["Status"]["State"] == "running"]
+def _running(provider):
+    return [
+        task
+        for task in provider.swarm.objects.tasks.values()
+        if task["Status"]["State"] == "running"
+    ]
 
 
-def _stored(provider: swarm_provider.SwarmProvider, service: swarm_provider.Resource) -> dict[str, Any]:
+def _stored(provider, service):
     return provider.swarm.objects.stored["services"][service.id]
 
 
-def test_a_service_is_complete_when_every_task_runs() -> None:
+def test_a_service_is_complete_when_every_task_runs():
     provider = _shop()
 
     service = _create(provider, _spec())
@@ -48,40 +53,49 @@ def test_a_service_is_complete_when_every_task_runs() -> None:
     assert provider.progress[-1] == "2 of 2 tasks run the wanted spec"
 
 
-def test_a_second_create_adopts_the_service_of_the_stack() -> None:
+def test_a_second_create_adopts_the_service_of_the_stack():
     provider = _shop()
     first = _create(provider, _spec())
 
     second = _create(provider, _spec(image="web@sha256:2"))
 
     assert second.id == first.id
-    assert {task["Spec"]["ContainerSpec"]["Image"] for task in _running(provider)} == {"web@sha256:2"}
+    assert {task["Spec"]["ContainerSpec"]["Image"] for task in _running(provider)} == {
+        "web@sha256:2"
+    }
 
 
 @pytest.mark.parametrize(
     ("label", "whose"),
-    [({"com.docker.stack.namespace": "other"}, "belongs to stack 'other'"), ({}, "was made by hand")],
+    [
+        ({"com.docker.stack.namespace": "other"}, "belongs to stack 'other'"),
+        ({}, "was made by hand"),
+    ],
 )
-def test_a_foreign_service_is_refused(label: dict[str, str], whose: str) -> None:
+def test_a_foreign_service_is_refused(label, whose):
     provider = _shop()
     _create(provider, {**_spec(), "Labels": label})
 
     with pytest.raises(kit.ResourceError) as caught:
         _create(provider, _spec())
 
-    assert str(caught.value) == (f"Service 'shop_web' exists already and {whose}; remove it or choose another name.")
+    assert str(caught.value) == (
+        f"Service 'shop_web' exists already and {whose}; remove it or choose another name."
+    )
 
 
-def test_an_update_waits_until_every_task_runs_the_new_image() -> None:
+def test_an_update_waits_until_every_task_runs_the_new_image():
     provider = _shop()
     service = _create(provider, _spec())
 
     provider.update(service, spec=_spec(image="web@sha256:2", replicas=3))
 
-    assert [task["Spec"]["ContainerSpec"]["Image"] for task in _running(provider)] == ["web@sha256:2"] * 3
+    assert [task["Spec"]["ContainerSpec"]["Image"] for task in _running(provider)] == [
+        "web@sha256:2"
+    ] * 3
 
 
-def test_an_update_keeps_the_count_of_forced_updates() -> None:
+def test_an_update_keeps_the_count_of_forced_updates():
     provider = _shop()
     service = _create(provider, _spec())
     _stored(provider, service)["Spec"]["TaskTemplate"]["ForceUpdate"] = 3
@@ -91,7 +105,7 @@ def test_an_update_keeps_the_count_of_forced_updates() -> None:
     assert _stored(provider, service)["Spec"]["TaskTemplate"]["ForceUpdate"] == 3
 
 
-def test_a_conflicting_update_is_repeated() -> None:
+def test_a_conflicting_update_is_repeated():
     provider = _shop()
     service = _create(provider, _spec())
     provider.swarm.objects.conflicts = 2
@@ -101,7 +115,7 @@ def test_a_conflicting_update_is_repeated() -> None:
     assert len(_running(provider)) == 1
 
 
-def test_a_failed_service_says_why_and_stays_in_the_state() -> None:
+def test_a_failed_service_says_why_and_stays_in_the_state():
     provider = _shop()
 
     with pytest.raises(kit.InitializationFailed) as caught:
@@ -114,11 +128,15 @@ def test_a_failed_service_says_why_and_stays_in_the_state() -> None:
     assert caught.value.outputs == {"serviceId": caught.value.resource_id}
 
 
-def test_a_service_that_finds_no_node_fails_after_its_deadline() -> None:
+def test_a_service_that_finds_no_node_fails_after_its_deadline():
     provider = _shop()
 
     with pytest.raises(kit.InitializationFailed) as caught:
-        _create(provider, _spec(Placement={"Constraints": ["node.labels.disk==ssd"]}), timeoutSeconds=20)
+        _create(
+            provider,
+            _spec(Placement={"Constraints": ["node.labels.disk==ssd"]}),
+            timeoutSeconds=20,
+        )
 
     assert str(caught.value).startswith(
         "Service 'shop_web' did not converge. Waited 20 s for service 'shop_web' to converge; "
@@ -126,7 +144,7 @@ def test_a_service_that_finds_no_node_fails_after_its_deadline() -> None:
     )
 
 
-def test_a_failed_update_is_followed_by_one_that_works() -> None:
+def test_a_failed_update_is_followed_by_one_that_works():
     provider = _shop()
     service = _create(provider, _spec())
     with pytest.raises(kit.InitializationFailed):
@@ -134,38 +152,53 @@ def test_a_failed_update_is_followed_by_one_that_works() -> None:
 
     provider.update(service, spec=_spec(image="web@sha256:3"))
 
-    assert {task["Spec"]["ContainerSpec"]["Image"] for task in _running(provider)} == {"web@sha256:3"}
+    assert {task["Spec"]["ContainerSpec"]["Image"] for task in _running(provider)} == {
+        "web@sha256:3"
+    }
 
 
-def test_an_update_completes_without_a_dead_worker() -> None:
+def test_an_update_completes_without_a_dead_worker():
     provider = _shop()
     service = _create(provider, _spec(replicas=3))
     provider.machines.kill("worker-0")
 
     provider.update(service, spec=_spec(image="web@sha256:2", replicas=3))
 
-    living = [task for task in _running(provider) if provider.swarm.machine_of(task["NodeID"])]
-    assert [task["Spec"]["ContainerSpec"]["Image"] for task in living] == ["web@sha256:2"] * 3
+    living = [
+        task for task in _running(provider) if provider.swarm.machine_of(task["NodeID"])
+    ]
+    assert [task["Spec"]["ContainerSpec"]["Image"] for task in living] == [
+        "web@sha256:2"
+    ] * 3
 
 
 @pytest.mark.parametrize(
     ("mode", "tasks"),
-    [({"Global": {}}, 3), ({"ReplicatedJob": {"TotalCompletions": 4}}, 4), ({"GlobalJob": {}}, 3)],
+    [
+        ({"Global": {}}, 3),
+        ({"ReplicatedJob": {"TotalCompletions": 4}}, 4),
+        ({"GlobalJob": {}}, 3),
+    ],
 )
-def test_a_create_waits_in_every_mode(mode: dict[str, Any], tasks: int) -> None:
+def test_a_create_waits_in_every_mode(mode, tasks):
     provider = _shop()
 
     _create(provider, {**_spec(), "Mode": mode})
 
     ended = [
-        task for task in provider.swarm.objects.tasks.values() if task["Status"]["State"] in ("running", "complete")
+        task
+        for task in provider.swarm.objects.tasks.values()
+        if task["Status"]["State"] in ("running", "complete")
     ]
     assert len(ended) == tasks
 
 
-def test_a_failed_job_says_why() -> None:
+def test_a_failed_job_says_why():
     provider = _shop()
-    spec = {**_spec(image="broken@sha256:1", RestartPolicy={"Condition": "none"}), "Mode": {"ReplicatedJob": {}}}
+    spec = {
+        **_spec(image="broken@sha256:1", RestartPolicy={"Condition": "none"}),
+        "Mode": {"ReplicatedJob": {}},
+    }
 
     with pytest.raises(kit.InitializationFailed) as caught:
         _create(provider, spec)
@@ -175,7 +208,7 @@ def test_a_failed_job_says_why() -> None:
     )
 
 
-def test_a_global_service_keeps_its_task_on_a_paused_node() -> None:
+def test_a_global_service_keeps_its_task_on_a_paused_node():
     provider = _shop()
     service = _create(provider, {**_spec(), "Mode": {"Global": {}}})
     provider.join("worker-0", availability="pause")
@@ -185,7 +218,7 @@ def test_a_global_service_keeps_its_task_on_a_paused_node() -> None:
     assert len(_running(provider)) == 3
 
 
-def test_delete_waits_until_the_tasks_have_ended() -> None:
+def test_delete_waits_until_the_tasks_have_ended():
     provider = _shop()
     service = _create(provider, _spec())
 
@@ -195,7 +228,7 @@ def test_delete_waits_until_the_tasks_have_ended() -> None:
     assert _running(provider) == []
 
 
-def test_delete_does_not_wait_for_tasks_of_a_dead_worker() -> None:
+def test_delete_does_not_wait_for_tasks_of_a_dead_worker():
     provider = _shop()
     service = _create(provider, {**_spec(), "Mode": {"Global": {}}})
     provider.machines.kill("worker-0")
@@ -205,7 +238,7 @@ def test_delete_does_not_wait_for_tasks_of_a_dead_worker() -> None:
     assert [task["NodeID"] for task in _running(provider)] != []
 
 
-def test_a_refresh_without_changes_finds_no_drift() -> None:
+def test_a_refresh_without_changes_finds_no_drift():
     provider = _shop()
     service = _create(provider, _spec())
 
@@ -214,7 +247,7 @@ def test_a_refresh_without_changes_finds_no_drift() -> None:
     assert observed == service
 
 
-def test_a_refresh_finds_a_service_scaled_by_hand() -> None:
+def test_a_refresh_finds_a_service_scaled_by_hand():
     provider = _shop()
     service = _create(provider, _spec())
     _stored(provider, service)["Spec"]["Mode"]["Replicated"]["Replicas"] = 5
@@ -227,38 +260,56 @@ def test_a_refresh_finds_a_service_scaled_by_hand() -> None:
     }
 
 
-def test_a_refresh_reports_a_failed_service() -> None:
+def test_a_refresh_reports_a_failed_service():
     provider = _shop()
     with pytest.raises(kit.InitializationFailed) as created:
         _create(provider, _spec(image="broken@sha256:1"))
-    state = {"name": "shop_web", "spec": _spec(image="broken@sha256:1"), **created.value.outputs}
+    state = {
+        "name": "shop_web",
+        "spec": _spec(image="broken@sha256:1"),
+        **created.value.outputs,
+    }
 
     with pytest.raises(kit.InitializationFailed) as caught:
-        provider.read(swarm_provider.Resource("Service", created.value.resource_id, state))
+        provider.read(
+            swarm_provider.Resource("Service", created.value.resource_id, state)
+        )
 
-    assert str(caught.value).startswith("Service 'shop_web' is not complete: 0 of 2 tasks run the wanted spec")
+    assert str(caught.value).startswith(
+        "Service 'shop_web' is not complete: 0 of 2 tasks run the wanted spec"
+    )
     assert caught.value.inputs == {key: state[key] for key in ("name", "spec")}
 
 
-def test_a_refresh_reports_a_service_without_a_node() -> None:
+def test_a_refresh_reports_a_service_without_a_node():
     provider = _shop()
-    service = _create(provider, _spec(Placement={"Constraints": ["node.hostname==worker-0"]}))
+    service = _create(
+        provider, _spec(Placement={"Constraints": ["node.hostname==worker-0"]})
+    )
     provider.delete(provider.join("worker-0"))
 
     with pytest.raises(kit.InitializationFailed, match="no suitable node"):
         provider.read(service)
 
 
-def test_a_refresh_reports_an_update_that_has_not_ended() -> None:
+def test_a_refresh_reports_an_update_that_has_not_ended():
     provider = _shop()
     service = _create(provider, _spec())
-    _interrupt(provider, 1, False, lambda: provider.update(service, spec=_spec(image="web@sha256:2")))
+    _interrupt(
+        provider,
+        1,
+        False,
+        lambda: provider.update(service, spec=_spec(image="web@sha256:2")),
+    )
 
-    with pytest.raises(kit.InitializationFailed, match="is not complete: 1 of 2 tasks run the wanted spec"):
+    with pytest.raises(
+        kit.InitializationFailed,
+        match="is not complete: 1 of 2 tasks run the wanted spec",
+    ):
         provider.read(service)
 
 
-def test_a_refresh_finds_a_deleted_service() -> None:
+def test_a_refresh_finds_a_deleted_service():
     provider = _shop()
     service = _create(provider, _spec())
     del provider.swarm.objects.stored["services"][service.id]
@@ -268,7 +319,7 @@ def test_a_refresh_finds_a_deleted_service() -> None:
 
 @pytest.mark.parametrize("before", [True, False])
 @pytest.mark.parametrize("at", [1, 2])
-def test_an_interrupted_create_is_finished_by_the_next(at: int, before: bool) -> None:
+def test_an_interrupted_create_is_finished_by_the_next(at, before):
     provider = _shop()
     _interrupt(provider, at, before, lambda: _create(provider, _spec()))
 
@@ -278,36 +329,47 @@ def test_an_interrupted_create_is_finished_by_the_next(at: int, before: bool) ->
     assert len(_running(provider)) == 2
 
 
-def _interrupt(provider: swarm_provider.SwarmProvider, at: int, before: bool, action: Callable[[], object]) -> None:
-    provider.machines.interrupt_at, provider.machines.interrupt_before = len(provider.machines.changes) + at, before
+def _interrupt(provider, at, before, action):
+    provider.machines.interrupt_at = len(provider.machines.changes) + at
+    provider.machines.interrupt_before = before
     with contextlib.suppress(asyncio.CancelledError):
         action()
     provider.machines.interrupt_at = None
 
 
-def test_a_diff_names_the_path_of_one_edit() -> None:
-    service = swarm_provider.Resource("Service", "s", {"name": "shop_web", "spec": _spec(), "timeoutSeconds": 600})
+def test_a_diff_names_the_path_of_one_edit():
+    service = swarm_provider.Resource(
+        "Service", "s", {"name": "shop_web", "spec": _spec(), "timeoutSeconds": 600}
+    )
     edited = _spec()
     edited["TaskTemplate"]["ContainerSpec"]["Env"] = ["B=3", "A=1"]
 
-    assert swarm_provider.diff("Service", service.state, {"name": "shop_web", "spec": edited}) == {
-        "spec.TaskTemplate.ContainerSpec.Env[0]": kit.Change(kit.ChangeKind.UPDATE)
-    }
+    assert swarm_provider.diff(
+        "Service", service.state, {"name": "shop_web", "spec": edited}
+    ) == {"spec.TaskTemplate.ContainerSpec.Env[0]": kit.Change(kit.ChangeKind.UPDATE)}
 
 
-def test_another_kind_of_mode_replaces_and_deletes_first() -> None:
+def test_another_kind_of_mode_replaces_and_deletes_first():
     provider = _shop()
     service = _create(provider, _spec())
 
     changes = provider.diff(service, spec={**_spec(), "Mode": {"Global": {}}})
 
     assert changes["spec.Mode"].replace is True
-    assert swarm_provider.make_type("Service").deletes_first(service.state, service.inputs) is True
-    assert swarm_provider.make_type("Service").deletes_first(service.state, {**service.inputs, "name": "b"}) is False
+    assert (
+        swarm_provider.make_type("Service").deletes_first(service.state, service.inputs)
+        is True
+    )
+    assert (
+        swarm_provider.make_type("Service").deletes_first(
+            service.state, {**service.inputs, "name": "b"}
+        )
+        is False
+    )
 
 
 @pytest.mark.parametrize("spec", [UNKNOWN, {**_spec(), "Mode": UNKNOWN}])
-def test_an_unknown_mode_replaces_nothing(spec: Any) -> None:
+def test_an_unknown_mode_replaces_nothing(spec):
     state = {"name": "shop_web", "spec": _spec(), "timeoutSeconds": 600}
 
     changes = swarm_provider.diff("Service", state, {"name": "shop_web", "spec": spec})
@@ -316,21 +378,35 @@ def test_an_unknown_mode_replaces_nothing(spec: Any) -> None:
     assert changes != {}
 
 
-def test_a_new_account_changes_in_place() -> None:
-    state = {"name": "a", "spec": _spec(), "registryAuth": {"password": "1"}, "timeoutSeconds": 600}
+def test_a_new_account_changes_in_place():
+    state = {
+        "name": "a",
+        "spec": _spec(),
+        "registryAuth": {"password": "1"},
+        "timeoutSeconds": 600,
+    }
 
-    changes = swarm_provider.diff("Service", state, {"name": "a", "spec": _spec(), "registryAuth": {"password": "2"}})
+    changes = swarm_provider.diff(
+        "Service",
+        state,
+        {"name": "a", "spec": _spec(), "registryAuth": {"password": "2"}},
+    )
 
     assert changes == {"registryAuth.password": kit.Change(kit.ChangeKind.UPDATE)}
 
 
-def test_another_name_replaces() -> None:
+def test_another_name_replaces():
     state = {"name": "a", "spec": _spec(), "timeoutSeconds": 600}
 
-    assert swarm_provider.diff("Service", state, {"name": "b", "spec": _spec()})["name"].replace is True
+    assert (
+        swarm_provider.diff("Service", state, {"name": "b", "spec": _spec()})[
+            "name"
+        ].replace
+        is True
+    )
 
 
-def test_a_spec_without_tasks_or_with_a_name_is_refused() -> None:
+def test_a_spec_without_tasks_or_with_a_name_is_refused():
     assert swarm_provider.failures("Service", {"name": "a", "spec": {"Name": "b"}}) == {
         "spec.TaskTemplate": "'TaskTemplate' is required",
         "spec.Name": "'Name' conflicts with the input 'name'; remove it from 'spec'",
@@ -338,14 +414,14 @@ def test_a_spec_without_tasks_or_with_a_name_is_refused() -> None:
 
 
 @pytest.mark.parametrize("name", ["shop_my.web", "n" * 64])
-def test_an_invalid_name_is_refused(name: str) -> None:
+def test_an_invalid_name_is_refused(name):
     assert swarm_provider.failures("Service", {"name": name, "spec": _spec()}) == {
         "name": "'name' must have at most 63 characters (letters, digits, '-' and '_', a letter or digit first and "
         f"last); got '{name}'"
     }
 
 
-def test_tasks_move_before_the_node_is_drained() -> None:
+def test_tasks_move_before_the_node_is_drained():
     provider = _shop()
     _create(provider, _spec(replicas=6))
     node = provider.join("worker-0")
@@ -353,13 +429,20 @@ def test_tasks_move_before_the_node_is_drained() -> None:
     provider.progress.clear()
     provider.delete(node)
 
-    assert provider.progress.index("moving shop_web") < provider.progress.index("set availability drain")
-    assert len([task for task in _running(provider) if task["DesiredState"] == "running"]) == 6
+    assert provider.progress.index("moving shop_web") < provider.progress.index(
+        "set availability drain"
+    )
+    assert (
+        len([task for task in _running(provider) if task["DesiredState"] == "running"])
+        == 6
+    )
 
 
-def test_a_service_that_cannot_move_keeps_its_placement() -> None:
+def test_a_service_that_cannot_move_keeps_its_placement():
     provider = _shop()
-    service = _create(provider, _spec(Placement={"Constraints": ["node.hostname==worker-0"]}))
+    service = _create(
+        provider, _spec(Placement={"Constraints": ["node.hostname==worker-0"]})
+    )
     node = provider.join("worker-0")
 
     provider.delete(node)
@@ -370,7 +453,7 @@ def test_a_service_that_cannot_move_keeps_its_placement() -> None:
     }
 
 
-def test_a_service_that_cannot_move_runs_until_the_drain() -> None:
+def test_a_service_that_cannot_move_runs_until_the_drain():
     provider = _shop()
     _create(provider, _spec(Placement={"Constraints": ["node.hostname==worker-0"]}))
     node = provider.join("worker-0")
@@ -379,4 +462,7 @@ def test_a_service_that_cannot_move_runs_until_the_drain() -> None:
     provider.delete(node)
 
     assert "moving shop_web" not in provider.progress
-    assert "shop_web cannot run elsewhere, so it stays until the drain" in provider.progress
+    assert (
+        "shop_web cannot run elsewhere, so it stays until the drain"
+        in provider.progress
+    )

@@ -1,7 +1,8 @@
-"""Our own steps lose no data: a service waits for its host where its volume is, or the step is refused."""
+"""Our own steps lose no data: a service waits for its host where its volume is, or the
+step is refused.
+"""
 
 import asyncio
-from typing import Any
 
 import pytest
 
@@ -15,22 +16,27 @@ _VOLUME = {"Type": "volume", "Source": "shop_data", "Target": "/data"}
 _FOLDER = {"Type": "bind", "Source": "/srv/pg", "Target": "/data"}
 
 
-def _make(*mounts: dict[str, Any], replicas: int = 1) -> tuple[swarm_provider.SwarmProvider, str]:
-    """Create a service that suits both workers, and return the id of the first one, where it runs."""
+def _make(*mounts, replicas=1):
+    """Create a service that suits both workers, and return the id of the first one,
+    where it runs.
+    """
     provider = swarm_provider.SwarmProvider("manager-0", "worker-0", "worker-1")
     node = provider.join_all()["worker-0"]
     container = {"Image": "store@sha256:1", "Mounts": list(mounts)}
-    template = {"ContainerSpec": container, "Placement": {"Constraints": ["node.role==worker"]}}
+    template = {
+        "ContainerSpec": container,
+        "Placement": {"Constraints": ["node.role==worker"]},
+    }
     spec = {"TaskTemplate": template, "Mode": {"Replicated": {"Replicas": replicas}}}
     provider.create("Service", {"name": "store", "spec": spec})
     return provider, node.id
 
 
-def _restart(provider: swarm_provider.SwarmProvider) -> None:
+def _restart(provider):
     """Restart worker-0 as `make reboot` does."""
     spec = planner.NodeSpec("worker-0", Role.WORKER, "active", {})
 
-    async def main() -> None:
+    async def main():
         member = membership.Membership(
             SwarmClient(provider.machines, provider.managers),
             spec,
@@ -39,7 +45,9 @@ def _restart(provider: swarm_provider.SwarmProvider) -> None:
             ready_seconds=0,
             progress=provider.progress.append,
         )
-        await member.perform(planner.plan_restart("worker-0", await member.take_snapshot()))
+        await member.perform(
+            planner.plan_restart("worker-0", await member.take_snapshot())
+        )
         provider.machines.kill("worker-0")
         for _ in range(20):
             provider.machines.step()
@@ -50,23 +58,29 @@ def _restart(provider: swarm_provider.SwarmProvider) -> None:
     virtual_time.run(main())
 
 
-def _list_used(provider: swarm_provider.SwarmProvider) -> set[str]:
+def _list_used(provider):
     """List the nodes on which tasks have ever run."""
-    return {task["NodeID"] for task in provider.swarm.objects.tasks.values() if task["NodeID"]}
+    return {
+        task["NodeID"]
+        for task in provider.swarm.objects.tasks.values()
+        if task["NodeID"]
+    }
 
 
 @pytest.mark.parametrize("mount", [_VOLUME, _FOLDER], ids=["volume", "folder"])
-def test_a_service_with_its_data_on_a_host_waits_for_its_restart(mount: dict[str, Any]) -> None:
+def test_a_service_with_its_data_on_a_host_waits_for_its_restart(mount):
     provider, node_id = _make(mount)
 
     _restart(provider)
 
     assert _list_used(provider) == {node_id}
-    assert [task["Status"]["State"] for task in provider.swarm.objects.tasks.values()][-1] == "running"
+    assert [task["Status"]["State"] for task in provider.swarm.objects.tasks.values()][
+        -1
+    ] == "running"
     assert node_id not in str(provider.swarm.objects.stored["services"])
 
 
-def test_a_service_without_data_moves_before_a_restart() -> None:
+def test_a_service_without_data_moves_before_a_restart():
     provider, node_id = _make()
 
     _restart(provider)
@@ -75,7 +89,7 @@ def test_a_service_without_data_moves_before_a_restart() -> None:
     assert node_id not in str(provider.swarm.objects.stored["services"])
 
 
-def test_a_host_is_not_drained_for_maintenance_if_a_service_would_start_without_its_data() -> None:
+def test_a_host_is_not_drained_for_maintenance_if_a_service_would_start_without_its_data():
     provider, node_id = _make(_FOLDER)
     node = provider.join("worker-0")
     before = list(provider.machines.changes)
@@ -87,14 +101,16 @@ def test_a_host_is_not_drained_for_maintenance_if_a_service_would_start_without_
 
     assert str(previewed.value) == str(updated.value)
     assert str(updated.value).startswith(
-        "Service 'store' has folder '/srv/pg' on node 'worker-0', but can only start on others after this change, such "
-        "as 'worker-1', where the folder is empty (a volume 'pg' would move along); to accept that, run \"pulumi config"
+        "Service 'store' has folder '/srv/pg' on node 'worker-0', "
+        "but can only start on others after this change, such "
+        "as 'worker-1', where the folder is empty (a volume 'pg' would move along); "
+        'to accept that, run "pulumi config'
     )
     assert provider.machines.changes == before
     assert _list_used(provider) == {node_id}
 
 
-def test_an_allowed_loss_lets_a_host_drain() -> None:
+def test_an_allowed_loss_lets_a_host_drain():
     provider, node_id = _make(_FOLDER)
     provider.allow_data_loss = ["/srv/pg"]
 
@@ -104,10 +120,12 @@ def test_an_allowed_loss_lets_a_host_drain() -> None:
     assert len(_list_used(provider)) == 2
 
 
-def test_a_pinned_service_stops_while_its_host_is_drained_and_finds_its_data_again() -> None:
+def test_a_pinned_service_stops_while_its_host_is_drained_and_finds_its_data_again():
     provider, node_id = _make(_VOLUME)
     (service,) = provider.swarm.objects.stored["services"].values()
-    service["Spec"]["TaskTemplate"]["Placement"] = {"Constraints": ["node.hostname==worker-0"]}
+    service["Spec"]["TaskTemplate"]["Placement"] = {
+        "Constraints": ["node.hostname==worker-0"]
+    }
 
     drained = provider.update(provider.join("worker-0"), availability="drain")
     provider.update(drained, availability="active")

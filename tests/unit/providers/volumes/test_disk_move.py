@@ -1,11 +1,12 @@
-"""Edits of services and hosts that meet the disk with the volumes. Azure and the hosts' files are in memory here.
+"""Edits of services and hosts that meet the disk with the volumes.
+
+Azure and the hosts' files are in memory here.
 
 tests/sandbox/test_attached_disk.py has the same steps on real hosts.
 """
 
 import copy
 import dataclasses
-from typing import Any
 
 import pytest
 
@@ -26,7 +27,10 @@ _HOSTS = ("manager-0", "worker-0", "worker-1")
 
 @dataclasses.dataclass
 class World:
-    """The swarm, the machine with the disk, and by host its own volumes and containers. `steps` has what was done."""
+    """The swarm, the machine with the disk, and by host its own volumes and containers.
+
+    `steps` has what was done.
+    """
 
     provider: swarm_provider.SwarmProvider
     nodes: dict[str, swarm_provider.Resource]
@@ -35,10 +39,12 @@ class World:
     containers: dict[str, list[str]] = dataclasses.field(default_factory=dict)
     steps: list[str] = dataclasses.field(default_factory=list)
 
-    def note(self, step: str) -> None:
-        self.steps.append(f"{step} while {', '.join(self.list_running()) or 'nothing'} runs")
+    def note(self, step):
+        self.steps.append(
+            f"{step} while {', '.join(self.list_running()) or 'nothing'} runs"
+        )
 
-    def list_running(self) -> list[str]:
+    def list_running(self):
         """List the tasks as service@host."""
         swarm = self.provider.swarm
         services = swarm.objects.stored["services"]
@@ -48,28 +54,43 @@ class World:
             if task["Status"]["State"] == "running"
         )
 
-    def deploy(self, name: str, spec: dict[str, Any]) -> swarm_provider.Resource:
+    def deploy(self, name, spec):
         on_disk = {"diskId": "/disk"} if disk.follows(spec) else {}
         return self.provider.create("Service", {"name": name, "spec": spec, **on_disk})
 
-    def bring(self, host: str, services: dict[str, list[str]] = _STORE) -> swarm_provider.Resource:
-        inputs = {"diskId": "/disk", "host": host, "machineId": f"/machines/{host}", "sizeGib": 8}
+    def bring(self, host, services=_STORE):
+        inputs = {
+            "diskId": "/disk",
+            "host": host,
+            "machineId": f"/machines/{host}",
+            "sizeGib": 8,
+        }
         return self.provider.create("AttachedDisk", {**inputs, "services": services})
 
 
-def make_spec(*mounts: dict[str, Any], on: str = "", replicas: int = 1, **more: Any) -> dict[str, Any]:
-    container = {"Image": "store@sha256:1", **({"Mounts": copy.deepcopy(list(mounts))} if mounts else {})}
-    template = {"ContainerSpec": container, "Placement": {"Constraints": [on] if on else []}}
-    return {"TaskTemplate": template, "Mode": {"Replicated": {"Replicas": replicas}}, **more}
+def make_spec(*mounts, on="", replicas=1, **more):
+    container = {
+        "Image": "store@sha256:1",
+        **({"Mounts": copy.deepcopy(list(mounts))} if mounts else {}),
+    }
+    template = {
+        "ContainerSpec": container,
+        "Placement": {"Constraints": [on] if on else []},
+    }
+    return {
+        "TaskTemplate": template,
+        "Mode": {"Replicated": {"Replicas": replicas}},
+        **more,
+    }
 
 
-def following(spec: dict[str, Any]) -> dict[str, Any]:
+def following(spec):
     disk.follow(spec)
     return spec
 
 
 @pytest.fixture
-def world(monkeypatch: pytest.MonkeyPatch) -> World:
+def world(monkeypatch):
     provider = swarm_provider.SwarmProvider(*_HOSTS)
     world = World(provider, provider.join_all())
 
@@ -108,7 +129,7 @@ def world(monkeypatch: pytest.MonkeyPatch) -> World:
 
 
 @pytest.fixture
-def store(world: World) -> swarm_provider.Resource:
+def store(world):
     """A service on the disk, which is on worker-0."""
     world.bring("worker-0")
     store = world.deploy("store", following(make_spec(_VOLUME)))
@@ -116,7 +137,7 @@ def store(world: World) -> swarm_provider.Resource:
     return store
 
 
-def test_a_snapshot_is_taken_before_the_services_stop_for_a_move(world: World, store) -> None:
+def test_a_snapshot_is_taken_before_the_services_stop_for_a_move(world, store):
     world.bring("worker-1")
 
     assert world.steps == [
@@ -127,7 +148,7 @@ def test_a_snapshot_is_taken_before_the_services_stop_for_a_move(world: World, s
     assert world.list_running() == ["store@worker-1"]
 
 
-def test_a_snapshot_is_taken_before_a_service_on_the_disk_restarts(world: World, store) -> None:
+def test_a_snapshot_is_taken_before_a_service_on_the_disk_restarts(world, store):
     spec = following(make_spec(_VOLUME, Labels={"team": "shop"}))
     labelled = world.provider.update(store, spec=copy.deepcopy(spec))
     assert world.steps == []
@@ -138,7 +159,7 @@ def test_a_snapshot_is_taken_before_a_service_on_the_disk_restarts(world: World,
     assert world.steps == ["snapshot while store@worker-0 runs"]
 
 
-def test_an_update_goes_on_if_azure_refuses_the_snapshot(world: World, store, monkeypatch) -> None:
+def test_an_update_goes_on_if_azure_refuses_the_snapshot(world, store, monkeypatch):
     async def refuse(*_arguments):
         raise resource_manager.RequestRefused(403, "No right.")
 
@@ -152,7 +173,7 @@ def test_an_update_goes_on_if_azure_refuses_the_snapshot(world: World, store, mo
     assert world.list_running() == ["store@worker-1"]
 
 
-def test_a_service_that_gets_its_first_volume_does_not_stop_for_the_disk(world: World) -> None:
+def test_a_service_that_gets_its_first_volume_does_not_stop_for_the_disk(world):
     world.deploy("store", make_spec(on="node.hostname==worker-1"))
 
     world.bring("worker-0")
@@ -160,7 +181,7 @@ def test_a_service_that_gets_its_first_volume_does_not_stop_for_the_disk(world: 
     assert world.list_running() == ["store@worker-1"]
 
 
-def test_a_new_disk_is_attached_before_a_service_stops_for_its_copy(world: World) -> None:
+def test_a_new_disk_is_attached_before_a_service_stops_for_its_copy(world):
     world.deploy("store", make_spec(_VOLUME, on="node.hostname==worker-0"))
     world.local = {"worker-0": {"shop_data": 1}}
 
@@ -169,8 +190,10 @@ def test_a_new_disk_is_attached_before_a_service_stops_for_its_copy(world: World
     assert world.steps == ["attach to worker-0 while store@worker-0 runs"]
 
 
-@pytest.mark.parametrize("more", [{"replicas": 2}, {"UpdateConfig": {"Order": "start-first"}}], ids=str)
-def test_a_service_that_the_disk_could_not_carry_comes_there_with_one_task(world: World, more) -> None:
+@pytest.mark.parametrize(
+    "more", [{"replicas": 2}, {"UpdateConfig": {"Order": "start-first"}}], ids=str
+)
+def test_a_service_that_the_disk_could_not_carry_comes_there_with_one_task(world, more):
     world.deploy("store", make_spec(_VOLUME, **more))
 
     world.bring("worker-1")
@@ -178,7 +201,7 @@ def test_a_service_that_the_disk_could_not_carry_comes_there_with_one_task(world
     assert world.list_running() == ["store@worker-1"]
 
 
-def test_a_service_that_the_program_no_longer_has_stops_for_a_move(world: World, store) -> None:
+def test_a_service_that_the_program_no_longer_has_stops_for_a_move(world, store):
     world.deploy("blog", following(make_spec(_OTHER)))
 
     world.bring("worker-1")
@@ -187,7 +210,7 @@ def test_a_service_that_the_program_no_longer_has_stops_for_a_move(world: World,
     assert world.list_running() == ["blog@worker-1", "store@worker-1"]
 
 
-def test_a_renamed_service_stops_before_the_new_one_gets_its_volume(world: World, store) -> None:
+def test_a_renamed_service_stops_before_the_new_one_gets_its_volume(world, store):
     renamed = world.bring("worker-0", {"db": ["shop_data"]})
     world.deploy("db", following(make_spec(_VOLUME)))
 
@@ -199,13 +222,17 @@ def test_a_renamed_service_stops_before_the_new_one_gets_its_volume(world: World
     assert world.list_running() == ["store@worker-0"]
 
 
-def test_a_volume_that_gets_another_name_is_pointed_out(world: World, store) -> None:
-    world.provider.preview_update(world.bring("worker-0"), services={"blog": ["blog_data"]})
+def test_a_volume_that_gets_another_name_is_pointed_out(world, store):
+    world.provider.preview_update(
+        world.bring("worker-0"), services={"blog": ["blog_data"]}
+    )
 
-    assert world.provider.warnings[0].startswith("No service has shop_data any more, and blog_data does not get its")
+    assert world.provider.warnings[0].startswith(
+        "No service has shop_data any more, and blog_data does not get its"
+    )
 
 
-def test_the_disk_visits_no_host_for_old_data_of_a_service_that_is_on_it(world: World, store) -> None:
+def test_the_disk_visits_no_host_for_old_data_of_a_service_that_is_on_it(world, store):
     world.local = {"manager-0": {"shop_data": 1}}
 
     world.bring("worker-1")
@@ -213,71 +240,86 @@ def test_the_disk_visits_no_host_for_old_data_of_a_service_that_is_on_it(world: 
     assert [step for step in world.steps if "manager-0" in step] == []
 
 
-def test_no_service_stops_for_a_move_that_another_container_prevents(world: World, store) -> None:
+def test_no_service_stops_for_a_move_that_another_container_prevents(world, store):
     world.containers = {"worker-0": ["store.1.abc", "eager_turing"]}
 
-    with pytest.raises(kit.ResourceError, match="remove eager_turing on host 'worker-0' first"):
+    with pytest.raises(
+        kit.ResourceError, match="remove eager_turing on host 'worker-0' first"
+    ):
         world.bring("worker-1")
 
     assert world.list_running() == ["store@worker-0"]
 
 
-def test_no_service_stops_for_a_disk_that_is_too_small(world: World) -> None:
+def test_no_service_stops_for_a_disk_that_is_too_small(world):
     world.deploy("store", make_spec(_VOLUME, on="node.hostname==worker-0"))
     world.local = {"worker-0": {"shop_data": 10 * 2**20}}
 
-    with pytest.raises(kit.ResourceError, match="storageDiskGib must be at least 20, since there are 10 GiB"):
+    with pytest.raises(
+        kit.ResourceError,
+        match="storageDiskGib must be at least 20, since there are 10 GiB",
+    ):
         world.bring("worker-0")
 
     assert world.list_running() == ["store@worker-0"]
 
 
-def test_a_service_does_not_follow_the_disk_away_from_its_folder(world: World) -> None:
+def test_a_service_does_not_follow_the_disk_away_from_its_folder(world):
     world.bring("worker-0")
     world.deploy("store", following(make_spec(_VOLUME, _FOLDER)))
 
-    with pytest.raises(kit.ResourceError, match="has folder '/srv/pg' on node 'worker-0'"):
+    with pytest.raises(
+        kit.ResourceError, match="has folder '/srv/pg' on node 'worker-0'"
+    ):
         world.bring("worker-1")
 
     assert world.list_running() == ["store@worker-0"]
 
 
-def test_a_volume_whose_host_is_silent_does_not_begin_empty_on_the_disk(world: World) -> None:
+def test_a_volume_whose_host_is_silent_does_not_begin_empty_on_the_disk(world):
     world.deploy("store", make_spec(_VOLUME, on="node.hostname==worker-0"))
     world.provider.machines.kill("worker-0")
     world.provider.swarm.nodes[world.nodes["worker-0"].id]["Status"]["State"] = "down"
 
-    with pytest.raises(kit.ResourceError, match="since its host 'worker-0' does not answer"):
+    with pytest.raises(
+        kit.ResourceError, match="since its host 'worker-0' does not answer"
+    ):
         world.bring("worker-1")
 
 
-def test_a_service_does_not_leave_the_disk_for_an_empty_volume(world: World, store) -> None:
+def test_a_service_does_not_leave_the_disk_for_an_empty_volume(world, store):
     with pytest.raises(kit.ResourceError) as refused:
         world.provider.update(store, spec=make_spec(_VOLUME, replicas=2))
 
     assert str(refused.value).startswith(
-        "Service 'store' has volume 'shop_data' on the disk for volumes, but after this change it has 2 tasks, so it "
+        "Service 'store' has volume 'shop_data' on the disk for volumes, "
+        "but after this change it has 2 tasks, so it "
         "can start where the volume is empty, such as on 'manager-0'; to accept that"
     )
     assert world.list_running() == ["store@worker-0"]
 
 
-def make_nodes(storage_host: str, *hosts: str) -> dict[str, Any]:
+def make_nodes(storage_host, *hosts):
     return {
-        host: {"Role": host.partition("-")[0], "Labels": {"storage": "true"} if host == storage_host else {}}
+        host: {
+            "Role": host.partition("-")[0],
+            "Labels": {"storage": "true"} if host == storage_host else {},
+        }
         for host in hosts
     }
 
 
 @pytest.fixture
-def released(world: World) -> swarm_provider.Resource:
+def released(world):
     """The swarm of a release without the disk, whose store is on the host with the label."""
     world.provider.update(world.nodes["worker-0"], labels={"storage": "true"})
     world.deploy("store", make_spec(_VOLUME, on="node.labels.storage==true"))
     return world.provider.make_swarm(nodes=make_nodes("worker-0", *_HOSTS))
 
 
-def test_the_update_that_brings_the_disk_may_replace_the_host_with_the_data(world: World, released) -> None:
+def test_the_update_that_brings_the_disk_may_replace_the_host_with_the_data(
+    world, released
+):
     nodes = make_nodes("worker-2", "manager-0", "worker-1", "worker-2")
 
     world.provider.update(released, nodes=nodes, movingVolumes=["shop_data"])
@@ -285,15 +327,23 @@ def test_the_update_that_brings_the_disk_may_replace_the_host_with_the_data(worl
     assert world.provider.warnings == []
 
 
-def test_it_may_not_take_the_label_from_that_host_before_the_copy(world: World, released) -> None:
-    with pytest.raises(kit.ResourceError, match="would move along after an 'up' in which that node answers and stays"):
-        world.provider.update(released, nodes=make_nodes("worker-1", *_HOSTS), movingVolumes=["shop_data"])
+def test_it_may_not_take_the_label_from_that_host_before_the_copy(world, released):
+    with pytest.raises(
+        kit.ResourceError,
+        match="would move along after an 'up' in which that node answers and stays",
+    ):
+        world.provider.update(
+            released, nodes=make_nodes("worker-1", *_HOSTS), movingVolumes=["shop_data"]
+        )
 
 
-def test_it_may_not_replace_that_host_while_it_is_silent(world: World, released) -> None:
+def test_it_may_not_replace_that_host_while_it_is_silent(world, released):
     world.provider.machines.kill("worker-0")
     world.provider.swarm.nodes[world.nodes["worker-0"].id]["Status"]["State"] = "down"
     nodes = make_nodes("worker-2", "manager-0", "worker-1", "worker-2")
 
-    with pytest.raises(kit.ResourceError, match="would move along after an 'up' in which that node answers and stays"):
+    with pytest.raises(
+        kit.ResourceError,
+        match="would move along after an 'up' in which that node answers and stays",
+    ):
         world.provider.update(released, nodes=nodes, movingVolumes=["shop_data"])
