@@ -77,7 +77,7 @@ def make_view(up=None, **changes):
         "cloud": "sandbox",
         "up": up,
         "settled": not up or not up["running"],
-        **make(samples.make_snapshot(**changes)),
+        **make(samples.make_observation(**changes)),
     }
 
 

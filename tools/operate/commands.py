@@ -347,7 +347,7 @@ def print_findings(
     if conditions and not as_json:
         print(f"{local_machine.make_text(conditions)}\n", flush=True)
     try:
-        snapshot = inspection.take_snapshot(
+        observation = inspection.observe(
             pulumi, messages.MakeCommands(pulumi.stack, cloud.value), connect
         )
     except (tools.ToolError, kit.ResourceError) as error:
@@ -360,14 +360,14 @@ def print_findings(
         print(json.dumps(report, indent=2))
         _log(f"azure-swarm: {error}")
         return 1
-    snapshot = dataclasses.replace(
-        snapshot, last_backup=backups.find_last(snapshot.desired, cloud.value)
+    observation = dataclasses.replace(
+        observation, last_backup=backups.find_last(observation.desired, cloud.value)
     )
-    findings = doctor.examine(snapshot)
+    findings = doctor.examine(observation)
     print(
-        doctor.make_json(snapshot, findings, conditions)
+        doctor.make_json(observation, findings, conditions)
         if as_json
-        else doctor.make_text(snapshot, findings)
+        else doctor.make_text(observation, findings)
     )
     return 1 if findings or any(condition.command for condition in conditions) else 0
 

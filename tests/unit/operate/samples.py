@@ -7,7 +7,7 @@ from typing import Any
 from azure_swarm import boot
 from tools.operate import audit, messages
 from tools.operate.health import endpoints
-from tools.operate.health.observations import Host, HostReport, Snapshot, Swarm
+from tools.operate.health.observations import Host, HostReport, Observation, Swarm
 from tools.operate.hosts import host_script
 from tools.operate.stack import state
 
@@ -102,7 +102,7 @@ def make_expired_host(name: str) -> Host:
     )
 
 
-def make_snapshot(**changes: Any) -> Snapshot:
+def make_observation(**changes: Any) -> Observation:
     """Return the snapshot of a manager, a worker and a service, all healthy."""
     desired = state.DesiredSwarm(
         {
@@ -120,7 +120,7 @@ def make_snapshot(**changes: Any) -> Snapshot:
         "answers": {"shop_web:80": endpoints.Answer("200 in 3 ms", True)},
         "now": NOW,
     }
-    return Snapshot(**{**healthy, **changes})
+    return Observation(**{**healthy, **changes})
 
 
 def make_swarm(**changes: Any) -> Swarm:

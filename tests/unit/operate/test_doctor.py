@@ -10,7 +10,7 @@ from tests.unit.operate import samples
 from tools.operate import messages
 from tools.operate.health import doctor, endpoints, swarm_checks, volume_checks
 from tools.operate.health.local_machine import Condition
-from tools.operate.health.observations import Host, HostReport, Snapshot
+from tools.operate.health.observations import Host, HostReport, Observation
 from tools.operate.messages import Finding
 from tools.operate.stack import state
 
@@ -26,17 +26,17 @@ def take_only(findings):
 def report(**changes):
     """Return a snapshot in which manager-0 has this report."""
     others = [samples.make_host(name) for name in ("worker-0", "worker-1")]
-    return samples.make_snapshot(
+    return samples.make_observation(
         hosts=[samples.make_host("manager-0", report=HostReport(**changes)), *others]
     )
 
 
 def test_nothing_is_wrong_with_a_healthy_stack():
-    snapshot = samples.make_snapshot()
+    observation = samples.make_observation()
 
-    assert doctor.examine(snapshot) == []
+    assert doctor.examine(observation) == []
     assert (
-        doctor.make_text(snapshot, [])
+        doctor.make_text(observation, [])
         == f"Nothing is wrong: {len(doctor.CHECKS)} checks of 2 hosts and 1 service."
     )
 
@@ -53,21 +53,21 @@ def test_every_check_of_the_modules_is_run():
 
 
 @pytest.mark.parametrize("check", doctor.CHECKS, ids=lambda check: check.__name__)
-def test_a_check_finds_nothing_in_an_empty_snapshot(check):
-    snapshot = Snapshot(
+def test_a_check_finds_nothing_in_an_empty_observation(check):
+    observation = Observation(
         messages.MakeCommands("dev", "sandbox"), state.DesiredSwarm(), now=samples.NOW
     )
 
-    assert check(snapshot) == []
+    assert check(observation) == []
 
 
 def test_a_blocked_connection_is_the_only_finding():
     hosts = [Host(name, error="No answer.") for name in ("manager-0", "worker-0")]
-    snapshot = samples.make_snapshot(
+    observation = samples.make_observation(
         swarm=None, swarm_error="manager-0: No answer", hosts=hosts
     )
 
-    assert [finding.what for finding in doctor.examine(snapshot)] == [
+    assert [finding.what for finding in doctor.examine(observation)] == [
         "No host is reachable."
     ]
 
@@ -91,7 +91,7 @@ def test_stopped_machines_are_reported_once_and_not_as_lost():
     desired = state.DesiredSwarm(roles, {"shop_web": samples.make_spec()})
     stopped = ["manager-1", "worker-0"]
 
-    snapshot = samples.make_snapshot(
+    observation = samples.make_observation(
         hosts=hosts,
         swarm=samples.make_swarm(nodes=nodes),
         desired=desired,
@@ -99,7 +99,7 @@ def test_stopped_machines_are_reported_once_and_not_as_lost():
     )
 
     assert [
-        (finding.what, finding.command) for finding in doctor.examine(snapshot)
+        (finding.what, finding.command) for finding in doctor.examine(observation)
     ] == [
         ("Machine manager-1 is stopped.", "make wake"),
         ("Machine worker-0 is stopped.", "make wake"),
@@ -108,7 +108,7 @@ def test_stopped_machines_are_reported_once_and_not_as_lost():
 
 def test_the_text_numbers_findings_and_quotes_lines():
     text = doctor.make_text(
-        samples.make_snapshot(),
+        samples.make_observation(),
         [Finding("It is wrong.", "Because.", "make up", ("a line",))],
     )
 
@@ -120,7 +120,7 @@ def test_the_text_numbers_findings_and_quotes_lines():
 
 def test_the_json_has_machine_hosts_and_findings():
     text = doctor.make_json(
-        samples.make_snapshot(),
+        samples.make_observation(),
         [Finding("It is wrong.", "Because.", "make up")],
         [Condition("IPv6", "available")],
     )
@@ -153,7 +153,7 @@ def test_an_unreachable_host_is_recreated():
     hosts = [samples.make_host("manager-0"), Host("worker-0", error="No answer.")]
 
     assert take_only(
-        doctor.check_connections(samples.make_snapshot(hosts=hosts))
+        doctor.check_connections(samples.make_observation(hosts=hosts))
     ) == Finding(
         "Host worker-0 is unreachable.",
         "No answer. If the machine is gone, a refresh removes it from the state, "
@@ -169,7 +169,7 @@ def test_a_silent_engine_is_restarted():
     ]
 
     assert take_only(
-        doctor.check_connections(samples.make_snapshot(hosts=hosts))
+        doctor.check_connections(samples.make_observation(hosts=hosts))
     ) == Finding(
         "The engine of host worker-0 does not answer.",
         "No engine.",
@@ -184,7 +184,7 @@ def test_if_no_host_is_reachable_the_connection_is_suspected():
 
     assert take_only(
         doctor.check_connections(
-            samples.make_snapshot(hosts=hosts, jump_host="20.1.2.3")
+            samples.make_observation(hosts=hosts, jump_host="20.1.2.3")
         )
     ) == Finding(
         "No host is reachable.",
@@ -198,9 +198,9 @@ def test_if_no_host_is_reachable_the_connection_is_suspected():
 
 
 def test_a_jump_host_whose_installation_failed_is_replaced():
-    snapshot = samples.make_snapshot(jump_failure="Cloud-init failed.")
+    observation = samples.make_observation(jump_failure="Cloud-init failed.")
 
-    assert take_only(doctor.check_jump_host(snapshot)) == Finding(
+    assert take_only(doctor.check_jump_host(observation)) == Finding(
         "The jump host is not fully installed.",
         "Cloud-init failed. Set jumpSize to another size first, which replaces the jump host.",
         "make up",
@@ -210,7 +210,7 @@ def test_a_jump_host_whose_installation_failed_is_replaced():
 def test_without_a_jump_host_a_blocked_connection_is_checked_with_the_status():
     finding = take_only(
         doctor.check_connections(
-            samples.make_snapshot(hosts=[Host("box", error="No answer.")])
+            samples.make_observation(hosts=[Host("box", error="No answer.")])
         )
     )
 
@@ -231,7 +231,9 @@ def test_a_port_must_be_served_behind_the_load_balancer(ports, answers):
         for name, answer in ports.items()
     ]
 
-    assert take_only(doctor.check_ports(samples.make_snapshot(hosts=hosts))) == Finding(
+    assert take_only(
+        doctor.check_ports(samples.make_observation(hosts=hosts))
+    ) == Finding(
         "No host serves port 80.",
         f"The hosts' readiness answers: {answers}.",
         "make status",
@@ -241,7 +243,7 @@ def test_a_port_must_be_served_behind_the_load_balancer(ports, answers):
 def test_an_address_that_does_not_answer_is_found():
     answers = {"shop_web:80": endpoints.Answer("503 Service Unavailable", False)}
 
-    finding = take_only(doctor.check_answers(samples.make_snapshot(answers=answers)))
+    finding = take_only(doctor.check_answers(samples.make_observation(answers=answers)))
 
     assert (
         finding.what
@@ -274,7 +276,8 @@ def test_a_drained_host_may_refuse_connections():
     ]
 
     assert (
-        doctor.check_leaving(samples.make_snapshot(hosts=hosts, desired=desired)) == []
+        doctor.check_leaving(samples.make_observation(hosts=hosts, desired=desired))
+        == []
     )
 
 
@@ -316,10 +319,11 @@ def test_only_a_manager_is_told_to_renew_the_root_certificate():
     hosts = [samples.make_host(name, report=old) for name in ("manager-0", "worker-0")]
 
     assert take_only(
-        doctor.check_certificates(samples.make_snapshot(hosts=hosts))
+        doctor.check_certificates(samples.make_observation(hosts=hosts))
     ).command == ("make ssh HOST=manager-0 CMD='docker swarm ca --rotate'")
     assert (
-        doctor.check_certificates(samples.make_snapshot(hosts=hosts, swarm=None)) == []
+        doctor.check_certificates(samples.make_observation(hosts=hosts, swarm=None))
+        == []
     )
 
 
@@ -363,7 +367,7 @@ def test_a_disk_that_is_nearly_full_is_found(used, what):
 def test_a_refused_login_is_found_with_the_registrys_answer():
     assert take_only(
         doctor.check_logins(
-            samples.make_snapshot(refused_logins={"r.io": "unauthorized"})
+            samples.make_observation(refused_logins={"r.io": "unauthorized"})
         )
     ) == Finding(
         "Registry r.io refuses the login of the services.",

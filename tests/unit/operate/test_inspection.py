@@ -149,8 +149,8 @@ def machines():
     return make_machines()
 
 
-def take_snapshot(machines):
-    return inspection.take_snapshot(FakePulumi(), COMMANDS, connect_to(machines))
+def observe(machines):
+    return inspection.observe(FakePulumi(), COMMANDS, connect_to(machines))
 
 
 def test_a_manager_describes_the_swarm(machines):
@@ -216,7 +216,7 @@ def test_without_connection_settings_the_swarm_is_unknown(machines):
 
 
 def test_every_host_reports(machines):
-    reports = take_snapshot(machines).reports
+    reports = observe(machines).reports
 
     assert {name: report.ports for name, report in reports.items()} == {
         name: {"80": "ready"} for name in ("manager-0", "manager-1", "worker-0")
@@ -227,18 +227,18 @@ def test_every_host_reports(machines):
 def test_a_lost_host_has_an_error_and_the_others_report(machines):
     machines.kill("worker-0")
 
-    snapshot = take_snapshot(machines)
+    observation = observe(machines)
 
-    assert [host.error for host in snapshot.hosts if host.error] == [
+    assert [host.error for host in observation.hosts if host.error] == [
         "Host 'worker-0' cannot be reached over SSH: no answer."
     ]
-    assert snapshot.swarm is not None
+    assert observation.swarm is not None
 
 
 def test_the_registry_logins_of_services_are_tried(machines):
     machines.refusal = "unauthorized."
 
-    assert take_snapshot(machines).refused_logins == {"registry": "unauthorized"}
+    assert observe(machines).refused_logins == {"registry": "unauthorized"}
     assert machines.commands.count("auth registry") == 1
 
 
@@ -251,7 +251,7 @@ def test_the_jump_host_tells_whether_its_installation_failed(machines, status, f
         "jump-0", "10.0.0.9", cloud_init=json.dumps({"status": status})
     )
 
-    assert take_snapshot(machines).jump_failure == failure
+    assert observe(machines).jump_failure == failure
 
 
 def test_only_the_logs_of_restart_loops_are_read(machines):
@@ -263,7 +263,7 @@ def test_only_the_logs_of_restart_loops_are_read(machines):
         str(number): samples.make_task("failed", number) for number in range(4)
     }
 
-    assert take_snapshot(machines).logs == {
+    assert observe(machines).logs == {
         "task-3": ["one", "two"],
         "task-2": ["one", "two"],
     }
@@ -491,9 +491,9 @@ def test_a_jump_host_is_probed_alone(answer, error):
     assert probed == [("127.0.0.2", 22)]
 
 
-def test_without_outputs_there_is_no_snapshot(machines):
+def test_without_outputs_there_is_no_observation(machines):
     with pytest.raises(
         tools.ToolError,
         match="The last 'up' of stack dev did not finish and left 4 resources: ",
     ):
-        inspection.take_snapshot(FakePulumi({}), COMMANDS, connect_to(machines))
+        inspection.observe(FakePulumi({}), COMMANDS, connect_to(machines))

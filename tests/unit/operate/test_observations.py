@@ -10,7 +10,7 @@ from tools.operate.health import observations
 from tools.operate.health.observations import Swarm
 from tools.operate.stack import state
 
-DESIRED = samples.make_snapshot().desired
+DESIRED = samples.make_observation().desired
 
 
 def list_drift(**changes):

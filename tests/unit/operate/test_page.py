@@ -41,7 +41,7 @@ URN = "urn:pulumi:dev::azure-swarm::azure-swarm:components:Cluster$swarm:index:"
 def make_view(*resources, **changes):
     """Return the view of the healthy stack of the samples, with changes."""
     return view.Maker("dev", {}, test_state.make_export(*resources))(
-        samples.make_snapshot(**changes)
+        samples.make_observation(**changes)
     )
 
 

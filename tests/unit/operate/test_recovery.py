@@ -87,7 +87,9 @@ def find_way_out(hosts, **changes):
     desired = state.DesiredSwarm(managers)
     return take_only(
         swarm_checks.check_quorum(
-            samples.make_snapshot(desired=desired, hosts=hosts, swarm=None, **changes)
+            samples.make_observation(
+                desired=desired, hosts=hosts, swarm=None, **changes
+            )
         )
     )
 
@@ -152,9 +154,11 @@ def test_an_up_lets_a_worker_with_an_expired_certificate_join_again():
         samples.make_node("worker-0", state="down"),
     ]
     hosts = [samples.make_host("manager-0"), samples.make_expired_host("worker-0")]
-    snapshot = samples.make_snapshot(hosts=hosts, swarm=samples.make_swarm(nodes=nodes))
+    observation = samples.make_observation(
+        hosts=hosts, swarm=samples.make_swarm(nodes=nodes)
+    )
 
-    assert take_only(doctor.examine(snapshot)) == Finding(
+    assert take_only(doctor.examine(observation)) == Finding(
         "The swarm certificate of worker-0 has expired.",
         "It was stopped for too long to return to the swarm by itself. An up lets it join again.",
         "make up",

@@ -114,7 +114,7 @@ def test_a_stack_without_applications_shows_its_nodes():
 def show(swarm):
     deployed = status.make_status("dev", {**OUTPUTS, "nodes": NODES})
     return status.make_text(
-        deployed, {"shop_edge:80": GOOD}, samples.make_snapshot().desired, swarm, ""
+        deployed, {"shop_edge:80": GOOD}, samples.make_observation().desired, swarm, ""
     )
 
 
@@ -195,7 +195,7 @@ def test_without_a_manager_the_text_shows_the_outputs_and_the_reason():
 
 def test_a_manager_that_does_not_answer_is_shown_beneath_the_tables():
     deployed = status.make_status("dev", OUTPUTS)
-    desired = samples.make_snapshot().desired
+    desired = samples.make_observation().desired
 
     text = status.make_text(
         deployed,
@@ -215,7 +215,7 @@ def test_the_json_of_a_swarm_has_the_rows_the_quorum_and_the_drift():
     )
 
     report = status.make_report(
-        deployed, {"shop_edge:80": GOOD}, samples.make_snapshot().desired, swarm, ""
+        deployed, {"shop_edge:80": GOOD}, samples.make_observation().desired, swarm, ""
     )["swarm"]
 
     assert report["nodes"][1]["node"] == "worker-0"

@@ -20,13 +20,13 @@ def take_only(findings):
 
 
 def change_swarm(**changes):
-    return samples.make_snapshot(swarm=samples.make_swarm(**changes))
+    return samples.make_observation(swarm=samples.make_swarm(**changes))
 
 
 def test_nodes_that_the_state_has_lost_are_taken_over_by_an_up():
-    snapshot = samples.make_snapshot(lost_nodes=["manager-0", "worker-0"])
+    observation = samples.make_observation(lost_nodes=["manager-0", "worker-0"])
 
-    assert take_only(swarm_checks.check_state(snapshot)) == Finding(
+    assert take_only(swarm_checks.check_state(observation)) == Finding(
         "The state does not contain manager-0, worker-0, but the outputs do.",
         "A refresh removes nodes that it cannot reach. "
         "An up takes over those that still run, and creates the others.",
@@ -40,14 +40,14 @@ def test_a_lost_quorum_is_recovered_on_a_surviving_manager():
         samples.make_host("manager-0"),
         *(Host(f"manager-{index}", error="Gone.") for index in (1, 2)),
     ]
-    snapshot = samples.make_snapshot(
+    observation = samples.make_observation(
         desired=state.DesiredSwarm(nodes),
         hosts=hosts,
         swarm=None,
         swarm_error="no leader",
     )
 
-    assert take_only(swarm_checks.check_quorum(snapshot)) == Finding(
+    assert take_only(swarm_checks.check_quorum(observation)) == Finding(
         "The swarm has lost its quorum.",
         "1 of 3 managers can be reached (no leader). "
         "Without a majority nothing can be changed, but tasks keep "
@@ -57,7 +57,7 @@ def test_a_lost_quorum_is_recovered_on_a_surviving_manager():
         "make ssh HOST=manager-0 CMD='docker swarm init --force-new-cluster "
         "--advertise-addr 10.0.0.1 > /dev/null'",
     )
-    assert doctor.check_connections(snapshot) == []
+    assert doctor.check_connections(observation) == []
 
 
 @pytest.mark.parametrize(
@@ -72,9 +72,9 @@ def test_a_lost_quorum_is_recovered_on_a_surviving_manager():
     ids=["unreachable", "engine does not answer"],
 )
 def test_managers_that_do_not_answer_are_no_lost_quorum(hosts, command):
-    snapshot = samples.make_snapshot(hosts=hosts, swarm=None, swarm_error="Gone")
+    observation = samples.make_observation(hosts=hosts, swarm=None, swarm_error="Gone")
 
-    finding = take_only(swarm_checks.check_quorum(snapshot))
+    finding = take_only(swarm_checks.check_quorum(observation))
 
     assert (finding.what, finding.command) == ("No manager answers: Gone.", command)
 
@@ -128,11 +128,11 @@ def test_a_node_that_is_down_is_found(host, node_state, why, command):
         samples.make_node("manager-0", "manager"),
         samples.make_node("worker-0", state=node_state),
     ]
-    snapshot = samples.make_snapshot(
+    observation = samples.make_observation(
         swarm=samples.make_swarm(nodes=nodes), hosts=[host]
     )
 
-    finding = take_only(swarm_checks.check_nodes(snapshot))
+    finding = take_only(swarm_checks.check_nodes(observation))
 
     assert finding == Finding(
         f"Node worker-0 is {node_state}: the managers do not hear from it.",
@@ -172,11 +172,11 @@ def test_an_up_removes_a_node_that_never_finished_joining():
 
 
 def test_drift_is_reverted_by_refresh_and_up():
-    snapshot = change_swarm(
+    observation = change_swarm(
         services=[samples.make_service(samples.make_spec(replicas=3))]
     )
 
-    assert take_only(swarm_checks.check_drift(snapshot)) == Finding(
+    assert take_only(swarm_checks.check_drift(observation)) == Finding(
         "Drift of service shop_web Mode.Replicated.Replicas: expected 1, found 3.",
         "Someone changed it by hand, or an up was interrupted. A refresh records it, "
         "and an up reverts it.",
@@ -211,14 +211,14 @@ def test_nodes_and_services_that_the_state_does_not_contain_are_removed():
 
 def test_living_services_and_nodes_that_the_state_has_lost_are_taken_over():
     spec = {**samples.make_spec(), "Labels": {"com.docker.stack.namespace": "shop"}}
-    snapshot = samples.make_snapshot(
+    observation = samples.make_observation(
         desired=state.DesiredSwarm(),
         swarm=samples.make_swarm(services=[samples.make_service(spec)]),
         lost_nodes=["manager-0", "worker-0"],
         compose_files=FILES,
     )
 
-    assert take_only(swarm_checks.check_drift(snapshot)) == Finding(
+    assert take_only(swarm_checks.check_drift(observation)) == Finding(
         "The state does not contain service shop_web.",
         "It belongs to an application of this environment. "
         "An up takes it over if examples/shop/compose.yaml has it.",
@@ -238,15 +238,15 @@ def test_a_locked_manager_is_unlocked():
     nodes[1]["ManagerStatus"]["Reachability"] = "unreachable"
     hosts = [samples.make_host("manager-0"), _make_member("manager-1", "locked")]
     desired = state.DesiredSwarm({host.name: {"role": "manager"} for host in hosts})
-    one_left = samples.make_snapshot(
+    one_left = samples.make_observation(
         hosts=hosts, swarm=samples.make_swarm(nodes=nodes), desired=desired
     )
-    none_left = samples.make_snapshot(hosts=hosts[1:], swarm=None, desired=desired)
+    none_left = samples.make_observation(hosts=hosts[1:], swarm=None, desired=desired)
 
-    for snapshot in (one_left, none_left):
+    for observation in (one_left, none_left):
         findings = [
             finding
-            for finding in doctor.examine(snapshot)
+            for finding in doctor.examine(observation)
             if "manager-1" in finding.what
         ]
         assert findings == [
@@ -268,7 +268,7 @@ def test_a_manager_that_is_cut_off_is_not_recreated():
 
     finding = take_only(
         swarm_checks.check_managers(
-            samples.make_snapshot(hosts=hosts, swarm=samples.make_swarm(nodes=nodes))
+            samples.make_observation(hosts=hosts, swarm=samples.make_swarm(nodes=nodes))
         )
     )
 
@@ -285,15 +285,17 @@ def test_a_host_that_left_by_hand_joins_again(node_state):
         samples.make_node("worker-0", state=node_state),
     ]
     hosts = [samples.make_host("manager-0"), _make_member("worker-0", "inactive")]
-    snapshot = samples.make_snapshot(hosts=hosts, swarm=samples.make_swarm(nodes=nodes))
+    observation = samples.make_observation(
+        hosts=hosts, swarm=samples.make_swarm(nodes=nodes)
+    )
 
-    assert take_only(swarm_checks.check_nodes(snapshot)) == Finding(
+    assert take_only(swarm_checks.check_nodes(observation)) == Finding(
         "Host worker-0 has left the swarm.", "An up lets it join again.", RECREATE
     )
 
 
 def test_the_constraint_of_an_interrupted_leave_is_removed():
-    snapshot = change_swarm(
+    observation = change_swarm(
         services=[
             samples.make_service(
                 samples.make_spec(Constraints=["node.id!=id-worker-0"])
@@ -301,13 +303,13 @@ def test_the_constraint_of_an_interrupted_leave_is_removed():
         ]
     )
 
-    assert take_only(swarm_checks.check_constraints(snapshot)) == Finding(
+    assert take_only(swarm_checks.check_constraints(observation)) == Finding(
         "Service shop_web is kept off worker-0.",
         "A node's leave was interrupted, and the constraint that moved its tasks away "
         "was left behind.",
         r"make ssh HOST=manager-0 CMD='docker service update -d --constraint-rm '\''node.id!=id-worker-0'\'' shop_web'",
     )
-    assert swarm_checks.check_drift(snapshot) == []
+    assert swarm_checks.check_drift(observation) == []
 
 
 def test_the_constraint_of_a_leave_under_way_is_fine():
@@ -344,7 +346,7 @@ def test_a_failed_update_is_found_with_the_swarms_message(files, source, command
 
     assert take_only(
         swarm_checks.check_updates(
-            samples.make_snapshot(swarm=swarm, compose_files=files)
+            samples.make_observation(swarm=swarm, compose_files=files)
         )
     ) == Finding(
         "The update of service shop_web is rollback_completed.",
@@ -374,7 +376,7 @@ def test_a_restart_loop_is_found_with_the_last_output():
 
     finding = take_only(
         swarm_checks.check_restart_loops(
-            samples.make_snapshot(swarm=swarm, logs=logs, compose_files=FILES)
+            samples.make_observation(swarm=swarm, logs=logs, compose_files=FILES)
         )
     )
 
@@ -482,11 +484,11 @@ def test_a_pending_task_that_would_fit_on_an_empty_node_lacks_room():
         "State": "pending",
         "Err": "no suitable node (host-mode port already in use on 1 node)",
     }
-    snapshot = change_swarm(
+    observation = change_swarm(
         tasks=[samples.make_task("pending", Status=status)],
         nodes=[samples.make_node("worker-0")],
     )
 
-    finding = take_only(swarm_checks.check_pending_tasks(snapshot))
+    finding = take_only(swarm_checks.check_pending_tasks(observation))
 
     assert "worker-0: has no room beside its other tasks." in finding.why

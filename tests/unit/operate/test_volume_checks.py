@@ -17,7 +17,7 @@ _DAY = datetime.timedelta(days=1)
 def examine(**changes):
     return [
         (finding.what, finding.command)
-        for finding in doctor.examine(samples.make_snapshot(**changes))
+        for finding in doctor.examine(samples.make_observation(**changes))
     ]
 
 
@@ -26,7 +26,9 @@ def test_a_full_disk_is_to_grow():
         samples.make_host("manager-0", report=HostReport(disks={disk.FOLDER: 0.9})),
         samples.make_host("worker-0"),
     ]
-    desired = dataclasses.replace(samples.make_snapshot().desired, disk={"sizeGib": 64})
+    desired = dataclasses.replace(
+        samples.make_observation().desired, disk={"sizeGib": 64}
+    )
 
     assert disk.FOLDER in host_script.DISKS
     assert examine(hosts=hosts, desired=desired) == [

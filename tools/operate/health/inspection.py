@@ -27,7 +27,7 @@ from tools import settings_files
 from tools.operate import messages
 from tools.operate.access import connections
 from tools.operate.health import endpoints, swarm_checks
-from tools.operate.health.observations import Host, HostReport, Snapshot, Swarm
+from tools.operate.health.observations import Host, HostReport, Observation, Swarm
 from tools.operate.hosts import host_script, power
 from tools.operate.stack import pulumi_cli, state
 
@@ -38,10 +38,10 @@ __all__ = [
     "inspect_swarm",
     "make_collector",
     "make_script_command",
+    "observe",
     "probe_ssh",
     "read_logs",
     "read_swarm",
-    "take_snapshot",
 ]
 
 # A manager that has just lost the others needs half a minute to notice.
@@ -84,12 +84,12 @@ def inspect_swarm(
     async def inspect(hosts: Hosts) -> tuple[Swarm | None, str]:
         inspected = await _query_engines(hosts, desired.managers)
         swarm, error = await _query_swarm(hosts, inspected)
-        snapshot = Snapshot(commands, desired, inspected)
-        locked = swarm_checks.check_locked(snapshot)
+        observation = Observation(commands, desired, inspected)
+        locked = swarm_checks.check_locked(observation)
         trouble = [
             f"{item.what.rstrip('.')}: '{item.command}' unlocks it" for item in locked
         ]
-        if swarm is None and snapshot.expired:
+        if swarm is None and observation.expired:
             trouble.append(
                 "The managers were stopped until their certificates expired: "
                 f"run '{commands.make('wake')}'"
@@ -101,11 +101,11 @@ def inspect_swarm(
     return desired, *connect(access, inspect)
 
 
-def take_snapshot(
+def observe(
     pulumi: pulumi_cli.Pulumi,
     commands: messages.MakeCommands,
     connect: connections.Connect = connections.connect,
-) -> Snapshot:
+) -> Observation:
     """Collect everything that `make doctor` examines.
 
     Raise a `ToolError` if the stack has no outputs.
@@ -115,10 +115,10 @@ def take_snapshot(
     if not outputs:
         raise tools.ToolError(state.explain_absence(pulumi.stack, outputs, export))
     access = state.make_access(outputs, export)
-    snapshot: Snapshot = connect(
+    observation: Observation = connect(
         access, make_collector(commands, outputs, export, access)
     )
-    return snapshot
+    return observation
 
 
 def make_collector(
@@ -126,7 +126,7 @@ def make_collector(
     outputs: Mapping[str, Any],
     export: Mapping[str, Any],
     access: ssh.SshAccess[str],
-) -> Callable[[Hosts], Awaitable[Snapshot]]:
+) -> Callable[[Hosts], Awaitable[Observation]]:
     """Return the coroutine function that asks the hosts.
 
     Raise a `ToolError` if too many of them are stopped.
@@ -137,7 +137,7 @@ def make_collector(
     desired = state.read_swarm(export)
     urls = outputs.get("ingress", {})
 
-    async def collect(hosts: Hosts) -> Snapshot:
+    async def collect(hosts: Hosts) -> Observation:
         inspected = await _query_engines(hosts, state.list_hosts(export))
         swarm, error = await _query_swarm(hosts, inspected)
         logs: dict[str, list[str]] = {}
@@ -154,7 +154,7 @@ def make_collector(
             refused_logins = await _list_refused_logins(
                 hosts, swarm.manager, state.list_registry_logins(export)
             )
-        return Snapshot(
+        return Observation(
             commands=commands,
             desired=desired,
             hosts=await collect_reports(hosts, inspected, desired.published_ports),

@@ -4,7 +4,7 @@ from collections.abc import Sequence
 
 from azure_swarm.providers.swarm.transport.absence import make_recovery_command
 from tools.operate import messages
-from tools.operate.health.observations import Host, Snapshot
+from tools.operate.health.observations import Host, Observation
 from tools.operate.hosts.recovery import make_renewal_command
 
 __all__ = ["explain_lost_quorum"]
@@ -19,15 +19,15 @@ _ANEW = (
 
 
 def explain_lost_quorum(
-    snapshot: Snapshot, alive: Sequence[Host], expired: Sequence[Host]
+    observation: Observation, alive: Sequence[Host], expired: Sequence[Host]
 ) -> messages.Finding:
     """Return how a swarm continues without a majority.
 
     Some managers are alive, others have expired certificates.
     """
-    commands = snapshot.commands
-    managers = snapshot.desired.managers
-    if expired and len(managers) == 1 and not snapshot.autolock:
+    commands = observation.commands
+    managers = observation.desired.managers
+    if expired and len(managers) == 1 and not observation.autolock:
         why = "Its host was stopped for too long to return by itself. This renews the certificate."
         return messages.Finding(
             f"The swarm certificate of {managers[0]} has expired.",
@@ -37,14 +37,14 @@ def explain_lost_quorum(
     present = [*alive, *expired]
     names = [host.name for host in present]
     lost = [name for name in managers if name not in names]
-    why = _explain_absence(snapshot, alive, expired)
+    why = _explain_absence(observation, alive, expired)
     steps = "refresh and up"
     if lost or not expired:
         why += f" Bring {' or '.join(lost) or 'the others'} back. If they are lost for good,"
     else:
         why += " To go on,"
         steps = "up"
-    if snapshot.autolock:
+    if observation.autolock:
         leaves = [commands.on(name, "docker swarm leave --force") for name in names]
         command = " && ".join(
             [*leaves, commands.make("refresh", FORCE="1"), commands.make("up")]
@@ -60,7 +60,7 @@ def explain_lost_quorum(
 
 
 def _explain_absence(
-    snapshot: Snapshot, alive: Sequence[Host], expired: Sequence[Host]
+    observation: Observation, alive: Sequence[Host], expired: Sequence[Host]
 ) -> str:
     if expired:
         names = ", ".join(host.name for host in expired)
@@ -69,11 +69,11 @@ def _explain_absence(
             "so they cannot return by themselves."
         )
     total = max(
-        len(snapshot.desired.managers),
+        len(observation.desired.managers),
         len(alive[0].membership.get("RemoteManagers") or ()),
     )
     return (
         f"{len(alive)} of {messages.count(total, 'manager')} can be reached "
-        f"({snapshot.swarm_error}). Without a "
+        f"({observation.swarm_error}). Without a "
         "majority nothing can be changed, but tasks keep running."
     )

@@ -28,9 +28,9 @@ __all__ = [
     "Host",
     "HostReport",
     "LastBackup",
+    "Observation",
     "Plain",
     "Quorum",
-    "Snapshot",
     "Swarm",
     "list_drift",
 ]
@@ -198,7 +198,7 @@ class LastBackup:
 
 
 @dataclasses.dataclass(frozen=True)
-class Snapshot:
+class Observation:
     """Everything that `make doctor` examines.
 
     `swarm` is None if no manager answers, and `swarm_error` is the reason. `logs` has

@@ -12,8 +12,8 @@ from tools.operate.health import lost_quorum
 from tools.operate.health.observations import (
     NOTHING,
     Host,
+    Observation,
     Plain,
-    Snapshot,
     Swarm,
     list_drift,
 )
@@ -50,63 +50,65 @@ _MOST_REASONS = 6
 
 
 def _needs_swarm(
-    check: Callable[[Snapshot, Swarm], list[Finding]],
-) -> Callable[[Snapshot], list[Finding]]:
+    check: Callable[[Observation, Swarm], list[Finding]],
+) -> Callable[[Observation], list[Finding]]:
     """Skip a check if no manager answers."""
 
     @functools.wraps(check)
-    def run(snapshot: Snapshot) -> list[Finding]:
-        return check(snapshot, snapshot.swarm) if snapshot.swarm else []
+    def run(observation: Observation) -> list[Finding]:
+        return check(observation, observation.swarm) if observation.swarm else []
 
     return run
 
 
-def check_state(snapshot: Snapshot) -> list[Finding]:
+def check_state(observation: Observation) -> list[Finding]:
     """Find nodes that are in the outputs but not in the state."""
-    if not snapshot.lost_nodes:
+    if not observation.lost_nodes:
         return []
-    what = f"The state does not contain {', '.join(snapshot.lost_nodes)}, but the outputs do."
+    what = f"The state does not contain {', '.join(observation.lost_nodes)}, but the outputs do."
     why = (
         "A refresh removes nodes that it cannot reach. "
         "An up takes over those that still run, and creates the others."
     )
-    return [Finding(what, why, snapshot.commands.make("up"))]
+    return [Finding(what, why, observation.commands.make("up"))]
 
 
-def check_locked(snapshot: Snapshot) -> list[Finding]:
+def check_locked(observation: Observation) -> list[Finding]:
     """Find managers that need the unlock key since their engine has restarted."""
     why = "With autolock, a manager needs a key after each restart."
     return [
         Finding(
-            f"Manager {host.name} is locked.", why, snapshot.commands.make("unlock")
+            f"Manager {host.name} is locked.", why, observation.commands.make("unlock")
         )
-        for host in snapshot.hosts
+        for host in observation.hosts
         if _get_state(host) == "locked"
     ]
 
 
-def check_quorum(snapshot: Snapshot) -> list[Finding]:
+def check_quorum(observation: Observation) -> list[Finding]:
     """Find a lost quorum, or managers that do not answer."""
-    commands = snapshot.commands
+    commands = observation.commands
     # If no host is reachable at all, check_connections reports it.
     if (
-        snapshot.swarm is not None
-        or not snapshot.desired.nodes
-        or snapshot.is_blocked
-        or check_locked(snapshot)
+        observation.swarm is not None
+        or not observation.desired.nodes
+        or observation.is_blocked
+        or check_locked(observation)
     ):
         return []
-    managers = snapshot.desired.managers
-    alive = [host for host in snapshot.hosts if host.membership.get("ControlAvailable")]
+    managers = observation.desired.managers
+    alive = [
+        host for host in observation.hosts if host.membership.get("ControlAvailable")
+    ]
     expired = [
         host
-        for host in snapshot.hosts
-        if host.name in managers and host.name in snapshot.expired
+        for host in observation.hosts
+        if host.name in managers and host.name in observation.expired
     ]
     if alive or expired:
-        return [lost_quorum.explain_lost_quorum(snapshot, alive, expired)]
-    what = f"No manager answers: {snapshot.swarm_error}."
-    if any(name in managers for name in snapshot.reports):
+        return [lost_quorum.explain_lost_quorum(observation, alive, expired)]
+    what = f"No manager answers: {observation.swarm_error}."
+    if any(name in managers for name in observation.reports):
         why = (
             "A manager answers over SSH, but its engine does not. "
             "It may be looking for the other managers: try again."
@@ -121,16 +123,16 @@ def check_quorum(snapshot: Snapshot) -> list[Finding]:
 
 
 @_needs_swarm
-def check_expired(snapshot: Snapshot, _swarm: Swarm) -> list[Finding]:
+def check_expired(observation: Observation, _swarm: Swarm) -> list[Finding]:
     """Find hosts that were stopped until their certificates had expired."""
     why = "It was stopped for too long to return to the swarm by itself. An up lets it join again."
     return [
         Finding(
             f"The swarm certificate of {name} has expired.",
             why,
-            snapshot.commands.make("up"),
+            observation.commands.make("up"),
         )
-        for name in snapshot.expired
+        for name in observation.expired
     ]
 
 
@@ -144,23 +146,23 @@ def _get_state(host: Host | None) -> str:
 
 
 @_needs_swarm
-def check_managers(snapshot: Snapshot, swarm: Swarm) -> list[Finding]:
+def check_managers(observation: Observation, swarm: Swarm) -> list[Finding]:
     """Find managers that the other managers cannot reach."""
     findings = []
-    hosts = {host.name: host for host in snapshot.hosts}
+    hosts = {host.name: host for host in observation.hosts}
     for node in filter(_is_unreachable_manager, swarm.nodes):
         name = swarm.name_node(node["ID"])
         state = _get_state(hosts.get(name))
         # check_stopped, check_locked, check_expired and check_nodes report these.
         if state not in ("locked", "inactive") and name not in [
-            *snapshot.stopped,
-            *snapshot.expired,
+            *observation.stopped,
+            *observation.expired,
         ]:
             why = LOST_MACHINE
-            command = snapshot.commands.recreate
+            command = observation.commands.recreate
             if state in _MEMBER:
                 why = _CUT_OFF
-                command = snapshot.commands.on(name, _READ_LOG)
+                command = observation.commands.on(name, _READ_LOG)
             what = f"The other managers cannot reach {name}."
             findings.append(Finding(what, f"Quorum: {swarm.quorum}. {why}", command))
     return findings
@@ -171,16 +173,16 @@ def _is_unreachable_manager(node: Plain) -> bool:
 
 
 @_needs_swarm
-def check_nodes(snapshot: Snapshot, swarm: Swarm) -> list[Finding]:
+def check_nodes(observation: Observation, swarm: Swarm) -> list[Finding]:
     """Find nodes that are down, and whether their machines still answer."""
-    hosts = {host.name: host for host in snapshot.hosts}
+    hosts = {host.name: host for host in observation.hosts}
     findings = [
         Finding(
             f"Host {name} has left the swarm.",
             "An up lets it join again.",
-            snapshot.commands.recreate,
+            observation.commands.recreate,
         )
-        for name in snapshot.desired.nodes
+        for name in observation.desired.nodes
         if _get_state(hosts.get(name)) == "inactive"
     ]
     for node in swarm.nodes:
@@ -191,20 +193,20 @@ def check_nodes(snapshot: Snapshot, swarm: Swarm) -> list[Finding]:
             or _get_state(hosts.get(name)) == "inactive"
         ):
             continue
-        if name in [*snapshot.stopped, *snapshot.expired]:
+        if name in [*observation.stopped, *observation.expired]:
             continue
         what = f"Node {name} is {node['Status']['State']}: the managers do not hear from it."
         findings.append(
-            Finding(what, *_explain_silence(snapshot, swarm, node, hosts.get(name)))
+            Finding(what, *_explain_silence(observation, swarm, node, hosts.get(name)))
         )
     return findings
 
 
 def _explain_silence(
-    snapshot: Snapshot, swarm: Swarm, node: Plain, host: Host | None
+    observation: Observation, swarm: Swarm, node: Plain, host: Host | None
 ) -> tuple[str, str]:
     """Return why the managers do not hear from a node, and the command that helps."""
-    commands = snapshot.commands
+    commands = observation.commands
     if host is not None and host.error and host.report is None:
         return f"Its machine is unreachable. {host.error}", commands.recreate
     if node["Status"]["State"] == "unknown":
@@ -237,7 +239,7 @@ def _explain_silence(
 
 
 @_needs_swarm
-def check_drift(snapshot: Snapshot, swarm: Swarm) -> list[Finding]:
+def check_drift(observation: Observation, swarm: Swarm) -> list[Finding]:
     """Find differences between the swarm and the state that no other check reports."""
     findings = []
     down = [
@@ -245,16 +247,16 @@ def check_drift(snapshot: Snapshot, swarm: Swarm) -> list[Finding]:
         for node in swarm.nodes
         if not constraints.is_ready(node)
     ]
-    for drift in list_drift(snapshot.desired, swarm):
+    for drift in list_drift(observation.desired, swarm):
         kind, _, name = drift.what.partition(" ")
         # check_state reports the nodes that the state has lost.
         if (
             drift.what in down
-            or name in snapshot.lost_nodes
+            or name in observation.lost_nodes
             or constraints.EXCLUSION in drift.found
         ):
             continue
-        if name.partition(" ")[0] in snapshot.paused:
+        if name.partition(" ")[0] in observation.paused:
             continue
         if drift.recorded != NOTHING or " " in name:
             why = (
@@ -262,9 +264,9 @@ def check_drift(snapshot: Snapshot, swarm: Swarm) -> list[Finding]:
                 "A refresh records it, and an up reverts it."
             )
             findings.append(
-                Finding(f"Drift of {drift}.", why, snapshot.commands.recreate)
+                Finding(f"Drift of {drift}.", why, observation.commands.recreate)
             )
-        elif file := kind == "service" and snapshot.compose_files.get(
+        elif file := kind == "service" and observation.compose_files.get(
             _get_stack(swarm, name)
         ):
             why = (
@@ -275,7 +277,7 @@ def check_drift(snapshot: Snapshot, swarm: Swarm) -> list[Finding]:
                 Finding(
                     f"The state does not contain {drift.what}.",
                     why,
-                    snapshot.commands.make("up"),
+                    observation.commands.make("up"),
                 )
             )
         else:
@@ -285,7 +287,7 @@ def check_drift(snapshot: Snapshot, swarm: Swarm) -> list[Finding]:
                 if kind == "service"
                 else "docker node update --availability drain"
             )
-            command = snapshot.commands.on(swarm.manager, f"{removal} {name}")
+            command = observation.commands.on(swarm.manager, f"{removal} {name}")
             findings.append(
                 Finding(f"The state does not contain {drift.what}.", why, command)
             )
@@ -300,7 +302,7 @@ def _get_stack(swarm: Swarm, name: str) -> str:
 
 
 @_needs_swarm
-def check_constraints(snapshot: Snapshot, swarm: Swarm) -> list[Finding]:
+def check_constraints(observation: Observation, swarm: Swarm) -> list[Finding]:
     """Find constraints that an interrupted leave left on services."""
     findings = []
     leaving = [
@@ -319,7 +321,7 @@ def check_constraints(snapshot: Snapshot, swarm: Swarm) -> list[Finding]:
                 f"--constraint-rm '{constraints.EXCLUSION}{node_id}'"
                 for node_id in leftovers
             )
-            command = snapshot.commands.on(
+            command = observation.commands.on(
                 swarm.manager, f"docker service update -d {removals} {name}"
             )
             findings.append(
@@ -329,14 +331,14 @@ def check_constraints(snapshot: Snapshot, swarm: Swarm) -> list[Finding]:
 
 
 @_needs_swarm
-def check_updates(snapshot: Snapshot, swarm: Swarm) -> list[Finding]:
+def check_updates(observation: Observation, swarm: Swarm) -> list[Finding]:
     """Find updates that were paused or rolled back, so that the desired spec does not run."""
     findings = []
     for service in swarm.services:
         name = service["Spec"]["Name"]
         status = service.get("UpdateStatus") or {}
         if str(status.get("State", "")).startswith(("paused", "rollback")):
-            source, command = _find_source(snapshot, name)
+            source, command = _find_source(observation, name)
             why = (
                 f"The swarm says: {str(status.get('Message', '')).rstrip('.')}. "
                 f"Fix the image or the file{source}."
@@ -350,26 +352,26 @@ def check_updates(snapshot: Snapshot, swarm: Swarm) -> list[Finding]:
 
 
 @_needs_swarm
-def check_restart_loops(snapshot: Snapshot, swarm: Swarm) -> list[Finding]:
+def check_restart_loops(observation: Observation, swarm: Swarm) -> list[Finding]:
     """Find tasks that restart again and again, and quote their last output."""
     findings = []
     names = {service["ID"]: service["Spec"]["Name"] for service in swarm.services}
-    for slot, failed in swarm.list_restart_loops(snapshot.now).items():
+    for slot, failed in swarm.list_restart_loops(observation.now).items():
         status = failed[0]["Status"]
         error = str(status.get("Err") or status.get("Message") or "").rstrip(".")
         hint = " Its health check failed." if "unhealthy" in error else ""
         if "(137)" in error:
             hint = " It was killed: its memory limit may be too low, or its health check failed."
-        source, command = _find_source(snapshot, names[failed[0]["ServiceID"]])
+        source, command = _find_source(observation, names[failed[0]["ServiceID"]])
         why = (
             f"The last one ended with: {error}.{hint} Fix the image, the file{source}, "
             "or what the service depends on."
         )
         lines = next(
             (
-                tuple(snapshot.logs[task["ID"]])
+                tuple(observation.logs[task["ID"]])
                 for task in failed
-                if snapshot.logs.get(task["ID"])
+                if observation.logs.get(task["ID"])
             ),
             (),
         )
@@ -385,7 +387,7 @@ def check_restart_loops(snapshot: Snapshot, swarm: Swarm) -> list[Finding]:
 
 
 @_needs_swarm
-def check_pending_tasks(snapshot: Snapshot, swarm: Swarm) -> list[Finding]:
+def check_pending_tasks(observation: Observation, swarm: Swarm) -> list[Finding]:
     """Find tasks that fit on no node, with the reason for every node."""
     names = {service["ID"]: service["Spec"]["Name"] for service in swarm.services}
     pending: dict[str, list[Plain]] = collections.defaultdict(list)
@@ -398,7 +400,7 @@ def check_pending_tasks(snapshot: Snapshot, swarm: Swarm) -> list[Finding]:
             pending[names[task["ServiceID"]]].append(task)
     findings = []
     for name, tasks in pending.items():
-        if name in snapshot.paused:
+        if name in observation.paused:
             continue
         reasons = [
             f"{swarm.name_node(node['ID'])}: {_explain_refusal(tasks[0], node)}"
@@ -408,7 +410,7 @@ def check_pending_tasks(snapshot: Snapshot, swarm: Swarm) -> list[Finding]:
         explanation = "; ".join(
             [*reasons[:_MOST_REASONS], *([f"and {hidden} more"] if hidden > 0 else [])]
         )
-        source, command = _find_source(snapshot, name)
+        source, command = _find_source(observation, name)
         what = f"{messages.count(len(tasks), 'task')} of service {name} cannot be scheduled."
         error = tasks[0]["Status"]["Err"]
         why = (
@@ -444,11 +446,11 @@ def _explain_refusal(task: Plain, node: Plain) -> str:
     return "has no room beside its other tasks"
 
 
-def _find_source(snapshot: Snapshot, name: str) -> tuple[str, str]:
+def _find_source(observation: Observation, name: str) -> tuple[str, str]:
     """Return where a service is defined, in words, and the command that edits and deploys it."""
     stack, _, service = name.partition("_")
-    file = snapshot.compose_files.get(stack)
-    up = snapshot.commands.make("up")
+    file = observation.compose_files.get(stack)
+    up = observation.commands.make("up")
     return (
         (
             f" (services.{service} in {file})",

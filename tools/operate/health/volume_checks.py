@@ -3,7 +3,7 @@
 import datetime
 
 from azure_swarm.engine_api import disk
-from tools.operate.health.observations import DISK_LIMIT, Snapshot
+from tools.operate.health.observations import DISK_LIMIT, Observation
 from tools.operate.messages import Finding
 
 __all__ = ["check_backup", "check_volume_disk", "check_waiting"]
@@ -12,30 +12,30 @@ __all__ = ["check_backup", "check_volume_disk", "check_waiting"]
 _OLDEST_BACKUP = datetime.timedelta(days=2)
 
 
-def check_waiting(snapshot: Snapshot) -> list[Finding]:
+def check_waiting(observation: Observation) -> list[Finding]:
     """Find services that an interrupted run has stopped for the disk."""
     why = "An up or a restore has stopped it. If that has ended, an up finishes what it began."
     return [
         Finding(
             f"Service {name} waits for the disk with the volumes.",
             why,
-            snapshot.commands.make("up"),
+            observation.commands.make("up"),
         )
-        for name in snapshot.paused
+        for name in observation.paused
     ]
 
 
-def check_volume_disk(snapshot: Snapshot) -> list[Finding]:
+def check_volume_disk(observation: Observation) -> list[Finding]:
     """Find that the disk is nearly full."""
     used = max(
-        (report.disks.get(disk.FOLDER, 0) for report in snapshot.reports.values()),
+        (report.disks.get(disk.FOLDER, 0) for report in observation.reports.values()),
         default=0,
     )
-    if used <= DISK_LIMIT or snapshot.desired.disk is None:
+    if used <= DISK_LIMIT or observation.desired.disk is None:
         return []
-    commands = snapshot.commands
+    commands = observation.commands
     setting = commands.configure(
-        "storageDiskGib", str(2 * snapshot.desired.disk["sizeGib"])
+        "storageDiskGib", str(2 * observation.desired.disk["sizeGib"])
     )
     why = "Once it is full, no service can write to any volume. It can grow, but never shrink."
     return [
@@ -47,9 +47,9 @@ def check_volume_disk(snapshot: Snapshot) -> list[Finding]:
     ]
 
 
-def check_backup(snapshot: Snapshot) -> list[Finding]:
+def check_backup(observation: Observation) -> list[Finding]:
     """Find that a protected environment has data of days that no backup has."""
-    last = snapshot.last_backup
+    last = observation.last_backup
     if last is None or last.age <= _OLDEST_BACKUP:
         return []
     what = (
@@ -59,6 +59,6 @@ def check_backup(snapshot: Snapshot) -> list[Finding]:
         Finding(
             what,
             "Take one every night: docs/operations.md has a job for CI.",
-            snapshot.commands.make("backup"),
+            observation.commands.make("backup"),
         )
     ]

@@ -15,7 +15,7 @@ from azure_swarm.providers.swarm.transport.hosts import Hosts
 from tools.operate import messages
 from tools.operate.access import connections
 from tools.operate.health import inspection
-from tools.operate.health.observations import Snapshot
+from tools.operate.health.observations import Observation
 from tools.operate.page import server, view
 from tools.operate.stack import pulumi_cli, state
 
@@ -110,7 +110,7 @@ class Collector:
     async def _follow(
         self,
         hosts: Hosts,
-        ask: Callable[[Hosts], Awaitable[Snapshot]],
+        ask: Callable[[Hosts], Awaitable[Observation]],
         make: view.Maker,
         run: view.Run,
     ) -> None:
@@ -118,13 +118,13 @@ class Collector:
             _STATE_SECONDS_DURING_UP if run.is_alive else _STATE_SECONDS
         )
 
-        async def ask_later() -> Snapshot:
+        async def ask_later() -> Observation:
             await asyncio.sleep(_HOSTS_SECONDS)
             return await ask(hosts)
 
-        snapshot = await ask(hosts)
+        observation = await ask(hosts)
         asked = None
-        self._cluster = make(snapshot)
+        self._cluster = make(observation)
         self._known_run = run
         while (
             self._is_read()
@@ -134,15 +134,17 @@ class Collector:
             asked = asked or asyncio.ensure_future(ask_later())
             await asyncio.wait([asked], timeout=_SWARM_SECONDS)
             if asked.done():
-                snapshot = asked.result()
+                observation = asked.result()
                 asked = None
-            elif snapshot.swarm:
+            elif observation.swarm:
                 # A host that does not answer keeps the others waiting, but tasks move meanwhile.
                 with contextlib.suppress(kit.ResourceError):
-                    swarm = await inspection.read_swarm(hosts, snapshot.swarm.manager)
-                    snapshot = dataclasses.replace(
-                        snapshot, swarm=swarm, now=time.time()
+                    swarm = await inspection.read_swarm(
+                        hosts, observation.swarm.manager
                     )
-            self._cluster = make(snapshot)
+                    observation = dataclasses.replace(
+                        observation, swarm=swarm, now=time.time()
+                    )
+            self._cluster = make(observation)
         if asked:
             asked.cancel()

@@ -10,7 +10,7 @@ from azure_swarm import arm
 from azure_swarm.arm import catalogue, costs
 from tools import settings_files
 from tools.operate.health import doctor, status
-from tools.operate.health.observations import Snapshot
+from tools.operate.health.observations import Observation
 from tools.operate.stack import pulumi_cli, state
 
 __all__ = ["Maker", "Run", "find_run", "read_up"]
@@ -42,25 +42,25 @@ class Maker:
             for zone in machine.inputs.get("zones") or ()
         }
 
-    def __call__(self, snapshot: Snapshot) -> dict[str, Any]:
+    def __call__(self, observation: Observation) -> dict[str, Any]:
         """Return the view.
 
         `balancer` has the readiness answers that the load balancer gets, by host and
         port.
         """
-        answers = snapshot.answers
-        trouble = snapshot.swarm_error
+        answers = observation.answers
+        trouble = observation.swarm_error
         return {
-            "time": snapshot.now,
+            "time": observation.now,
             "status": status.make_report(
-                self._deployed, answers, snapshot.desired, snapshot.swarm, trouble
+                self._deployed, answers, observation.desired, observation.swarm, trouble
             ),
             "findings": [
-                dataclasses.asdict(finding) for finding in doctor.examine(snapshot)
+                dataclasses.asdict(finding) for finding in doctor.examine(observation)
             ],
             "checks": len(doctor.CHECKS),
             "balancer": {
-                name: report.ports for name, report in snapshot.targets.items()
+                name: report.ports for name, report in observation.targets.items()
             },
             "costs": self._costs,
             "zones": self._zones,
