@@ -10,8 +10,8 @@ from typing import Any, TypeVar
 
 from azure_swarm.providers import kit
 from azure_swarm.providers.swarm import plugin
+from azure_swarm.providers.swarm.options import Options, ResolveImage
 from azure_swarm.providers.swarm.transport.swarm_client import (
-    ResolveImage,
     SwarmClient,
     SwarmClientSource,
 )
@@ -80,12 +80,10 @@ class SwarmProvider:
         )
 
     def _make_client(self) -> SwarmClient:
-        return SwarmClient(
-            self.machines,
-            self.managers,
-            resolve_image=self.resolve_image,
-            allow_data_loss=self.allow_data_loss,
+        options = Options(
+            resolve_image=self.resolve_image, allow_data_loss=self.allow_data_loss
         )
+        return SwarmClient(self.machines, self.managers, options)
 
     def run(
         self,

@@ -6,10 +6,9 @@ from typing import TYPE_CHECKING
 from azure_swarm import ssh
 from azure_swarm.providers import kit
 from azure_swarm.providers.kit import Plain, provider, server
+from azure_swarm.providers.swarm import options
 from azure_swarm.providers.swarm.transport import resource_manager
 from azure_swarm.providers.swarm.transport.swarm_client import (
-    MAX_UNAVAILABLE,
-    ResolveImage,
     SwarmClient,
     SwarmClientSource,
 )
@@ -75,21 +74,7 @@ CONFIG = {
         "The names of the wanted managers, the bootstrap manager first.",
         required=True,
     ),
-    "maxUnavailable": kit.Property(
-        "integer",
-        "How many workers may leave at the same time, at least 1.",
-        default=MAX_UNAVAILABLE,
-    ),
-    "resolveImage": kit.Property(
-        "string",
-        "When the registry says which digest a tag means: always (the default), changed or never.",
-        choices=list(ResolveImage),
-    ),
-    "allowDataLoss": kit.Property(
-        "array",
-        "The volumes (by name) and hosts' folders (by path) that a change may take "
-        "from their services; default none.",
-    ),
+    **options.PROPERTIES,
     "forwards": kit.Property(
         "object",
         "Local addresses (ip:port) that end at a port of a host (host:port) while a "
@@ -108,7 +93,7 @@ class Connections:
         self._forwards: forwards.Forwards | None = None
 
     def configure(self, config: Plain) -> None:
-        """Set the cluster.
+        """Create the client of the swarm.
 
         The default instance has no configuration, and a first preview has unknown
         values.
@@ -120,18 +105,8 @@ class Connections:
         from azure_swarm.providers.swarm.transport import forwards, ssh_hosts
 
         self._hosts = ssh_hosts.SshHosts(ssh.read_access(config))
-        max_unavailable = int(config.get("maxUnavailable", MAX_UNAVAILABLE))
-        resolve_image = ResolveImage(config.get("resolveImage", ResolveImage.ALWAYS))
-        allow_data_loss = config.get("allowDataLoss", [])
-        self._source.set(
-            SwarmClient(
-                self._hosts,
-                config["managers"],
-                max_unavailable,
-                resolve_image,
-                allow_data_loss,
-            )
-        )
+        client = SwarmClient(self._hosts, config["managers"], options.read(config))
+        self._source.set(client)
         self._forwards = forwards.Forwards(self._hosts, config.get("forwards") or {})
 
     def remember(self, config: Plain) -> None:

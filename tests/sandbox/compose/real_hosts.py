@@ -7,9 +7,9 @@ from collections.abc import Iterator, Mapping
 from typing import Any
 
 from azure_swarm.providers import kit
+from azure_swarm.providers.swarm.options import Options, ResolveImage
 from azure_swarm.providers.swarm.transport.hosts import EngineError
 from azure_swarm.providers.swarm.transport.swarm_client import (
-    ResolveImage,
     SwarmClient,
     SwarmClientSource,
 )
@@ -105,7 +105,9 @@ def start_run(engine: real_engine.RealEngine) -> Run:
     source = SwarmClientSource()
     # As in the `docker stack deploy` that the results are compared with.
     source.set(
-        SwarmClient(RealHosts(engine), ["manager-0"], resolve_image=ResolveImage.NEVER)
+        SwarmClient(
+            RealHosts(engine), ["manager-0"], Options(resolve_image=ResolveImage.NEVER)
+        )
     )
     return Run(source)
 

@@ -108,7 +108,7 @@ async def refuse_lost_data(
         # What cannot start elsewhere finds its data again.
         losses += [move for move in left if move.place]
     try:
-        data_loss.refuse_losses(losses, client.allow_data_loss, warn)
+        data_loss.refuse_losses(losses, client.options.allow_data_loss, warn)
     except kit.ResourceError as error:
         raise quorum.Refused(str(error)) from error
 

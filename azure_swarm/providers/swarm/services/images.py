@@ -11,7 +11,8 @@ from typing import Any
 from azure_swarm.engine_api import comparison, names
 from azure_swarm.providers import kit
 from azure_swarm.providers.kit import Plain
-from azure_swarm.providers.swarm.transport.swarm_client import ResolveImage, SwarmClient
+from azure_swarm.providers.swarm.options import ResolveImage
+from azure_swarm.providers.swarm.transport.swarm_client import SwarmClient
 
 # A registry that does not answer must not hold up a preview.
 _SECONDS = 5
@@ -109,9 +110,11 @@ class Images:
 
 def _needs_digest(client: SwarmClient, image: str, old: str) -> bool:
     """True if the setting says that the registry decides about an image."""
-    if not image or "@" in image or client.resolve_image is ResolveImage.NEVER:
+    if not image or "@" in image or client.options.resolve_image is ResolveImage.NEVER:
         return False
-    return client.resolve_image is ResolveImage.ALWAYS or not _is_same(image, old)
+    return client.options.resolve_image is ResolveImage.ALWAYS or not _is_same(
+        image, old
+    )
 
 
 def _is_same(image: str, old: str) -> bool:

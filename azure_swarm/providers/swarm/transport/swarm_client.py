@@ -2,14 +2,14 @@
 
 import asyncio
 import contextlib
-import enum
 import math
-from collections.abc import Awaitable, Callable, Iterable, Mapping, Sequence
+from collections.abc import Awaitable, Callable, Iterable, Mapping
 from typing import Any, TypeVar
 
 from azure_swarm.engine_api import ApiObject, nodes
 from azure_swarm.engine_api.nodes import EngineInfo, LocalState, Node
 from azure_swarm.providers import kit
+from azure_swarm.providers.swarm.options import DEFAULTS, Options
 from azure_swarm.providers.swarm.transport import waiting
 from azure_swarm.providers.swarm.transport.absence import (
     UNREACHABLE,
@@ -29,8 +29,6 @@ from azure_swarm.providers.swarm.transport.hosts import (
 
 _CONFLICT = "update out of sequence"
 _ELECTION_SECONDS = 60
-MAX_UNAVAILABLE = 4
-"""How many workers may leave at the same time, unless the configuration says otherwise."""
 _ELSEWHERE = "in another swarm"
 # What a host says that is no manager of the swarm, and will not be one by itself.
 _OUTSIDE = (LocalState.INACTIVE.value, _ELSEWHERE)
@@ -44,29 +42,14 @@ _PREVIEW_SECONDS = 20
 _T = TypeVar("_T")
 
 
-class ResolveImage(enum.StrEnum):
-    """When a service gets the digest that its image's tag means: at every `up`, or only with another image."""
-
-    ALWAYS = "always"
-    CHANGED = "changed"
-    NEVER = "never"
-
-
 class SwarmClient:
     """The swarm of a provider's configuration. All resources of a run share it."""
 
     def __init__(
-        self,
-        hosts: Hosts,
-        managers: Iterable[str],
-        max_unavailable: int = MAX_UNAVAILABLE,
-        resolve_image: ResolveImage = ResolveImage.ALWAYS,
-        allow_data_loss: Sequence[str] = (),
+        self, hosts: Hosts, managers: Iterable[str], options: Options = DEFAULTS
     ) -> None:
         self.hosts = hosts
-        self.max_unavailable = max_unavailable
-        self.resolve_image = resolve_image
-        self.allow_data_loss = allow_data_loss
+        self.options = options
         self.wanted_managers = list(managers)
         # Paths of the objects that were replaced in this run; they are deleted once no
         # service uses them.

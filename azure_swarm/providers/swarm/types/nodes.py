@@ -95,7 +95,7 @@ class LeaveQueue:
                     "before it; fix that node, "
                     "then run again."
                 )
-            limit = client.max_unavailable
+            limit = client.options.max_unavailable
             if planner.may_start_leaving(
                 node_id,
                 nodes,

@@ -164,7 +164,9 @@ class Service(kit.ResourceType):
         if missing:
             data = constraints.list_local_volumes(state["spec"])
             losses = [data_loss.SwarmMove(state["name"], name) for name in data]
-            data_loss.refuse_losses(losses, client.allow_data_loss, context.warn)
+            data_loss.refuse_losses(
+                losses, client.options.allow_data_loss, context.warn
+            )
 
     async def preview_create(self, context: kit.Context, inputs: Plain) -> Plain:
         """Report what the adoption of an existing service would change.

@@ -330,7 +330,7 @@ async def _check_change(
         moves += data_loss.list_node_moves(
             service, tasks, nodes, before, wanted, moving
         )
-    data_loss.refuse_losses(moves, client.allow_data_loss, context.warn)
+    data_loss.refuse_losses(moves, client.options.allow_data_loss, context.warn)
 
 
 async def _refuse_other_start(

@@ -135,7 +135,7 @@ async def check_placement(
             )
         else:
             moves.append(move)
-    refuse_losses(moves, client.allow_data_loss, context.warn)
+    refuse_losses(moves, client.options.allow_data_loss, context.warn)
 
 
 async def check_disk_host(
@@ -149,7 +149,7 @@ async def check_disk_host(
         moves += list_moves(
             live, placement, tasks, nodes, nodes, disk.list_volumes(live["Spec"])
         )
-    refuse_losses(moves, client.allow_data_loss, context.warn)
+    refuse_losses(moves, client.options.allow_data_loss, context.warn)
 
 
 def list_node_moves(

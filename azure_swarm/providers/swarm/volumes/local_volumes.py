@@ -40,7 +40,7 @@ async def list_volumes(
         used = [hosts[task["NodeID"]] for task in tasks if task["NodeID"] in hosts]
         names = disk.list_volumes(service["Spec"])
         if used and used[0] not in ready:
-            _refuse_silent(names, used[0], client.allow_data_loss)
+            _refuse_silent(names, used[0], client.options.allow_data_loss)
         answers = await asyncio.gather(
             *(HostDisk(client, host).list_local(names) for host in ready)
         )

@@ -9,6 +9,7 @@ import pytest
 
 from azure_swarm.providers import kit
 from azure_swarm.providers.swarm import plugin
+from azure_swarm.providers.swarm.options import Options
 from azure_swarm.providers.swarm.transport.swarm_client import (
     SwarmClient,
     SwarmClientSource,
@@ -48,7 +49,11 @@ class _Run:
         async def main():
             source = SwarmClientSource()
             source.set(
-                SwarmClient(self.provider.machines, self.provider.managers, most)
+                SwarmClient(
+                    self.provider.machines,
+                    self.provider.managers,
+                    Options(max_unavailable=most),
+                )
             )
             node = SwarmNode(source)
             self.outcomes = await asyncio.gather(
@@ -242,7 +247,7 @@ def test_the_limit_comes_from_the_providers_configuration(facts, most):
 
     plugin.Connections(source).configure({**needed, **facts})
 
-    assert source.get().max_unavailable == most
+    assert source.get().options.max_unavailable == most
 
 
 def test_workers_that_wait_share_one_list_of_nodes():
@@ -253,7 +258,7 @@ def test_workers_that_wait_share_one_list_of_nodes():
     lists = list[float]()
 
     async def main():
-        client = SwarmClient(provider.machines, provider.managers, 4)
+        client = SwarmClient(provider.machines, provider.managers)
         start = asyncio.get_running_loop().time()
         plain = client.list_nodes
 
@@ -286,7 +291,7 @@ def test_a_waiting_worker_checks_again_after_a_while():
     queue = LeaveQueue()
 
     async def main():
-        client = SwarmClient(provider.machines, provider.managers, 4)
+        client = SwarmClient(provider.machines, provider.managers)
         loop = asyncio.get_running_loop()
         # Two leave and two stay, but one of those is down at first, so the second
         # worker has no successor.

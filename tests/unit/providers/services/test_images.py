@@ -5,7 +5,7 @@ import asyncio
 import pytest
 
 from azure_swarm.providers import kit
-from azure_swarm.providers.swarm.transport.swarm_client import ResolveImage
+from azure_swarm.providers.swarm.options import ResolveImage
 from tests.doubles import swarm_provider
 
 _MOVED = {"spec.TaskTemplate.ContainerSpec.Image": kit.Change(kit.ChangeKind.UPDATE)}

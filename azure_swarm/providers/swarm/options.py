@@ -1,0 +1,56 @@
+"""The part of the provider's configuration that says how to change a swarm."""
+
+import dataclasses
+import enum
+from collections.abc import Sequence
+
+from azure_swarm.providers import kit
+
+
+class ResolveImage(enum.StrEnum):
+    """When a service gets the digest that the tag of its image means."""
+
+    ALWAYS = "always"
+    """At every `up`."""
+    CHANGED = "changed"
+    """Only with another image."""
+    NEVER = "never"
+
+
+@dataclasses.dataclass(frozen=True, kw_only=True)
+class Options:
+    """The values of `PROPERTIES`. Resource types find them in `SwarmClient.options`."""
+
+    max_unavailable: int = 4
+    resolve_image: ResolveImage = ResolveImage.ALWAYS
+    allow_data_loss: Sequence[str] = ()
+
+
+DEFAULTS = Options()
+PROPERTIES = {
+    "maxUnavailable": kit.Property(
+        "integer",
+        "How many workers may leave at the same time, at least 1.",
+        default=DEFAULTS.max_unavailable,
+    ),
+    "resolveImage": kit.Property(
+        "string",
+        "When the registry says which digest a tag means: "
+        "always (the default), changed or never.",
+        choices=list(ResolveImage),
+    ),
+    "allowDataLoss": kit.Property(
+        "array",
+        "The volumes (by name) and hosts' folders (by path) that a change may take "
+        "from their services; default none.",
+    ),
+}
+
+
+def read(config: kit.Plain) -> Options:
+    """Return the options in a provider's configuration."""
+    return Options(
+        max_unavailable=int(config.get("maxUnavailable", DEFAULTS.max_unavailable)),
+        resolve_image=ResolveImage(config.get("resolveImage", DEFAULTS.resolve_image)),
+        allow_data_loss=config.get("allowDataLoss", DEFAULTS.allow_data_loss),
+    )
