@@ -22,32 +22,22 @@ __all__ = [
 # In these stacks a breach is reported but does not fail.
 ADVISORY_STACKS = ("dev",)
 _MODULES = (network, machines, services)
-RULES = [
-    value
-    for module in _MODULES
-    for value in vars(module).values()
-    if isinstance(value, Rule)
-]
-STACK_RULES = [
-    value
-    for module in _MODULES
-    for value in vars(module).values()
-    if isinstance(value, StackRule)
-]
+_MEMBERS = [member for module in _MODULES for member in vars(module).values()]
+RULES = [member for member in _MEMBERS if isinstance(member, Rule)]
+STACK_RULES = [member for member in _MEMBERS if isinstance(member, StackRule)]
 
 
 def find_breaches(resources: Sequence[arm.Resource]) -> list[Breach]:
     """List the breaches of all rules."""
     ordered = arm.sort(resources)
-    breaches = [
-        Breach(rule.name, resource.name, sentence)
-        for rule in RULES
-        for resource in ordered
-        if resource.token in rule.tokens
-        for sentence in rule.find(resource.inputs)
-    ]
-    return breaches + [
-        Breach(rule.name, "", sentence)
-        for rule in STACK_RULES
-        for sentence in rule.find(ordered)
-    ]
+    breaches = []
+    for rule in RULES:
+        for resource in ordered:
+            if resource.token in rule.tokens:
+                for sentence in rule.find(resource.inputs):
+                    breaches.append(Breach(rule.name, resource.name, sentence))
+
+    for stack_rule in STACK_RULES:
+        for sentence in stack_rule.find(ordered):
+            breaches.append(Breach(stack_rule.name, "", sentence))
+    return breaches

@@ -2,7 +2,8 @@
 
 It needs the package pulumi-policy.
 
-Its rules are mandatory, except in the advisory stacks; a `--policy-pack-config` changes that.
+Its rules are mandatory, except in the advisory stacks; a `--policy-pack-config`
+changes that.
 """
 
 import os
@@ -12,7 +13,7 @@ from collections.abc import Callable
 
 import pulumi_policy
 
-# Pulumi runs this folder alone, and the rules import the checks of the components beside it.
+# Pulumi runs this folder alone, but the rules import the components' validators.
 sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[2]))
 
 from azure_swarm import arm

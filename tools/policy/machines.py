@@ -1,4 +1,4 @@
-"""Rules about machines: who may log in, what boots, and what a deleted machine leaves behind."""
+"""Rules about machines: who may log in, what boots, and what a deletion leaves."""
 
 import base64
 import binascii
@@ -33,28 +33,26 @@ def trusted_launch(inputs: rule.Inputs) -> Iterator[str]:
         return
     profile = rule.look_up(inputs, "securityProfile")
     switches = ("uefiSettings.secureBootEnabled", "uefiSettings.vTpmEnabled")
-    is_trusted = rule.look_up(profile, "securityType") in (
-        "TrustedLaunch",
-        "ConfidentialVM",
-    )
-    if not is_trusted or not all(rule.look_up(profile, path) for path in switches):
+    security_type = rule.look_up(profile, "securityType")
+    is_trusted = security_type in ("TrustedLaunch", "ConfidentialVM")
+    is_switched_on = all(rule.look_up(profile, path) for path in switches)
+    if not is_trusted or not is_switched_on:
         yield "Set securityType to TrustedLaunch, with secureBootEnabled and vTpmEnabled."
 
 
 def _is_flatcar(inputs: rule.Inputs) -> bool:
-    """True if the publisher is Flatcar's, or if only Ignition reads the user-data: an image by id has no publisher.
+    """True if the machine boots Flatcar.
 
-    Flatcar's images have no signed boot chain: https://github.com/flatcar/Flatcar/issues/1249.
+    Its images have no signed boot chain: https://github.com/flatcar/Flatcar/issues/1249.
     """
-    if (
-        str(rule.look_up(inputs, "storageProfile.imageReference.publisher")).lower()
-        == "kinvolk"
-    ):
+    publisher = rule.look_up(inputs, "storageProfile.imageReference.publisher")
+    if str(publisher).lower() == "kinvolk":
         return True
+
+    # An image by id has no publisher, but user-data for Ignition shows that it is Flatcar.
+    user_data = rule.look_up(inputs, "osProfile.customData") or ""
     try:
-        config = json.loads(
-            base64.b64decode(rule.look_up(inputs, "osProfile.customData") or "")
-        )
+        config = json.loads(base64.b64decode(user_data))
     except ValueError:
         return False
     return isinstance(config, dict) and "ignition" in config
@@ -62,7 +60,9 @@ def _is_flatcar(inputs: rule.Inputs) -> bool:
 
 @rule.for_types(_MACHINE)
 def disks_go_with_machines(inputs: rule.Inputs) -> Iterator[str]:
-    """OS disks are managed and deleted with their machine, since hosts are replaced often (CKV_AZURE_92)."""
+    """OS disks are managed and deleted with their machine, since hosts are replaced
+    often (CKV_AZURE_92).
+    """
     disk = rule.look_up(inputs, "storageProfile.osDisk")
     if not rule.look_up(disk, "managedDisk") or rule.look_up(disk, "vhd"):
         yield "Make the OS disk a managedDisk, without a vhd."

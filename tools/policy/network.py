@@ -20,7 +20,9 @@ _LOAD_BALANCER = f"{_NETWORK}LoadBalancer"
 # parts of the other.
 _STANDALONE = {
     f"{_NETWORK}SecurityRule": "Write the rule into the security group's securityRules.",
-    f"{_NETWORK}LoadBalancerBackendAddressPool": "Write the pool into the load balancer's backendAddressPools.",
+    f"{_NETWORK}LoadBalancerBackendAddressPool": (
+        "Write the pool into the load balancer's backendAddressPools."
+    ),
     f"{_NETWORK}InboundNatRule": "Write the rule into the load balancer's inboundNatRules.",
 }
 # The only service tags that exclude strangers. AzureCloud, and the tags of services
@@ -53,7 +55,9 @@ def no_udp_from_the_internet(inputs: rule.Inputs) -> Iterator[str]:
 
 @rule.for_types(_SECURITY_GROUP)
 def closed_by_default(inputs: rule.Inputs) -> Iterator[str]:
-    """The last inbound rule denies everything: Azure's own default lets the whole virtual network in."""
+    """The last inbound rule denies everything: Azure's own default lets the whole
+    virtual network in.
+    """
     inbound = [
         entry
         for entry in rule.list_of(inputs, "securityRules")
@@ -63,9 +67,8 @@ def closed_by_default(inputs: rule.Inputs) -> Iterator[str]:
         inbound, key=lambda entry: entry.get("priority", 0), default={}
     )
     keys = ("protocol", "sourceAddressPrefix", "destinationPortRange")
-    if not _has_word(last, "access", "Deny") or not all(
-        _has_word(last, key, "*", "any") for key in keys
-    ):
+    matches_everything = all(_has_word(last, key, "*", "any") for key in keys)
+    if not _has_word(last, "access", "Deny") or not matches_everything:
         yield "End the inbound rules with one that denies everything."
 
 
@@ -78,7 +81,9 @@ def subnet_has_a_security_group(inputs: rule.Inputs) -> Iterator[str]:
 
 @rule.for_types(_SUBNET)
 def no_default_outbound_access(inputs: rule.Inputs) -> Iterator[str]:
-    """Hosts reach the internet from an address of ours, not from one that Azure picks and retires."""
+    """Hosts reach the internet from an address of ours, not from one that Azure picks
+    and retires.
+    """
     if inputs.get("defaultOutboundAccess") is not False:
         yield "Set defaultOutboundAccess to false, and give the subnet a NAT gateway."
 
@@ -93,10 +98,9 @@ def subnets_of_their_own(inputs: rule.Inputs) -> Iterator[str]:
 @rule.for_types(f"{_NETWORK}PublicIPAddress")
 def standard_addresses(inputs: rule.Inputs) -> Iterator[str]:
     """Public addresses are Standard and static; Azure has retired Basic ones."""
-    if (
-        rule.look_up(inputs, "sku.name") != "Standard"
-        or inputs.get("publicIPAllocationMethod") != "Static"
-    ):
+    is_standard = rule.look_up(inputs, "sku.name") == "Standard"
+    is_static = inputs.get("publicIPAllocationMethod") == "Static"
+    if not is_standard or not is_static:
         yield "Make the address Standard and Static: Azure retired the others in September 2025."
 
 
@@ -131,19 +135,17 @@ def no_ip_forwarding(inputs: rule.Inputs) -> Iterator[str]:
 @rule.for_stack
 def one_way_in(resources: Sequence[arm.Resource]) -> Iterator[str]:
     """At most one interface has a public address, the jump host's (CKV_AZURE_119)."""
-    public = sorted(
-        resource.name
-        for resource in resources
-        if resource.token == _INTERFACE
-        and any(
-            "publicIPAddress" in entry
-            for entry in rule.list_of(resource.inputs, "ipConfigurations")
-        )
-    )
+    public = []
+    for resource in resources:
+        if resource.token == _INTERFACE:
+            configurations = rule.list_of(resource.inputs, "ipConfigurations")
+            if any("publicIPAddress" in entry for entry in configurations):
+                public.append(resource.name)
+
     if len(public) > 1:
         yield (
             "Keep one public address, the jump host's; "
-            f"the interfaces with one are {', '.join(public)}."
+            f"the interfaces with one are {', '.join(sorted(public))}."
         )
 
 
@@ -151,24 +153,27 @@ def one_way_in(resources: Sequence[arm.Resource]) -> Iterator[str]:
 def interfaces_behind_a_security_group(
     resources: Sequence[arm.Resource],
 ) -> Iterator[str]:
-    """Every interface has a security group, its own or that of a subnet in the stack (MCSB NS-1)."""
+    """Every interface has a security group, its own or that of a subnet in the stack
+    (MCSB NS-1).
+    """
     subnets = [resource.inputs for resource in resources if resource.token == _SUBNET]
     guarded = {
         subnet.get("subnetName")
         for subnet in subnets
         if rule.look_up(subnet, "networkSecurityGroup.id")
     }
+
     for resource in resources:
-        if resource.token != _INTERFACE or rule.look_up(
-            resource.inputs, "networkSecurityGroup.id"
-        ):
+        if resource.token != _INTERFACE:
             continue
-        ids = [
-            str(rule.look_up(entry, "subnet.id"))
-            for entry in rule.list_of(resource.inputs, "ipConfigurations")
-        ]
+        if rule.look_up(resource.inputs, "networkSecurityGroup.id"):
+            continue
+
+        configurations = rule.list_of(resource.inputs, "ipConfigurations")
+        ids = [str(rule.look_up(entry, "subnet.id")) for entry in configurations]
         # In a preview, an unknown id does not begin with a slash.
-        if {id_.rpartition("/")[2] for id_ in ids if id_.startswith("/")} - guarded:
+        subnet_names = {id_.rpartition("/")[2] for id_ in ids if id_.startswith("/")}
+        if subnet_names - guarded:
             yield (
                 f"Give interface '{resource.name}' a networkSecurityGroup: "
                 "this stack declares none for its subnet."
@@ -177,7 +182,9 @@ def interfaces_behind_a_security_group(
 
 @rule.for_stack
 def parts_in_their_whole(resources: Sequence[arm.Resource]) -> Iterator[str]:
-    """Security rules and pools are listed in their group and load balancer; separate resources erase each other."""
+    """Security rules and pools are listed in their group and load balancer; separate
+    resources erase each other.
+    """
     for resource in resources:
         if resource.token in _STANDALONE:
             yield f"{_STANDALONE[resource.token]} '{resource.name}' is a separate resource."
@@ -186,20 +193,24 @@ def parts_in_their_whole(resources: Sequence[arm.Resource]) -> Iterator[str]:
 def _list_public(
     inputs: rule.Inputs, protocol: str, port: int | None = None
 ) -> Iterator[tuple[str, str]]:
-    """List the inbound rules, with their sources, that admit strangers to a port, or to any."""
+    """List name and source of each inbound rule that admits strangers to a port.
+
+    Without `port`, any port counts.
+    """
     for entry in rule.list_of(inputs, "securityRules"):
-        is_open = _has_word(entry, "direction", "Inbound") and _has_word(
-            entry, "access", "Allow"
-        )
+        is_inbound = _has_word(entry, "direction", "Inbound")
+        is_open = is_inbound and _has_word(entry, "access", "Allow")
         if not is_open or not _has_word(entry, "protocol", protocol, "*", "any"):
             continue
+
         ports = _list_words(entry, "destinationPortRange", "destinationPortRanges")
-        if port is None or any(_includes(range_, port) for range_ in ports):
-            for source in _list_words(
-                entry, "sourceAddressPrefix", "sourceAddressPrefixes"
-            ):
-                if _is_public(source):
-                    yield entry.get("name"), source
+        if port is not None and not any(_includes(range_, port) for range_ in ports):
+            continue
+
+        sources = _list_words(entry, "sourceAddressPrefix", "sourceAddressPrefixes")
+        for source in sources:
+            if _is_public(source):
+                yield entry.get("name"), source
 
 
 def _has_word(entry: rule.Inputs, key: str, *words: str) -> bool:

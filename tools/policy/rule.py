@@ -1,4 +1,7 @@
-"""The types of rules, and decorators that turn a function into a rule with the function's name and docstring."""
+"""The types of rules, and the decorators that turn a function into a rule.
+
+Users see the function's name as the rule's name, and its docstring as the description.
+"""
 
 import dataclasses
 from collections.abc import Callable, Iterable, Mapping, Sequence
@@ -46,16 +49,21 @@ class Breach:
 
 def for_types(*tokens: str) -> Callable[[Callable[[Inputs], Iterable[str]]], Rule]:
     """Make a function a rule about each resource of these types."""
-    return lambda find: Rule(_get_name(find), str(find.__doc__), tokens, find)
+    return lambda find: Rule(_get_name(find), _get_description(find), tokens, find)
 
 
 def for_stack(find: Callable[[Sequence[arm.Resource]], Iterable[str]]) -> StackRule:
     """Make a function a rule about all resources of a stack."""
-    return StackRule(_get_name(find), str(find.__doc__), find)
+    return StackRule(_get_name(find), _get_description(find), find)
 
 
 def _get_name(function: Callable[..., object]) -> str:
     return function.__name__.replace("_", "-")
+
+
+def _get_description(function: Callable[..., object]) -> str:
+    """Return the docstring as one line."""
+    return " ".join(str(function.__doc__).split())
 
 
 def look_up(inputs: Any, path: str) -> Any:

@@ -1,4 +1,4 @@
-"""Rules about the registry, key vaults, role assignments, and the services of the swarm."""
+"""Rules about the registry, key vaults, role assignments and the swarm's services."""
 
 import json
 import uuid
@@ -31,9 +31,8 @@ def no_registry_admin(inputs: rule.Inputs) -> Iterator[str]:
 def closed_registries(inputs: rule.Inputs) -> Iterator[str]:
     """Premium registries let in named networks only; other tiers have no network rules."""
     is_private = inputs.get("publicNetworkAccess") == "Disabled"
-    is_closed = (
-        is_private or rule.look_up(inputs, "networkRuleSet.defaultAction") == "Deny"
-    )
+    default_action = rule.look_up(inputs, "networkRuleSet.defaultAction")
+    is_closed = is_private or default_action == "Deny"
     if rule.look_up(inputs, "sku.name") == "Premium" and not is_closed:
         yield "Set networkRuleSet.defaultAction to Deny, and list the networks that may connect."
 
@@ -47,7 +46,9 @@ def no_anonymous_pull(inputs: rule.Inputs) -> Iterator[str]:
 
 @rule.for_types("azure-native:storage:StorageAccount")
 def storage_for_identities(inputs: rule.Inputs) -> Iterator[str]:
-    """Storage accounts have TLS 1.2, and no keys or open blobs (CKV_AZURE_3, 34, 44, 190, CKV2_AZURE_40, 47)."""
+    """Storage accounts have TLS 1.2, and no keys or open blobs (CKV_AZURE_3, 34, 44,
+    190, CKV2_AZURE_40, 47).
+    """
     for key, expected in _STORAGE.items():
         if inputs.get(key) != expected:
             yield f"Set {key} to {json.dumps(expected)}."
@@ -55,7 +56,9 @@ def storage_for_identities(inputs: rule.Inputs) -> Iterator[str]:
 
 @rule.for_types("azure-native:authorization:RoleAssignment")
 def lasting_role_assignments(inputs: rule.Inputs) -> Iterator[str]:
-    """Role assignments have the type of their principal and a stable UUID, so that they can be created again."""
+    """Role assignments have the type of their principal and a stable UUID, so that they
+    can be created again.
+    """
     if not inputs.get("principalType"):
         yield "Set principalType: without it a new identity is not found (PrincipalNotFound)."
     name = str(inputs.get("roleAssignmentName"))
@@ -91,7 +94,10 @@ def no_engine_in_containers(inputs: rule.Inputs) -> Iterator[str]:
 def images_with_digest(inputs: rule.Inputs) -> Iterator[str]:
     """Services name their image by its digest."""
     image = rule.look_up(inputs, f"{_CONTAINER}.Image")
-    if image and (expected := validators.image_with_digest(image)):
+    if not image:
+        return
+    expected = validators.image_with_digest(image)
+    if expected:
         yield f"Use {expected}; got '{image}'."
 
 
@@ -118,16 +124,16 @@ def nothing_is_purged(inputs: rule.Inputs) -> Iterator[str]:
 def vaults_are_closed(inputs: rule.Inputs) -> Iterator[str]:
     """Key vaults let in named networks only (CKV_AZURE_109, 189)."""
     is_private = rule.look_up(inputs, "properties.publicNetworkAccess") == "Disabled"
-    if (
-        not is_private
-        and rule.look_up(inputs, "properties.networkAcls.defaultAction") != "Deny"
-    ):
+    default_action = rule.look_up(inputs, "properties.networkAcls.defaultAction")
+    if not is_private and default_action != "Deny":
         yield "Set networkAcls.defaultAction to Deny, and list the networks that may connect."
 
 
 @rule.for_types(_VAULT)
 def vaults_with_roles(inputs: rule.Inputs) -> Iterator[str]:
-    """Key vaults use roles: with access policies, a writer can grant himself all rights (CIS 8.3.6)."""
+    """Key vaults use roles: with access policies, a writer can grant himself all rights
+    (CIS 8.3.6).
+    """
     if rule.look_up(inputs, "properties.enableRbacAuthorization") is not True:
         yield "Set enableRbacAuthorization: Azure's default is access policies."
 

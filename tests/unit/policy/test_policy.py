@@ -30,8 +30,9 @@ def test_dev_breaks_only_the_rule_that_needs_a_feature_of_the_subscription():
         },
         {"secretExpiry": "2099-11-30"},
         {
-            "subnetId": "/subscriptions/aaaaaaaa-0000-0000-0000-000000000000/resourceGroups/shared/providers/"
-            "Microsoft.Network/virtualNetworks/corp/subnets/swarm"
+            "subnetId": "/subscriptions/aaaaaaaa-0000-0000-0000-000000000000/"
+            "resourceGroups/shared/providers/Microsoft.Network/virtualNetworks/"
+            "corp/subnets/swarm"
         },
     ],
 )
