@@ -1,4 +1,4 @@
-"""What Azure Resource Manager answers for every type: to GET, PUT and DELETE, in its own words where they are known.
+"""How Azure Resource Manager answers GET, PUT and DELETE for every type.
 
 kit.ResourceError
 └── ArmError   a refusal with Azure's code and, where known, Azure's words
@@ -42,6 +42,12 @@ class ArmError(kit.ResourceError):
         self.message = message
 
 
+def change_not_allowed(path: str) -> ArmError:
+    """Return Azure's refusal to change a property that is fixed at creation."""
+    text = f"Changing property '{path}' is not allowed."
+    return ArmError(409, "PropertyChangeNotAllowed", text)
+
+
 def string(description: str, *, required: bool = False) -> kit.Property:
     """Return a property of type string."""
     return kit.Property("string", description, required=required)
@@ -52,7 +58,7 @@ SKU = kit.Property("object", "The tier.")
 
 
 def tracked_resource(name_input: str) -> dict[str, kit.Property]:
-    """Return the inputs of every tracked resource, Azure's term for a resource with a region and tags."""
+    """Return the inputs of a tracked resource: one with a region and tags."""
     return {
         "resourceGroupName": GROUP,
         name_input: string("The name.", required=True),
@@ -98,54 +104,67 @@ class ArmType(azure_native.AzureNativeType):
     def check(self, inputs: kit.Plain, old_inputs: kit.Plain) -> kit.CheckResult:
         """Refuse properties and values that the sandbox does not cover."""
         checked = super().check(inputs, old_inputs)
-        failures = [
-            kit.CheckFailure(
-                key, f"the sandbox covers {key}: {value!r} only; got {inputs[key]!r}"
-            )
-            for key, value in self.covered_values.items()
-            if key in inputs and inputs[key] not in (value, kit.UNKNOWN)
-        ]
+        failures = []
+        for key, value in self.covered_values.items():
+            if key in inputs and inputs[key] not in (value, kit.UNKNOWN):
+                text = f"the sandbox covers {key}: {value!r} only; got {inputs[key]!r}"
+                failures.append(kit.CheckFailure(key, text))
         return checked.refuse(*failures)
 
     async def get(self, resource_id: str) -> kit.Plain | None:
         """Return the recorded resource, or None if its network or container is gone."""
         authorize("GET", resource_id)
         record = self._store.find(resource_id)
-        return (
-            self._answer(record)
-            if record is not None and await self.exists(record)
-            else None
-        )
+        if record is None or not await self.exists(record):
+            return None
+        return self._answer(record)
 
     async def put(self, resource_id: str, inputs: kit.Plain) -> kit.Plain:
         """Record, provision and connect the resource."""
         authorize("PUT", resource_id, rights.list_links(resource_id, inputs))
         group = group_of(resource_id)
         known = self._store.find(resource_id)
-        if self.token != GROUP_TOKEN and not any(
-            record.token == GROUP_TOKEN for record in self._store.list_in(group)
-        ):
-            raise ArmError(
-                404,
-                "ResourceGroupNotFound",
-                f"Resource group '{group}' could not be found.",
-            )
-        old = known if known is not None and await self.exists(known) else None
+        if self.token != GROUP_TOKEN:
+            members = self._store.list_in(group)
+            if not any(member.token == GROUP_TOKEN for member in members):
+                raise ArmError(
+                    404,
+                    "ResourceGroupNotFound",
+                    f"Resource group '{group}' could not be found.",
+                )
+
+        old = None
+        if known is not None and await self.exists(known):
+            old = known
+        # A resource whose container was lost keeps its address when it is created again.
+        facts = known.facts if known is not None else {}
         inputs = {**self.defaults, **inputs}
+
         # One transaction, or the plugin of another stack could take the same address.
         with self._store.transaction() as records:
-            # A resource whose container was lost keeps its address when it is created again.
-            facts = known.facts if known is not None else {}
             record = Record(
-                resource_id, self.token, group, self._without_secret(inputs), facts
+                id=resource_id,
+                token=self.token,
+                group=group,
+                inputs=self._without_secret(inputs),
+                facts=facts,
             )
             self._refuse_taken_name(record)
             self.validate(record, inputs, old)
-            record = dataclasses.replace(
-                record, facts={**facts, **self.allocate(record, inputs)}
-            )
+            allocated = self.allocate(record, inputs)
+            record = dataclasses.replace(record, facts={**facts, **allocated})
             records[record.id.lower()] = record
-        await self._provision(record, inputs, old)
+
+        try:
+            await self.provision(record, inputs, old)
+        except (kit.ResourceError, asyncio.CancelledError):
+            # Pulumi does not record a failed create, so the next `up` must not find the
+            # resource here.
+            if old is None:
+                self._store.remove(record.id)
+                await self.deprovision(record)
+            raise
+
         answer = self._answer(record)
         try:
             await self._driver.reconcile()
@@ -156,19 +175,6 @@ class ArmType(azure_native.AzureNativeType):
                 reason, resource_id=record.id, outputs=answer
             ) from error
         return answer
-
-    async def _provision(
-        self, record: Record, inputs: kit.Plain, old: Record | None
-    ) -> None:
-        try:
-            await self.provision(record, inputs, old)
-        except (kit.ResourceError, asyncio.CancelledError):
-            # Pulumi does not record a failed create, so the next `up` must not find the
-            # resource here.
-            if old is None:
-                self._store.remove(record.id)
-                await self.deprovision(record)
-            raise
 
     async def remove(self, resource_id: str) -> None:
         """Delete the resource if it exists."""
@@ -185,59 +191,47 @@ class ArmType(azure_native.AzureNativeType):
             _poll(record.id)
 
     def forget(self, record: Record) -> None:
-        """Remove the record of a deleted resource, which may keep its name for some time."""
+        """Remove the record of a deleted resource. Some types keep their name a while."""
         if record.token in _KEPT_DAYS:
-            end = datetime.datetime.now(datetime.UTC) + datetime.timedelta(
-                _KEPT_DAYS[record.token]
-            )
-            self._deleted.put(
-                dataclasses.replace(record, facts={"until": end.isoformat()})
-            )
+            kept = datetime.timedelta(days=_KEPT_DAYS[record.token])
+            end = datetime.datetime.now(datetime.UTC) + kept
+            deleted = dataclasses.replace(record, facts={"until": end.isoformat()})
+            self._deleted.put(deleted)
         self._store.remove(record.id)
 
     def find_deleted(self, record: Record) -> Record | None:
         """Return a deleted resource that keeps the name of a new one, or None."""
         now = datetime.datetime.now(datetime.UTC).isoformat()
-        kept = [
-            deleted
-            for deleted in self._deleted.list_of(record.token)
-            if deleted.facts["until"] > now
-        ]
-        return next(
-            (
-                deleted
-                for deleted in kept
-                if deleted.name.lower() == record.name.lower()
-            ),
-            None,
-        )
+        for deleted in self._deleted.list_of(record.token):
+            is_kept = deleted.facts["until"] > now
+            if is_kept and deleted.name.lower() == record.name.lower():
+                return deleted
+        return None
 
     def _refuse_taken_name(self, record: Record) -> None:
-        """Raise an `ArmError` if another resource has a name that must be unique in all of Azure."""
-        others = [
-            other
-            for other in self._store.list_of(record.token)
-            if other.id.lower() != record.id.lower()
-        ]
-        if self.taken is not None and any(
-            other.name.lower() == record.name.lower() for other in others
-        ):
-            status, code, message = self.taken
-            raise ArmError(status, code, message.format(name=record.name))
+        """Raise an `ArmError` if a name must be unique in all of Azure, and is taken."""
+        if self.taken is None:
+            return
+        for other in self._store.list_of(record.token):
+            is_another = other.id.lower() != record.id.lower()
+            if is_another and other.name.lower() == record.name.lower():
+                status, code, message = self.taken
+                raise ArmError(status, code, message.format(name=record.name))
 
     def _refuse_locked(self, record: Record) -> None:
-        """Raise an `ArmError` if a lock is on the resource, its group or, for a group, a resource in it."""
-        for lock in (
-            self._store.list_of(LOCK_TOKEN) if record.token != LOCK_TOKEN else ()
-        ):
+        """Raise an `ArmError` if the resource, its group or a member of it is locked."""
+        if record.token == LOCK_TOKEN:
+            return
+        for lock in self._store.list_of(LOCK_TOKEN):
             scope = lock.inputs["scope"]
             if refers(record.id, scope) or refers(scope, record.id):
-                text = (
+                raise ArmError(
+                    409,
+                    "ScopeLocked",
                     f"The scope '{record.id}' cannot perform delete operation because "
-                    "following scope(s) are locked: "
-                    f"'{scope}'. Please remove the lock and try again."
+                    f"following scope(s) are locked: '{scope}'. "
+                    "Please remove the lock and try again.",
                 )
-                raise ArmError(409, "ScopeLocked", text)
 
     def list_records(self) -> list[Record]:
         """List all resources of this type."""
@@ -250,11 +244,12 @@ class ArmType(azure_native.AzureNativeType):
         """
         record = self._store.find(resource_id)
         if record is None:
-            text = (
+            raise ArmError(
+                404,
+                "InvalidResourceReference",
                 f"Resource {resource_id} was not found. "
-                "Please make sure that the referenced resource exists."
+                "Please make sure that the referenced resource exists.",
             )
-            raise ArmError(404, "InvalidResourceReference", text)
         return record
 
     def users_of(self, resource_id: str) -> list[Record]:
@@ -268,11 +263,10 @@ class ArmType(azure_native.AzureNativeType):
 
     def _answer(self, record: Record) -> kit.Plain:
         """Return what was sent, with what Azure adds to it."""
-        below = (
-            self.path.partition("/providers/")[2]
-            or "Microsoft.Resources/resourceGroups"
-        )
-        namespace, *segments = below.split("/")
+        _, _, provided = self.path.partition("/providers/")
+        type_path = provided or "Microsoft.Resources/resourceGroups"
+        # After the namespace, types and names alternate.
+        namespace, *segments = type_path.split("/")
         azure_type = "/".join([namespace, *segments[::2]])
         common = {
             "name": record.name,
@@ -285,13 +279,11 @@ class ArmType(azure_native.AzureNativeType):
         outer, _, inner = self.secret.partition(".")
         if not inner:
             return inputs
-        return {
-            **inputs,
-            outer: {key: value for key, value in inputs[outer].items() if key != inner},
-        }
+        public = {key: value for key, value in inputs[outer].items() if key != inner}
+        return {**inputs, outer: public}
 
     def describe(self, record: Record) -> kit.Plain:
-        """Return what Azure adds for this type, such as an address or the resources that use this one."""
+        """Return what Azure adds for this type, such as an address or its users."""
         return {}
 
     def validate(self, record: Record, inputs: kit.Plain, old: Record | None) -> None:
@@ -310,7 +302,10 @@ class ArmType(azure_native.AzureNativeType):
     async def provision(
         self, record: Record, inputs: kit.Plain, old: Record | None
     ) -> None:
-        """Create the network or container, or change it if `old` is given. May be repeated."""
+        """Create the network or container, or change it if `old` is given.
+
+        It is safe to call this again.
+        """
 
     async def exists(self, record: Record) -> bool:
         """True if the network or container exists, or if the type needs none."""
@@ -321,11 +316,8 @@ class ArmType(azure_native.AzureNativeType):
         users = self.users_of(record.id)
         if self.in_use is not None and users:
             status, code, message = self.in_use
-            raise ArmError(
-                status,
-                code,
-                message.format(id=record.id, name=record.name, user=users[0].id),
-            )
+            text = message.format(id=record.id, name=record.name, user=users[0].id)
+            raise ArmError(status, code, text)
 
     async def deprovision(self, record: Record) -> None:
         """Remove the network or container."""
@@ -334,37 +326,43 @@ class ArmType(azure_native.AzureNativeType):
 
 
 def authorize(method: str, path: str, links: Iterable[str] = ()) -> None:
-    """Raise an `ArmError` unless the operator's role allows a request, and the actions on what it refers to."""
+    """Raise an `ArmError` unless the operator's role allows a request.
+
+    `links` are the actions that the request needs on the resources that it refers to.
+    """
     client = f"The client '{SUBSCRIPTION}' with object id '{SUBSCRIPTION}'"
     action = rights.find_action(method, path)
     if not rights.is_allowed(action):
-        text = (
+        raise ArmError(
+            403,
+            "AuthorizationFailed",
             f"{client} does not have authorization to perform action '{action}' over "
-            f"scope '{path}' or the scope is "
-            "invalid. If access was recently granted, please refresh your credentials."
+            f"scope '{path}' or the scope is invalid. "
+            "If access was recently granted, please refresh your credentials.",
         )
-        raise ArmError(403, "AuthorizationFailed", text)
+
     for link in links:
         linked_action = rights.find_action("POST", link)
         if not rights.is_allowed(linked_action):
-            text = (
+            linked_scope, _, _ = link.rpartition("/")
+            raise ArmError(
+                403,
+                "LinkedAuthorizationFailed",
                 f"{client} has permission to perform action '{action}' on scope "
-                f"'{path}'; however, it does not have "
-                f"permission to perform action(s) '{linked_action}' on the linked "
-                f"scope(s) '{link.rpartition('/')[0]}' "
-                "(respectively) or the linked scope(s) are invalid."
+                f"'{path}'; however, it does not have permission to perform action(s) "
+                f"'{linked_action}' on the linked scope(s) '{linked_scope}' "
+                "(respectively) or the linked scope(s) are invalid.",
             )
-            raise ArmError(403, "LinkedAuthorizationFailed", text)
 
 
 def _poll(resource_id: str) -> None:
-    """Read the operation that changes a resource until it is complete, which takes a right of its own."""
+    """Check the right to poll a change of the resource until it is complete."""
     for path in rights.list_polled(resource_id):
         authorize("GET", path)
 
 
 def group_of(resource_id: str) -> str:
-    """Return the name of the resource group in an id. Raise an `ArmError` if there is none."""
+    """Return the name of the resource group in an id, or raise an `ArmError`."""
     match = _GROUP_ID.match(resource_id)
     if match is None:
         raise ArmError(
@@ -379,9 +377,9 @@ def refers(value: Any, resource_id: str) -> bool:
         return any(refers(item, resource_id) for item in value.values())
     if isinstance(value, list):
         return any(refers(item, resource_id) for item in value)
-    return isinstance(value, str) and f"{value.lower()}/".startswith(
-        f"{resource_id.lower()}/"
-    )
+    if isinstance(value, str):
+        return f"{value.lower()}/".startswith(f"{resource_id.lower()}/")
+    return False
 
 
 def id_of(reference: Any) -> str:
@@ -391,9 +389,10 @@ def id_of(reference: Any) -> str:
 
 def find_change(old: kit.Plain, new: kit.Plain, paths: Iterable[str]) -> str | None:
     """Return the first dotted path at which two inputs differ, or None."""
-    return next(
-        (path for path in paths if look_up(old, path) != look_up(new, path)), None
-    )
+    for path in paths:
+        if look_up(old, path) != look_up(new, path):
+            return path
+    return None
 
 
 def look_up(values: Any, path: str) -> Any:

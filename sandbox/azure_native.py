@@ -1,5 +1,6 @@
-"""What the plugin azure-native does for every type: which changes replace, what it sends, and what a refresh finds.
+"""What the plugin azure-native does for every type.
 
+It decides which changes replace a resource, what is sent, and what a refresh finds.
 These are the rules of version 3, read in its source (docs/azure.md says what that
 proves). Azure's answers to the requests are in `sandbox/arm.py` and `sandbox/types/`.
 """
@@ -67,17 +68,13 @@ class AzureNativeType(kit.ResourceType):
 
     def diff(self, state: kit.Plain, inputs: kit.Plain) -> dict[str, kit.Change]:
         """Compare the inputs in the state with the program's."""
-        replacing = {
-            *re.findall(r"{(\w+)}", self.path),
-            *_REPLACING.get(self.token, ()),
-        }
-        changes = super().diff(state, inputs)
-        return {
-            path: dataclasses.replace(
-                change, replace=re.split(r"[.[]", path)[0] in replacing
-            )
-            for path, change in changes.items()
-        }
+        in_url = re.findall(r"{(\w+)}", self.path)
+        replacing = {*in_url, *_REPLACING.get(self.token, ())}
+        changes = {}
+        for path, change in super().diff(state, inputs).items():
+            name = re.split(r"[.[]", path)[0]
+            changes[path] = dataclasses.replace(change, replace=name in replacing)
+        return changes
 
     def deletes_first(self, state: kit.Plain, inputs: kit.Plain) -> bool:
         """Return True: the plugin deletes first whenever the program chose the name."""
@@ -90,7 +87,8 @@ class AzureNativeType(kit.ResourceType):
         """
         return {
             **dict.fromkeys(self.outputs, kit.UNKNOWN),
-            **{key: state.get(key) for key in ("name", "location")},
+            "name": state.get("name"),
+            "location": state.get("location"),
         }
 
     async def create(self, context: kit.Context, inputs: kit.Plain) -> kit.CreateResult:
@@ -100,31 +98,26 @@ class AzureNativeType(kit.ResourceType):
             raise kit.ResourceError(
                 f"cannot create already existing resource '{resource_id}'"
             )
-        return kit.CreateResult(
-            resource_id, await self.put(resource_id, _resolve(inputs, resource_id))
-        )
+        answer = await self.put(resource_id, _resolve(inputs, resource_id))
+        return kit.CreateResult(resource_id, answer)
 
     async def read(
         self, context: kit.Context, resource_id: str, state: kit.Plain
     ) -> kit.ReadResult | None:
         """Return the resource, or None if it is gone.
 
-        What differs from the last answer has changed on Azure, so it becomes an input,
-        also if the program never set it. What was there before may be a default, and
-        does not.
+        A value that differs from the last answer has changed on Azure. It becomes an
+        input, even if the program never set it. An unchanged value may be a default, so
+        it does not become one.
         """
         answer = await self.get(resource_id)
         if answer is None:
             return None
-        found, known = (
-            {key: values[key] for key in self.inputs if key in values}
-            for values in (answer, state)
-        )
-        return kit.ReadResult(
-            resource_id,
-            answer,
-            _apply(context.inputs, known, found) if state else found,
-        )
+
+        found = {key: answer[key] for key in self.inputs if key in answer}
+        known = {key: state[key] for key in self.inputs if key in state}
+        inputs = _apply_changes(context.inputs, known, found) if state else found
+        return kit.ReadResult(resource_id, answer, inputs)
 
     async def update(
         self,
@@ -133,7 +126,7 @@ class AzureNativeType(kit.ResourceType):
         state: kit.Plain,
         inputs: kit.Plain,
     ) -> kit.Plain:
-        """Update the resource in place. Properties that are no longer inputs are not sent."""
+        """Update the resource in place, without the properties that were removed."""
         return await self.put(resource_id, _resolve(inputs, resource_id))
 
     async def delete(
@@ -144,36 +137,29 @@ class AzureNativeType(kit.ResourceType):
 
 
 def _resolve(value: Any, resource_id: str) -> Any:
-    """Replace `$self`, by which a part of a resource refers to another part, with the resource's id."""
+    """Replace `$self` with the resource's id: its parts refer to each other that way."""
     if isinstance(value, dict):
         return {key: _resolve(item, resource_id) for key, item in value.items()}
     if isinstance(value, list):
         return [_resolve(item, resource_id) for item in value]
-    return (
-        resource_id + value.removeprefix("$self")
-        if isinstance(value, str) and value.startswith("$self/")
-        else value
-    )
+    if isinstance(value, str) and value.startswith("$self/"):
+        return resource_id + value.removeprefix("$self")
+    return value
 
 
-def _apply(inputs: Any, known: Any, found: Any) -> Any:
-    """Return inputs with the changes between two answers."""
+def _apply_changes(inputs: Any, known: Any, found: Any) -> Any:
+    """Return the inputs with the changes from one answer, `known`, to the next."""
     if isinstance(inputs, dict) and isinstance(known, dict) and isinstance(found, dict):
-        kept = {
-            key: value
-            for key, value in inputs.items()
-            if key in found or key not in known
-        }
-        changed = {
-            key: value
-            for key, value in found.items()
-            if key not in known or known[key] != value
-        }
-        return kept | {
-            key: _apply(inputs.get(key), known.get(key), value)
-            for key, value in changed.items()
-        }
+        removed = known.keys() - found.keys()
+        updated = {key: value for key, value in inputs.items() if key not in removed}
+        for key, value in found.items():
+            if key not in known or known[key] != value:
+                updated[key] = _apply_changes(inputs.get(key), known.get(key), value)
+        return updated
+
     if isinstance(inputs, list) and isinstance(known, list) and isinstance(found, list):
-        both = [_apply(*items) for items in zip(inputs, known, found, strict=False)]
-        return both + found[len(both) :]
+        triples = zip(inputs, known, found, strict=False)
+        common = [_apply_changes(*triple) for triple in triples]
+        return common + found[len(common) :]
+
     return found

@@ -1,6 +1,6 @@
-"""Azure Resource Manager over HTTPS, for the few requests that our own provider sends to Azure.
+"""Azure Resource Manager over HTTPS, for the few requests of our own provider.
 
-It answers to a login, about the passwords of a registry's tokens, and about disks.
+It answers logins, and requests about disks and the passwords of a registry's tokens.
 azure-native's requests do not come here: the sandbox stands in for the whole plugin.
 """
 
@@ -28,14 +28,17 @@ _LOGIN = re.compile(
 )
 _BEARER = "sandbox"
 _Type = TypeVar("_Type", bound=arm.ArmType)
-# By the end of the path of their lists.
-_PLAIN: Mapping[str, type[arm.ArmType]] = {
+# The types that clients list, read, create and delete, by the end of their list's path.
+_COLLECTIONS: Mapping[str, type[arm.ArmType]] = {
     "/disks": Disk,
     "/snapshots": Snapshot,
     "/resourceGroups": ResourceGroup,
 }
-# What Azure has beside the properties.
-_BESIDE = ("location", "tags", "managedBy", "zones", "sku")
+# The keys that Azure has beside `properties`, and not inside.
+_TOP_LEVEL = ("location", "tags", "managedBy", "zones", "sku")
+
+# Status, headers and content.
+_Answer = tuple[int, dict[str, str], kit.Plain]
 
 
 class Endpoint(http.server.ThreadingHTTPServer):
@@ -45,7 +48,8 @@ class Endpoint(http.server.ThreadingHTTPServer):
     types.
     """
 
-    # Several plugins of one sandbox may run at once. Each can answer, since they share the records.
+    # Several plugins of one sandbox may run at once. Each can answer, since they share
+    # the records.
     allow_reuse_port = True
     daemon_threads = True
 
@@ -55,13 +59,12 @@ class Endpoint(http.server.ThreadingHTTPServer):
         self.url = f"https://{address}:{port}"
         self._types = {type(covered): covered for covered in types}
         self._loop = asyncio.get_running_loop()
+
         context = ssl.SSLContext(ssl.PROTOCOL_TLS_SERVER)
         certificate = place.folder / "ca/endpoint.pem"
         if not certificate.exists():
-            content = b"".join(
-                certificates.make_server_certificate(place.folder / "ca", address)
-            )
-            write_private(certificate, content)
+            pair = certificates.make_server_certificate(place.folder / "ca", address)
+            write_private(certificate, b"".join(pair))
         context.load_cert_chain(certificate)
         # The handshake happens in the thread of the connection.
         self.socket = context.wrap_socket(
@@ -69,112 +72,96 @@ class Endpoint(http.server.ThreadingHTTPServer):
         )
 
     def start(self) -> None:
-        """Answer requests in the background, until the process ends or `shutdown` is called."""
+        """Answer requests in the background, until `shutdown` or the process ends."""
         threading.Thread(target=self.serve_forever, daemon=True).start()
 
-    def answer(
-        self, method: str, target: str, body: bytes, login: str
-    ) -> tuple[int, dict[str, str], kit.Plain]:
+    def answer(self, method: str, target: str, body: bytes, login: str) -> _Answer:
         """Return status, headers and content of the answer to a request."""
         path = urllib.parse.urlsplit(target).path
         if path == "/metadata/endpoints":
             authentication = {"loginEndpoint": self.url, "audiences": [self.url]}
-            return (
-                200,
-                {},
-                {"resourceManager": self.url, "authentication": authentication},
-            )
+            metadata = {"resourceManager": self.url, "authentication": authentication}
+            return 200, {}, metadata
+
+        # A client asks where to log in, and then for a token. Any login gets one.
         if _LOGIN.fullmatch(path):
-            return 200, {}, self._log_in(path)
+            if path.endswith("/token"):
+                token = {
+                    "token_type": "Bearer",
+                    "expires_in": 3600,
+                    "access_token": _BEARER,
+                }
+                return 200, {}, token
+            tenant = self.url + path.partition("/v2.0/")[0]
+            configuration = {
+                "issuer": f"{tenant}/v2.0",
+                "authorization_endpoint": f"{tenant}/oauth2/v2.0/authorization",
+                "token_endpoint": f"{tenant}/oauth2/v2.0/token",
+            }
+            return 200, {}, configuration
+
         if login != f"Bearer {_BEARER}":
-            return (
-                401,
-                {},
-                _describe("AuthenticationFailed", "The request has no valid login."),
-            )
+            text = "The request has no valid login."
+            return 401, {}, _describe_error("AuthenticationFailed", text)
         try:
             return self._manage(method, target, json.loads(body or b"{}"))
         except arm.ArmError as error:
-            return error.status, {}, _describe(error.code, error.message)
+            return error.status, {}, _describe_error(error.code, error.message)
 
-    def _log_in(self, path: str) -> kit.Plain:
-        """Return the addresses for a login, or a token for any login."""
-        if path.endswith("/token"):
-            return {"token_type": "Bearer", "expires_in": 3600, "access_token": _BEARER}
-        tenant = f"{self.url}{path.partition('/v2.0/')[0]}"
-        addresses = {
-            f"{what}_endpoint": f"{tenant}/oauth2/v2.0/{what}"
-            for what in ("authorization", "token")
-        }
-        return {"issuer": f"{tenant}/v2.0", **addresses}
-
-    def _manage(
-        self, method: str, target: str, body: kit.Plain
-    ) -> tuple[int, dict[str, str], kit.Plain]:
-        parts = urllib.parse.urlsplit(target)
-        arm.authorize(method, parts.path)
-        registry, _, operation = parts.path.rpartition("/")
+    def _manage(self, method: str, target: str, body: kit.Plain) -> _Answer:
+        """Answer a request about resources, from a client that has logged in."""
+        url = urllib.parse.urlsplit(target)
+        arm.authorize(method, url.path)
+        parent, _, last = url.path.rpartition("/")
         tokens = self._find(Token)
         disks = self._find(Disk)
-        if operation == "generateCredentials":
+
+        if last == "generateCredentials":
             # The operation runs when the client asks for its result. So no process has
             # to remember it.
-            result = f"{self.url}{registry}/operationStatuses/{operation}-0?{urllib.parse.urlencode(body)}"
+            query = urllib.parse.urlencode(body)
+            result = f"{self.url}{parent}/operationStatuses/{last}-0?{query}"
             return 202, {"Location": result, "Retry-After": "0"}, {}
-        if registry.endswith("/operationStatuses"):
-            asked = dict(urllib.parse.parse_qsl(parts.query))
-            return (
-                200,
-                {},
-                self._run(tokens.generate_password(asked["tokenId"], asked["name"])),
-            )
-        if operation == "deallocate":
-            self._run(disks.stop_machine(registry))
+
+        if parent.endswith("/operationStatuses"):
+            asked = dict(urllib.parse.parse_qsl(url.query))
+            generation = tokens.generate_password(asked["tokenId"], asked["name"])
+            return 200, {}, self._run(generation)
+
+        if last == "deallocate":
+            self._run(disks.stop_machine(parent))
             return 200, {}, {}
-        if registry.endswith("/virtualMachines"):
-            machine = disks.require(parts.path)
+
+        if parent.endswith("/virtualMachines"):
+            machine = disks.require(url.path)
             if method == "PATCH":
-                self._run(
-                    disks.change_machine(
-                        machine.id, body["properties"]["storageProfile"]["dataDisks"]
-                    )
-                )
+                wanted = body["properties"]["storageProfile"]["dataDisks"]
+                self._run(disks.change_machine(machine.id, wanted))
             storage = {"dataDisks": disks.list_of_machine(machine.id)}
-            return (
-                200,
-                {},
-                {
-                    "properties": {
-                        "provisioningState": "Succeeded",
-                        "storageProfile": storage,
-                    }
-                },
-            )
-        for ending, kind in _PLAIN.items():
-            if parts.path.endswith(ending):
-                return (
-                    200,
-                    {},
-                    {
-                        "value": self._list(
-                            self._find(kind), registry.partition("/providers/")[0]
-                        )
-                    },
-                )
-            if registry.endswith(ending):
-                return 200, {}, self._change(self._find(kind), method, parts.path, body)
-        token = tokens.require(parts.path)
+            properties = {"provisioningState": "Succeeded", "storageProfile": storage}
+            return 200, {}, {"properties": properties}
+
+        for ending, kind in _COLLECTIONS.items():
+            if url.path.endswith(ending):
+                type_ = self._find(kind)
+                scope, _, _ = parent.partition("/providers/")
+                listed = [
+                    _describe(type_, record)
+                    for record in type_.list_records()
+                    if arm.refers(record.id, scope)
+                ]
+                return 200, {}, {"value": listed}
+            if parent.endswith(ending):
+                type_ = self._find(kind)
+                return 200, {}, self._change(type_, method, url.path, body)
+
+        # Every other path names a token of a registry.
+        token = tokens.require(url.path)
         if method == "PATCH":
-            self._run(tokens.put(token.id, {**token.inputs, **body["properties"]}))
-        return (
-            200,
-            {},
-            {
-                "id": token.id,
-                "name": token.name,
-                "properties": self._run(tokens.get(token.id)),
-            },
-        )
+            inputs = {**token.inputs, **body["properties"]}
+            self._run(tokens.put(token.id, inputs))
+        described = self._run(tokens.get(token.id))
+        return 200, {}, {"id": token.id, "name": token.name, "properties": described}
 
     def _find(self, kind: type[_Type]) -> _Type:
         found = self._types[kind]
@@ -184,38 +171,16 @@ class Endpoint(http.server.ThreadingHTTPServer):
     def _change(
         self, type_: arm.ArmType, method: str, path: str, body: kit.Plain
     ) -> kit.Plain:
-        """Create, delete or read a resource whose properties azure-native has beside the others."""
+        """Create, delete or read a resource."""
         if method == "DELETE":
             self._run(type_.remove(path))
             return {}
         if method == "PUT":
+            # azure-native's inputs are flat: it has no key `properties`.
             inputs = {key: value for key, value in body.items() if key != "properties"}
-            self._run(type_.put(path, {**inputs, **body.get("properties", {})}))
-        return self._describe(type_, type_.require(path))
-
-    def _list(self, type_: arm.ArmType, group: str) -> list[kit.Plain]:
-        records = [
-            record for record in type_.list_records() if arm.refers(record.id, group)
-        ]
-        return [self._describe(type_, record) for record in records]
-
-    def _describe(self, type_: arm.ArmType, record: Record) -> kit.Plain:
-        facts = {
-            **record.inputs,
-            **type_.describe(record),
-            "provisioningState": "Succeeded",
-        }
-        beside = {
-            "id": record.id,
-            "name": record.name,
-            **{key: facts.get(key) for key in _BESIDE},
-        }
-        return {
-            **beside,
-            "properties": {
-                key: value for key, value in facts.items() if key not in _BESIDE
-            },
-        }
+            inputs.update(body.get("properties", {}))
+            self._run(type_.put(path, inputs))
+        return _describe(type_, type_.require(path))
 
     def _run(self, operation: Coroutine[Any, Any, _T]) -> _T:
         return asyncio.run_coroutine_threadsafe(operation, self._loop).result()
@@ -225,19 +190,19 @@ class _Handler(http.server.BaseHTTPRequestHandler):
     server: Endpoint
 
     def _answer(self) -> None:
-        body = self.rfile.read(int(self.headers.get("Content-Length") or 0))
+        length = int(self.headers.get("Content-Length") or 0)
+        body = self.rfile.read(length)
         login = self.headers.get("Authorization", "")
         status, headers, answer = self.server.answer(
             self.command, self.path, body, login
         )
         content = json.dumps(answer).encode()
+
         self.send_response(status)
-        for name, value in {
-            **headers,
-            "Content-Type": "application/json",
-            "Content-Length": str(len(content)),
-        }.items():
+        for name, value in headers.items():
             self.send_header(name, value)
+        self.send_header("Content-Type", "application/json")
+        self.send_header("Content-Length", str(len(content)))
         self.end_headers()
         self.wfile.write(content)
 
@@ -247,5 +212,22 @@ class _Handler(http.server.BaseHTTPRequestHandler):
         """Print nothing: Pulumi would show it."""
 
 
-def _describe(code: str, message: str) -> kit.Plain:
+def _describe(type_: arm.ArmType, record: Record) -> kit.Plain:
+    """Return a resource in the shape that Azure's API gives it."""
+    flat = {
+        **record.inputs,
+        **type_.describe(record),
+        "provisioningState": "Succeeded",
+    }
+    top_level = {key: flat.get(key) for key in _TOP_LEVEL}
+    properties = {key: value for key, value in flat.items() if key not in _TOP_LEVEL}
+    return {
+        "id": record.id,
+        "name": record.name,
+        **top_level,
+        "properties": properties,
+    }
+
+
+def _describe_error(code: str, message: str) -> kit.Plain:
     return {"error": {"code": code, "message": message}}

@@ -1,4 +1,4 @@
-"""The azure-native types that the sandbox covers, grouped as in Azure's documentation."""
+"""The azure-native types that the sandbox covers, grouped as in Azure's docs."""
 
 from sandbox.arm import ArmType
 from sandbox.driver import Driver

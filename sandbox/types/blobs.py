@@ -47,27 +47,21 @@ class StorageAccount(arm.ArmType):
 
     def validate(self, record: Record, inputs: kit.Plain, old: Record | None) -> None:
         if not _ACCOUNT_NAME.fullmatch(record.name):
-            text = (
+            raise arm.ArmError(
+                400,
+                "AccountNameInvalid",
                 f"{record.name} is not a valid storage account name. "
-                "Storage account name must be between 3 and 24 "
-                "characters in length and use numbers and lower-case letters only."
+                "Storage account name must be between 3 and 24 characters in length "
+                "and use numbers and lower-case letters only.",
             )
-            raise arm.ArmError(400, "AccountNameInvalid", text)
         if old is not None and old.inputs["sku"] != inputs["sku"]:
             # An update cannot change to Standard_ZRS or back. Azure's own words for
             # this refusal are unknown.
-            raise arm.ArmError(
-                409,
-                "PropertyChangeNotAllowed",
-                "Changing property 'sku' is not allowed.",
-            )
+            raise arm.change_not_allowed("sku")
 
     def allocate(self, record: Record, inputs: kit.Plain) -> kit.Plain:
-        return {
-            "address": addresses.take_public(
-                self._store, self._home.address_block, record
-            )
-        }
+        address = addresses.take_public(self._store, self._home.address_block, record)
+        return {"address": address}
 
     async def provision(
         self, record: Record, inputs: kit.Plain, old: Record | None
@@ -75,21 +69,15 @@ class StorageAccount(arm.ArmType):
         await self._driver.create_storage(record)
 
     def describe(self, record: Record) -> kit.Plain:
-        return {
-            "primaryEndpoints": {
-                "blob": f"https://{record.facts['address']}/{record.name}/"
-            }
-        }
+        url = f"https://{record.facts['address']}/{record.name}/"
+        return {"primaryEndpoints": {"blob": url}}
 
 
 class BlobContainer(arm.ArmType):
     """A container for blobs."""
 
     token = "azure-native:storage:BlobContainer"
-    path = (
-        arm.GROUP_PATH
-        + "/providers/Microsoft.Storage/storageAccounts/{accountName}/blobServices/default/containers/{containerName}"
-    )
+    path = StorageAccount.path + "/blobServices/default/containers/{containerName}"
     inputs = {
         "resourceGroupName": arm.GROUP,
         "accountName": arm.string("The storage account's name.", required=True),
@@ -105,9 +93,8 @@ class BlobContainer(arm.ArmType):
     async def provision(
         self, record: Record, inputs: kit.Plain, old: Record | None
     ) -> None:
-        await self._driver.create_blob_container(
-            self._require_account(record), record.name
-        )
+        account = self._require_account(record)
+        await self._driver.create_blob_container(account, record.name)
 
 
 class UserAssignedIdentity(arm.ArmType):

@@ -1,4 +1,7 @@
-"""Virtual machines, which are containers that boot systemd and run their user-data, and availability sets."""
+"""Virtual machines and availability sets.
+
+A machine is a container that boots systemd and runs its user-data.
+"""
 
 import binascii
 import dataclasses
@@ -9,7 +12,7 @@ from sandbox import arm, machines, topology
 from sandbox.store import Record
 
 _SIZE = re.compile(r"Standard_(?:[BDEF]\d+[a-z]*|[BDEF]\d+-\d+[a-z]*)(_v\d)?")
-# Those of these families that have no Trusted Launch, as in azure_swarm/arm/sizes.py.
+# The sizes among them that have no Trusted Launch, as in azure_swarm/arm/sizes.py.
 _UNTRUSTED = re.compile(r"Standard_[DE]\d+(_v[23]|p[a-z]*_v5)?")
 _FAMILY = re.compile(r"Standard_([BDEF])\d+([a-z]*)_?(v\d|)")
 _UNACCELERATED = re.compile(r"Standard_(A\d.*|B\d[a-z]*)")
@@ -28,7 +31,7 @@ _FIXED = (
 
 
 class AvailabilitySet(arm.ArmType):
-    """An availability set, without effect: all machines of a sandbox are on this one."""
+    """An availability set, without effect: all machines run on this computer."""
 
     token = "azure-native:compute:AvailabilitySet"
     path = (
@@ -54,19 +57,16 @@ class AvailabilitySet(arm.ArmType):
     )
 
     def validate(self, record: Record, inputs: kit.Plain, old: Record | None) -> None:
-        for key, maximum in (
-            ("platformFaultDomainCount", 3),
-            ("platformUpdateDomainCount", 20),
-        ):
+        maximums = {"platformFaultDomainCount": 3, "platformUpdateDomainCount": 20}
+        for key, maximum in maximums.items():
             if not 1 <= inputs[key] <= maximum:
-                text = f"The value {inputs[key]} of {key} must be from 1 to {maximum}."
-                raise arm.ArmError(400, "InvalidParameter", text)
-            if old is not None and old.inputs[key] != inputs[key]:
                 raise arm.ArmError(
-                    409,
-                    "PropertyChangeNotAllowed",
-                    f"Changing property '{key}' is not allowed.",
+                    400,
+                    "InvalidParameter",
+                    f"The value {inputs[key]} of {key} must be from 1 to {maximum}.",
                 )
+            if old is not None and old.inputs[key] != inputs[key]:
+                raise arm.change_not_allowed(key)
 
     def describe(self, record: Record) -> kit.Plain:
         """Return the machines in the set."""
@@ -111,12 +111,9 @@ class VirtualMachine(arm.ArmType):
         checked = super().check(inputs, old_inputs)
         image = arm.look_up(inputs, "storageProfile.imageReference")
         reason = machines.expected_image(image) if isinstance(image, dict) else None
-        failures = (
-            (kit.CheckFailure("storageProfile.imageReference", reason),)
-            if reason
-            else ()
-        )
-        return kit.CheckResult(checked.inputs, (*checked.failures, *failures))
+        if not reason:
+            return checked
+        return checked.refuse(kit.CheckFailure("storageProfile.imageReference", reason))
 
     def validate(self, record: Record, inputs: kit.Plain, old: Record | None) -> None:
         size = inputs["hardwareProfile"].get("vmSize") or ""
@@ -126,103 +123,117 @@ class VirtualMachine(arm.ArmType):
                 "InvalidParameter",
                 f"The value {size} provided for the VM size is not valid.",
             )
+
         set_id = arm.id_of(inputs.get("availabilitySet"))
         if set_id:
             self.require(set_id)
         if set_id and inputs.get("zones"):
-            text = "The property 'availabilitySet' cannot be used together with property 'zones'."
-            raise arm.ArmError(400, "InvalidParameter", text)
-        user_data = machines.decode_user_data(inputs)
-        interface = self._require_interface(record, inputs)
-        if interface.inputs.get(
-            "enableAcceleratedNetworking"
-        ) and _UNACCELERATED.fullmatch(size):
-            text = (
-                f"Virtual machine {record.id} has size {size}, "
-                "which is not compatible with enabling accelerated "
-                "networking on network interface(s) on the VM."
-            )
             raise arm.ArmError(
-                400, "VMSizeIsNotPermittedToEnableAcceleratedNetworking", text
+                400,
+                "InvalidParameter",
+                "The property 'availabilitySet' cannot be used together with "
+                "property 'zones'.",
+            )
+
+        user_data = machines.decode_user_data(inputs)
+
+        interface = self._require_interface(record, inputs)
+        is_accelerated = interface.inputs.get("enableAcceleratedNetworking")
+        if is_accelerated and _UNACCELERATED.fullmatch(size):
+            raise arm.ArmError(
+                400,
+                "VMSizeIsNotPermittedToEnableAcceleratedNetworking",
+                f"Virtual machine {record.id} has size {size}, which is not compatible "
+                "with enabling accelerated networking on network interface(s) on the VM.",
             )
         for user in self.users_of(interface.id):
             if user.id != record.id:
-                text = f"Network Interface {interface.id} is used by existing resource {user.id}."
-                raise arm.ArmError(400, "NicInUse", text)
+                raise arm.ArmError(
+                    400,
+                    "NicInUse",
+                    f"Network Interface {interface.id} is used by existing resource "
+                    f"{user.id}.",
+                )
+
         if old is None:
-            _refuse_untrusted(inputs)
-            self._refuse_unavailable(inputs)
+            self._refuse_size(size, inputs)
             return
+
         path = arm.find_change(old.inputs, inputs, _FIXED)
-        # The record has a checksum in place of the user-data.
-        if path is None and old.facts.get("userData") != _digest(user_data):
-            path = self.secret
         if path is not None:
-            raise arm.ArmError(
-                409,
-                "PropertyChangeNotAllowed",
-                f"Changing property '{path}' is not allowed.",
-            )
+            raise arm.change_not_allowed(path)
+        # The record has a checksum in place of the user-data.
+        if old.facts.get("userData") != _digest(user_data):
+            raise arm.change_not_allowed(self.secret)
 
     def _require_interface(self, record: Record, inputs: kit.Plain) -> Record:
         references = inputs["networkProfile"].get("networkInterfaces") or []
         if len(references) != 1:
-            count = len(references)
             raise kit.ResourceError(
-                f"The sandbox covers one interface per machine; '{record.name}' has {count}."
+                "The sandbox covers one interface per machine; "
+                f"'{record.name}' has {len(references)}."
             )
         return self.require(arm.id_of(references[0]))
 
-    def _refuse_unavailable(self, inputs: kit.Plain) -> None:
-        """Raise Azure's refusal if SANDBOX_UNAVAILABLE_SIZES has the size, `size@zone` for this zone, or its family."""
-        size = inputs["hardwareProfile"]["vmSize"]
+    def _refuse_size(self, size: str, inputs: kit.Plain) -> None:
+        """Raise an `ArmError` if Azure would not create a new machine of this size.
+
+        The size may lack Trusted Launch. Or SANDBOX_UNAVAILABLE_SIZES names its family,
+        the size itself, or `size@zone` for the machine's zone.
+        """
+        profile = inputs.get("securityProfile") or {}
+        wants_trusted_launch = profile.get("securityType") == "TrustedLaunch"
+        if wants_trusted_launch and _UNTRUSTED.fullmatch(size):
+            # As in https://github.com/Azure/azure-cli/issues/28005.
+            raise arm.ArmError(
+                400,
+                "BadRequest",
+                f"The VM size '{size}' is not supported for creation of VMs and "
+                "Virtual Machine Scale Set with 'TrustedLaunch' security type. "
+                "For more information, see https://aka.ms/TrustedLaunch-FAQ",
+            )
+
+        unavailable = self._home.unavailable_sizes
         family = find_family(size)
-        if family in self._home.unavailable_sizes:
+        if family in unavailable:
             # As in https://github.com/Azure/karpenter-provider-azure/issues/192.
-            text = (
+            raise arm.ArmError(
+                409,
+                "OperationNotAllowed",
                 "Operation could not be completed as it results in exceeding "
-                f"approved {family} Cores quota. "
-                "Additional details - Deployment Model: Resource Manager, Location: "
-                f"{inputs['location']}, "
+                f"approved {family} Cores quota. Additional details - "
+                f"Deployment Model: Resource Manager, Location: {inputs['location']}, "
                 "Current Limit: 0, Current Usage: 0, Additional Required: 2, "
-                "(Minimum) New Limit Required: 2."
+                "(Minimum) New Limit Required: 2.",
             )
-            raise arm.ArmError(409, "OperationNotAllowed", text)
-        if {size, *(f"{size}@{zone}" for zone in inputs.get("zones") or [])} & set(
-            self._home.unavailable_sizes
-        ):
-            text = (
+
+        zones = inputs.get("zones") or []
+        in_zones = [f"{size}@{zone}" for zone in zones]
+        if any(name in unavailable for name in [size, *in_zones]):
+            raise arm.ArmError(
+                409,
+                "SkuNotAvailable",
                 "The requested VM size for resource 'Following SKUs have failed for "
-                f"Capacity Restrictions: {size}' is "
-                f"currently not available in location '{inputs['location']}'. "
-                "Please try another size or deploy to a "
-                "different location or different zone. "
-                "See https://aka.ms/azureskunotavailable for details."
+                f"Capacity Restrictions: {size}' is currently not available in "
+                f"location '{inputs['location']}'. Please try another size or deploy "
+                "to a different location or different zone. "
+                "See https://aka.ms/azureskunotavailable for details.",
             )
-            raise arm.ArmError(409, "SkuNotAvailable", text)
 
     def allocate(self, record: Record, inputs: kit.Plain) -> kit.Plain:
-        """Return the checksum of the user-data, which is a secret itself, and the id of the interface."""
+        """Return a checksum of the secret user-data, and the id of the interface."""
         interface = self._require_interface(record, inputs)
-        return {
-            "userData": _digest(machines.decode_user_data(inputs)),
-            "interface": interface.id,
-        }
+        user_data = machines.decode_user_data(inputs)
+        return {"userData": _digest(user_data), "interface": interface.id}
 
     def describe(self, record: Record) -> kit.Plain:
-        """Return the identities by id, as azure-native does, which sends a list."""
+        """Return the identities by id, as azure-native does, though it sends a list."""
         identity = record.inputs.get("identity") or {}
-        ids = identity.get("userAssignedIdentities") or []
-        return (
-            {
-                "identity": {
-                    **identity,
-                    "userAssignedIdentities": {id_: {} for id_ in ids},
-                }
-            }
-            if ids
-            else {}
-        )
+        ids = identity.get("userAssignedIdentities")
+        if not ids:
+            return {}
+        by_id: kit.Plain = {id_: {} for id_ in ids}
+        return {"identity": {**identity, "userAssignedIdentities": by_id}}
 
     async def provision(
         self, record: Record, inputs: kit.Plain, old: Record | None
@@ -230,15 +241,16 @@ class VirtualMachine(arm.ArmType):
         """Boot a new machine. Updates of a running one have no effect here."""
         if old is not None:
             return
+
         for disk in self._store.list_of(topology.DISK):
             # A machine of this name was deleted with the disk attached.
-            if disk.facts.get("machine", "").lower() == record.id.lower():
-                self._store.put(
-                    dataclasses.replace(disk, facts={**disk.facts, "machine": ""})
-                )
-        await self._driver.create_machine(
-            record, inputs, self.require(record.facts["interface"])
-        )
+            owner = disk.facts.get("machine", "")
+            if owner.lower() == record.id.lower():
+                facts = {**disk.facts, "machine": ""}
+                self._store.put(dataclasses.replace(disk, facts=facts))
+
+        interface = self.require(record.facts["interface"])
+        await self._driver.create_machine(record, inputs, interface)
 
 
 def find_family(size: str) -> str:
@@ -251,23 +263,9 @@ def find_family(size: str) -> str:
         return ""
     letter, features, version = match.groups()
     if letter == "B":
-        # Sizes with less memory, with the letters l and t, share the quota of the others.
+        # Sizes with less memory (the letters l and t) share the quota of the others.
         return f"standardB{re.sub('[lt]', '', features)}{version}Family"
     return f"standard{letter}{features.upper()}{version}Family"
-
-
-def _refuse_untrusted(inputs: kit.Plain) -> None:
-    """Raise Azure's refusal of Trusted Launch: https://github.com/Azure/azure-cli/issues/28005."""
-    size = inputs["hardwareProfile"]["vmSize"]
-    profile = inputs.get("securityProfile") or {}
-    if profile.get("securityType") == "TrustedLaunch" and _UNTRUSTED.fullmatch(size):
-        text = (
-            f"The VM size '{size}' is not supported for creation of VMs and Virtual "
-            "Machine Scale Set with "
-            "'TrustedLaunch' security type. For more information, "
-            "see https://aka.ms/TrustedLaunch-FAQ"
-        )
-        raise arm.ArmError(400, "BadRequest", text)
 
 
 def _digest(user_data: bytes) -> str:

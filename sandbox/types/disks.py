@@ -1,4 +1,4 @@
-"""Managed disks, which machines mount, and snapshots of them: files of the sandbox."""
+"""Managed disks and their snapshots. Both are files of the sandbox."""
 
 import dataclasses
 import datetime
@@ -19,21 +19,27 @@ class _Copied(arm.ArmType):
     def validate(self, record: Record, inputs: kit.Plain, old: Record | None) -> None:
         if old is None and inputs["creationData"]["createOption"] == "Copy":
             source = self.require(inputs["creationData"]["sourceResourceId"])
-            if inputs.get("diskSizeGB", source.facts["gib"]) < source.facts["gib"]:
-                text = (
-                    f"The size {inputs['diskSizeGB']} GB is less than that of the "
-                    f"source, {source.facts['gib']} GB."
+            minimum = source.facts["gib"]
+            size = inputs.get("diskSizeGB", minimum)
+            if size < minimum:
+                raise arm.ArmError(
+                    400,
+                    "BadRequest",
+                    f"The size {size} GB is less than that of the "
+                    f"source, {minimum} GB.",
                 )
-                raise arm.ArmError(400, "BadRequest", text)
 
     def allocate(self, record: Record, inputs: kit.Plain) -> kit.Plain:
-        """Return the name of the file, when it was created, and the size: without one, that of the source."""
+        """Return the file's name, the time of creation, and the size.
+
+        A copy without a size of its own has the size of its source.
+        """
         now = datetime.datetime.now(datetime.UTC)
         source = inputs["creationData"].get("sourceResourceId")
         file = f"{self._home.prefix}-{self._home.short_name(record.id)}"
-        size = inputs.get("diskSizeGB") or (
-            self.require(source).facts["gib"] if source else 0
-        )
+        size = inputs.get("diskSizeGB") or 0
+        if not size and source:
+            size = self.require(source).facts["gib"]
         return {"file": file, "created": now.isoformat(), **record.facts, "gib": size}
 
     def describe(self, record: Record) -> kit.Plain:
@@ -72,7 +78,7 @@ class Snapshot(_Copied):
 class Disk(_Copied):
     """A disk for data.
 
-    Machines get it by requests of their own, which azure-native does not send.
+    Separate requests attach it to a machine; azure-native does not send those.
     """
 
     token = topology.DISK
@@ -96,75 +102,74 @@ class Disk(_Copied):
         if old is None:
             return
         if inputs["diskSizeGB"] < old.inputs["diskSizeGB"]:
-            text = "Disk size can only be increased."
-            raise arm.ArmError(400, "ResizeDiskError", text)
+            raise arm.ArmError(
+                400, "ResizeDiskError", "Disk size can only be increased."
+            )
         path = arm.find_change(old.inputs, inputs, ("sku", "zones", "creationData"))
         if path is not None:
-            raise arm.ArmError(
-                409,
-                "PropertyChangeNotAllowed",
-                f"Changing property '{path}' is not allowed.",
-            )
+            raise arm.change_not_allowed(path)
 
     def find_machine(self, record: Record) -> str:
-        """Return the id of the machine that has a disk; empty if that is gone, or none has it."""
+        """Return the id of the existing machine that has a disk, or an empty string."""
         machine = self._store.find(record.facts.get("machine", ""))
         return machine.id if machine is not None else ""
 
     def describe(self, record: Record) -> kit.Plain:
         """Return the machine that has the disk."""
-        machine = self.find_machine(record)
-        return {
-            **super().describe(record),
-            **({"managedBy": machine} if machine else {}),
-        }
+        description = super().describe(record)
+        if machine := self.find_machine(record):
+            description["managedBy"] = machine
+        return description
 
     def refuse_delete(self, record: Record) -> None:
         """Raise an `ArmError` while a machine has the disk."""
         if machine := self.find_machine(record):
-            text = f"Disk {record.name} is attached to VM {machine}."
-            raise arm.ArmError(409, "OperationNotAllowed", text)
+            raise arm.ArmError(
+                409,
+                "OperationNotAllowed",
+                f"Disk {record.name} is attached to VM {machine}.",
+            )
 
     async def change_machine(self, machine_id: str, wanted: list[kit.Plain]) -> None:
         """Give a machine these disks for data, and no others."""
-        lun_by_disk = {
-            self.require(disk["managedDisk"]["id"]).id: disk["lun"] for disk in wanted
-        }
+        lun_by_disk = {}
+        for attachment in wanted:
+            disk = self.require(attachment["managedDisk"]["id"])
+            lun_by_disk[disk.id] = attachment["lun"]
+
         for disk in self._store.list_of(self.token):
             owner = self.find_machine(disk)
-            is_wanted = disk.id in lun_by_disk
-            if is_wanted and not (disk.inputs.get("sku") or {}).get(
-                "name", ""
-            ).endswith("_ZRS"):
-                self._refuse_other_zone(disk, machine_id)
-            if is_wanted and owner.lower() not in ("", machine_id.lower()):
-                text = (
-                    f"Disk '{disk.id}' cannot be attached as the disk is already owned "
-                    f"by VM '{owner}'."
-                )
-                raise arm.ArmError(409, "ConflictingUserInput", text)
-            if is_wanted or owner.lower() == machine_id.lower():
-                place = (
-                    {"machine": machine_id, "lun": lun_by_disk[disk.id]}
-                    if is_wanted
-                    else {"machine": ""}
-                )
-                self._store.put(
-                    dataclasses.replace(disk, facts={**disk.facts, **place})
-                )
-        await self._driver.reconcile()
+            is_attached_here = owner.lower() == machine_id.lower()
+            if disk.id not in lun_by_disk:
+                if is_attached_here:
+                    facts = {**disk.facts, "machine": ""}
+                    self._store.put(dataclasses.replace(disk, facts=facts))
+                continue
 
-    def _refuse_other_zone(self, disk: Record, machine_id: str) -> None:
-        zones = [
-            record.inputs.get("zones") or []
-            for record in (disk, self.require(machine_id))
-        ]
-        if zones[0] != zones[1]:
-            text = (
-                f"Disk '{disk.name}' in zones {zones[0]} cannot be attached to a VM in "
-                f"zones {zones[1]}."
-            )
-            raise arm.ArmError(400, "BadRequest", text)
+            sku = disk.inputs.get("sku") or {}
+            is_zone_redundant = sku.get("name", "").endswith("_ZRS")
+            if not is_zone_redundant:
+                disk_zones = disk.inputs.get("zones") or []
+                machine_zones = self.require(machine_id).inputs.get("zones") or []
+                if disk_zones != machine_zones:
+                    raise arm.ArmError(
+                        400,
+                        "BadRequest",
+                        f"Disk '{disk.name}' in zones {disk_zones} cannot be attached "
+                        f"to a VM in zones {machine_zones}.",
+                    )
+            if owner and not is_attached_here:
+                raise arm.ArmError(
+                    409,
+                    "ConflictingUserInput",
+                    f"Disk '{disk.id}' cannot be attached as the disk is already owned "
+                    f"by VM '{owner}'.",
+                )
+
+            facts = {**disk.facts, "machine": machine_id, "lun": lun_by_disk[disk.id]}
+            self._store.put(dataclasses.replace(disk, facts=facts))
+
+        await self._driver.reconcile()
 
     async def stop_machine(self, machine_id: str) -> None:
         """Deallocate a machine."""

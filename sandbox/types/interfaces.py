@@ -1,4 +1,4 @@
-"""Network interfaces, and how the internet reaches them: public addresses and load balancers."""
+"""Network interfaces, and the public addresses and balancers in front of them."""
 
 from azure_swarm.providers import kit
 from sandbox import addresses, arm, topology
@@ -6,7 +6,7 @@ from sandbox.store import Record
 
 
 class PublicIPAddress(arm.ArmType):
-    """A static address of sku Standard: one of the sandbox's own in 127.0.0.0/8, which is local to this machine."""
+    """A static address of sku Standard. It is in 127.0.0.0/8, local to this machine."""
 
     token = "azure-native:network:PublicIPAddress"
     path = (
@@ -34,48 +34,55 @@ class PublicIPAddress(arm.ArmType):
 
     def validate(self, record: Record, inputs: kit.Plain, old: Record | None) -> None:
         if arm.look_up(inputs, "sku.name") != "Standard":
-            text = "Basic SKU public addresses are retired; use Standard."
-            raise arm.ArmError(400, "IPv4BasicSkuPublicIpCountLimitReached", text)
+            raise arm.ArmError(
+                400,
+                "IPv4BasicSkuPublicIpCountLimitReached",
+                "Basic SKU public addresses are retired; use Standard.",
+            )
         if inputs.get("publicIPAllocationMethod") != "Static":
-            text = f"Standard sku publicIp {record.id} must have AllocationMethod set to Static."
-            raise arm.ArmError(400, "StandardSkuPublicIPAddressesMustBeStatic", text)
+            raise arm.ArmError(
+                400,
+                "StandardSkuPublicIPAddressesMustBeStatic",
+                f"Standard sku publicIp {record.id} must have AllocationMethod "
+                "set to Static.",
+            )
         if old is None:
             return
-        zones = (sorted(values.get("zones") or []) for values in (old.inputs, inputs))
-        current, requested = (", ".join(names) or "NoZone" for names in zones)
+
+        old_zones = sorted(old.inputs.get("zones") or [])
+        new_zones = sorted(inputs.get("zones") or [])
+        current = ", ".join(old_zones) or "NoZone"
+        requested = ", ".join(new_zones) or "NoZone"
         if current != requested:
-            text = (
+            raise arm.ArmError(
+                400,
+                "ResourceAvailabilityZonesCannotBeModified",
                 f"Resource {record.id} has an existing availability zone constraint "
-                f"{current} and the request has "
-                f"availability zone constraint {requested}, which do not match. "
-                "Zones cannot be added/updated/removed "
-                "once the resource is created. The resource cannot be updated from "
-                "regional to zonal or vice-versa."
+                f"{current} and the request has availability zone constraint "
+                f"{requested}, which do not match. "
+                "Zones cannot be added/updated/removed once the resource is created. "
+                "The resource cannot be updated from regional to zonal or vice-versa.",
             )
-            raise arm.ArmError(400, "ResourceAvailabilityZonesCannotBeModified", text)
 
     def allocate(self, record: Record, inputs: kit.Plain) -> kit.Plain:
-        return {
-            "address": addresses.take_public(
-                self._store, self._home.address_block, record
-            )
-        }
+        address = addresses.take_public(self._store, self._home.address_block, record)
+        return {"address": address}
 
     def describe(self, record: Record) -> kit.Plain:
         """Return the address, and the NAT gateway that uses it."""
-        gateways = [
-            {"id": user.id}
-            for user in self.users_of(record.id)
-            if user.token == topology.GATEWAY
-        ]
-        return {
-            "ipAddress": record.facts["address"],
-            **({"natGateway": gateways[0]} if gateways else {}),
-        }
+        description = {"ipAddress": record.facts["address"]}
+        for user in self.users_of(record.id):
+            if user.token == topology.GATEWAY:
+                description["natGateway"] = {"id": user.id}
+                break
+        return description
 
 
 class LoadBalancer(arm.ArmType):
-    """A load balancer of sku Standard, which `sandbox/balancers.py` turns into haproxy's configuration."""
+    """A load balancer of sku Standard.
+
+    `sandbox/balancers.py` turns it into haproxy's configuration.
+    """
 
     token = topology.BALANCER
     path = (
@@ -112,13 +119,26 @@ class LoadBalancer(arm.ArmType):
                 "BasicSkuLoadBalancerRetired",
                 "Basic load balancers are retired; use Standard.",
             )
+
         for frontend in inputs["frontendIPConfigurations"]:
-            self.require(
-                arm.id_of(frontend.get("publicIPAddress") or frontend.get("subnet"))
-            )
+            reference = frontend.get("publicIPAddress") or frontend.get("subnet")
+            self.require(arm.id_of(reference))
+
+        # The members of a pool are the interfaces that name it. A request may repeat
+        # them, but not change them.
         for pool in inputs["backendAddressPools"]:
-            self._refuse_members(record, pool)
-        parts = {
+            pool_id = f"{record.id}/backendAddressPools/{pool['name']}"
+            members = self._list_members(pool_id)
+            if pool.get("loadBalancerBackendAddresses", members) != members:
+                raise arm.ArmError(
+                    400,
+                    "ModificationOfNICIpConfigBackendPoolNotSupported",
+                    f"Operation on backend pool {pool_id} not allowed since it "
+                    "adds/modifies/deletes backend address pool members that are "
+                    "specified with a network interface IP configuration.",
+                )
+
+        part_ids = {
             f"{record.id}/{kind}/{part['name']}"
             for kind in self.defaults
             for part in inputs[kind]
@@ -129,55 +149,36 @@ class LoadBalancer(arm.ArmType):
                     "The sandbox covers TCP rules only; "
                     f"'{rule.get('name')}' has {rule.get('protocol')!r}."
                 )
-            # The probe is optional.
-            for key in (
-                "frontendIPConfiguration",
-                "backendAddressPool",
-                *(["probe"] if rule.get("probe") else []),
-            ):
-                if arm.id_of(rule.get(key)) not in parts:
-                    text = (
-                        f"Resource {arm.id_of(rule.get(key))} referenced by resource "
-                        f"{record.id} was not found."
+            keys = ["frontendIPConfiguration", "backendAddressPool"]
+            if rule.get("probe"):
+                keys.append("probe")
+            for key in keys:
+                part_id = arm.id_of(rule.get(key))
+                if part_id not in part_ids:
+                    raise arm.ArmError(
+                        400,
+                        "InvalidResourceReference",
+                        f"Resource {part_id} referenced by resource {record.id} "
+                        "was not found.",
                     )
-                    raise arm.ArmError(400, "InvalidResourceReference", text)
-
-    def _refuse_members(self, record: Record, pool: kit.Plain) -> None:
-        """Raise an `ArmError` if a request lists other members than the interfaces that name the pool."""
-        pool_id = f"{record.id}/backendAddressPools/{pool['name']}"
-        if (
-            pool.get(
-                "loadBalancerBackendAddresses", members := self._list_members(pool_id)
-            )
-            != members
-        ):
-            text = (
-                f"Operation on backend pool {pool_id} not allowed since it "
-                "adds/modifies/deletes backend address pool "
-                "members that are specified with a network interface IP configuration."
-            )
-            raise arm.ArmError(
-                400, "ModificationOfNICIpConfigBackendPoolNotSupported", text
-            )
 
     def _list_members(self, pool_id: str) -> list[kit.Plain]:
-        return [
-            {
-                "name": f"{user.group}_{user.name}{user.inputs['ipConfigurations'][0]['name']}"
-            }
-            for user in self.users_of(pool_id)
-            if user.token == topology.INTERFACE
-        ]
+        members = []
+        for user in self.users_of(pool_id):
+            if user.token == topology.INTERFACE:
+                configuration = user.inputs["ipConfigurations"][0]
+                name = f"{user.group}_{user.name}{configuration['name']}"
+                members.append({"name": name})
+        return members
 
     def describe(self, record: Record) -> kit.Plain:
         """Return frontends and pools with their ids, and the members of each pool."""
-        parts = {
-            key: [
-                {**part, "id": f"{record.id}/{key}/{part['name']}"}
-                for part in record.inputs[key]
+        parts = {}
+        for kind in ("frontendIPConfigurations", "backendAddressPools"):
+            parts[kind] = [
+                {**part, "id": f"{record.id}/{kind}/{part['name']}"}
+                for part in record.inputs[kind]
             ]
-            for key in ("frontendIPConfigurations", "backendAddressPools")
-        }
         for pool in parts["backendAddressPools"]:
             if members := self._list_members(pool["id"]):
                 pool["loadBalancerBackendAddresses"] = members
@@ -185,7 +186,10 @@ class LoadBalancer(arm.ArmType):
 
 
 class NetworkInterface(arm.ArmType):
-    """An interface with one configuration: a private address and, optionally, a public address and pools."""
+    """An interface with one configuration.
+
+    That has a private address and, optionally, a public address and pools.
+    """
 
     token = topology.INTERFACE
     path = (
@@ -212,11 +216,11 @@ class NetworkInterface(arm.ArmType):
     def validate(self, record: Record, inputs: kit.Plain, old: Record | None) -> None:
         count = len(inputs["ipConfigurations"])
         if count != 1:
-            text = (
+            raise kit.ResourceError(
                 "The sandbox covers one IP configuration per interface; "
                 f"'{record.name}' has {count}."
             )
-            raise kit.ResourceError(text)
+
         configuration = inputs["ipConfigurations"][0]
         subnet = self.require(arm.id_of(configuration.get("subnet")))
         group_id = arm.id_of(inputs.get("networkSecurityGroup"))
@@ -226,35 +230,38 @@ class NetworkInterface(arm.ArmType):
         # follows one.
         if group_id and arm.id_of(subnet.inputs.get("networkSecurityGroup")):
             raise kit.ResourceError(
-                "The sandbox covers a security group on an interface or on its "
-                f"subnet, not on both; '{record.name}' "
-                f"has one, and so has '{subnet.name}'."
+                "The sandbox covers a security group on an interface or on its subnet, "
+                f"not on both; '{record.name}' has one, and so has '{subnet.name}'."
             )
+
         public_id = arm.id_of(configuration.get("publicIPAddress"))
-        if public_id and any(
-            user.id != record.id for user in self.users_of(self.require(public_id).id)
-        ):
-            text = (
-                f"Resource {record.id} is referencing public IP address {public_id} "
-                "that is already allocated."
-            )
-            raise arm.ArmError(400, "PublicIPAddressInUse", text)
-        for pool_id in map(
-            arm.id_of, configuration.get("loadBalancerBackendAddressPools") or []
-        ):
+        if public_id:
+            public = self.require(public_id)
+            if any(user.id != record.id for user in self.users_of(public.id)):
+                raise arm.ArmError(
+                    400,
+                    "PublicIPAddressInUse",
+                    f"Resource {record.id} is referencing public IP address "
+                    f"{public_id} that is already allocated.",
+                )
+
+        for reference in configuration.get("loadBalancerBackendAddressPools") or []:
+            pool_id = arm.id_of(reference)
             balancer_id, _, pool = pool_id.partition("/backendAddressPools/")
             pools = self.require(balancer_id).inputs.get("backendAddressPools") or []
             if pool not in [part["name"] for part in pools]:
-                text = (
+                raise arm.ArmError(
+                    400,
+                    "InvalidResourceReference",
                     f"Resource {pool_id} was not found. "
-                    "Please make sure that the referenced resource exists."
+                    "Please make sure that the referenced resource exists.",
                 )
-                raise arm.ArmError(400, "InvalidResourceReference", text)
 
     def allocate(self, record: Record, inputs: kit.Plain) -> kit.Plain:
         if "address" in record.facts:
             return {}
-        subnet = self.require(arm.id_of(inputs["ipConfigurations"][0]["subnet"]))
+        configuration = inputs["ipConfigurations"][0]
+        subnet = self.require(arm.id_of(configuration["subnet"]))
         taken = {
             interface.facts.get("address", "")
             for interface in self._store.list_of(self.token)
@@ -272,9 +279,10 @@ class NetworkInterface(arm.ArmType):
     def refuse_delete(self, record: Record) -> None:
         for user in self.users_of(record.id):
             if user.token == topology.MACHINE:
-                text = (
+                raise arm.ArmError(
+                    400,
+                    "NicInUse",
                     f"Network Interface {record.id} is used by existing resource "
-                    f"{user.id}. In order to delete the "
-                    "network interface, it must be dissociated from the resource."
+                    f"{user.id}. In order to delete the network interface, "
+                    "it must be dissociated from the resource.",
                 )
-                raise arm.ArmError(400, "NicInUse", text)

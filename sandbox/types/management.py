@@ -1,4 +1,4 @@
-"""Resource groups, locks, budgets, Log Analytics workspaces and diagnostic settings."""
+"""Resource groups, locks, budgets, Log Analytics workspaces, diagnostic settings."""
 
 import asyncio
 import datetime
@@ -7,7 +7,7 @@ from azure_swarm.providers import kit
 from sandbox import arm, topology
 from sandbox.store import Record
 
-# Azure refuses a diagnostic setting for logs or metrics that the resource's type does not have.
+# Azure refuses a diagnostic setting for logs or metrics that a type does not have.
 _WITHOUT_METRICS = ("azure-native:network:NetworkSecurityGroup",)
 _WITHOUT_LOGS = (topology.GATEWAY, topology.INTERFACE)
 
@@ -20,20 +20,16 @@ class ResourceGroup(arm.ArmType):
     inputs = arm.tracked_resource("resourceGroupName")
 
     async def deprovision(self, record: Record) -> None:
-        """Remove everything in the group: subnets last, since machines are attached to them."""
+        """Remove everything in the group. Subnets go last: machines are on them."""
         members = [
             member
             for member in self._store.list_in(record.name)
             if member.token != self.token
         ]
-        for subnets in (False, True):
-            await asyncio.gather(
-                *(
-                    self._remove(member)
-                    for member in members
-                    if (member.token == topology.SUBNET) is subnets
-                )
-            )
+        subnets = [member for member in members if member.token == topology.SUBNET]
+        others = [member for member in members if member.token != topology.SUBNET]
+        await asyncio.gather(*map(self._remove, others))
+        await asyncio.gather(*map(self._remove, subnets))
 
     async def _remove(self, record: Record) -> None:
         await self._driver.remove(record)
@@ -41,14 +37,14 @@ class ResourceGroup(arm.ArmType):
 
 
 class ExtensionType(arm.ArmType):
-    """An extension resource, Azure's term for one whose id begins with the id of the resource it applies to."""
+    """An extension resource: its id begins with that of the resource it applies to."""
 
     def validate(self, record: Record, inputs: kit.Plain, old: Record | None) -> None:
         self.require(record.id.rpartition("/providers/")[0])
 
 
 class ManagementLock(ExtensionType):
-    """A lock against deletion, which `ArmType.delete` respects."""
+    """A lock against deletion, which `ArmType.remove` respects."""
 
     token = arm.LOCK_TOKEN
     path = "{scope}/providers/Microsoft.Authorization/locks/{lockName}"
@@ -82,17 +78,20 @@ class Budget(ExtensionType):
     covered_values = {"category": "Cost", "timeGrain": "Monthly"}
 
     def validate(self, record: Record, inputs: kit.Plain, old: Record | None) -> None:
-        """Check the start date: the first of this month for a new budget, unchanged for an existing one."""
+        """Check the start date: the first of the month of creation, and never changed."""
         start = inputs["timePeriod"]["startDate"]
-        month = datetime.datetime.now(datetime.UTC).strftime("%Y-%m-01")
-        valid = (
-            start[:10] == month
-            if old is None
-            else start == old.inputs["timePeriod"]["startDate"]
-        )
-        if not valid:
-            text = f"Start date must be the first of this month, and does not change; got {start}."
-            raise arm.ArmError(400, "400", text)
+        if old is None:
+            first_of_month = datetime.datetime.now(datetime.UTC).strftime("%Y-%m-01")
+            is_valid = start[:10] == first_of_month
+        else:
+            is_valid = start == old.inputs["timePeriod"]["startDate"]
+        if not is_valid:
+            raise arm.ArmError(
+                400,
+                "400",
+                "Start date must be the first of this month, and does not change; "
+                f"got {start}.",
+            )
         super().validate(record, inputs, old)
 
 
@@ -117,9 +116,9 @@ class Workspace(arm.ArmType):
     }
 
     def validate(self, record: Record, inputs: kit.Plain, old: Record | None) -> None:
-        """Refuse the name of a deleted workspace elsewhere.
+        """Refuse the name of a workspace that was deleted in another region.
 
-        In the same group and region, Azure recovers that one.
+        Only the same group counts. In the same region, Azure recovers the workspace.
         """
         deleted = self.find_deleted(record) if old is None else None
         if deleted is None or deleted.group.lower() != record.group.lower():
@@ -149,10 +148,11 @@ class DiagnosticSetting(ExtensionType):
         super().validate(record, inputs, old)
         self.require(inputs["workspaceId"])
         scope = self.require(inputs["resourceUri"])
-        for key, unsupported in (
-            ("metrics", _WITHOUT_METRICS),
-            ("logs", _WITHOUT_LOGS),
-        ):
+        unsupported_types = {"metrics": _WITHOUT_METRICS, "logs": _WITHOUT_LOGS}
+        for key, unsupported in unsupported_types.items():
             if inputs.get(key) and scope.token in unsupported:
-                text = f"{key.capitalize()} are not supported for resource {scope.id}."
-                raise arm.ArmError(400, "BadRequest", text)
+                raise arm.ArmError(
+                    400,
+                    "BadRequest",
+                    f"{key.capitalize()} are not supported for resource {scope.id}.",
+                )

@@ -1,7 +1,8 @@
-"""Virtual networks, their subnets, and what subnets refer to: security groups, NAT gateways and Azure Bastion."""
+"""Virtual networks, subnets, security groups, NAT gateways and Azure Bastion."""
 
 import dataclasses
 import ipaddress
+from collections.abc import Iterable
 
 from azure_swarm.providers import kit
 from sandbox import addresses, arm, packet_filter, topology
@@ -34,27 +35,28 @@ class VirtualNetwork(arm.ArmType):
             try:
                 ipaddress.IPv4Network(prefix)
             except ValueError as error:
-                text = (
+                raise arm.ArmError(
+                    400,
+                    "InvalidAddressPrefixFormat",
                     f"The address prefix {prefix} in resource {record.id} is not "
-                    f"formatted correctly: {error}."
-                )
-                raise arm.ArmError(400, "InvalidAddressPrefixFormat", text) from error
+                    f"formatted correctly: {error}.",
+                ) from error
 
     def refuse_delete(self, record: Record) -> None:
         for subnet in self._store.list_of(topology.SUBNET):
             if arm.refers(subnet.id, record.id) and self.users_of(subnet.id):
-                text = f"Subnet {subnet.name} is in use and cannot be deleted."
-                raise arm.ArmError(400, "InUseSubnetCannotBeDeleted", text)
+                raise arm.ArmError(
+                    400,
+                    "InUseSubnetCannotBeDeleted",
+                    f"Subnet {subnet.name} is in use and cannot be deleted.",
+                )
 
 
 class Subnet(arm.ArmType):
-    """A bridge network of Docker, with the subnet's own address range if that is free on this machine."""
+    """A bridge network of Docker, with the requested range if that is free here."""
 
     token = topology.SUBNET
-    path = (
-        arm.GROUP_PATH
-        + "/providers/Microsoft.Network/virtualNetworks/{virtualNetworkName}/subnets/{subnetName}"
-    )
+    path = VirtualNetwork.path + "/subnets/{subnetName}"
     in_docker = True
     inputs = {
         "resourceGroupName": arm.GROUP,
@@ -81,15 +83,18 @@ class Subnet(arm.ArmType):
     def validate(self, record: Record, inputs: kit.Plain, old: Record | None) -> None:
         network = self._store.find(record.id.partition("/subnets/")[0])
         if network is None:
-            text = (
-                "The Resource "
-                f"'Microsoft.Network/virtualNetworks/{inputs['virtualNetworkName']}' "
-                "was not found."
+            name = f"Microsoft.Network/virtualNetworks/{inputs['virtualNetworkName']}"
+            raise arm.ArmError(
+                404, "ResourceNotFound", f"The Resource '{name}' was not found."
             )
-            raise arm.ArmError(404, "ResourceNotFound", text)
         if not _contains(network, inputs["addressPrefix"]):
-            text = f"Subnet '{record.name}' is not valid in virtual network '{network.name}'."
-            raise arm.ArmError(400, "NetcfgInvalidSubnet", text)
+            raise arm.ArmError(
+                400,
+                "NetcfgInvalidSubnet",
+                f"Subnet '{record.name}' is not valid "
+                f"in virtual network '{network.name}'.",
+            )
+
         for sibling in self._store.list_of(self.token):
             # Docker does not route between bridges, so hosts on two subnets could not
             # connect as they do on Azure.
@@ -98,24 +103,34 @@ class Subnet(arm.ArmType):
                     "The sandbox covers one subnet per virtual network; "
                     f"'{network.name}' has '{sibling.name}' already."
                 )
+
         for key in ("networkSecurityGroup", "natGateway"):
             if key in inputs:
                 self.require(arm.id_of(inputs[key]))
         if old is not None and _is_moved(old, inputs) and self.users_of(record.id):
-            text = f"IP prefix of subnet {record.name} is in use and cannot be changed."
-            raise arm.ArmError(400, "InUsePrefixCannotBeDeleted", text)
+            raise arm.ArmError(
+                400,
+                "InUsePrefixCannotBeDeleted",
+                f"IP prefix of subnet {record.name} is in use and cannot be changed.",
+            )
 
     async def provision(
         self, record: Record, inputs: kit.Plain, old: Record | None
     ) -> None:
-        """Create the network in the first free range, or replace it if its range changed."""
+        """Create the network in the first free range. Replace it if its range changed."""
         if old is not None and _is_moved(old, inputs):
             await self._driver.remove(record)
         if await self._driver.exists(record):
             return
-        # Interfaces keep their addresses, so a subnet with interfaces cannot take another range.
-        fixed = [str(addresses.range_of(record))] if self.users_of(record.id) else None
-        for address_range in fixed or addresses.list_ranges(inputs["addressPrefix"]):
+
+        candidates: Iterable[str]
+        if self.users_of(record.id):
+            # Interfaces keep their addresses, so their subnet cannot take another range.
+            candidates = [str(addresses.range_of(record))]
+        else:
+            candidates = addresses.list_ranges(inputs["addressPrefix"])
+
+        for address_range in candidates:
             placed = dataclasses.replace(record, facts={"range": address_range})
             # Recorded first, since the run may be killed between the two steps.
             self._store.put(placed)
@@ -123,18 +138,19 @@ class Subnet(arm.ArmType):
                 return
         raise kit.ResourceError(
             f"Subnet '{record.name}' finds no free range on this machine in place of "
-            f"{inputs['addressPrefix']}: remove "
-            "networks that you do not need ('docker network ls'), or choose another addressSpace."
+            f"{inputs['addressPrefix']}: remove networks that you do not need "
+            "('docker network ls'), or choose another addressSpace."
         )
 
     async def create(self, context: kit.Context, inputs: kit.Plain) -> kit.CreateResult:
-        """Create the subnet, and tell the user if its range differs from the requested one."""
+        """Create the subnet, and tell the user if it did not get the requested range."""
         created = await super().create(context, inputs)
         requested = inputs["addressPrefix"]
         actual = str(addresses.range_of(self.require(created.id)))
         if actual != requested:
             context.info(
-                f"This machine uses {requested} already, so the subnet has {actual} here."
+                f"This machine uses {requested} already, "
+                f"so the subnet has {actual} here."
             )
         return created
 
@@ -155,7 +171,7 @@ def _contains(network: Record, prefix: str) -> bool:
 
 
 class NetworkSecurityGroup(arm.ArmType):
-    """Inline rules, which `sandbox/packet_filter.py` turns into the packet filter of each machine."""
+    """Inline rules, which `sandbox/packet_filter.py` turns into each machine's filter."""
 
     token = "azure-native:network:NetworkSecurityGroup"
     path = (
@@ -174,46 +190,49 @@ class NetworkSecurityGroup(arm.ArmType):
     )
 
     def validate(self, record: Record, inputs: kit.Plain, old: Record | None) -> None:
-        for rule in inputs["securityRules"]:
+        rules = inputs["securityRules"]
+        for rule in rules:
             _validate_rule(record, rule)
-        ranks = [
-            (rule["direction"], rule["priority"]) for rule in inputs["securityRules"]
+
+        ranks = [(rule["direction"], rule["priority"]) for rule in rules]
+        conflicts = [
+            priority
+            for direction, priority in ranks
+            if ranks.count((direction, priority)) > 1
         ]
-        conflicts = sorted(
-            {
-                priority
-                for direction, priority in ranks
-                if ranks.count((direction, priority)) > 1
-            }
-        )
         if conflicts:
-            text = (
+            raise arm.ArmError(
+                400,
+                "SecurityRuleConflict",
                 f"Security rules of {record.name} have the same Priority "
-                f"{conflicts[0]} and Direction."
+                f"{min(conflicts)} and Direction.",
             )
-            raise arm.ArmError(400, "SecurityRuleConflict", text)
 
 
 def _validate_rule(group: Record, rule: packet_filter.Rule) -> None:
     missing = [key for key in packet_filter.REQUIRED if rule.get(key) is None]
     if missing:
-        text = (
+        raise arm.ArmError(
+            400,
+            "SecurityRuleParameterMissing",
             "Required security rule parameters are missing for security rule "
-            f"{rule.get('name')}: {missing}."
+            f"{rule.get('name')}: {missing}.",
         )
-        raise arm.ArmError(400, "SecurityRuleParameterMissing", text)
+
     if not 100 <= rule["priority"] <= 4096:
-        text = (
+        raise arm.ArmError(
+            400,
+            "SecurityRuleInvalidPriority",
             "Security rule has invalid Priority. Value provided: "
-            f"{rule['priority']} Allowed range 100-4096."
+            f"{rule['priority']} Allowed range 100-4096.",
         )
-        raise arm.ArmError(400, "SecurityRuleInvalidPriority", text)
+
     unknown = sorted(set(rule) - packet_filter.COVERED)
     if unknown:
+        covered = ", ".join(sorted(packet_filter.COVERED))
         raise kit.ResourceError(
-            f"Security rule '{rule['name']}' of '{group.name}' has properties that "
-            "the sandbox does not cover: "
-            f"{', '.join(unknown)}; covered are {', '.join(sorted(packet_filter.COVERED))}."
+            f"Security rule '{rule['name']}' of '{group.name}' has properties that the "
+            f"sandbox does not cover: {', '.join(unknown)}; covered are {covered}."
         )
     packet_filter.refuse_uncovered(rule)
 
@@ -241,11 +260,12 @@ class NatGateway(arm.ArmType):
         for reference in inputs.get("publicIpAddresses") or []:
             address = self.require(arm.id_of(reference))
             if arm.look_up(address.inputs, "sku.name") != "Standard":
-                text = (
+                raise arm.ArmError(
+                    400,
+                    "NatGatewayAndPublicIpSkuMismatch",
                     f"NAT gateway {record.id} needs public addresses of sku Standard; "
-                    f"{address.id} is not."
+                    f"{address.id} is not.",
                 )
-                raise arm.ArmError(400, "NatGatewayAndPublicIpSkuMismatch", text)
 
 
 class BastionHost(arm.ArmType):

@@ -4,8 +4,6 @@ import datetime
 import re
 import secrets
 import time
-from collections.abc import Sequence
-from typing import Any
 
 from azure_swarm.providers import kit
 from sandbox import addresses, arm, packet_filter, registries, topology
@@ -14,13 +12,15 @@ from sandbox.store import Record
 _VAULT_NAME = re.compile(r"(?!.*--)[a-zA-Z][a-zA-Z0-9-]{1,22}[a-zA-Z0-9]")
 _REGISTRY_NAME = re.compile(r"[a-zA-Z0-9]{5,50}")
 _REGISTRY_SKUS = ("Basic", "Standard", "Premium")
-_IN_REGISTRY = re.compile(r"[a-zA-Z0-9-]{5,50}")
+# The name of a scope map or a token.
+_PART_NAME = re.compile(r"[a-zA-Z0-9-]{5,50}")
 # A repository, those below a folder, or all.
 _ACTION = re.compile(
-    r"repositories/(\*|[a-z0-9._/-]+(/\*)?)/(content/(read|write|delete)|metadata/(read|write))"
+    r"repositories/(\*|[a-z0-9._/-]+(/\*)?)/"
+    r"(content/(read|write|delete)|metadata/(read|write))"
 )
 _PASSWORDS = ("password1", "password2")
-# How long new network rules have no effect. On Azure, it is "a few minutes"
+# How long new network rules take to have an effect. On Azure, it is "a few minutes"
 # (https://learn.microsoft.com/azure/container-registry/container-registry-access-selected-networks).
 _RULE_SECONDS = 10
 
@@ -42,39 +42,40 @@ class Vault(arm.ArmType):
 
     def validate(self, record: Record, inputs: kit.Plain, old: Record | None) -> None:
         if not _VAULT_NAME.fullmatch(record.name):
-            text = (
+            raise arm.ArmError(
+                400,
+                "VaultNameNotValid",
                 f"The vault name '{record.name}' is invalid. "
-                "A vault's name must be between 3-24 characters."
+                "A vault's name must be between 3-24 characters.",
             )
-            raise arm.ArmError(400, "VaultNameNotValid", text)
         if old is None and self.find_deleted(record) is not None:
-            text = (
+            raise arm.ArmError(
+                409,
+                "ConflictError",
                 "A vault with the same name already exists in deleted state. "
-                "You need to either recover or purge "
-                "existing key vault."
+                "You need to either recover or purge existing key vault.",
             )
-            raise arm.ArmError(409, "ConflictError", text)
         if inputs["properties"].get("enablePurgeProtection") is False:
-            text = 'The property "enablePurgeProtection" cannot be set to false.'
-            raise arm.ArmError(400, "BadRequest", text)
-        if old is not None and arm.find_change(
-            old.inputs, inputs, ("properties.softDeleteRetentionInDays",)
-        ):
-            text = (
-                'The property "softDeleteRetentionInDays" has been set already and it '
-                "can't be modified."
+            raise arm.ArmError(
+                400,
+                "BadRequest",
+                'The property "enablePurgeProtection" cannot be set to false.',
             )
-            raise arm.ArmError(400, "BadRequest", text)
+        fixed = ("properties.softDeleteRetentionInDays",)
+        if old is not None and arm.find_change(old.inputs, inputs, fixed):
+            raise arm.ArmError(
+                400,
+                "BadRequest",
+                'The property "softDeleteRetentionInDays" has been set already and it '
+                "can't be modified.",
+            )
 
 
 class VaultSecret(arm.ArmType):
     """A secret in a key vault. No file of the sandbox holds its value."""
 
     token = "azure-native:keyvault:Secret"
-    path = (
-        arm.GROUP_PATH
-        + "/providers/Microsoft.KeyVault/vaults/{vaultName}/secrets/{secretName}"
-    )
+    path = Vault.path + "/secrets/{secretName}"
     secret = "properties.value"
     inputs = {
         "resourceGroupName": arm.GROUP,
@@ -90,7 +91,7 @@ class VaultSecret(arm.ArmType):
 
 
 class Registry(arm.ArmType):
-    """A container registry: Debian's docker-registry with TLS, and an account for each token."""
+    """A container registry: Debian's docker-registry with TLS, an account per token."""
 
     token = topology.REGISTRY
     path = (
@@ -134,8 +135,13 @@ class Registry(arm.ArmType):
 
     def validate(self, record: Record, inputs: kit.Plain, old: Record | None) -> None:
         if not _REGISTRY_NAME.fullmatch(record.name):
-            text = f"The registry name {record.name} must be 5 to 50 alphanumeric characters."
-            raise arm.ArmError(400, "RegistryNameInvalid", text)
+            raise arm.ArmError(
+                400,
+                "RegistryNameInvalid",
+                f"The registry name {record.name} must be 5 to 50 alphanumeric "
+                "characters.",
+            )
+
         sku = arm.look_up(inputs, "sku.name")
         if sku not in _REGISTRY_SKUS:
             raise arm.ArmError(
@@ -149,29 +155,23 @@ class Registry(arm.ArmType):
                 "NetworkRuleSetNotSupported",
                 f"Network rules are not supported for SKU {sku}.",
             )
-        if old is not None and old.inputs.get("zoneRedundancy") != inputs.get(
-            "zoneRedundancy"
-        ):
+
+        redundancy = inputs.get("zoneRedundancy")
+        if old is not None and old.inputs.get("zoneRedundancy") != redundancy:
             # Azure's own words for this refusal are unknown.
-            raise arm.ArmError(
-                409,
-                "PropertyChangeNotAllowed",
-                "Changing property 'zoneRedundancy' is not allowed.",
-            )
+            raise arm.change_not_allowed("zoneRedundancy")
 
     def allocate(self, record: Record, inputs: kit.Plain) -> kit.Plain:
-        """Assign an address, and the time from which the firewall lets the operator in."""
+        """Assign an address, and the time when the firewall lets the operator in."""
         address = addresses.take_public(self._store, self._home.address_block, record)
-        allowed = (inputs.get("networkRuleSet") or {}).get("ipRules") or ()
-        sources = [rule["iPAddressOrRange"] for rule in allowed]
+        rule_set = inputs.get("networkRuleSet") or {}
+        sources = [rule["iPAddressOrRange"] for rule in rule_set.get("ipRules") or ()]
+        facts: kit.Plain = {"address": address, "sources": sources}
+
         added = set(sources).difference(record.facts.get("sources", ()))
-        if any(map(packet_filter.has_client, added)):
-            return {
-                "address": address,
-                "sources": sources,
-                "opens": int(time.time()) + _RULE_SECONDS,
-            }
-        return {"address": address, "sources": sources}
+        if any(packet_filter.has_client(source) for source in added):
+            facts["opens"] = int(time.time()) + _RULE_SECONDS
+        return facts
 
     async def provision(
         self, record: Record, inputs: kit.Plain, old: Record | None
@@ -179,14 +179,14 @@ class Registry(arm.ArmType):
         await self._driver.create_registry(record)
 
     def describe(self, record: Record) -> kit.Plain:
-        """Return the login server: an address that both the operator and the hosts can reach."""
+        """Return the login server: an address that the operator and the hosts reach."""
         return {"loginServer": record.facts["address"]}
 
 
 class ScopeMap(arm.ArmType):
     """What the tokens of a registry may do.
 
-    The sandbox tells pushing from pulling, and no repositories.
+    The sandbox tells pushing from pulling, but treats all repositories alike.
     """
 
     token = "azure-native:containerregistry:ScopeMap"
@@ -233,55 +233,46 @@ class Token(arm.ArmType):
         _check_name(record)
 
     def allocate(self, record: Record, inputs: kit.Plain) -> kit.Plain:
-        """Keep the passwords that the request names: as on Azure, any request without them deletes them."""
-        named = {
-            password["name"]
-            for password in (inputs.get("credentials") or {}).get("passwords") or ()
-        }
+        """Keep the passwords that the request names. Azure deletes all others."""
+        credentials = inputs.get("credentials") or {}
+        named = {password["name"] for password in credentials.get("passwords") or ()}
         known = record.facts.get("passwords", {})
-        return {
-            "passwords": {
-                name: password for name, password in known.items() if name in named
-            }
-        }
+        kept = {name: password for name, password in known.items() if name in named}
+        return {"passwords": kept}
 
     def describe(self, record: Record) -> kit.Plain:
-        return {"credentials": {"passwords": _list_passwords(record)}}
+        passwords = [
+            {"name": name, "creationTime": password["creationTime"]}
+            for name, password in sorted(record.facts["passwords"].items())
+        ]
+        return {"credentials": {"passwords": passwords}}
 
     async def generate_password(self, token_id: str, name: str) -> kit.Plain:
-        """Create a password, which only this answer contains, in place of the one with the same name."""
+        """Create or replace a password. Only this answer contains its value."""
         if name not in _PASSWORDS:
             raise arm.ArmError(
                 400,
                 "InvalidPasswordName",
                 f"The password name must be password1 or 2; got '{name}'.",
             )
+
         value = secrets.token_urlsafe(32)
-        time = datetime.datetime.now(datetime.UTC).isoformat()
+        now = datetime.datetime.now(datetime.UTC).isoformat()
         with self._store.transaction() as records:
             token = self.require(token_id)
-            password = {
-                "creationTime": time,
-                "hash": registries.hash_login(token.name, value),
-            }
-            token.facts["passwords"][name] = password
+            login_hash = registries.hash_login(token.name, value)
+            token.facts["passwords"][name] = {"creationTime": now, "hash": login_hash}
             records[token.id.lower()] = token
         await self._driver.reconcile()
-        return {
-            "username": token.name,
-            "passwords": [{"name": name, "creationTime": time, "value": value}],
-        }
+
+        password = {"name": name, "creationTime": now, "value": value}
+        return {"username": token.name, "passwords": [password]}
 
 
 def _check_name(record: Record) -> None:
-    if not _IN_REGISTRY.fullmatch(record.name):
-        text = f"The name '{record.name}' must have 5 to 50 letters, digits and '-'."
-        raise arm.ArmError(400, "InvalidResourceName", text)
-
-
-def _list_passwords(token: Record) -> Sequence[dict[str, Any]]:
-    passwords = sorted(token.facts["passwords"].items())
-    return [
-        {"name": name, "creationTime": password["creationTime"]}
-        for name, password in passwords
-    ]
+    if not _PART_NAME.fullmatch(record.name):
+        raise arm.ArmError(
+            400,
+            "InvalidResourceName",
+            f"The name '{record.name}' must have 5 to 50 letters, digits and '-'.",
+        )

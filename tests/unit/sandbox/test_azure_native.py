@@ -28,36 +28,70 @@ from tests.unit.sandbox.test_compute import IN_SET, SET
 # star changes.
 _PROPERTIES = {
     "ResourceGroup": "resourceGroupName* location* tags",
-    "VirtualNetwork": """resourceGroupName* virtualNetworkName* location* tags addressSpace enableDdosProtection
-        enableVmProtection privateEndpointVNetPolicies""",
-    "Subnet": """resourceGroupName* virtualNetworkName* subnetName* addressPrefix networkSecurityGroup natGateway
-        defaultOutboundAccess privateEndpointNetworkPolicies privateLinkServiceNetworkPolicies""",
-    "NetworkSecurityGroup": "resourceGroupName* networkSecurityGroupName* location tags securityRules",
-    "NatGateway": """resourceGroupName* natGatewayName* location tags sku publicIpAddresses idleTimeoutInMinutes
-        zones""",
-    "PublicIPAddress": """resourceGroupName* publicIpAddressName* location* tags sku* publicIPAllocationMethod
-        publicIPAddressVersion* zones natGateway""",
-    "LoadBalancer": """resourceGroupName* loadBalancerName* location tags sku frontendIPConfigurations
-        backendAddressPools probes loadBalancingRules""",
-    "NetworkInterface": """resourceGroupName* networkInterfaceName* location tags ipConfigurations
-        networkSecurityGroup enableIPForwarding enableAcceleratedNetworking""",
-    "AvailabilitySet": """resourceGroupName* availabilitySetName* location* tags platformFaultDomainCount
-        platformUpdateDomainCount sku virtualMachines""",
-    "VirtualMachine": """resourceGroupName* vmName* location* tags zones availabilitySet hardwareProfile networkProfile
-        osProfile storageProfile securityProfile diagnosticsProfile identity""",
-    "Disk": """resourceGroupName* diskName* location* tags sku zones creationData diskSizeGB networkAccessPolicy
-        publicNetworkAccess""",
-    "Snapshot": "resourceGroupName* snapshotName* location* tags creationData incremental "
-    "networkAccessPolicy publicNetworkAccess",
-    "Registry": """resourceGroupName* registryName* location* tags sku adminUserEnabled zoneRedundancy
-        networkRuleSet networkRuleBypassOptions publicNetworkAccess anonymousPullEnabled""",
+    "VirtualNetwork": (
+        "resourceGroupName* virtualNetworkName* location* tags addressSpace "
+        "enableDdosProtection enableVmProtection privateEndpointVNetPolicies"
+    ),
+    "Subnet": (
+        "resourceGroupName* virtualNetworkName* subnetName* addressPrefix "
+        "networkSecurityGroup natGateway defaultOutboundAccess "
+        "privateEndpointNetworkPolicies privateLinkServiceNetworkPolicies"
+    ),
+    "NetworkSecurityGroup": (
+        "resourceGroupName* networkSecurityGroupName* location tags securityRules"
+    ),
+    "NatGateway": (
+        "resourceGroupName* natGatewayName* location tags sku publicIpAddresses "
+        "idleTimeoutInMinutes zones"
+    ),
+    "PublicIPAddress": (
+        "resourceGroupName* publicIpAddressName* location* tags sku* "
+        "publicIPAllocationMethod publicIPAddressVersion* zones natGateway"
+    ),
+    "LoadBalancer": (
+        "resourceGroupName* loadBalancerName* location tags sku "
+        "frontendIPConfigurations backendAddressPools probes loadBalancingRules"
+    ),
+    "NetworkInterface": (
+        "resourceGroupName* networkInterfaceName* location tags ipConfigurations "
+        "networkSecurityGroup enableIPForwarding enableAcceleratedNetworking"
+    ),
+    "AvailabilitySet": (
+        "resourceGroupName* availabilitySetName* location* tags "
+        "platformFaultDomainCount platformUpdateDomainCount sku virtualMachines"
+    ),
+    "VirtualMachine": (
+        "resourceGroupName* vmName* location* tags zones availabilitySet "
+        "hardwareProfile networkProfile osProfile storageProfile securityProfile "
+        "diagnosticsProfile identity"
+    ),
+    "Disk": (
+        "resourceGroupName* diskName* location* tags sku zones creationData diskSizeGB "
+        "networkAccessPolicy publicNetworkAccess"
+    ),
+    "Snapshot": (
+        "resourceGroupName* snapshotName* location* tags creationData incremental "
+        "networkAccessPolicy publicNetworkAccess"
+    ),
+    "Registry": (
+        "resourceGroupName* registryName* location* tags sku adminUserEnabled "
+        "zoneRedundancy networkRuleSet networkRuleBypassOptions publicNetworkAccess "
+        "anonymousPullEnabled"
+    ),
     "ScopeMap": "resourceGroupName* registryName* scopeMapName* actions description",
-    "Token": "resourceGroupName* registryName* tokenName* scopeMapId status credentials",
-    "StorageAccount": """resourceGroupName* accountName* location* tags kind sku allowSharedKeyAccess
-        allowBlobPublicAccess allowCrossTenantReplication minimumTlsVersion enableHttpsTrafficOnly""",
+    "Token": (
+        "resourceGroupName* registryName* tokenName* scopeMapId status credentials"
+    ),
+    "StorageAccount": (
+        "resourceGroupName* accountName* location* tags kind sku allowSharedKeyAccess "
+        "allowBlobPublicAccess allowCrossTenantReplication minimumTlsVersion "
+        "enableHttpsTrafficOnly"
+    ),
     "BlobContainer": "resourceGroupName* accountName* containerName*",
     "UserAssignedIdentity": "resourceGroupName* resourceName* location* tags",
-    "RoleAssignment": "scope* roleAssignmentName* principalId principalType roleDefinitionId",
+    "RoleAssignment": (
+        "scope* roleAssignmentName* principalId principalType roleDefinitionId"
+    ),
     "ManagementLock": "scope* lockName* level notes",
     "BastionHost": (
         "resourceGroupName* bastionHostName* location tags sku enableTunneling "
@@ -66,8 +100,11 @@ _PROPERTIES = {
     "Vault": "resourceGroupName* vaultName* location tags properties",
     "VaultSecret": "resourceGroupName* vaultName* secretName* properties",
     "Budget": "scope* budgetName* amount category timeGrain timePeriod notifications",
-    "Workspace": """resourceGroupName* workspaceName* location* tags sku retentionInDays workspaceCapping features
-        publicNetworkAccessForIngestion publicNetworkAccessForQuery""",
+    "Workspace": (
+        "resourceGroupName* workspaceName* location* tags sku retentionInDays "
+        "workspaceCapping features publicNetworkAccessForIngestion "
+        "publicNetworkAccessForQuery"
+    ),
     "DiagnosticSetting": "resourceUri* name* workspaceId logs metrics",
 }
 _KINDS = {

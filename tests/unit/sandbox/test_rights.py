@@ -50,7 +50,8 @@ _SCOPE_MAP = {
         ),
         (
             "PUT",
-            f"{ARM_GROUP}/providers/Microsoft.Storage/storageAccounts/a/blobServices/default/containers/c",
+            f"{ARM_GROUP}/providers/Microsoft.Storage/storageAccounts/a"
+            "/blobServices/default/containers/c",
             "Microsoft.Storage/storageAccounts/blobServices/containers/write",
         ),
     ],
