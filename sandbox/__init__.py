@@ -1,1 +1,1 @@
-"""The stand-in for Azure on one machine: azure-native types whose virtual machines are local containers."""
+"""The local stand-in for Azure: azure-native types whose machines are containers."""

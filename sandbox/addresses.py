@@ -1,4 +1,6 @@
-"""The addresses that the sandbox assigns: public ones from its own block, private ones from a subnet.
+"""The addresses that the sandbox assigns.
+
+Public ones come from the sandbox's own block, private ones from a subnet.
 
 A subnet has the range that the program requests, unless another network on this machine
 uses it. Then the subnet has another range of the same size, recorded as a fact; only
@@ -31,8 +33,10 @@ def take_public(store: Store, block: str, record: Record) -> str:
     """
     if "address" in record.facts:
         return str(record.facts["address"])
-    taken = {record.facts.get("address") for record in store.list_all()}
-    for address in (f"{block}.{number}" for number in range(4, 255)):
+
+    taken = {other.facts.get("address") for other in store.list_all()}
+    for number in range(4, 255):
+        address = f"{block}.{number}"
         if address not in taken:
             return address
     raise arm.ArmError(
@@ -48,38 +52,45 @@ def take_private(subnet: Record, taken: Collection[str]) -> str:
     for address in itertools.islice(network.hosts(), _RESERVED - 1, None):
         if str(address) not in taken:
             return str(address)
-    text = f"Subnet {subnet.name} with address prefix {network} does not have enough capacity."
-    raise arm.ArmError(400, "SubnetIsFull", text)
+    raise arm.ArmError(
+        400,
+        "SubnetIsFull",
+        f"Subnet {subnet.name} with address prefix {network} "
+        "does not have enough capacity.",
+    )
 
 
 def range_of(subnet: Record) -> ipaddress.IPv4Network:
     """Return the range of a subnet on this machine."""
-    return ipaddress.IPv4Network(
-        subnet.facts.get("range", subnet.inputs["addressPrefix"])
-    )
+    prefix = subnet.facts.get("range", subnet.inputs["addressPrefix"])
+    return ipaddress.IPv4Network(prefix)
 
 
 def gateway_of(subnet: Record) -> str:
-    """Return the first address of a subnet: the gateway on Azure, the bridge itself here."""
+    """Return a subnet's first address: the gateway on Azure, the bridge here."""
     return str(next(range_of(subnet).hosts()))
 
 
 def translate(subnet: Record, sources: Iterable[str]) -> list[str]:
-    """Return the sources of a security rule with the subnet's requested range replaced by its actual one."""
+    """Move a rule's sources from the subnet's requested range to its actual one."""
     requested = ipaddress.IPv4Network(subnet.inputs["addressPrefix"])
     actual = range_of(subnet)
     if requested == actual:
         return list(sources)
+
     translated: list[str] = []
     for source in sources:
         # Service tags and * have no range.
-        network = (
-            ipaddress.IPv4Network(source, strict=False) if source[0].isdigit() else None
-        )
-        if network is not None and network.subnet_of(requested):
+        if not source[0].isdigit():
+            translated.append(source)
+            continue
+
+        network = ipaddress.IPv4Network(source, strict=False)
+        if network.subnet_of(requested):
             offset = int(network.network_address) - int(requested.network_address)
-            translated.append(f"{actual.network_address + offset}/{network.prefixlen}")
-        elif network is not None and network.supernet_of(requested):
+            start = actual.network_address + offset
+            translated.append(f"{start}/{network.prefixlen}")
+        elif network.supernet_of(requested):
             translated += [source, str(actual)]
         else:
             translated.append(source)
@@ -87,18 +98,21 @@ def translate(subnet: Record, sources: Iterable[str]) -> list[str]:
 
 
 def list_ranges(prefix: str) -> Iterator[str]:
-    """List the ranges that a subnet can have on this machine: the requested one if it is free, then unrouted ones."""
+    """List the ranges that a subnet can have on this machine.
+
+    The requested one comes first, if it is free. Spare ranges without a route follow.
+    """
     requested = ipaddress.IPv4Network(prefix)
     routes = list(_list_routes())
-    # A wider route, such as a VPN's to all of 10.0.0.0/8, does not conflict: the narrower one wins.
+    # A wider route, such as a VPN's to all of 10.0.0.0/8, does not conflict: the
+    # narrower one wins.
     if not any(route.subnet_of(requested) for route in routes):
         yield prefix
+
     for space in _SPARE:
-        for network in (
-            space.subnets(new_prefix=requested.prefixlen)
-            if requested.prefixlen >= space.prefixlen
-            else ()
-        ):
+        if requested.prefixlen < space.prefixlen:
+            continue
+        for network in space.subnets(new_prefix=requested.prefixlen):
             if not any(route.overlaps(network) for route in routes):
                 yield str(network)
 
@@ -106,13 +120,9 @@ def list_ranges(prefix: str) -> Iterator[str]:
 def _list_routes() -> Iterator[ipaddress.IPv4Network]:
     """List the networks that this machine has a route to, except the default route."""
     for line in ROUTES.read_text(encoding="ascii").splitlines()[1:]:
-        _interface, destination, _gateway, _flags, _count, _use, _metric, mask, *_ = (
-            line.split()
-        )
+        _, destination, _gateway, _flags, _count, _use, _metric, mask, *_ = line.split()
         # The kernel prints both in the byte order of its memory.
-        address, bits = (
-            int.from_bytes(bytes.fromhex(column), "little")
-            for column in (destination, mask)
-        )
+        address = int.from_bytes(bytes.fromhex(destination), "little")
+        bits = int.from_bytes(bytes.fromhex(mask), "little")
         if bits:
             yield ipaddress.IPv4Network((address, bits.bit_count()))

@@ -29,11 +29,13 @@ ANSWERS = f"socat -u /dev/null {_SOCKET} 2>/dev/null"
 _HEAD = f"""\
 global
   log stdout format raw local0 notice
-# haproxy reserves memory for every file it may open. Some machines set no limit, and versions up to 2.9 crash there.
+# haproxy reserves memory for every file it may open. \
+Some machines set no limit, and versions up to 2.9 crash there.
   fd-hard-limit 16000
   stats socket {_SOCKET} mode 600 level admin expose-fd listeners
   server-state-file {_STATE}
-# After a reload the old process keeps its connections for this long: Azure closes none when rules or members change.
+# After a reload the old process keeps its connections for this long: \
+Azure closes none when rules or members change.
   hard-stop-after 2h
 defaults
   mode tcp
@@ -62,9 +64,8 @@ class Probe:
 class Forward:
     """Connections to an address and port, distributed over `targets` by 5-tuple.
 
-    The name is unique.
-
-    `targets` are pairs of a name and an address; all are reached at `target_port`.
+    `name` is unique. `targets` are pairs of a name and an address; all are reached at
+    `target_port`.
     """
 
     name: str
@@ -74,32 +75,29 @@ class Forward:
     target_port: int
     probe: Probe | None = None
     idle_minutes: int = 4
-    # False for the ports at a gateway, which belong to the sandbox and need no translation.
+    # False for the sandbox's own ports at a gateway, which need no translation.
     public: bool = True
     source: str = home.CLIENT_ADDRESS
 
 
 def listen_port(port: int) -> int:
-    """Return the port on which haproxy listens for a public port; each public port has its own."""
+    """Return the port where haproxy listens for a public port. No two share one."""
     return (port - 1 + _SHIFT) % _PORTS + 1
 
 
 def render_haproxy(forwards: Iterable[Forward]) -> str:
-    """Return the configuration. Its description, which haproxy reports, is a hash of the rest."""
-    text = _HEAD + "".join(
-        _render(forward)
-        for forward in sorted(forwards, key=lambda forward: forward.name)
-    )
-    return text.replace(
-        "global\n",
-        f"global\n  description {hashlib.sha256(text.encode()).hexdigest()}\n",
-        1,
-    )
+    """Return the configuration.
+
+    Its description, which haproxy reports, is a hash of the rest.
+    """
+    by_name = sorted(forwards, key=lambda forward: forward.name)
+    text = _HEAD + "".join(_render_forward(forward) for forward in by_name)
+    digest = hashlib.sha256(text.encode()).hexdigest()
+    return text.replace("global\n", f"global\n  description {digest}\n", 1)
 
 
-def _render(forward: Forward) -> str:
+def _render_forward(forward: Forward) -> str:
     port = listen_port(forward.port) if forward.public else forward.port
-    source = f" source {forward.source}" if forward.source else ""
     lines = [
         f"frontend {forward.name}",
         f"  bind {forward.address}:{port}",
@@ -107,13 +105,18 @@ def _render(forward: Forward) -> str:
         "  tcp-request connection set-var(sess.port) src_port",
         f"  default_backend {forward.name}",
         f"backend {forward.name}",
-        # Protocol and destination are the same for all connections, so this is the 5-tuple.
+        # All connections share protocol and destination, so this is the 5-tuple.
         "  balance hash src,concat(:,sess.port)",
         f"  timeout server {forward.idle_minutes}m",
     ]
     for name, address in forward.targets:
-        track = f" track {forward.name}-probe/{name}" if forward.probe else ""
-        lines.append(f"  server {name} {address}:{forward.target_port}{source}{track}")
+        server = f"  server {name} {address}:{forward.target_port}"
+        if forward.source:
+            server += f" source {forward.source}"
+        if forward.probe:
+            server += f" track {forward.name}-probe/{name}"
+        lines.append(server)
+
     if forward.probe is not None:
         probe = forward.probe
         lines.append(f"backend {forward.name}-probe")
@@ -129,19 +132,17 @@ def _render(forward: Forward) -> str:
         # answer is bad when the next one is due, or after 30 s:
         # https://learn.microsoft.com/azure/load-balancer/load-balancer-custom-probe-overview
         lines.append(f"  timeout check {min(probe.seconds, _LONGEST_PROBE)}s")
-        count = f"fall {probe.threshold} rise {probe.threshold}"
         check = (
-            f"source {packet_filter.PROBE_ADDRESS} check inter {probe.seconds}s {count}"
+            f"source {packet_filter.PROBE_ADDRESS} check inter {probe.seconds}s "
+            f"fall {probe.threshold} rise {probe.threshold}"
         )
-        lines += [
-            f"  server {name} {address}:{probe.port} {check}"
-            for name, address in forward.targets
-        ]
+        for name, address in forward.targets:
+            lines.append(f"  server {name} {address}:{probe.port} {check}")
     return "\n".join(lines) + "\n"
 
 
 def render_reload(forwards: Sequence[Forward]) -> str:
-    """Return the shell script that makes haproxy use the configuration, and waits until it does.
+    """Return the shell script that reloads haproxy and waits until it has done so.
 
     haproxy misses the signal to reload while it starts, so the script repeats it.
 
@@ -150,12 +151,14 @@ def render_reload(forwards: Sequence[Forward]) -> str:
     reload, and new ones start as down. The columns are those of `show servers state`
     (version 1): backend 2, server 4, address 5, operational state 6, port 19.
     """
-    servers = "\n".join(
-        f"{forward.name}-probe {name} {address} {forward.probe.port}"
-        for forward in forwards
-        if forward.probe is not None
-        for name, address in forward.targets
-    )
+    probed = []
+    for forward in forwards:
+        if forward.probe is None:
+            continue
+        for name, address in forward.targets:
+            probed.append(f"{forward.name}-probe {name} {address} {forward.probe.port}")
+    servers = "\n".join(probed)
+
     # The state of a server whose probe failed (check status 8, result 2): haproxy 2.6
     # crashes on one never probed.
     down = 'print "0", $1, "0", $2, $3, "0 0 1 1 0 8 2 0 6 0 0 0 -", $4, "- 0 0 - - 0"'
@@ -163,12 +166,13 @@ def render_reload(forwards: Sequence[Forward]) -> str:
         f"cat > {CONFIG}.new <<'CONFIG'\n{render_haproxy(forwards)}CONFIG\n"
         f"cat > {_STATE}.servers <<'SERVERS'\n{servers}\nSERVERS\n"
         f"version=$(awk '$1 == \"description\" {{ print $2 }}' {CONFIG}.new)\n"
-        "is_used() "
-        f"{{ echo 'show info' | socat -t 5 - {_SOCKET} | grep -q \"description: $version\"; }}\n"
+        f"is_used() {{ echo 'show info' | socat -t 5 - {_SOCKET} | "
+        'grep -q "description: $version"; }\n'
         "if ! is_used; then\n"
         f"haproxy -c -f {CONFIG}.new\n"
         f"echo 'show servers state' | socat -t 5 - {_SOCKET} > {_STATE}.now\n"
-        f'{{ echo 1; awk \'FNR == NR {{ was[$2 " " $4 " " $5 " " $19] = $0; next }} NF == 4 {{\n'
+        "{ echo 1; awk '"
+        'FNR == NR { was[$2 " " $4 " " $5 " " $19] = $0; next } NF == 4 {\n'
         f"if ($0 in was) print was[$0]; else {down} "
         f"}}' {_STATE}.now {_STATE}.servers; }} > {_STATE}\n"
         f"mv {CONFIG}.new {CONFIG}\n"
@@ -192,8 +196,8 @@ def render_filter(
     may drop incoming packets.
     """
     translated = [
-        f"-A {chain} -d {address} -p tcp --dport {port} -j DNAT --to-destination "
-        f"{address}:{listen_port(port)}"
+        f"-A {chain} -d {address} -p tcp --dport {port} -j DNAT "
+        f"--to-destination {address}:{listen_port(port)}"
         for address, port in sorted(set(published))
     ]
     admitted = [
@@ -202,10 +206,10 @@ def render_filter(
         for port in sorted(set(ports))
     ]
     head = f":{chain} - [0:0]"
-    lines = ["*nat", head, *translated, "COMMIT", "*filter", head, *admitted, "COMMIT"]
-    return packet_filter.render_script(
-        lines, [(table, "-I", jump) for table, jump in _list_jumps(chain)]
-    )
+    lines = ["*nat", head, *translated, "COMMIT"]
+    lines += ["*filter", head, *admitted, "COMMIT"]
+    jumps = [(table, "-I", jump) for table, jump in _list_jumps(chain)]
+    return packet_filter.render_script(lines, jumps)
 
 
 def render_clean_up(chain: str) -> str:

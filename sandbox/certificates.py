@@ -1,4 +1,6 @@
-"""The sandbox's certificate authority, which signs its registries' certificates, and the bundle that clients trust.
+"""The sandbox's certificate authority, and the bundle that clients trust.
+
+The authority signs the certificates of the sandbox's servers, such as its registries.
 
 `python -m sandbox.certificates FOLDER` creates both unless they exist, and prints the
 path of the bundle.
@@ -22,43 +24,48 @@ _OURS = b"# azure-swarm sandbox\n"
 
 
 def ensure_authority(folder: pathlib.Path) -> None:
-    """Create the authority's key and certificate in `folder` (ca.key, ca.pem) unless they exist."""
+    """Create the authority's ca.key and ca.pem in `folder`, unless they exist."""
     folder.mkdir(parents=True, exist_ok=True, mode=0o700)
     if not (folder / "ca.pem").exists():
         key = tls.create_key()
         home.write_private(folder / "ca.key", tls.export_key(key))
         # The certificate comes last, so that its key exists whenever it does.
-        home.write_private(folder / "ca.pem", _open_authority(key).certify_itself())
+        certificate = _open_authority(key).certify_itself()
+        home.write_private(folder / "ca.pem", certificate)
 
 
 def make_server_certificate(folder: pathlib.Path, address: str) -> tuple[bytes, bytes]:
-    """Return key and certificate, in PEM, of a server at an IPv4 address, signed by the authority in `folder`."""
+    """Return the key and the certificate, in PEM, of a server at an IPv4 address.
+
+    The authority in `folder` signs the certificate.
+    """
     ensure_authority(folder)
-    key = serialization.load_pem_private_key((folder / "ca.key").read_bytes(), None)
+    pem = (folder / "ca.key").read_bytes()
+    key = serialization.load_pem_private_key(pem, password=None)
     assert isinstance(key, ec.EllipticCurvePrivateKey)
     return _open_authority(key).certify_server(address)
 
 
 def _open_authority(key: ec.EllipticCurvePrivateKey) -> tls.Authority:
-    return tls.Authority(
-        _AUTHORITY,
-        key,
-        datetime.datetime.now(datetime.UTC) + datetime.timedelta(days=_DAYS),
-    )
+    expiry = datetime.datetime.now(datetime.UTC) + datetime.timedelta(days=_DAYS)
+    return tls.Authority(_AUTHORITY, key, expiry)
 
 
 def ensure_bundle(folder: pathlib.Path) -> pathlib.Path:
-    """Write the system's authorities and ours into one file, since SSL_CERT_FILE replaces the system's."""
+    """Write the system's authorities and ours into one file, and return its path.
+
+    The file needs both, since SSL_CERT_FILE replaces the system's own.
+    """
     ensure_authority(folder)
-    system = pathlib.Path(
-        ssl.get_default_verify_paths().cafile or "/etc/ssl/certs/ca-certificates.crt"
-    )
-    # In the shell of a sandbox this is a bundle, too.
-    trusted, _, _ = (
-        system.read_bytes().partition(_OURS) if system.exists() else (b"", b"", b"")
-    )
+    default_file = ssl.get_default_verify_paths().cafile
+    system = pathlib.Path(default_file or "/etc/ssl/certs/ca-certificates.crt")
+    content = system.read_bytes() if system.exists() else b""
+    # In the shell of a sandbox, the system's file is such a bundle already.
+    trusted, _, _ = content.partition(_OURS)
+
+    authority = (folder / "ca.pem").read_bytes()
     bundle = folder / "bundle.pem"
-    home.write_private(bundle, trusted + _OURS + (folder / "ca.pem").read_bytes())
+    home.write_private(bundle, trusted + _OURS + authority)
     return bundle
 
 

@@ -1,6 +1,6 @@
-"""Managed disks: each is a file that all machines see, and a loop device in the machine that has it.
+"""The shell scripts for managed disks; pure.
 
-Pure.
+A disk is a file that all machines see, and a loop device in the machine that has it.
 """
 
 from collections.abc import Mapping
@@ -13,9 +13,10 @@ DEVICES = ("b 7:* rwm", "c 10:237 rwm")
 """Docker's rules for a container that uses loop devices."""
 GROUPS = "/sys/fs/cgroup"
 ATTACH = "\nattach "
-"""What only the script of a machine with disks has."""
+"""Only the script of a machine with disks contains this."""
 _LINKS = "/dev/disk/azure/data/by-lun"
-# All machines share this computer's devices. Each names the file as it was when the device got it.
+# All machines share this computer's loop devices. A device reports the path that its
+# file had when it was attached.
 _LIST = f"""\
 mv -T {SHARED}/disks {FOLDER} 2>/dev/null || true # As an earlier sandbox named it.
 list_devices() {{ # FILE
@@ -45,34 +46,34 @@ attach() {{ # LUN FILE GIB
 
 
 def render_attachments(disks: Mapping[int, tuple[str, int]]) -> str:
-    """Return the script that gives a machine these disks, and no others: by LUN, the file and its size in GiB.
+    """Return the script that gives a machine these disks, and no others.
 
-    Azure would take a disk away while it is mounted. Here that fails, since data could be lost.
+    `disks` has the file and its size in GiB, by LUN. Azure would take a disk away while
+    it is mounted. Here that fails, since data could be lost.
     """
     links = " ".join(f"{_LINKS}/{lun}" for lun in disks)
-    return "\n".join(
-        [
-            _LIST + _ATTACH,
-            f"mkdir -p {FOLDER} {_LINKS}",
-            f"for link in {_LINKS}/*; do",
-            f'    case " {links} " in *" $link "*) continue ;; esac',
-            '    [ -L "$link" ] || continue',
-            '    device=$(readlink "$link")',
-            '    if grep -q "^$device " /proc/mounts; then echo "$link is mounted"; exit 1; fi',
-            '    losetup -d "$device"',
-            '    rm "$link"',
-            "done",
-            *(
-                f"{ATTACH.lstrip()}{lun} {file} {gib}"
-                for lun, (file, gib) in disks.items()
-            ),
-            "",
-        ]
-    )
+    lines = [
+        _LIST + _ATTACH,
+        f"mkdir -p {FOLDER} {_LINKS}",
+        f"for link in {_LINKS}/*; do",
+        f'    case " {links} " in *" $link "*) continue ;; esac',
+        '    [ -L "$link" ] || continue',
+        '    device=$(readlink "$link")',
+        '    if grep -q "^$device " /proc/mounts; then echo "$link is mounted"; exit 1; fi',
+        '    losetup -d "$device"',
+        '    rm "$link"',
+        "done",
+    ]
+    for lun, (file, gib) in disks.items():
+        lines.append(f"{ATTACH.lstrip()}{lun} {file} {gib}")
+    return "\n".join(lines) + "\n"
 
 
 def render_copy(source: str, target: str) -> str:
-    """Return the script that copies a disk's file, in the machine that has the disk or in a helper."""
+    """Return the script that copies a disk's file.
+
+    It runs in the machine that has the disk, or in a helper.
+    """
     return f"""\
 {_LIST}
 device=$(list_devices '{source}' | head -n 1)
@@ -82,21 +83,25 @@ if [ -n "$folder" ]; then
     fsfreeze --freeze "$folder"
 fi
 mkdir -p {FOLDER}
-[ ! -e "{FOLDER}/{source}.img" ] || cp --sparse=always "{FOLDER}/{source}.img" "{FOLDER}/{target}.img"
+[ ! -e "{FOLDER}/{source}.img" ] || \
+cp --sparse=always "{FOLDER}/{source}.img" "{FOLDER}/{target}.img"
 """
 
 
-def render_release(file: str) -> str:
-    """Return the script that frees the devices of all disks whose files begin like this.
+def render_release(prefix: str) -> str:
+    """Return the script that frees the devices of all files with this prefix.
 
     A device that is still mounted goes with its machine.
     """
-    return f"{_LIST}list_devices '{file}[^/]*' | xargs -r losetup -d\n"
+    return f"{_LIST}list_devices '{prefix}[^/]*' | xargs -r losetup -d\n"
 
 
 def render_removal(file: str) -> str:
     """Return the script that deletes a disk's file."""
-    return f"{_LIST}list_devices '{file}' | xargs -r losetup -d\nrm -f {FOLDER}/{file}.img\n"
+    return (
+        f"{_LIST}list_devices '{file}' | xargs -r losetup -d\n"
+        f"rm -f {FOLDER}/{file}.img\n"
+    )
 
 
 def render_permission(container: str) -> str:

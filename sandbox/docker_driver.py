@@ -1,13 +1,14 @@
-"""The driver that creates Docker objects: a bridge for each subnet, and a container for each machine and registry.
+"""The driver that creates Docker objects.
 
-One more container, the edge, runs haproxy for all public addresses and load balancers
-of the sandbox.
+Each subnet is a bridge, and each machine and registry is a container. One more
+container, the edge, runs haproxy for all public addresses and load balancers of the
+sandbox.
 """
 
 import asyncio
 import contextlib
 import hashlib
-from collections.abc import Awaitable, Iterable, Iterator
+from collections.abc import Awaitable, Iterable
 from typing import Any
 
 from azure_swarm.providers import kit
@@ -30,7 +31,8 @@ from sandbox.local_engine import ContainerEnded, LocalEngine, LocalEngineError
 from sandbox.store import Record, Store
 from sandbox.topology import Topology
 
-# Azurite has needed more than a minute on a busy machine. A request to the engine may take two.
+# Azurite has needed more than a minute on a busy machine. A request to the engine may
+# take two.
 _START_SECONDS = 110
 # A machine that has not shut down by then is killed.
 _STOP_SECONDS = 60
@@ -48,14 +50,20 @@ class DockerDriver:
         self._reconciling = asyncio.Lock()
         self._helping = asyncio.Lock()
         # How many calls of `reconcile` there were, and how many of them are done.
-        self._requested = self._reconciled = 0
-        # The digest of the script that each container last ran, by the container's id and start.
+        self._requested = 0
+        self._reconciled = 0
+        # The digest of the last script that a container ran, by its id and start time.
         self._applied: dict[str, str] = {}
 
     def _name(self, record: Record) -> str:
         if record.token in (topology.MACHINE, *topology.SERVERS):
             return f"{self._home.prefix}-{record.name}"
         return f"{self._home.prefix}-{self._home.short_name(record.id)}"
+
+    def _list_names(self, ids: Iterable[str]) -> list[str]:
+        """List the containers' names for those ids that have a record."""
+        records = [self._store.find(resource_id) for resource_id in ids]
+        return [self._name(record) for record in records if record is not None]
 
     def _bridge(self, record: Record) -> str:
         # The kernel allows 15 characters.
@@ -69,19 +77,16 @@ class DockerDriver:
         }
 
     async def create_subnet(self, record: Record) -> bool:
-        """Create the bridge network. Return False if another Docker network overlaps with it."""
+        """Create the bridge network. Return False if it overlaps with another network."""
+        address_range = {
+            "Subnet": str(addresses.range_of(record)),
+            "Gateway": addresses.gateway_of(record),
+        }
         body = {
             "Name": self._name(record),
             "Driver": "bridge",
             "Labels": self._labels(record),
-            "IPAM": {
-                "Config": [
-                    {
-                        "Subnet": str(addresses.range_of(record)),
-                        "Gateway": addresses.gateway_of(record),
-                    }
-                ]
-            },
+            "IPAM": {"Config": [address_range]},
             "Options": {"com.docker.network.bridge.name": self._bridge(record)},
         }
         try:
@@ -95,10 +100,11 @@ class DockerDriver:
     async def create_machine(
         self, record: Record, inputs: kit.Plain, interface: Record
     ) -> None:
-        """Boot a machine, after removing the container and disk that a killed one left."""
+        """Boot a machine. First remove the container and disk that a killed one left."""
         user_data = machines.decode_user_data(inputs)
         machines.refuse_other_engine(record.name, user_data)
         await self.remove(record)
+
         subnet_id = arm.id_of(interface.inputs["ipConfigurations"][0]["subnet"])
         subnet = self._store.find(subnet_id)
         script = Topology(self._store.list_all()).script_of(record)
@@ -106,36 +112,36 @@ class DockerDriver:
             raise kit.ResourceError(
                 f"Subnet '{subnet_id}' of machine '{record.name}' does not exist."
             )
+
+        offer = inputs["storageProfile"]["imageReference"]["offer"]
         container = machines.Container(
             name=self._name(record),
-            image=names.node_image(inputs["storageProfile"]["imageReference"]["offer"]),
+            image=names.node_image(offer),
             labels=self._labels(record),
             network=self._name(subnet),
             address=interface.facts["address"],
             volume=f"{self._name(record)}-docker",
             shared_volume=self._shared_volume,
         )
-        files = machines.seed_files(record.name, inputs["osProfile"], user_data) | {
-            machines.FILTER: script.encode()
-        }
+        files = machines.seed_files(record.name, inputs["osProfile"], user_data)
+        files[machines.FILTER] = script.encode()
         body = machines.container_body(inputs["osProfile"]["computerName"], container)
         if not inputs.get("identity"):
             await self._start(container.name, body, files, ready=machines.BOOTING)
             return
-        # Its programs act as the identity towards the storage account, whose
-        # certificate is the sandbox's.
-        files[machines.AUTHORITIES] = certificates.ensure_bundle(
-            self._home.folder / "ca"
-        ).read_bytes()
+
+        # A machine with an identity uses the storage account, so it must trust the
+        # sandbox's certificates. It also gets the image of the registry.
+        bundle = certificates.ensure_bundle(self._home.folder / "ca")
+        files[machines.AUTHORITIES] = bundle.read_bytes()
         image = names.registry_image()
         await self._require_image(image)
-        files[machines.REGISTRY_ARCHIVE] = await self._engine.fetch(
-            f"/images/{image}/get"
-        )
+        archive = await self._engine.fetch(f"/images/{image}/get")
+        files[machines.REGISTRY_ARCHIVE] = archive
+
         await self._start(container.name, body, files, ready=machines.BOOTING)
-        await self._engine.execute(
-            container.name, machines.render_image_load(image, names.REGISTRY)
-        )
+        load = machines.render_image_load(image, names.REGISTRY)
+        await self._engine.execute(container.name, load)
 
     async def create_registry(self, record: Record) -> None:
         """Start the registry unless it is running, without accounts."""
@@ -153,8 +159,11 @@ class DockerDriver:
     async def create_storage(self, record: Record) -> None:
         """Start a storage account unless it is running."""
         address = record.facts["address"]
-        ports = map(
-            balancers.listen_port, (packet_filter.REGISTRY_PORT, topology.METADATA_PORT)
+        environment = storage_accounts.make_environment(
+            record.name,
+            address,
+            port=balancers.listen_port(packet_filter.REGISTRY_PORT),
+            metadata_port=balancers.listen_port(topology.METADATA_PORT),
         )
         await self._serve(
             record,
@@ -162,44 +171,46 @@ class DockerDriver:
             storage_accounts.START,
             {f"{registries.STATE}/tls.pem": self._certify(address)},
             ready=storage_accounts.ANSWERS,
-            environment=storage_accounts.make_environment(record.name, address, *ports),
+            environment=environment,
         )
 
     async def create_blob_container(self, record: Record, name: str) -> None:
         """Create a container in a storage account, unless it exists."""
-        await self._engine.execute(
-            self._name(record), storage_accounts.render_container(name)
-        )
+        script = storage_accounts.render_container(name)
+        await self._engine.execute(self._name(record), script)
 
     async def copy_disk(
         self, source: Record, target: Record, machine: Record | None
     ) -> None:
         """Copy the file of a disk.
 
-        The file system of a machine that has it writes nothing meanwhile.
+        If a running machine has the disk, its file system is frozen meanwhile.
         """
         script = disks.render_copy(source.facts["file"], target.facts["file"])
-        running = machine and await self._engine.find_running(self._name(machine))
-        if machine and running and not running["State"]["Paused"]:
-            await self._engine.execute(self._name(machine), script)
-        elif await self._run_on_disks(script) != 0:
+        if machine is not None:
+            running = await self._engine.find_running(self._name(machine))
+            if running and not running["State"]["Paused"]:
+                await self._engine.execute(self._name(machine), script)
+                return
+
+        if await self._run_on_disks(script) != 0:
             raise kit.ResourceError(
-                f"The sandbox could not copy '{source.name}'; this machine's disk may be full."
+                f"The sandbox could not copy '{source.name}'; "
+                "this machine's disk may be full."
             )
 
     async def _run_on_disks(self, script: str) -> int:
         """Run a script on the files of the disks, and return its exit code."""
-        # The helper's container has one name.
+        volumes = {self._shared_volume: disks.SHARED}
+        # The helper's container always has the same name, so only one can run.
         async with self._helping:
-            return await sweep.run(
-                self._home, self._engine, script, {self._shared_volume: disks.SHARED}
-            )
+            return await sweep.run(self._home, self._engine, script, volumes)
 
     def _certify(self, address: str) -> bytes:
         """Return a key and a certificate for an address."""
-        return b"".join(
-            certificates.make_server_certificate(self._home.folder / "ca", address)
-        )
+        authority = self._home.folder / "ca"
+        key, certificate = certificates.make_server_certificate(authority, address)
+        return key + certificate
 
     async def _serve(
         self,
@@ -220,6 +231,7 @@ class DockerDriver:
         running = await self._engine.find_running(name)
         if running is not None and running["Config"]["Cmd"] == command:
             return
+
         await self._engine.remove_container(name)
         volume = {
             "Type": "volume",
@@ -252,64 +264,71 @@ class DockerDriver:
         await self._boot(name, ready)
 
     async def _require_image(self, image: str) -> None:
-        if await self._engine.find(f"/images/{image}/json") is None:
-            await _build(image)
+        """Build an image if it is missing.
+
+        The set-up builds only those that every sandbox needs.
+        """
+        if await self._engine.find(f"/images/{image}/json") is not None:
+            return
+
+        targets = [offer for offer in names.HOSTS if names.node_image(offer) == image]
+        if image in (names.registry_image(), names.storage_image()):
+            targets.append("blobs")
+        process = await asyncio.create_subprocess_exec(
+            names.BUILD,
+            *targets,
+            stdin=asyncio.subprocess.DEVNULL,
+            stderr=asyncio.subprocess.PIPE,
+        )
+        _, errors = await process.communicate()
+        if process.returncode != 0:
+            reason = errors.decode(errors="replace").strip()
+            raise kit.ResourceError(f"The image {image} could not be built: {reason}")
 
     async def _boot(self, name: str, ready: str) -> None:
         await self._engine.request("POST", f"/containers/{name}/start")
-        await self._engine.execute(
-            name, f"timeout {_START_SECONDS} sh -c 'until {ready}; do sleep 0.1; done'"
-        )
+        wait = f"timeout {_START_SECONDS} sh -c 'until {ready}; do sleep 0.1; done'"
+        await self._engine.execute(name, wait)
 
     async def exists(self, record: Record) -> bool:
         """True if the network or machine exists, or the registry is running."""
+        name = self._name(record)
         if record.token == topology.SUBNET:
-            return (
-                await self._engine.find(f"/networks/{self._name(record)}") is not None
-            )
+            return await self._engine.find(f"/networks/{name}") is not None
         if record.token == topology.MACHINE:
-            container = await self._engine.find(
-                f"/containers/{self._name(record)}/json"
-            )
+            container = await self._engine.find(f"/containers/{name}/json")
             # A stopped machine exists, as on Azure. One that never started was left by
             # a killed run.
             return container is not None and container["State"]["Status"] != "created"
-        return await self._engine.find_running(self._name(record)) is not None
+        return await self._engine.find_running(name) is not None
 
     async def start_machines(self, ids: Iterable[str]) -> None:
-        """Start stopped machines, and the registries and the edge if this computer's restart has stopped them, too.
+        """Start stopped machines.
 
-        One that does not start keeps nothing else from it. Raise its `LocalEngineError` at the end.
+        Also start the servers and the edge, if a restart of this computer stopped them.
+        If a machine fails, start all the rest, then raise its `LocalEngineError`.
         """
-        names = [
-            self._name(record)
-            for record in map(self._store.find, ids)
-            if record is not None
-        ]
-        failures = await _run_all(self._boot(name, machines.BOOTING) for name in names)
-        await asyncio.gather(
-            *map(self.create_registry, self._store.list_of(topology.REGISTRY))
-        )
-        await asyncio.gather(
-            *map(self.create_storage, self._store.list_of(topology.STORAGE))
-        )
+        containers = self._list_names(ids)
+        boots = (self._boot(name, machines.BOOTING) for name in containers)
+        failures = await _run_all(boots)
+
+        registry_records = self._store.list_of(topology.REGISTRY)
+        await asyncio.gather(*map(self.create_registry, registry_records))
+        storage_records = self._store.list_of(topology.STORAGE)
+        await asyncio.gather(*map(self.create_storage, storage_records))
         await self.reconcile()
         if failures:
             raise failures[0]
 
     async def stop_machines(self, ids: Iterable[str]) -> None:
-        """Shut machines down; also the others if one fails."""
-        names = [
-            self._name(record)
-            for record in map(self._store.find, ids)
-            if record is not None
-        ]
+        """Shut machines down. If one fails, stop the others, then raise its error."""
         query = {"t": str(_STOP_SECONDS)}
         stops = (
             self._engine.request("POST", f"/containers/{name}/stop", query=query)
-            for name in names
+            for name in self._list_names(ids)
         )
-        if failures := await _run_all(stops):
+        failures = await _run_all(stops)
+        if failures:
             raise failures[0]
 
     async def remove(self, record: Record) -> None:
@@ -319,18 +338,19 @@ class DockerDriver:
             await self._engine.remove(f"/networks/{name}")
         elif record.token in (topology.DISK, topology.SNAPSHOT):
             await self._run_on_disks(disks.render_removal(record.facts["file"]))
-        elif record.token in (topology.MACHINE, *topology.SERVERS):
-            volume = (
-                f"{name}-docker" if record.token == topology.MACHINE else f"{name}-data"
-            )
+        elif record.token == topology.MACHINE:
             await self._engine.remove_container(name)
-            await self._engine.remove(f"/volumes/{volume}", {"force": "true"})
+            await self._engine.remove(f"/volumes/{name}-docker", {"force": "true"})
+        elif record.token in topology.SERVERS:
+            await self._engine.remove_container(name)
+            await self._engine.remove(f"/volumes/{name}-data", {"force": "true"})
 
     async def reconcile(self) -> None:
-        """Apply packet filters and forwards that differ from what this process last applied.
+        """Update the machines' filters and disks, the registries' accounts, and the edge.
 
-        Calls that arrive during a run share the next one, which starts after all of
-        their records were written.
+        Only scripts that differ from what this process last applied are run. Calls that
+        arrive during a run share the next one, which starts after all of their records
+        were written.
         """
         self._requested += 1
         mine = self._requested
@@ -338,96 +358,99 @@ class DockerDriver:
             if self._reconciled >= mine:
                 return
             requested = self._requested
-            snapshot = Topology(
-                [
-                    record
-                    for record in self._store.list_all()
-                    if await self._has_network(record)
-                ]
-            )
-            await asyncio.gather(
-                *(
-                    self._update(record, script)
-                    for record, script in _list_scripts(snapshot)
-                )
-            )
-            await self._forward(snapshot)
+            records = self._store.list_all()
+            ready = [record for record in records if await self._has_network(record)]
+            layout = Topology(ready)
+
+            scripts = []
+            for machine in layout.list_of(topology.MACHINE):
+                script = layout.script_of(machine)
+                if script is not None:
+                    scripts.append((machine, machines.render_filter_update(script)))
+            for registry in layout.list_of(topology.REGISTRY):
+                accounts = layout.accounts_of(registry)
+                opens = registry.facts.get("opens", 0)
+                scripts.append((registry, registries.render_accounts(accounts, opens)))
+
+            updates = [self._update(record, script) for record, script in scripts]
+            await asyncio.gather(*updates)
+            await self._update_edge(layout)
             self._reconciled = requested
 
     async def _has_network(self, record: Record) -> bool:
-        """False for a subnet that another call still creates: haproxy cannot listen there yet."""
+        """False for a subnet that is still being created: haproxy cannot listen there."""
         if record.token != topology.SUBNET:
             return True
         network = await self._engine.find(f"/networks/{self._name(record)}")
-        return network is not None and network["IPAM"]["Config"][0][
-            "Gateway"
-        ] == addresses.gateway_of(record)
+        if network is None:
+            return False
+        gateway: str = network["IPAM"]["Config"][0]["Gateway"]
+        return gateway == addresses.gateway_of(record)
 
     async def _update(self, record: Record, script: str) -> None:
         """Run a script in the container of a resource, if that is running."""
         container = await self._engine.find_running(self._name(record))
         if container is not None:
-            # One that ends meanwhile, such as one that is being deleted, needs no update.
+            # A container that ends meanwhile, as in a deletion, needs no update.
             with contextlib.suppress(ContainerEnded):
                 await self._apply(container, script)
 
     async def _apply(self, container: Any, script: str) -> None:
-        """Run a script in a container, unless it was the last one to run there since the container started."""
+        """Run a script in a container, unless it is the last one that this boot ran."""
         boot = f"{container['Id']} {container['State']['StartedAt']}"
         digest = hashlib.sha256(script.encode()).hexdigest()
-        if self._applied.get(boot) != digest:
-            if disks.ATTACH in script and not container["HostConfig"].get(
-                "DeviceCgroupRules"
-            ):
-                # The machine of an older sandbox.
-                groups = {disks.GROUPS: disks.GROUPS}
-                await sweep.run(
-                    self._home,
-                    self._engine,
-                    disks.render_permission(container["Id"]),
-                    groups,
-                )
-            await self._engine.execute(container["Name"].removeprefix("/"), script)
-            self._applied[boot] = digest
+        if self._applied.get(boot) == digest:
+            return
 
-    async def _forward(self, snapshot: Topology) -> None:
+        has_disks = disks.ATTACH in script
+        if has_disks and not container["HostConfig"].get("DeviceCgroupRules"):
+            # An older sandbox created this machine without access to loop devices.
+            permission = disks.render_permission(container["Id"])
+            groups = {disks.GROUPS: disks.GROUPS}
+            await sweep.run(self._home, self._engine, permission, groups)
+        await self._engine.execute(container["Name"].removeprefix("/"), script)
+        self._applied[boot] = digest
+
+    async def _update_edge(self, layout: Topology) -> None:
         """Update the edge, or remove it once there is neither subnet nor registry."""
-        bridges = [self._bridge(subnet) for subnet in snapshot.list_of(topology.SUBNET)]
-        if not bridges and not snapshot.list_of(topology.REGISTRY):
-            await self._remove_edge()
-            # Backups outlive their environment.
-            if not any(
-                map(
-                    snapshot.list_of,
-                    (topology.MACHINE, topology.DISK, topology.SNAPSHOT),
-                )
-            ):
+        bridges = [self._bridge(subnet) for subnet in layout.list_of(topology.SUBNET)]
+        if not bridges and not layout.list_of(topology.REGISTRY):
+            if await self._engine.find(f"/containers/{self._edge}/json") is not None:
+                await sweep.remove_filter(self._home, self._engine)
+                # The container goes last: while it exists, the next run knows that
+                # there is something to remove.
+                await self._engine.remove_container(self._edge)
+
+            # Backups outlive their environment, and they are in the shared volume.
+            volume_users = (topology.MACHINE, topology.DISK, topology.SNAPSHOT)
+            if not any(layout.list_of(token) for token in volume_users):
                 await self._engine.remove(f"/volumes/{self._shared_volume}")
             return
+
         edge = await self._engine.find_running(self._edge)
         # The image of an older checkout may lack what the script needs.
         if edge is None or edge["Config"]["Image"] != names.services_image():
             edge = await self._start_edge()
-        forwards = snapshot.forwards()
+
+        forwards = layout.forwards()
         gateway_ports = [forward.port for forward in forwards if not forward.public]
-        script = "".join(
-            f"ip address replace {address}/32 dev {bridge}\n"
-            for bridge in bridges
-            for address in (CLIENT_ADDRESS, packet_filter.PROBE_ADDRESS)
-        )
-        script += "".join(
-            f"ip address replace {address}/32 dev {self._bridge(subnet)}\n"
-            for subnet, address in snapshot.list_private()
-        )
+        script = ""
+        for bridge in bridges:
+            for address in (CLIENT_ADDRESS, packet_filter.PROBE_ADDRESS):
+                script += f"ip address replace {address}/32 dev {bridge}\n"
+        for subnet, address in layout.list_private():
+            script += f"ip address replace {address}/32 dev {self._bridge(subnet)}\n"
         script += balancers.render_reload(forwards)
         script += balancers.render_filter(
-            self._home.chain, snapshot.published(), bridges, gateway_ports
+            self._home.chain, layout.published(), bridges, gateway_ports
         )
+
         try:
             await self._apply(edge, script)
         except ContainerEnded:
             # A container that keeps failing counts as running during each restart.
-            await self._apply(await self._start_edge(), script)
+            edge = await self._start_edge()
+            await self._apply(edge, script)
 
     async def _start_edge(self) -> Any:
         await self._engine.remove_container(self._edge)
@@ -447,47 +470,8 @@ class DockerDriver:
         await self._start(self._edge, body, files, ready=balancers.ANSWERS)
         return await self._engine.find(f"/containers/{self._edge}/json")
 
-    async def _remove_edge(self) -> None:
-        if await self._engine.find(f"/containers/{self._edge}/json") is not None:
-            await sweep.remove_filter(self._home, self._engine)
-            # The container goes last: while it exists, the next run knows that there is
-            # something to remove.
-            await self._engine.remove_container(self._edge)
-
-
-def _list_scripts(snapshot: Topology) -> Iterator[tuple[Record, str]]:
-    """List the scripts that bring containers up to date: machines' filters and disks, and registries' accounts."""
-    for machine in snapshot.list_of(topology.MACHINE):
-        if (script := snapshot.script_of(machine)) is not None:
-            yield machine, machines.render_filter_update(script)
-    for registry in snapshot.list_of(topology.REGISTRY):
-        opens = registry.facts.get("opens", 0)
-        yield (
-            registry,
-            registries.render_accounts(snapshot.accounts_of(registry), opens),
-        )
-
 
 async def _run_all(steps: Iterable[Awaitable[Any]]) -> list[BaseException]:
     """Await all steps, and return the errors of those that fail."""
     results = await asyncio.gather(*steps, return_exceptions=True)
     return [result for result in results if isinstance(result, BaseException)]
-
-
-async def _build(image: str) -> None:
-    """Build a missing image. The set-up builds only those that every sandbox needs."""
-    offers = [offer for offer in names.HOSTS if names.node_image(offer) == image]
-    offers += (
-        ["blobs"] if image in (names.registry_image(), names.storage_image()) else []
-    )
-    process = await asyncio.create_subprocess_exec(
-        names.BUILD,
-        *offers,
-        stdin=asyncio.subprocess.DEVNULL,
-        stderr=asyncio.subprocess.PIPE,
-    )
-    _, errors = await process.communicate()
-    if process.returncode != 0:
-        raise kit.ResourceError(
-            f"The image {image} could not be built: {errors.decode(errors='replace').strip()}"
-        )

@@ -1,4 +1,6 @@
-"""The interface between Azure's types and this machine: a driver creates what resources need to run.
+"""The interface between Azure's types and this machine.
+
+A driver creates what resources need to run.
 
 `DockerDriver` (sandbox/docker_driver.py) creates networks and containers. `NullDriver`
 creates nothing, for previews of environments that are too large for this machine.
@@ -15,7 +17,7 @@ class Driver(Protocol):
     """Creates subnets, machines and registries, and connects them."""
 
     async def create_subnet(self, record: Record) -> bool:
-        """Create the network of a subnet. Return False if another network has its range."""
+        """Create a subnet's network. Return False if another network has its range."""
 
     async def create_machine(
         self, record: Record, inputs: kit.Plain, interface: Record
@@ -34,23 +36,23 @@ class Driver(Protocol):
     async def copy_disk(
         self, source: Record, target: Record, machine: Record | None
     ) -> None:
-        """Copy the content of a disk, which a machine may have mounted, as it is at one moment."""
+        """Copy a disk as it is at one moment, even if a machine has mounted it."""
 
     async def stop_machines(self, ids: Iterable[str]) -> None:
         """Shut machines down."""
 
     async def exists(self, record: Record) -> bool:
-        """True if the resource's network or machine exists, or its server is running."""
+        """True if the resource's network or machine exists, or its server runs."""
 
     async def remove(self, record: Record) -> None:
         """Remove a resource's network, or its container and volume."""
 
     async def reconcile(self) -> None:
-        """Update packet filters, the accounts of registries, and load balancers to match the store."""
+        """Make packet filters, registry accounts and load balancers match the store."""
 
 
 class NullDriver:
-    """Creates nothing (SANDBOX_RECORD_ONLY=1): a resource exists as soon as it is recorded."""
+    """Creates nothing (SANDBOX_RECORD_ONLY=1): a resource exists once it is recorded."""
 
     async def create_subnet(self, record: Record) -> bool:
         return True

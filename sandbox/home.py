@@ -1,4 +1,4 @@
-"""The home of a sandbox: its folder, the prefix of its names, and the Docker engine that runs its containers."""
+"""The home of a sandbox: its folder, the prefix of its names, its Docker engine."""
 
 import dataclasses
 import hashlib
@@ -36,10 +36,13 @@ class Home:
         return {LABEL: self.prefix}
 
     def short_name(self, resource_id: str, digits: int = 10) -> str:
-        """Derive a name from a resource id: unique on the Docker engine, and the same in every run."""
-        return hashlib.sha256(
-            f"{self.prefix}{resource_id.lower()}".encode()
-        ).hexdigest()[:digits]
+        """Derive a name from a resource id.
+
+        It is unique on the Docker engine, and the same in every run.
+        """
+        text = self.prefix + resource_id.lower()
+        digest = hashlib.sha256(text.encode())
+        return digest.hexdigest()[:digits]
 
     @property
     def chain(self) -> str:
@@ -48,7 +51,7 @@ class Home:
 
     @property
     def address_block(self) -> str:
-        """The first three octets of this sandbox's public addresses, in 127.64.0.0/10."""
+        """The first three octets of the public addresses, in 127.64.0.0/10."""
         digest = hashlib.sha256(self.prefix.encode()).digest()
         return f"127.{64 + digest[0] % 64}.{digest[1]}"
 
@@ -58,26 +61,29 @@ class Home:
         return f"{self.address_block}.1", _ARM_PORT
 
     def make_environment(self, environment: Mapping[str, str]) -> dict[str, str]:
-        """Return an environment in which our own provider logs in to this sandbox, and never to Azure."""
-        direct = filter(
-            None,
-            [environment.get("no_proxy") or environment.get("NO_PROXY"), "127.0.0.0/8"],
-        )
+        """Return an environment in which our provider logs in here, never to Azure."""
+        inherited = {
+            key: value
+            for key, value in environment.items()
+            if not key.startswith("ARM_")
+        }
+        no_proxy = "127.0.0.0/8"
+        if direct := environment.get("no_proxy") or environment.get("NO_PROXY"):
+            no_proxy = f"{direct},{no_proxy}"
+        address, port = self.arm_address
+
         return {
-            **{
-                key: value
-                for key, value in environment.items()
-                if not key.startswith("ARM_")
-            },
-            **dict.fromkeys(("no_proxy", "NO_PROXY"), ",".join(direct)),
-            # The bundle of `sandbox.certificates`. The client does not read SSL_CERT_FILE.
+            **inherited,
+            "no_proxy": no_proxy,
+            "NO_PROXY": no_proxy,
+            # The bundle of `sandbox.certificates`. The client ignores SSL_CERT_FILE.
             "REQUESTS_CA_BUNDLE": str(self.folder / "ca/bundle.pem"),
-            "ARM_METADATA_HOSTNAME": ":".join(map(str, self.arm_address)),
+            "ARM_METADATA_HOSTNAME": f"{address}:{port}",
             "ARM_DISABLE_INSTANCE_DISCOVERY": "true",
             "ARM_TENANT_ID": SUBSCRIPTION,
             "ARM_CLIENT_ID": SUBSCRIPTION,
             "ARM_CLIENT_SECRET": "sandbox",
-            # The hosts are containers on this machine, so images are built for its processor.
+            # The hosts are containers here, so images are built for this processor.
             "AZURE_SWARM_PLATFORM": _PLATFORMS.get(platform.machine(), ""),
         }
 
@@ -87,22 +93,21 @@ def find_home(environment: Mapping[str, str], checkout: pathlib.Path) -> Home:
 
     The default folder is `.sandbox` in the checkout.
     """
-    folder = pathlib.Path(
-        environment.get("SANDBOX_HOME") or checkout / ".sandbox"
-    ).absolute()
-    prefix = (
-        environment.get("SANDBOX_PREFIX")
-        or f"azsw-{hashlib.sha256(str(folder).encode()).hexdigest()[:6]}"
-    )
-    socket = (
-        environment.get("DOCKER_HOST", "").removeprefix("unix://")
-        or "/var/run/docker.sock"
-    )
+    location = environment.get("SANDBOX_HOME") or checkout / ".sandbox"
+    folder = pathlib.Path(location).absolute()
+
+    prefix = environment.get("SANDBOX_PREFIX")
+    if not prefix:
+        digest = hashlib.sha256(str(folder).encode()).hexdigest()
+        prefix = f"azsw-{digest[:6]}"
+
+    socket = environment.get("DOCKER_HOST", "").removeprefix("unix://")
+    sizes = environment.get("SANDBOX_UNAVAILABLE_SIZES", "").split()
     return Home(
-        folder,
-        prefix,
-        socket,
-        tuple(environment.get("SANDBOX_UNAVAILABLE_SIZES", "").split()),
+        folder=folder,
+        prefix=prefix,
+        docker_socket=socket or "/var/run/docker.sock",
+        unavailable_sizes=tuple(sizes),
     )
 
 
@@ -112,8 +117,8 @@ def write_private(path: pathlib.Path, content: bytes) -> None:
     Other processes see the old content or the new, never a part.
     """
     temporary = path.with_suffix(f".{os.getpid()}")
-    with open(
-        os.open(temporary, os.O_WRONLY | os.O_CREAT | os.O_TRUNC, 0o600), "wb"
-    ) as file:
+    flags = os.O_WRONLY | os.O_CREAT | os.O_TRUNC
+    descriptor = os.open(temporary, flags, 0o600)
+    with open(descriptor, "wb") as file:
         file.write(content)
     temporary.replace(path)

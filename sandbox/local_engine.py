@@ -1,4 +1,4 @@
-"""A client for Docker's engine on this machine, with the few requests of its API that the sandbox needs.
+"""A client for Docker's engine on this machine, with only what the sandbox needs.
 
 kit.ResourceError
 └── LocalEngineError   the engine refused a request or does not answer
@@ -16,7 +16,7 @@ from typing import Any
 
 from azure_swarm.providers import kit
 
-# The exit statuses of a script whose container ended: the script was killed, or could not start.
+# The exit statuses of a script whose container ended: it was killed, or never started.
 _KILLED = 137
 _NOT_STARTED = 126
 _LAST_LINES = 5
@@ -36,14 +36,18 @@ class ContainerEnded(LocalEngineError):
     """A container does not keep running. The message includes its last lines."""
 
     def __init__(self, container: str, last_lines: str) -> None:
-        super().__init__(
-            0,
-            f"Container '{container}' does not keep running; its last lines: {last_lines}",
+        text = (
+            f"Container '{container}' does not keep running; "
+            f"its last lines: {last_lines}"
         )
+        super().__init__(0, text)
 
 
 class LocalEngine:
-    """Docker's engine on this machine, through its socket. All methods raise `LocalEngineError`."""
+    """Docker's engine on this machine, through its socket.
+
+    All methods raise `LocalEngineError`.
+    """
 
     def __init__(self, socket: str) -> None:
         self._socket = socket
@@ -59,7 +63,7 @@ class LocalEngine:
         query: Mapping[str, str] | None = None,
         body: Any = None,
     ) -> Any:
-        """Send a request and return the decoded JSON, or None if the response is empty."""
+        """Send a request and return the decoded JSON, or None for an empty answer."""
         content = await self._send(method, path, query=query, body=body)
         return json.loads(content) if content.strip() else None
 
@@ -98,7 +102,7 @@ class LocalEngine:
             return None
 
     async def put_files(self, container: str, files: Mapping[str, bytes]) -> None:
-        """Write files that only root can read into a container, which need not be running."""
+        """Write files that only root can read into a container, running or not."""
         packed = io.BytesIO()
         with tarfile.open(fileobj=packed, mode="w") as archive:
             for path, content in files.items():
@@ -114,7 +118,7 @@ class LocalEngine:
         )
 
     async def find_running(self, container: str) -> Any:
-        """Return a running container, or None if it does not exist, has stopped or keeps failing.
+        """Return a running container; None if it is missing, stopped or keeps failing.
 
         Docker reports a container as running while it waits to restart it. A machine
         that reboots itself is back after a tenth of a second; for a container that
@@ -123,12 +127,11 @@ class LocalEngine:
         deadline = time.monotonic() + _RESTART_SECONDS
         while True:
             description = await self.find(f"/containers/{container}/json")
-            if description is None or not description["State"]["Restarting"]:
-                return (
-                    description
-                    if description and description["State"]["Running"]
-                    else None
-                )
+            if description is None:
+                return None
+            state = description["State"]
+            if not state["Restarting"]:
+                return description if state["Running"] else None
             if time.monotonic() >= deadline:
                 return None
             await asyncio.sleep(0.1)
@@ -154,37 +157,39 @@ class LocalEngine:
             output = await self._send(
                 "POST", f"{path}/start", body={"Detach": False, "Tty": True}
             )
-            status = (await self.request("GET", f"{path}/json"))["ExitCode"]
+            result = await self.request("GET", f"{path}/json")
+            status = result["ExitCode"]
         except LocalEngineError as error:
             # While it removes a container, the engine answers 409, then 500, then 404.
-            if (
-                error.status != http.HTTPStatus.CONFLICT
-                and await self.find_running(container) is not None
-            ):
+            is_conflict = error.status == http.HTTPStatus.CONFLICT
+            if not is_conflict and await self.find_running(container) is not None:
                 raise
             status = _KILLED
             output = b""
+
         if status in (_KILLED, _NOT_STARTED):
             raise ContainerEnded(container, await self._read_last_lines(container))
         if status:
-            text = output.decode(errors="replace").strip()
+            printed = output.decode(errors="replace").strip()
             raise LocalEngineError(
                 0,
-                f"A step in container '{container}' failed with status {status}: {text}.",
+                f"A step in container '{container}' failed with status {status}: "
+                f"{printed}.",
             )
 
     async def _read_last_lines(self, container: str) -> str:
         query = {"stdout": "true", "stderr": "true", "tail": str(_LAST_LINES)}
         try:
             log = await self._send("GET", f"/containers/{container}/logs", query=query)
-            text = b""
         except LocalEngineError as error:
             # The container is being removed, and its log with it.
             return str(error)
+
+        text = b""
         while log:
             # Each part has a header of eight bytes; the last four are its length.
             end = 8 + int.from_bytes(log[4:8])
-            text = text + log[8:end]
+            text += log[8:end]
             log = log[end:]
         return text.decode(errors="replace").strip()
 
@@ -196,8 +201,8 @@ class LocalEngine:
                 0, f"Docker's engine at {self._socket} does not answer: {error}."
             ) from error
         if status >= http.HTTPStatus.BAD_REQUEST:
+            reason = kit.read_message(content)
             raise LocalEngineError(
-                status,
-                f"Docker's engine refused {method} {path}: {kit.read_message(content)}.",
+                status, f"Docker's engine refused {method} {path}: {reason}."
             )
         return content

@@ -1,4 +1,4 @@
-"""The container that stands in for a virtual machine: how it is created, and the files that it boots with; pure.
+"""The container that stands in for a virtual machine, and its files at boot; pure.
 
 It is not `--privileged`: that includes SYS_RESOURCE, which this machine may not be able
 to grant. `CAPABILITIES` are those that a booting Linux needs.
@@ -21,12 +21,12 @@ from sandbox.images import names
 # For systemd, Docker's engine in the machine, and its networks.
 CAPABILITIES = (
     "SYS_ADMIN NET_ADMIN NET_RAW SYS_MODULE SYS_PTRACE SYS_CHROOT MKNOD SETFCAP "
-    "SYS_NICE SYS_TIME SYS_BOOT "
-    "DAC_READ_SEARCH IPC_LOCK SYSLOG LINUX_IMMUTABLE AUDIT_CONTROL SYS_TTY_CONFIG LEASE"
+    "SYS_NICE SYS_TIME SYS_BOOT DAC_READ_SEARCH IPC_LOCK SYSLOG LINUX_IMMUTABLE "
+    "AUDIT_CONTROL SYS_TTY_CONFIG LEASE"
 )
 _SEED = "/var/lib/cloud/seed/nocloud"
 _MAX_USER_DATA = 65_535
-# The latest packet filter. It runs before the machine's init, so that no machine boots without one.
+# The latest packet filter. It runs before init, so that no machine boots without one.
 FILTER = "/var/lib/sandbox/filter"
 _ENTRYPOINT = "/usr/local/sbin/sandbox-entrypoint"
 # The command that succeeds in a machine once its init is running.
@@ -39,7 +39,7 @@ REGISTRY_ARCHIVE = "/var/lib/sandbox/registry.tar"
 
 @dataclasses.dataclass(frozen=True)
 class Container:
-    """A machine's container: its name, image and labels, its Docker network and address, and its volumes."""
+    """A machine's container, with its place in a Docker network and its volumes."""
 
     name: str
     image: str
@@ -58,10 +58,9 @@ def decode_user_data(inputs: kit.Plain) -> bytes:
         "of 87380 characters."
     )
     refusal = arm.ArmError(400, "InvalidParameter", message)
+    encoded = inputs["osProfile"].get("customData") or ""
     try:
-        content = base64.b64decode(
-            inputs["osProfile"].get("customData") or "", validate=True
-        )
+        content = base64.b64decode(encoded, validate=True)
     except binascii.Error as error:
         raise refusal from error
     if len(content) > _MAX_USER_DATA:
@@ -80,7 +79,8 @@ def container_body(computer_name: str, container: Container) -> kit.Plain:
     """
     name = shlex.quote(computer_name)
     naming = (
-        f"echo {name} >/etc/hostname\necho {container.address} {name} >>/etc/hosts\n"
+        f"echo {name} >/etc/hostname\n"
+        f"echo {container.address} {name} >>/etc/hosts\n"
         f"hostname {name}"
     )
     volumes = {
@@ -88,6 +88,17 @@ def container_body(computer_name: str, container: Container) -> kit.Plain:
         "/var/lib/docker": container.volume,
         disks.SHARED: container.shared_volume,
     }
+    mounts = [
+        {
+            "Type": "volume",
+            "Source": volume,
+            "Target": path,
+            "VolumeOptions": {"Labels": container.labels},
+        }
+        for path, volume in volumes.items()
+    ]
+    endpoint = {"IPAMConfig": {"IPv4Address": container.address}}
+
     return {
         "Image": container.image,
         "Labels": container.labels,
@@ -107,35 +118,25 @@ def container_body(computer_name: str, container: Container) -> kit.Plain:
             # from outside does not.
             "RestartPolicy": {"Name": "on-failure"},
             "Tmpfs": {"/run": "exec", "/run/lock": "", "/tmp": "exec"},
-            # Not a mount, whose source must exist: a kernel without modules has no such folder.
+            # The source of a mount must exist, and a kernel without modules has no such
+            # folder. So this is a bind.
             "Binds": ["/lib/modules:/lib/modules:ro"],
-            "Mounts": [
-                {
-                    "Type": "volume",
-                    "Source": name,
-                    "Target": path,
-                    "VolumeOptions": {"Labels": container.labels},
-                }
-                for path, name in volumes.items()
-            ],
-            # A registry's answers arrive at an address in 127.0.0.0/8 (sandbox/packet_filter.py).
+            "Mounts": mounts,
+            # A registry's answers arrive at an address in 127.0.0.0/8
+            # (sandbox/packet_filter.py).
             "Sysctls": {"net.ipv4.conf.all.route_localnet": "1"},
         },
-        "NetworkingConfig": {
-            "EndpointsConfig": {
-                container.network: {"IPAMConfig": {"IPv4Address": container.address}}
-            }
-        },
+        "NetworkingConfig": {"EndpointsConfig": {container.network: endpoint}},
     }
 
 
 def refuse_other_engine(name: str, user_data: bytes) -> None:
-    """Raise an error if the user-data installs another Docker engine than the one in the image."""
+    """Raise an error if the user-data installs a Docker engine other than the image's."""
     if _DOCKER_SITE in user_data:
         raise kit.ResourceError(
             f"Machine '{name}': a host of the sandbox has Debian's engine in its "
-            "image and installs none from "
-            f"{_DOCKER_SITE.decode()}; set dockerVersion to '' here."
+            f"image and installs none from {_DOCKER_SITE.decode()}; "
+            "set dockerVersion to '' here."
         )
 
 
@@ -146,7 +147,8 @@ def expected_image(reference: Mapping[str, Any]) -> str | None:
     """
     if reference.get("offer") in names.HOSTS:
         return None
-    image = reference.get("offer") or next(iter(reference.values()), "none")
+    first_value = next(iter(reference.values()), "none")
+    image = reference.get("offer") or first_value
     return (
         f"{' or '.join(names.HOSTS)} in the sandbox; got {image!r} "
         "(`make record` and `make arm` work with other images, too)"
@@ -156,11 +158,13 @@ def expected_image(reference: Mapping[str, Any]) -> str | None:
 def seed_files(
     vm_name: str, os_profile: kit.Plain, user_data: bytes
 ) -> dict[str, bytes]:
-    """Return the files that cloud-init reads: the unchanged user-data, and what Azure's agent would provide.
+    """Return the files that cloud-init reads.
 
-    The instance id is the machine's name: a replacement has a new disk, so cloud-init runs again.
+    They hold the unchanged user-data, and what Azure's agent would provide. The instance
+    id is the machine's name: a replacement has a new disk, so cloud-init runs again.
     """
-    ssh = (os_profile.get("linuxConfiguration") or {}).get("ssh") or {}
+    linux = os_profile.get("linuxConfiguration") or {}
+    ssh = linux.get("ssh") or {}
     meta_data = {
         "instance-id": vm_name,
         "local-hostname": os_profile["computerName"],
@@ -173,17 +177,16 @@ def seed_files(
         "lock_passwd": True,
         "sudo": ["ALL=(ALL) NOPASSWD:ALL"],
     }
+    admin_config = yaml.safe_dump({"system_info": {"default_user": admin}})
     return {
         f"{_SEED}/meta-data": json.dumps(meta_data).encode(),
         f"{_SEED}/user-data": user_data or b"#cloud-config\n{}\n",
-        "/etc/cloud/cloud.cfg.d/91-admin.cfg": yaml.safe_dump(
-            {"system_info": {"default_user": admin}}
-        ).encode(),
+        "/etc/cloud/cloud.cfg.d/91-admin.cfg": admin_config.encode(),
     }
 
 
 def render_image_load(image: str, reference: str) -> str:
-    """Return the shell script that puts an image into a machine's engine, as if it had been pulled by digest.
+    """Return the shell script that loads an image as if it had been pulled by digest.
 
     The engine learns the digest of an image only by pulling it, so the script writes it
     into the engine's list.
@@ -208,9 +211,10 @@ done
 
 
 def render_filter_update(script: str) -> str:
-    """Return the shell script that installs another packet filter, now and for later boots."""
+    """Return the shell script that installs a packet filter, now and for later boots."""
+    folder, _, _ = FILTER.rpartition("/")
     return (
-        f"umask 077\nmkdir -p {FILTER.rpartition('/')[0]}\n"
+        f"umask 077\nmkdir -p {folder}\n"
         f"cat > {FILTER}.new <<'FILTER'\n{script}FILTER\n"
         f"mv {FILTER}.new {FILTER}\nsh -eu {FILTER}\n"
     )

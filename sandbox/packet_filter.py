@@ -79,24 +79,28 @@ def refuse_uncovered(rule: Rule) -> None:
     subject = f"Security rule '{rule['name']}'"
     if rule["direction"] != "Inbound":
         raise kit.ResourceError(
-            f"{subject}: the sandbox covers direction Inbound only; got {rule['direction']!r}."
+            f"{subject}: the sandbox covers direction Inbound only; "
+            f"got {rule['direction']!r}."
         )
     if rule["protocol"] not in _PROTOCOLS:
         protocols = ", ".join(_PROTOCOLS)
         raise kit.ResourceError(
             f"{subject}: protocol must be one of {protocols}; got {rule['protocol']!r}."
         )
-    if (
-        rule.get("destinationAddressPrefix", "*") != "*"
-        or rule.get("sourcePortRange", "*") != "*"
-    ):
+
+    destination = rule.get("destinationAddressPrefix", "*")
+    source_ports = rule.get("sourcePortRange", "*")
+    if destination != "*" or source_ports != "*":
         raise kit.ResourceError(
-            f"{subject}: the sandbox covers any destination address and any source port only."
+            f"{subject}: the sandbox covers any destination address "
+            "and any source port only."
         )
+
     for source in sources_of(rule):
+        if source in ("*", *_CHAINS):
+            continue
         try:
-            if source not in ("*", *_CHAINS):
-                ipaddress.IPv4Network(source, strict=False)
+            ipaddress.IPv4Network(source, strict=False)
         except ValueError as error:
             tags = ", ".join(_CHAINS)
             raise kit.ResourceError(
@@ -115,14 +119,12 @@ def _ports_of(rule: Rule) -> list[str]:
 
 
 def open_tcp_ports(rules: Iterable[Rule]) -> list[int]:
-    """List the TCP ports that rules open to clients on the internet; port ranges do not count."""
+    """List the TCP ports that rules open to the internet's clients, except port ranges."""
     ports: set[int] = set()
     for rule in rules:
-        if (
-            rule["protocol"] in ("Tcp", "*")
-            and rule["access"] == "Allow"
-            and any(map(has_client, sources_of(rule)))
-        ):
+        if rule["protocol"] not in ("Tcp", "*") or rule["access"] != "Allow":
+            continue
+        if any(has_client(source) for source in sources_of(rule)):
             ports |= {int(port) for port in _ports_of(rule) if port.isdigit()}
     return sorted(ports)
 
@@ -131,13 +133,12 @@ def has_client(source: str) -> bool:
     """True if a source includes the address of the sandbox's clients."""
     if source in ("*", *_CHAINS):
         return source in ("*", "Internet")
-    return ipaddress.IPv4Address(home.CLIENT_ADDRESS) in ipaddress.IPv4Network(
-        source, strict=False
-    )
+    network = ipaddress.IPv4Network(source, strict=False)
+    return ipaddress.IPv4Address(home.CLIENT_ADDRESS) in network
 
 
 def render_filter(rules: Iterable[Rule], routes: Routes) -> str:
-    """Return the shell script that installs a machine's packet filter and address translation.
+    """Return the shell script that installs a machine's filter and address translation.
 
     It may run again.
     """
@@ -152,52 +153,56 @@ def render_filter(rules: Iterable[Rule], routes: Routes) -> str:
         f"-A NSG -s {PROBE_ADDRESS} -j NSG-PROBE",
         f"-A NSG -s {routes.subnet} -j NSG-INSIDE",
         "-A NSG -j NSG-OUTSIDE",
-        *(line for chain in _DEFAULTS for line in _render_chain(chain, by_priority)),
+    ]
+    for chain in _DEFAULTS:
+        lines += _render_chain(chain, by_priority)
+    lines += [
         "-A EGRESS -m conntrack --ctstate ESTABLISHED,RELATED -j ACCEPT",
         f"-A EGRESS -d {routes.subnet} -j ACCEPT",
         f"-A EGRESS -j {'ACCEPT' if routes.outbound else 'DROP'}",
         "COMMIT",
-        "*nat",
-        ":REGISTRY - [0:0]",
+    ]
+
+    lines += ["*nat", ":REGISTRY - [0:0]"]
+    if routes.outbound:
         # A registry's address is in 127.0.0.0/8, where a machine would reach itself, so
         # the gateway stands in for it.
-        *(
-            f"-A REGISTRY -d {address} -p tcp --dport {REGISTRY_PORT} -j DNAT "
-            f"--to-destination {routes.gateway}:{port}"
-            for address, port in sorted(routes.registries.items())
-            if routes.outbound
-        ),
-        *(
-            f"-A REGISTRY -d {address} -p tcp --dport {port} -j DNAT --to-destination {end}"
-            for (address, port), end in sorted(routes.translated.items())
-        ),
-        "COMMIT",
-    ]
-    jumps = (
+        for address, port in sorted(routes.registries.items()):
+            lines.append(
+                f"-A REGISTRY -d {address} -p tcp --dport {REGISTRY_PORT} -j DNAT "
+                f"--to-destination {routes.gateway}:{port}"
+            )
+    for (address, port), destination in sorted(routes.translated.items()):
+        lines.append(
+            f"-A REGISTRY -d {address} -p tcp --dport {port} -j DNAT "
+            f"--to-destination {destination}"
+        )
+    lines.append("COMMIT")
+
+    jumps = [
         ("mangle", "-A", "PREROUTING -i eth0 -j NSG"),
         ("mangle", "-A", "POSTROUTING -o eth0 -j EGRESS"),
         ("nat", "-A", "OUTPUT -d 127.0.0.0/8 -j REGISTRY"),
-        *(
-            ("nat", "-A", f"OUTPUT -d {address}/32 -j REGISTRY")
-            for address, _ in sorted(routes.translated)
-        ),
-        # A packet to 127.0.0.0/8 also has a source address in 127.0.0.0/8, which no
-        # answer would reach.
-        ("nat", "-A", "POSTROUTING -o eth0 -s 127.0.0.0/8 -j MASQUERADE"),
-    )
+    ]
+    for address, _ in sorted(routes.translated):
+        jumps.append(("nat", "-A", f"OUTPUT -d {address}/32 -j REGISTRY"))
+    # A packet to 127.0.0.0/8 also has a source address in 127.0.0.0/8, which no answer
+    # would reach.
+    jumps.append(("nat", "-A", "POSTROUTING -o eth0 -s 127.0.0.0/8 -j MASQUERADE"))
     return render_script(lines, jumps)
 
 
 def render_script(lines: Iterable[str], jumps: Iterable[tuple[str, str, str]]) -> str:
-    """Return the shell script that replaces chains and adds the rules that jump to them, unless those exist.
+    """Return the shell script that replaces chains and adds missing jumps to them.
 
     A jump is a table, the option that adds it (`-A` last, `-I` first) and the rule.
     """
     text = "\n".join(lines)
-    return f"iptables-restore -w --noflush <<'RULES'\n{text}\nRULES\n" + "".join(
-        f"iptables -w -t {table} -C {rule} 2>/dev/null || iptables -w -t {table} {option} {rule}\n"
-        for table, option, rule in jumps
-    )
+    script = f"iptables-restore -w --noflush <<'RULES'\n{text}\nRULES\n"
+    for table, option, rule in jumps:
+        iptables = f"iptables -w -t {table}"
+        script += f"{iptables} -C {rule} 2>/dev/null || {iptables} {option} {rule}\n"
+    return script
 
 
 def _render_chain(chain: str, rules: Sequence[Rule]) -> list[str]:
@@ -206,24 +211,24 @@ def _render_chain(chain: str, rules: Sequence[Rule]) -> list[str]:
     for rule in rules:
         verdict = "ACCEPT" if rule["access"] == "Allow" else "DROP"
         for source in sources_of(rule):
-            if _CHAINS.get(source, chain) == chain:
-                match = "" if source == "*" or source in _CHAINS else f" -s {source}"
-                lines += [
-                    f"-A NSG-{chain}{match}{ports} -j {verdict}"
-                    for ports in _match_ports(rule)
-                ]
+            is_tag = source in _CHAINS
+            if is_tag and _CHAINS[source] != chain:
+                continue
+            match = "" if is_tag or source == "*" else f" -s {source}"
+            for ports in _match_ports(rule):
+                lines.append(f"-A NSG-{chain}{match}{ports} -j {verdict}")
     return [*lines, f"-A NSG-{chain} -j {_DEFAULTS[chain]}"]
 
 
 def _match_ports(rule: Rule) -> list[str]:
-    """Return the matches for a rule's protocol and ports, each within the limit of iptables."""
+    """Return the matches for a rule's protocol and ports, within iptables' limit."""
     protocols = _PROTOCOLS[rule["protocol"]]
     ports = [port.replace("-", ":") for port in _ports_of(rule) if port != "*"]
     if not ports:
         return [f" -p {protocol}" if protocol else "" for protocol in protocols]
-    chunks = [
-        ports[start : start + _MAX_PORTS] for start in range(0, len(ports), _MAX_PORTS)
-    ]
+
+    starts = range(0, len(ports), _MAX_PORTS)
+    chunks = [ports[start : start + _MAX_PORTS] for start in starts]
     with_ports = ["tcp", "udp"] if rule["protocol"] == "*" else protocols
     return [
         f" -p {protocol} -m multiport --dports {','.join(chunk)}"

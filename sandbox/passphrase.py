@@ -1,7 +1,9 @@
-"""Keeps the secrets of a sandbox readable that an older version has encrypted with the user's PULUMI_CONFIG_PASSPHRASE.
+"""Keeps the secrets of an older sandbox readable.
 
-Pulumi prefers that variable to the sandbox's own file, but it is for Azure. `python -m
-sandbox.passphrase FOLDER` writes its value into the file if the sandbox needs it.
+An older version encrypted them with the user's PULUMI_CONFIG_PASSPHRASE. Pulumi prefers
+that variable to the sandbox's own file, but the variable is meant for Azure.
+`python -m sandbox.passphrase FOLDER` writes its value into the file if the sandbox
+needs it.
 """
 
 import base64
@@ -19,38 +21,38 @@ from sandbox import home
 _SALT = re.compile(r"^encryptionsalt: (\S+)$", re.MULTILINE)
 
 
-def _fits(passphrase: str, salt: str) -> bool:
+def _fits(passphrase: str, encryption_salt: str) -> bool:
     """True if Pulumi would accept a passphrase.
 
     Its salts have the form v1:SALT:v1:NONCE:MESSAGE.
     """
-    _, salt, _, nonce, message = salt.split(":")
+    _, salt, _, nonce, message = encryption_salt.split(":")
     key = hashlib.pbkdf2_hmac(
-        "sha256", passphrase.encode(), base64.b64decode(salt), 1_000_000, 32
+        "sha256",
+        password=passphrase.encode(),
+        salt=base64.b64decode(salt),
+        iterations=1_000_000,
+        dklen=32,
     )
+    cipher = aead.AESGCM(key)
     try:
-        return (
-            aead.AESGCM(key).decrypt(
-                base64.b64decode(nonce), base64.b64decode(message), None
-            )
-            == b"pulumi"
-        )
+        plain = cipher.decrypt(base64.b64decode(nonce), base64.b64decode(message), None)
     except exceptions.InvalidTag:
         return False
+    return plain == b"pulumi"
 
 
 def main(folder: pathlib.Path) -> None:
-    """Change the file if necessary, and note in the folder that its passphrase is right."""
+    """Write the passphrase that fits into the file, and leave a note that it does."""
     file = folder / "passphrase"
     settings = "\n".join(
         path.read_text("utf-8", "replace")
         for path in folder.glob("project/Pulumi.*.yaml")
     )
     salts = _SALT.findall(settings)
-    for passphrase in (
-        file.read_text("utf-8").strip(),
-        os.environ["PULUMI_CONFIG_PASSPHRASE"],
-    ):
+
+    own = file.read_text("utf-8").strip()
+    for passphrase in (own, os.environ["PULUMI_CONFIG_PASSPHRASE"]):
         if not salts or any(_fits(passphrase, salt) for salt in salts):
             home.write_private(file, f"{passphrase}\n".encode())
             (folder / "passphrase-fits").touch()

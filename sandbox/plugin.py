@@ -1,4 +1,7 @@
-"""The plugin that stands in for azure-native: `python -m sandbox.plugin` serves its types and functions."""
+"""The plugin that stands in for azure-native.
+
+`python -m sandbox.plugin` serves its types and functions.
+"""
 
 import os
 import pathlib
@@ -20,15 +23,14 @@ _VERSION = "3.29.0"
 def make_plugin(home: Home, *, record_only: bool = False) -> provider.Plugin:
     """Return the provider of a sandbox."""
     store = Store(home.folder / "resources.json")
-    types = make_types(
-        store, NullDriver() if record_only else DockerDriver(home, store), home
-    )
+    driver = NullDriver() if record_only else DockerDriver(home, store)
+    types = make_types(store, driver, home)
     tokens = ", ".join(sorted(covered.token for covered in types))
     return provider.Plugin(
         name="azure-native",
         version=_VERSION,
         types=types,
-        # Each program configures the plugin, also if it then asks nothing of it.
+        # Each program configures the plugin, even if it then asks nothing of it.
         configure=lambda _config: Endpoint(home, types).start(),
         invoke={"azure-native:authorization:getClientConfig": _get_client_config},
         uncovered=lambda token: (
@@ -38,15 +40,12 @@ def make_plugin(home: Home, *, record_only: bool = False) -> provider.Plugin:
 
 
 async def _get_client_config(_arguments: kit.Plain) -> kit.Plain:
-    return dict.fromkeys(
-        ("subscriptionId", "tenantId", "clientId", "objectId"), SUBSCRIPTION
-    )
+    keys = ("subscriptionId", "tenantId", "clientId", "objectId")
+    return dict.fromkeys(keys, SUBSCRIPTION)
 
 
 if __name__ == "__main__":
     checkout = pathlib.Path(__file__).resolve().parents[1]
     record_only = os.environ.get("SANDBOX_RECORD_ONLY") == "1"
-    server.serve(
-        make_plugin(find_home(os.environ, checkout), record_only=record_only),
-        sys.argv[1:],
-    )
+    plugin = make_plugin(find_home(os.environ, checkout), record_only=record_only)
+    server.serve(plugin, sys.argv[1:])

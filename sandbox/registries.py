@@ -1,8 +1,8 @@
-"""The container of a registry: Debian's docker-registry behind haproxy, which knows the accounts; pure.
+"""The container of a registry: Debian's docker-registry behind haproxy; pure.
 
-docker-registry cannot tell who may push, and knows one password per account, while
-Azure's tokens have two. haproxy compares a hash of the login that a request carries. A
-password has 256 random bits, so its hash needs no salt.
+haproxy knows the accounts, because docker-registry cannot tell who may push and knows
+one password per account, while Azure's tokens have two. haproxy compares a hash of the
+login that a request carries. A password has 256 random bits, so its hash needs no salt.
 """
 
 import base64
@@ -52,7 +52,7 @@ backend images
 
 
 def make_files(address: str, port: int, certificate: bytes) -> dict[str, bytes]:
-    """Return the files of a registry without accounts; `certificate` has the key, too."""
+    """Return the files of a registry without accounts. `certificate` includes its key."""
     proxy = _PROXY_CONFIG % {"address": address, "port": port, "state": STATE}
     return {
         f"{STATE}/tls.pem": certificate,
@@ -64,8 +64,9 @@ def make_files(address: str, port: int, certificate: bytes) -> dict[str, bytes]:
 
 def hash_login(username: str, password: str) -> str:
     """Return the hash of the header with which a client logs in."""
-    login = base64.b64encode(f"{username}:{password}".encode()).decode()
-    return hashlib.sha256(f"Basic {login}".encode()).hexdigest().upper()
+    login = base64.b64encode(f"{username}:{password}".encode())
+    header = b"Basic " + login
+    return hashlib.sha256(header).hexdigest().upper()
 
 
 def list_accounts(
@@ -73,22 +74,22 @@ def list_accounts(
 ) -> list[str]:
     """List the lines for the passwords of a token, whose scope map has `actions`."""
     rights = {action.rpartition("/")[2] for action in actions}
-    may = (
-        "pull"
-        if "write" not in rights
-        else "push-and-delete"
-        if "delete" in rights
-        else "push"
-    )
+    if "write" not in rights:
+        may = "pull"
+    elif "delete" in rights:
+        may = "push-and-delete"
+    else:
+        may = "push"
     return [f"{password['hash']} {may}" for password in passwords.values()]
 
 
 def render_accounts(lines: Iterable[str], opens: int = 0) -> str:
-    """Return the shell script that lets in these accounts and no others. Open connections go on.
+    """Return the shell script that lets in these accounts and no others.
 
-    Until the time `opens`, the registry's firewall lets nobody in.
+    Open connections go on. Until the time `opens`, the firewall lets nobody in.
     """
-    content = "".join(f"{line}\n" for line in [f"opens {opens}", *sorted(lines)])
+    content = f"opens {opens}\n"
+    content += "".join(f"{line}\n" for line in sorted(lines))
     return (
         f"umask 077; cd {STATE}\ncat > accounts.new <<'ACCOUNTS'\n{content}ACCOUNTS\n"
         "if ! cmp -s accounts.new accounts; then\n"

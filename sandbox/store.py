@@ -1,4 +1,6 @@
-"""The sandbox's records of its resources: their inputs as last applied, and what the sandbox assigned to them.
+"""The sandbox's records of its resources.
+
+A record has the inputs as last applied, and what the sandbox assigned to the resource.
 
 The records are one JSON file under a lock, since the plugins of several stacks may run
 at once. It holds no secrets: user-data goes into the machine, and passwords into files
@@ -18,7 +20,7 @@ from sandbox import home
 
 @dataclasses.dataclass(frozen=True)
 class Record:
-    """A resource: its type token, its inputs without secrets, and the facts that the sandbox assigned."""
+    """A resource: its type, its inputs without secrets, and the facts assigned to it."""
 
     id: str
     token: str
@@ -79,9 +81,8 @@ class Store:
             fcntl.flock(lock, fcntl.LOCK_EX)
             records = self._read()
             yield records
-            content = json.dumps(
-                [dataclasses.asdict(record) for record in records.values()], indent=1
-            )
+            plain = [dataclasses.asdict(record) for record in records.values()]
+            content = json.dumps(plain, indent=1)
             home.write_private(self._path, content.encode())
 
     def _read(self) -> dict[str, Record]:

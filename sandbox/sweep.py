@@ -27,48 +27,41 @@ async def sweep(home: Home, engine: LocalEngine) -> list[str]:
 
     Raise a `kit.ResourceError`; may run again.
     """
-    labelled = {
-        "filters": json.dumps(
-            {"label": [f"{key}={value}" for key, value in home.labels.items()]}
-        )
-    }
-    containers = await engine.request(
-        "GET", "/containers/json", query={"all": "true", **labelled}
-    )
-    for container in containers:
+    labels = [f"{key}={value}" for key, value in home.labels.items()]
+    labelled = {"filters": json.dumps({"label": labels})}
+    removed = []
+
+    query = {"all": "true", **labelled}
+    for container in await engine.request("GET", "/containers/json", query=query):
         await engine.remove_container(container["Id"])
-    networks = await engine.request("GET", "/networks", query=labelled)
-    for network in networks:
+        name = container["Names"][0].removeprefix("/")
+        removed.append(f"container {name}")
+
+    for network in await engine.request("GET", "/networks", query=labelled):
         await engine.remove(f"/networks/{network['Id']}")
-    volumes = (await engine.request("GET", "/volumes", query=labelled))["Volumes"] or []
-    for volume in volumes:
-        await engine.remove(f"/volumes/{volume['Name']}", {"force": "true"})
+        removed.append(f"network {network['Name']}")
+
+    listing = await engine.request("GET", "/volumes", query=labelled)
+    for volume in listing["Volumes"] or []:
+        name = volume["Name"]
+        await engine.remove(f"/volumes/{name}", {"force": "true"})
+        removed.append(f"volume {name}")
+
     await remove_filter(home, engine)
-    files = [
-        home.folder / name
-        for name in ("resources.json", arm.DELETED)
-        if (home.folder / name).exists()
-    ]
-    for file in files:
-        file.unlink()
-    return [
-        *(
-            f"container {container['Names'][0].removeprefix('/')}"
-            for container in containers
-        ),
-        *(f"network {network['Name']}" for network in networks),
-        *(f"volume {volume['Name']}" for volume in volumes),
-        *(f"file {path}" for path in files),
-    ]
+
+    for name in ("resources.json", arm.DELETED):
+        file = home.folder / name
+        if file.exists():
+            file.unlink()
+            removed.append(f"file {file}")
+    return removed
 
 
 async def remove_filter(home: Home, engine: LocalEngine) -> None:
-    """Free this machine's devices from the sandbox's disks, and remove its chains from the packet filter."""
-    await run(
-        home,
-        engine,
-        disks.render_release(f"{home.prefix}-") + balancers.render_clean_up(home.chain),
-    )
+    """Free the loop devices of the sandbox's disks, and remove its packet filter."""
+    release = disks.render_release(f"{home.prefix}-")
+    clean_up = balancers.render_clean_up(home.chain)
+    await run(home, engine, release + clean_up)
 
 
 async def run(
@@ -79,31 +72,34 @@ async def run(
 ) -> int:
     """Run a script as root of this machine, and return its exit code.
 
-    In a container: users need not be root.
+    The script runs in a container, so that users need not be root.
     """
     name = f"{home.prefix}-sweep"
+    image = names.services_image()
+    volumes = volumes or {}
     body = {
-        "Image": names.services_image(),
+        "Image": image,
         "Labels": home.labels,
         "Cmd": ["sh", "-c", script],
         "HostConfig": {
             "NetworkMode": "host",
             "CapAdd": ["NET_ADMIN", "SYS_ADMIN"],
             "DeviceCgroupRules": [*disks.DEVICES],
-            "Binds": [f"{volume}:{path}" for volume, path in (volumes or {}).items()],
+            "Binds": [f"{volume}:{path}" for volume, path in volumes.items()],
         },
     }
-    # A killed run may have left one.
+
+    # A killed run may have left the container.
     await engine.remove_container(name)
     # Without the image no sandbox has run here.
-    if await engine.find(f"/images/{names.services_image()}/json") is None:
+    if await engine.find(f"/images/{image}/json") is None:
         return 0
+
     await engine.request("POST", "/containers/create", query={"name": name}, body=body)
     try:
         await engine.request("POST", f"/containers/{name}/start")
-        return int(
-            (await engine.request("POST", f"/containers/{name}/wait"))["StatusCode"]
-        )
+        result = await engine.request("POST", f"/containers/{name}/wait")
+        return int(result["StatusCode"])
     finally:
         await engine.remove_container(name)
 
@@ -120,13 +116,12 @@ async def _main(home: Home) -> int:
 
 
 if __name__ == "__main__":
-    argparse.ArgumentParser(
+    parser = argparse.ArgumentParser(
         prog="python -m sandbox.sweep",
         description=__doc__,
         formatter_class=argparse.RawDescriptionHelpFormatter,
-    ).parse_args()
-    sys.exit(
-        asyncio.run(
-            _main(find_home(os.environ, pathlib.Path(__file__).resolve().parents[1]))
-        )
     )
+    parser.parse_args()
+    checkout = pathlib.Path(__file__).resolve().parents[1]
+    status = asyncio.run(_main(find_home(os.environ, checkout)))
+    sys.exit(status)

@@ -1,9 +1,12 @@
-"""Derives from all records together each machine's packet filter, the connections to
-forward, and the accounts of registries.
+"""What follows from all records together.
+
+That is each machine's packet filter, the connections to forward, and the accounts of
+registries.
 """
 
 from collections.abc import Iterable, Iterator
 
+from azure_swarm.providers import kit
 from sandbox import addresses, arm, balancers, disks, home, packet_filter, registries
 from sandbox.store import Record
 
@@ -22,15 +25,15 @@ SERVERS = (REGISTRY, STORAGE)
 # A server's port at the gateway is this plus the last octet of its address, which no
 # other resource has.
 _GATEWAY_PORTS = 21_000
-# Azure's metadata service, for which a storage account answers here: it is what
-# machines need tokens for.
+# Azure's metadata service. Here a storage account's container answers for it, since
+# machines need tokens only for that account.
 METADATA_PORT = 80
 _METADATA_ADDRESS = "169.254.169.254"
 _METADATA_GATEWAY_PORTS = 22_000
 
 
 class Topology:
-    """A snapshot of all records."""
+    """All records at one moment."""
 
     def __init__(self, records: Iterable[Record]) -> None:
         self._records = {record.id.lower(): record for record in records}
@@ -43,22 +46,25 @@ class Topology:
         return self._records.get(arm.id_of(reference).lower())
 
     def filter_of(self, machine: Record) -> str | None:
-        """Return the script of a machine's packet filter, or None if its interface or subnet is missing."""
+        """Return the script of a machine's packet filter.
+
+        Return None if the machine's interface or subnet is missing.
+        """
         interface = self._records.get(machine.facts["interface"].lower())
-        subnet = (
-            self._find(_configuration_of(interface).get("subnet"))
-            if interface is not None
-            else None
-        )
-        if interface is None or subnet is None:
+        if interface is None:
             return None
-        has_public_address = bool(_configuration_of(interface).get("publicIPAddress"))
+        configuration = _configuration_of(interface)
+        subnet = self._find(configuration.get("subnet"))
+        if subnet is None:
+            return None
+
+        has_public_address = bool(configuration.get("publicIPAddress"))
+        has_nat_gateway = self._find(subnet.inputs.get("natGateway")) is not None
         routes = packet_filter.Routes(
-            # A virtual network has one subnet here, so its range is all of `VirtualNetwork`.
+            # A virtual network has one subnet here, so that is all of `VirtualNetwork`.
             subnet=str(addresses.range_of(subnet)),
             gateway=addresses.gateway_of(subnet),
-            outbound=has_public_address
-            or self._find(subnet.inputs.get("natGateway")) is not None,
+            outbound=has_public_address or has_nat_gateway,
             registries={
                 server.facts["address"]: _gateway_port(server)
                 for server in self._list_servers()
@@ -68,81 +74,82 @@ class Topology:
         return packet_filter.render_filter(self._rules_of(interface, subnet), routes)
 
     def script_of(self, machine: Record) -> str | None:
-        """Return what a machine runs when it boots, and whenever that changes: its packet filter, and its disks."""
+        """Return the script that sets up a machine's packet filter and disks.
+
+        The machine runs it when it boots, and whenever the script changes.
+        """
         script = self.filter_of(machine)
-        known = self.list_of(DISK)
-        if script is None or not known:
+        all_disks = self.list_of(DISK)
+        if script is None or not all_disks:
             return script
-        attached = [
-            disk
-            for disk in known
+
+        attached = {
+            disk.facts["lun"]: (disk.facts["file"], disk.facts["gib"])
+            for disk in all_disks
             if disk.facts.get("machine", "").lower() == machine.id.lower()
-        ]
-        return script + disks.render_attachments(
-            {
-                disk.facts["lun"]: (disk.facts["file"], disk.facts["gib"])
-                for disk in attached
-            }
-        )
+        }
+        return script + disks.render_attachments(attached)
 
     def _list_servers(self) -> list[Record]:
         return [server for token in SERVERS for server in self.list_of(token)]
 
     def _list_translated(self, subnet: Record) -> dict[tuple[str, int], str]:
-        """Return where connections to the metadata service, and to private addresses that differ here, really go."""
-        translated = dict[tuple[str, int], str]()
+        """Return where connections to some addresses and ports really go.
+
+        These are the metadata service, and private addresses that differ here.
+        """
+        translated: dict[tuple[str, int], str] = {}
         gateway = addresses.gateway_of(subnet)
-        for store in self.list_of(STORAGE):
-            port = _gateway_port(store, _METADATA_GATEWAY_PORTS)
+        for account in self.list_of(STORAGE):
+            port = _gateway_port(account, _METADATA_GATEWAY_PORTS)
             translated[_METADATA_ADDRESS, METADATA_PORT] = f"{gateway}:{port}"
+
         for _, rule, frontend in self._list_balanced():
-            wanted = frontend.get("privateIPAddress")
-            if wanted and (address := _place(subnet, wanted)) != wanted:
-                translated[wanted, rule["frontendPort"]] = (
-                    f"{address}:{rule['frontendPort']}"
-                )
+            requested = frontend.get("privateIPAddress")
+            if not requested:
+                continue
+            actual = _actual_address(subnet, requested)
+            if actual != requested:
+                port = rule["frontendPort"]
+                translated[requested, port] = f"{actual}:{port}"
         return translated
 
     def list_private(self) -> list[tuple[Record, str]]:
         """List the private addresses of load balancers, each with its subnet."""
-        return [
-            (subnet, _place(subnet, frontend["privateIPAddress"]))
-            for balancer in self.list_of(BALANCER)
-            for frontend in balancer.inputs["frontendIPConfigurations"]
-            if (subnet := self._find(frontend.get("subnet"))) is not None
-        ]
+        private = []
+        for balancer in self.list_of(BALANCER):
+            for frontend in balancer.inputs["frontendIPConfigurations"]:
+                subnet = self._find(frontend.get("subnet"))
+                if subnet is not None:
+                    address = _actual_address(subnet, frontend["privateIPAddress"])
+                    private.append((subnet, address))
+        return private
 
     def _rules_of(self, interface: Record, subnet: Record) -> list[packet_filter.Rule]:
-        """List the rules of the security group, which is on the interface or on its subnet."""
-        key = "networkSecurityGroup"
-        group = self._find(interface.inputs.get(key)) or self._find(
-            subnet.inputs.get(key)
-        )
-        return [
-            {
-                **rule,
-                "sourceAddressPrefixes": addresses.translate(
-                    subnet, packet_filter.sources_of(rule)
-                ),
-            }
-            for rule in (group.inputs["securityRules"] if group is not None else ())
-        ]
+        """List the rules of the security group on the interface, or on its subnet."""
+        group = self._find(interface.inputs.get("networkSecurityGroup"))
+        if group is None:
+            group = self._find(subnet.inputs.get("networkSecurityGroup"))
+        if group is None:
+            return []
+
+        rules = []
+        for rule in group.inputs["securityRules"]:
+            sources = addresses.translate(subnet, packet_filter.sources_of(rule))
+            rules.append({**rule, "sourceAddressPrefixes": sources})
+        return rules
 
     def accounts_of(self, registry: Record) -> list[str]:
         """List the accounts of a registry, as its container knows them."""
-        return [
-            line
-            for token in self.list_of(REGISTRY_TOKEN)
-            if arm.refers(token.id, registry.id)
-            and token.inputs.get("status") != "disabled"
-            for line in registries.list_accounts(
-                token.facts["passwords"], self._actions_of(token)
-            )
-        ]
-
-    def _actions_of(self, token: Record) -> list[str]:
-        scope_map = self._find({"id": token.inputs.get("scopeMapId")})
-        return list(scope_map.inputs["actions"]) if scope_map is not None else []
+        accounts = []
+        for token in self.list_of(REGISTRY_TOKEN):
+            is_disabled = token.inputs.get("status") == "disabled"
+            if is_disabled or not arm.refers(token.id, registry.id):
+                continue
+            scope_map = self._find({"id": token.inputs.get("scopeMapId")})
+            actions = scope_map.inputs["actions"] if scope_map is not None else []
+            accounts += registries.list_accounts(token.facts["passwords"], actions)
+        return accounts
 
     def forwards(self) -> list[balancers.Forward]:
         """List the connections that this machine forwards."""
@@ -158,14 +165,12 @@ class Topology:
             (server.facts["address"], packet_filter.REGISTRY_PORT)
             for server in self._list_servers()
         ]
-        return [
-            *(
-                (forward.address, forward.port)
-                for forward in self.forwards()
-                if forward.public
-            ),
-            *servers,
+        forwarded = [
+            (forward.address, forward.port)
+            for forward in self.forwards()
+            if forward.public
         ]
+        return forwarded + servers
 
     def _forward_to_interfaces(self) -> Iterator[balancers.Forward]:
         for interface in self.list_of(INTERFACE):
@@ -176,9 +181,12 @@ class Topology:
                 continue
             address = public.facts["address"]
             for port in packet_filter.open_tcp_ports(self._rules_of(interface, subnet)):
-                target = (interface.name, interface.facts["address"])
                 yield balancers.Forward(
-                    f"address-{address}-{port}", address, port, [target], port
+                    name=f"address-{address}-{port}",
+                    address=address,
+                    port=port,
+                    targets=[(interface.name, interface.facts["address"])],
+                    target_port=port,
                 )
 
     def _forward_to_pools(self) -> Iterator[balancers.Forward]:
@@ -189,113 +197,100 @@ class Topology:
                 address = public.facts["address"]
                 source = home.CLIENT_ADDRESS
             elif subnet is not None:
-                # From an address in the subnet, since Azure keeps the client's, which
-                # is there, too.
-                address = source = _place(subnet, frontend["privateIPAddress"])
+                address = _actual_address(subnet, frontend["privateIPAddress"])
+                # Azure keeps the client's address, which is in the subnet. So the
+                # connection comes from the subnet here, too.
+                source = address
             else:
                 continue
+
             port = rule["frontendPort"]
             pool = arm.id_of(rule["backendAddressPool"]).rpartition("/")[2]
+            probe = None
+            if rule.get("probe"):
+                part = _find_part(balancer, "probes", rule["probe"])
+                is_http = part["protocol"] == "Http"
+                probe = balancers.Probe(
+                    port=part["port"],
+                    path=part.get("requestPath", "") if is_http else "",
+                    seconds=part.get("intervalInSeconds", 15),
+                    threshold=part.get("probeThreshold", 1),
+                )
+
             yield balancers.Forward(
                 name=f"balancer-{address}-{port}",
                 address=address,
                 port=port,
                 targets=self._members_of(f"{balancer.id}/backendAddressPools/{pool}"),
                 target_port=rule["backendPort"],
-                probe=_read_probe(_find_part(balancer, "probes", rule["probe"]))
-                if rule.get("probe")
-                else None,
+                probe=probe,
                 idle_minutes=rule.get("idleTimeoutInMinutes", 4),
                 public=public is not None,
                 source=source,
             )
 
-    def _list_balanced(
-        self,
-    ) -> Iterator[tuple[Record, packet_filter.Rule, packet_filter.Rule]]:
+    def _list_balanced(self) -> Iterator[tuple[Record, kit.Plain, kit.Plain]]:
         """List the rules of load balancers, each with its balancer and its frontend."""
         for balancer in self.list_of(BALANCER):
             for rule in balancer.inputs["loadBalancingRules"]:
-                yield (
-                    balancer,
-                    rule,
-                    _find_part(
-                        balancer,
-                        "frontendIPConfigurations",
-                        rule["frontendIPConfiguration"],
-                    ),
-                )
+                reference = rule["frontendIPConfiguration"]
+                frontend = _find_part(balancer, "frontendIPConfigurations", reference)
+                yield balancer, rule, frontend
 
     def _members_of(self, pool_id: str) -> list[tuple[str, str]]:
         """List names and addresses of the interfaces in a pool."""
-        return [
-            (interface.name, interface.facts["address"])
-            for interface in self.list_of(INTERFACE)
-            if any(
-                arm.id_of(pool).lower() == pool_id.lower()
-                for pool in _configuration_of(interface).get(
-                    "loadBalancerBackendAddressPools"
-                )
-                or ()
-            )
-        ]
+        members = []
+        for interface in self.list_of(INTERFACE):
+            configuration = _configuration_of(interface)
+            pools = configuration.get("loadBalancerBackendAddressPools") or ()
+            pool_ids = [arm.id_of(pool).lower() for pool in pools]
+            if pool_id.lower() in pool_ids:
+                members.append((interface.name, interface.facts["address"]))
+        return members
 
     def _forward_to_registries(self) -> Iterator[balancers.Forward]:
-        """List the ports at each subnet's gateway through which hosts reach a registry or a storage account."""
-        ends = [
+        """Let hosts reach registries and storage accounts at their subnet's gateway."""
+        services = [
             ("registry", server, _GATEWAY_PORTS, packet_filter.REGISTRY_PORT)
             for server in self._list_servers()
         ]
-        ends += [
-            ("metadata", store, _METADATA_GATEWAY_PORTS, METADATA_PORT)
-            for store in self.list_of(STORAGE)
+        services += [
+            ("metadata", account, _METADATA_GATEWAY_PORTS, METADATA_PORT)
+            for account in self.list_of(STORAGE)
         ]
-        for kind, server, first_port, port in ends:
+        for kind, server, first_port, port in services:
             address = server.facts["address"]
-            gateway_port = _gateway_port(server, first_port)
-            for gateway in map(addresses.gateway_of, self.list_of(SUBNET)):
-                name = f"{kind}-{address}-{gateway}"
-                target = ("it", address)
-                target_port = balancers.listen_port(port)
+            for subnet in self.list_of(SUBNET):
+                gateway = addresses.gateway_of(subnet)
                 yield balancers.Forward(
-                    name,
-                    gateway,
-                    gateway_port,
-                    [target],
-                    target_port,
+                    name=f"{kind}-{address}-{gateway}",
+                    address=gateway,
+                    port=_gateway_port(server, first_port),
+                    targets=[("it", address)],
+                    target_port=balancers.listen_port(port),
                     public=False,
                     source="",
                 )
 
 
 def _gateway_port(server: Record, first_port: int = _GATEWAY_PORTS) -> int:
-    return first_port + int(server.facts["address"].rpartition(".")[2])
+    _, _, last_octet = server.facts["address"].rpartition(".")
+    return first_port + int(last_octet)
 
 
-def _place(subnet: Record, address: str) -> str:
+def _actual_address(subnet: Record, address: str) -> str:
     """Return the address that stands for one in the subnet's requested range."""
-    return addresses.translate(subnet, [f"{address}/32"])[0].partition("/")[0]
+    network = addresses.translate(subnet, [f"{address}/32"])[0]
+    return network.partition("/")[0]
 
 
-def _configuration_of(interface: Record) -> packet_filter.Rule:
-    configuration: packet_filter.Rule = interface.inputs["ipConfigurations"][0]
+def _configuration_of(interface: Record) -> kit.Plain:
+    configuration: kit.Plain = interface.inputs["ipConfigurations"][0]
     return configuration
 
 
-def _find_part(
-    balancer: Record, kind: str, reference: packet_filter.Rule
-) -> packet_filter.Rule:
+def _find_part(balancer: Record, kind: str, reference: kit.Plain) -> kit.Plain:
     """Return the part of a load balancer that one of its rules refers to."""
     name = arm.id_of(reference).rpartition("/")[2]
-    parts: list[packet_filter.Rule] = balancer.inputs[kind]
+    parts: list[kit.Plain] = balancer.inputs[kind]
     return next(part for part in parts if part["name"] == name)
-
-
-def _read_probe(probe: packet_filter.Rule) -> balancers.Probe:
-    path = probe.get("requestPath", "") if probe["protocol"] == "Http" else ""
-    return balancers.Probe(
-        probe["port"],
-        path,
-        probe.get("intervalInSeconds", 15),
-        probe.get("probeThreshold", 1),
-    )

@@ -25,8 +25,8 @@ _DIGESTS = {
 }
 
 
-# The program of a registry whose images are blobs: what hosts on Azure pull, which the
-# sandbox builds itself.
+# The server of a registry that keeps its images in blobs. Hosts on Azure pull this
+# image; the sandbox builds its own.
 REGISTRY = (
     "registry@sha256:852b3e4d378c426dda6b318fe9d9bfe8e92a0eccb9926671ec3d3ea17a196696"
 )
@@ -38,7 +38,7 @@ def base_image(offer: str = _DEFAULT) -> str:
 
 
 def pulled_image(offer: str = _DEFAULT) -> str:
-    """Return the same image by its digest, so that a registry cannot serve another one."""
+    """Return the same image by its digest, so that a registry cannot swap it."""
     return f"debian@{_DIGESTS[HOSTS[offer]]}"
 
 
@@ -48,7 +48,7 @@ def node_image(offer: str = _DEFAULT) -> str:
 
 
 def services_image() -> str:
-    """Return the image that stands in for Azure's load balancer and container registry."""
+    """Return the image that stands in for Azure's load balancer and registry."""
     return f"azure-swarm/services:{_make_tag('services')}"
 
 
@@ -65,8 +65,10 @@ def storage_image() -> str:
 def _make_tag(name: str) -> str:
     digest = hashlib.sha256()
     # Files only: when tests import mesh.py, Python adds a folder beside it.
-    for path in sorted(path for path in (_FOLDER / name).iterdir() if path.is_file()):
-        digest.update(f"{path.name}\0{path.stat().st_mode & 0o111:o}\0".encode())
+    files = [path for path in (_FOLDER / name).iterdir() if path.is_file()]
+    for path in sorted(files):
+        executable = path.stat().st_mode & 0o111
+        digest.update(f"{path.name}\0{executable:o}\0".encode())
         digest.update(path.read_bytes())
     return digest.hexdigest()[:12]
 
@@ -74,9 +76,8 @@ def _make_tag(name: str) -> str:
 if __name__ == "__main__":
     hosts = sys.argv[1] if len(sys.argv) > 1 else _DEFAULT
     if hosts not in HOSTS:
-        sys.exit(
-            f"azure-swarm: the image of hosts is one of {', '.join(HOSTS)}; got '{hosts}'."
-        )
+        offers = ", ".join(HOSTS)
+        sys.exit(f"azure-swarm: the image of hosts is one of {offers}; got '{hosts}'.")
     print(f"release={HOSTS[hosts]}")
     print(f"base={base_image(hosts)}")
     print(f"pulled={pulled_image(hosts)}")
