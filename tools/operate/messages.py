@@ -1,4 +1,4 @@
-"""What people read: tables, counted nouns, findings, and the `make` commands that help."""
+"""What people read: tables, counted nouns, findings, and helpful `make` commands."""
 
 import dataclasses
 import os
@@ -11,7 +11,10 @@ __all__ = ["Finding", "MakeCommands", "confirm", "count", "make_table"]
 
 @dataclasses.dataclass(frozen=True)
 class Finding:
-    """One problem, its reason, and the command that fixes it; `lines` quotes evidence such as a task's last output."""
+    """One problem, its reason, and the command that fixes it.
+
+    `lines` quotes evidence, such as a task's last output.
+    """
 
     what: str
     why: str
@@ -28,11 +31,14 @@ class MakeCommands:
 
     def make(self, target: str, **variables: str) -> str:
         """Return the command for a target. Defaults are left out."""
-        words = [f"{key}={_quote(value)}" for key, value in variables.items()]
-        words += [f"STACK={self.stack}"] * (self.stack != "dev") + [
-            f"CLOUD={self.cloud}"
-        ] * (self.cloud != "sandbox")
-        return " ".join(["make", target, *words])
+        words = ["make", target]
+        for key, value in variables.items():
+            words.append(f"{key}={_quote(value)}")
+        if self.stack != "dev":
+            words.append(f"STACK={self.stack}")
+        if self.cloud != "sandbox":
+            words.append(f"CLOUD={self.cloud}")
+        return " ".join(words)
 
     def configure(self, key: str, value: str) -> str:
         """Return the command that changes a setting."""
@@ -45,15 +51,17 @@ class MakeCommands:
 
     @property
     def recreate(self) -> str:
-        """Return the commands that drop what is gone from the state and create it again."""
+        """The commands that drop lost resources from the state and recreate them."""
         return f"{self.make('refresh')} && {self.make('up')}"
 
 
 def _quote(value: str) -> str:
+    if all(letter.isalnum() or letter in "-_./" for letter in value):
+        return value
     # Inside single quotes a shell leaves everything else alone, and the Makefile takes
     # CMD as it is.
-    plain = all(letter.isalnum() or letter in "-_./" for letter in value)
-    return value if plain else "'" + value.replace("'", "'\\''") + "'"
+    escaped = value.replace("'", "'\\''")
+    return f"'{escaped}'"
 
 
 def confirm(question: str) -> bool:
@@ -65,11 +73,13 @@ def confirm(question: str) -> bool:
     if os.environ.get("PULUMI_SKIP_CONFIRMATIONS") in ("true", "1"):
         return True
     try:
-        return input(f"{question} [yes/no] ").strip().lower() in ("y", "yes")
+        answer = input(f"{question} [yes/no] ")
     except EOFError as error:
         raise tools.ToolError(
-            "This needs an answer: run it in a terminal, or with PULUMI_SKIP_CONFIRMATIONS=true."
+            "This needs an answer: run it in a terminal, "
+            "or with PULUMI_SKIP_CONFIRMATIONS=true."
         ) from error
+    return answer.strip().lower() in ("y", "yes")
 
 
 def count(number: int, noun: str) -> str:
@@ -81,9 +91,13 @@ def make_table(heads: Sequence[str], rows: Sequence[Sequence[str]]) -> str:
     """Return aligned columns, or an empty string without rows."""
     if not rows:
         return ""
-    lines = [heads, *rows]
-    widths = [max(len(line[index]) for line in lines) for index in range(len(heads))]
-    padded = (zip(line, widths, strict=True) for line in lines)
-    return "\n".join(
-        "  ".join(cell.ljust(width) for cell, width in line).rstrip() for line in padded
-    )
+    table = [heads, *rows]
+    widths = []
+    for column in range(len(heads)):
+        widths.append(max(len(row[column]) for row in table))
+
+    lines = []
+    for row in table:
+        cells = [cell.ljust(width) for cell, width in zip(row, widths, strict=True)]
+        lines.append("  ".join(cells).rstrip())
+    return "\n".join(lines)

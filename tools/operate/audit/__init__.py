@@ -1,7 +1,8 @@
-"""Checks every node against the rules of docker-bench-security: what `make audit` prints.
+"""Checks every node against the rules of docker-bench-security, for `make audit`.
 
-Rules that are meant to fail are in accepted.yaml, with the reason. Every other failure
-is a finding.
+Open docker_bench.py first: it has the rules. This module collects the hosts' reports,
+applies the rules and writes the result. Rules that are meant to fail are in
+accepted.yaml, with the reason. Every other failure is a finding.
 """
 
 import asyncio
@@ -9,7 +10,6 @@ import dataclasses
 import json
 import pathlib
 from collections.abc import Iterable, Mapping, Sequence
-from typing import Any
 
 import yaml
 
@@ -73,7 +73,11 @@ def read_accepted(cloud: str, file: pathlib.Path = _ACCEPTED) -> list[Accepted]:
     """Return what is accepted in a cloud (`sandbox` or `azure`)."""
     entries = yaml.safe_load(file.read_text(encoding="utf-8"))
     return [
-        Accepted(tuple(entry["rules"]), entry["why"], entry.get("failure", ""))
+        Accepted(
+            rules=tuple(entry["rules"]),
+            why=entry["why"],
+            failure=entry.get("failure", ""),
+        )
         for entry in entries
         if entry["where"] in (cloud, "anywhere")
     ]
@@ -106,33 +110,42 @@ def examine(hosts: Sequence[Host], accepted: Sequence[Accepted]) -> list[Row]:
         for number, title, outcome in docker_bench.check(host):
             titles[number] = title
             outcomes.setdefault(number, {})[host.name] = outcome
+
+    # Compare the parts as numbers: 2.10 comes after 2.9.
+    numbers = sorted(
+        titles,
+        key=lambda number: [int(part) for part in number.split(".")],
+    )
+
     rows = []
-    for number in sorted(
-        titles, key=lambda number: [int(part) for part in number.split(".")]
-    ):
+    for number in numbers:
         texts: dict[Verdict, dict[str, str]] = {verdict: {} for verdict in Verdict}
         for name, outcome in outcomes[number].items():
             texts[outcome.verdict][name] = outcome.text
-        verdict = next(
-            verdict
-            for verdict in (Verdict.FAIL, Verdict.PASS, Verdict.INFO)
-            if texts[verdict]
-        )
         failures = texts[Verdict.FAIL]
+
         why = ""
         if failures:
-            entries = [entry for entry in accepted if number in entry.rules]
-            why = next(
-                (
-                    entry.why
-                    for entry in entries
-                    if all(entry.failure in text for text in failures.values())
-                ),
-                "",
-            )
-        rows.append(
-            Row(number, titles[number], verdict, failures, texts[Verdict.INFO], why)
+            verdict = Verdict.FAIL
+            for entry in accepted:
+                expected = all(entry.failure in text for text in failures.values())
+                if number in entry.rules and expected:
+                    why = entry.why
+                    break
+        elif texts[Verdict.PASS]:
+            verdict = Verdict.PASS
+        else:
+            verdict = Verdict.INFO
+
+        row = Row(
+            rule=number,
+            title=titles[number],
+            verdict=verdict,
+            failures=failures,
+            notes=texts[Verdict.INFO],
+            why=why,
         )
+        rows.append(row)
     return rows
 
 
@@ -150,56 +163,56 @@ def list_findings(rows: Sequence[Row]) -> list[Row]:
 def make_text(
     hosts: Sequence[Host], rows: Sequence[Row], outdated: Sequence[str]
 ) -> str:
-    """Return a table of all rules, the failures with their reasons, and the outdated acceptances."""
-    parts = [
-        messages.make_table(
-            ["RULE", "RESULT", "TITLE"],
-            [[row.rule, row.result, row.title] for row in rows],
-        )
-    ]
+    """Return a table of all rules, then the failures and the outdated acceptances."""
+    table = [[row.rule, row.result, row.title] for row in rows]
+    parts = [messages.make_table(["RULE", "RESULT", "TITLE"], table)]
+
     for row in rows:
         if row.failures:
-            failures = [f"   {name}: {text}" for name, text in row.failures.items()]
-            reason = [f"   > {row.why}"] if row.why else []
-            parts.append(
-                "\n".join([f"{row.rule} {row.result}: {row.title}", *failures, *reason])
-            )
+            lines = [f"{row.rule} {row.result}: {row.title}"]
+            for name, text in row.failures.items():
+                lines.append(f"   {name}: {text}")
+            if row.why:
+                lines.append(f"   > {row.why}")
+            parts.append("\n".join(lines))
+
     if outdated:
         parts.append(
             f"tools/operate/audit/{_ACCEPTED.name} accepts rules that no longer fail: "
             f"{', '.join(outdated)}."
         )
+
     results = [row.result for row in rows]
     counts = ", ".join(
         f"{results.count(result)} {result}"
         for result in ("pass", "fail", "accepted", "info")
     )
-    scope = (
-        f"{messages.count(len(rows), 'rule')} on {messages.count(len(hosts), 'host')}"
-    )
-    return "\n\n".join([*parts, f"{scope}: {counts}."])
+    rule_count = messages.count(len(rows), "rule")
+    host_count = messages.count(len(hosts), "host")
+    parts.append(f"{rule_count} on {host_count}: {counts}.")
+    return "\n\n".join(parts)
 
 
 def make_json(
     hosts: Sequence[Host], rows: Sequence[Row], outdated: Sequence[str]
 ) -> str:
     """Return the JSON that `make audit JSON=1` prints."""
-    rules_json: list[dict[str, Any]] = [
-        {
+    rules = []
+    for row in rows:
+        rule = {
             "rule": row.rule,
             "title": row.title,
             "result": row.result,
             "failures": row.failures,
             "notes": row.notes,
         }
-        | ({"why": row.why} if row.why else {})
-        for row in rows
-    ]
-    return json.dumps(
-        {
-            "hosts": [host.name for host in hosts],
-            "rules": rules_json,
-            "outdated": outdated,
-        },
-        indent=2,
-    )
+        if row.why:
+            rule["why"] = row.why
+        rules.append(rule)
+
+    report = {
+        "hosts": [host.name for host in hosts],
+        "rules": rules,
+        "outdated": outdated,
+    }
+    return json.dumps(report, indent=2)

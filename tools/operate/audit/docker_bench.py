@@ -1,9 +1,7 @@
-"""The rules of docker-bench-security 1.6 (sections 1, 2, 3, 5 and 7), applied to a host's report.
+"""The rules of docker-bench-security 1.6, applied to a host's report. Pure.
 
-Pure.
-
-Each function checks one part of a host, and yields the number, the title and the
-outcome of every rule.
+Each `_check_` function covers one of the sections 1, 2, 3, 5 and 7, and yields the
+number, the title and the outcome of every rule in it.
 """
 
 import dataclasses
@@ -99,7 +97,10 @@ _SYSTEM_FOLDERS = ("/", "/boot", "/dev", "/etc", "/lib", "/proc", "/sys", "/usr"
 
 
 class Verdict(enum.Enum):
-    """The result of a rule on a host; INFO if it does not apply, or if people must judge."""
+    """The result of a rule on a host.
+
+    INFO means that the rule does not apply, or that people must judge.
+    """
 
     PASS = "pass"
     FAIL = "fail"
@@ -134,14 +135,11 @@ class Host:
 
 def check(host: Host) -> Results:
     """Apply every rule to a host."""
-    for part in (
-        _check_host,
-        _check_files,
-        _check_engine,
-        _check_containers,
-        _check_swarm,
-    ):
-        yield from part(host)
+    yield from _check_host(host)
+    yield from _check_files(host)
+    yield from _check_engine(host)
+    yield from _check_containers(host)
+    yield from _check_swarm(host)
 
 
 def _require(condition: object, failure: str) -> Outcome:
@@ -158,9 +156,9 @@ def _inform(text: str) -> Outcome:
 
 
 def _check_host(host: Host) -> Results:
-    strangers = [
-        user for user in host.report["docker_users"] if user not in _TRUSTED_USERS
-    ]
+    """Section 1: the host's configuration."""
+    users = host.report["docker_users"]
+    strangers = [user for user in users if user not in _TRUSTED_USERS]
     partition = "/var/lib/docker" in host.report["mounts"]
     yield (
         "1.1.1",
@@ -172,113 +170,104 @@ def _check_host(host: Host) -> Results:
         "Only trusted users control the engine",
         _forbid(f"{user} controls the engine" for user in strangers),
     )
+
     for number, paths in _AUDITED.items():
-        yield number, f"{paths[-1]} is audited", _judge_auditing(host, paths)
-    missing = [
-        rule for rule in _FIREWALL if rule not in (host.report["firewall"] or "")
-    ]
+        title = f"{paths[-1]} is audited"
+        yield number, title, _judge_auditing(host, paths)
+
+    firewall = host.report["firewall"] or ""
+    missing = [rule for rule in _FIREWALL if rule not in firewall]
     yield (
         "1.2.1",
         "The host is closed to containers",
         _forbid(f"iptables has no '{rule.strip()}'" for rule in missing),
     )
-    yield (
-        "1.2.2",
-        "The engine is up to date",
-        _inform(str(host.info.get("ServerVersion"))),
-    )
+    version = str(host.info.get("ServerVersion"))
+    yield "1.2.2", "The engine is up to date", _inform(version)
 
 
 def _judge_auditing(host: Host, paths: Sequence[str]) -> Outcome:
-    def list_uncovered(rules: str) -> list[str]:
-        words = [
-            line.replace("=", " ").split()
-            for line in rules.splitlines()
-            if not line.startswith("#")
-        ]
-        return [path for path in existing if not any(path in line for line in words)]
-
+    """Judge whether the kernel audits every one of these paths that exists."""
     existing = [path for path in paths if path in host.report["files"]]
     if not existing:
         return _inform(f"{paths[-1]} does not exist")
+
+    def list_uncovered(rules: str) -> list[str]:
+        words = []
+        for line in rules.splitlines():
+            if not line.startswith("#"):
+                words += line.replace("=", " ").split()
+        return [path for path in existing if path not in words]
+
     loaded = host.report["audit_loaded"]
     if loaded is None and not list_uncovered(host.report["audit_written"]):
-        return _require(False, "the rule is written, but the kernel has not loaded it")
-    return _forbid(f"no rule for {path}" for path in list_uncovered(loaded or ""))
+        failure = "the rule is written, but the kernel has not loaded it"
+        return Outcome(Verdict.FAIL, failure)
+    uncovered = list_uncovered(loaded or "")
+    return _forbid(f"no rule for {path}" for path in uncovered)
 
 
 def _check_files(host: Host) -> Results:
+    """Section 3: the owners and modes of the engine's files."""
     files = host.report["files"]
-    for owner_number, mode_number, path, owner, most in _FILES:
-        by_owner = by_mode = _inform(f"{path} does not exist")
+    for owner_number, mode_number, path, expected_owner, most in _FILES:
         if path in files:
-            by_owner = _require(
-                files[path]["owner"] == owner,
-                f"{path} is owned by {files[path]['owner']}",
-            )
-            by_mode = _require(
-                not int(files[path]["mode"], 8) & ~most,
-                f"{path} has mode {files[path]['mode']}",
-            )
-        yield owner_number, f"{path} is owned by {owner}", by_owner
+            owner = files[path]["owner"]
+            mode = files[path]["mode"]
+            excess = int(mode, 8) & ~most
+            by_owner = _require(owner == expected_owner, f"{path} is owned by {owner}")
+            by_mode = _require(not excess, f"{path} has mode {mode}")
+        else:
+            by_owner = by_mode = _inform(f"{path} does not exist")
+        yield owner_number, f"{path} is owned by {expected_owner}", by_owner
         yield mode_number, f"{path} has mode {most:o} at most", by_mode
-    certificates = {
-        path: file
-        for path, file in files.items()
-        if path.startswith("/etc/docker/certs.d/")
-    }
-    by_owner = by_mode = _inform("there are no registry certificates")
+
+    certificates = [path for path in files if path.startswith("/etc/docker/certs.d/")]
     if certificates:
         by_owner = _forbid(
-            path for path, file in certificates.items() if file["owner"] != "root:root"
+            path for path in certificates if files[path]["owner"] != "root:root"
         )
         by_mode = _forbid(
-            path for path, file in certificates.items() if int(file["mode"], 8) & ~0o444
+            path for path in certificates if int(files[path]["mode"], 8) & ~0o444
         )
+    else:
+        by_owner = by_mode = _inform("there are no registry certificates")
     yield "3.7", "Registry certificates are owned by root", by_owner
     yield "3.8", "Registry certificates have mode 444 at most", by_mode
-    tls = [
-        key
-        for key in ("tlscacert", "tlscert", "tlskey")
-        if key in host.report["daemon"]
-    ]
+
+    daemon = host.report["daemon"]
+    tls = [key for key in ("tlscacert", "tlscert", "tlskey") if key in daemon]
+    outcome = _forbid(tls) if tls else _inform("the engine listens on no TCP port")
     for number, title in _TLS.items():
-        yield (
-            number,
-            title,
-            _forbid(tls) if tls else _inform("the engine listens on no TCP port"),
-        )
+        yield number, title, outcome
 
 
 def _check_engine(host: Host) -> Results:
+    """Section 2: the engine's configuration."""
     daemon = host.report["daemon"]
     arguments = host.report["arguments"]
     info = host.info
+
     options = " ".join(info.get("SecurityOptions") or ())
     driver = info.get("Driver")
     logs = info.get("LoggingDriver")
-    level = daemon.get("log-level", "info")
-    ports = [
-        address
-        for address in [*daemon.get("hosts", ()), *arguments]
-        if address.startswith("tcp")
-    ]
-    plugins = (info.get("Plugins") or {}).get("Authorization")
-    # Like docker-bench-security, accept that live restore is off in swarm mode, which excludes it.
-    restores = (
-        info.get("LiveRestoreEnabled") or host.swarm.get("LocalNodeState") == "active"
-    )
     logs_leave = logs not in ("json-file", "local", "journald", "none")
+    level = daemon.get("log-level", "info")
+    addresses = [*daemon.get("hosts", ()), *arguments]
+    ports = [address for address in addresses if address.startswith("tcp")]
+    plugins = (info.get("Plugins") or {}).get("Authorization")
+    # Swarm mode excludes live restore. Accept that, as docker-bench-security does.
+    in_swarm = host.swarm.get("LocalNodeState") == "active"
+    restores = info.get("LiveRestoreEnabled") or in_swarm
 
     def require(key: str, value: object) -> Outcome:
-        return _require(daemon.get(key) == value, f"{key} is {daemon.get(key)!r}")
+        found = daemon.get(key)
+        return _require(found == value, f"{key} is {found!r}")
 
     def forbid(key: str, argument: str) -> Outcome:
-        return _require(
-            key not in daemon
-            and not any(word.startswith(argument) for word in arguments),
-            f"{key} is set",
-        )
+        is_argument = any(word.startswith(argument) for word in arguments)
+        is_set = key in daemon or is_argument
+        return _require(not is_set, f"{key} is set")
 
     yield (
         "2.1",
@@ -357,72 +346,53 @@ def _check_engine(host: Host) -> Results:
 
 
 def _check_containers(host: Host) -> Results:
+    """Section 5: the running containers."""
     containers = host.report["containers"]
     services = host.report["services"] or ()
-    problems = [
-        (_name(container), _find_problems(container, host)) for container in containers
-    ]
+
+    failures: dict[str, list[str]] = {number: [] for number in _CONTAINERS}
+    for container in containers:
+        for number, problem in _find_problems(container, host).items():
+            if problem:
+                failures[number].append(f"{_name(container)}: {problem}")
     for number, title in _CONTAINERS.items():
-        yield (
-            number,
-            title,
-            _forbid(
-                f"{name}: {faults[number]}"
-                for name, faults in problems
-                if faults[number]
-            ),
-        )
+        yield number, title, _forbid(failures[number])
+
     yield (
         "5.1",
         "Swarm mode is off, if not needed",
         _require(host.swarm.get("LocalNodeState") != "active", "swarm mode is on"),
     )
-    selinux = _inform("the host has no SELinux")
+
     if "selinux" in " ".join(host.info.get("SecurityOptions") or ()):
-        selinux = _forbid(
-            _name(container)
-            for container in containers
-            if not container.get("ProcessLabel")
-        )
+        unlabelled = [item for item in containers if not item.get("ProcessLabel")]
+        selinux = _forbid(map(_name, unlabelled))
+    else:
+        selinux = _inform("the host has no SELinux")
     yield "5.3", "SELinux confines containers", selinux
-    ports = sorted(
-        {
-            f"{_name(container)}:{port['HostPort']}"
-            for container in containers
-            for port in _list_ports(container)
-        }
-    )
-    yield (
-        "5.9",
-        "Only needed ports are open",
-        _inform(", ".join(ports) or "no port is open"),
-    )
-    # The engine itself restarts no task of a swarm, so the services count. Only managers list them.
-    endless = [
-        service["Spec"]["Name"]
-        for service in services
-        if (service["Spec"]["TaskTemplate"].get("RestartPolicy") or {}).get(
-            "MaxAttempts"
-        )
-        != 5
-    ]
-    restarts = (
-        _forbid(f"{name} restarts forever" for name in endless)
-        if services
-        else _inform("checked on managers")
-    )
+
+    ports = set()
+    for container in containers:
+        for port in _list_ports(container):
+            ports.add(f"{_name(container)}:{port['HostPort']}")
+    open_ports = ", ".join(sorted(ports)) or "no port is open"
+    yield "5.9", "Only needed ports are open", _inform(open_ports)
+
+    # The swarm restarts tasks, not the engine, so the policies of services count. Only
+    # managers list services.
+    endless = []
+    for service in services:
+        policy = service["Spec"]["TaskTemplate"].get("RestartPolicy") or {}
+        if policy.get("MaxAttempts") != 5:
+            endless.append(f"{service['Spec']['Name']} restarts forever")
+    restarts = _forbid(endless) if services else _inform("checked on managers")
     yield "5.15", "Restarts end after five", restarts
-    names = sorted(
-        {
-            _name(container)
-            for container in containers
-            if container["HostConfig"].get("Ulimits")
-        }
-    )
+
+    names = {_name(item) for item in containers if item["HostConfig"].get("Ulimits")}
     yield (
         "5.19",
         "Ulimits are overridden where needed",
-        _inform(f"overridden by: {', '.join(names) or 'none'}"),
+        _inform(f"overridden by: {', '.join(sorted(names)) or 'none'}"),
     )
     yield (
         "5.23",
@@ -439,9 +409,8 @@ def _check_containers(host: Host) -> Results:
 def _name(container: Plain) -> str:
     """Return the container's service, because tasks come and go, or its own name."""
     labels = container["Config"].get("Labels") or {}
-    return str(
-        labels.get("com.docker.swarm.service.name") or container["Name"].lstrip("/")
-    )
+    service = labels.get("com.docker.swarm.service.name")
+    return str(service or container["Name"].lstrip("/"))
 
 
 def _list_ports(container: Plain) -> list[Plain]:
@@ -452,65 +421,61 @@ def _list_ports(container: Plain) -> list[Plain]:
 def _find_problems(container: Plain, host: Host) -> dict[str, object]:
     """Return what is wrong with a container by rule; a false value means nothing."""
     settings = container["HostConfig"]
-    mounts = container["Mounts"]
-    ports = _list_ports(container)
     options = settings.get("SecurityOpt") or ()
-    binds = [mount["Source"] for mount in mounts if mount["Type"] == "bind"]
     processes = host.report["processes"].get(container["Id"], ())
-    gains_privileges = not any("no-new-privileges" in option for option in options)
+    networks = container["NetworkSettings"]["Networks"]
+    is_pinned = "@sha256:" in container["Config"]["Image"]
+    limits_cpu = any(map(settings.get, ("CpuShares", "NanoCpus", "CpuQuota")))
+
+    mounts = container["Mounts"]
+    binds = [mount["Source"] for mount in mounts if mount["Type"] == "bind"]
+    shared = [mount for mount in mounts if mount.get("Propagation") == "shared"]
+    sockets = [mount for mount in mounts if "docker.sock" in mount["Source"]]
+
+    privileged_ports = set()
+    unbound_ports = set()
+    for port in _list_ports(container):
+        if int(port["HostPort"]) < 1024:
+            privileged_ports.add(port["HostPort"])
+        if port["HostIp"] in ("0.0.0.0", "::", ""):
+            unbound_ports.add(port["HostPort"])
+
     if host.report["daemon"].get("no-new-privileges") is True:
         gains_privileges = "no-new-privileges=false" in options
+    else:
+        gains_privileges = not any("no-new-privileges" in option for option in options)
+
     return {
         "5.2": not container.get("AppArmorProfile") and "no AppArmor profile",
         "5.4": " ".join(settings.get("CapAdd") or ()),
         "5.5": settings.get("Privileged") and "privileged",
         "5.6": " ".join(source for source in binds if source in _SYSTEM_FOLDERS),
         "5.7": any("sshd" in process for process in processes) and "runs sshd",
-        "5.8": " ".join(
-            sorted({port["HostPort"] for port in ports if int(port["HostPort"]) < 1024})
-        ),
+        "5.8": " ".join(sorted(privileged_ports)),
         "5.10": settings.get("NetworkMode") == "host" and "uses the host's network",
         "5.11": not settings.get("Memory") and "no memory limit",
-        "5.12": not any(
-            settings.get(key) for key in ("CpuShares", "NanoCpus", "CpuQuota")
-        )
-        and "no CPU limit",
+        "5.12": not limits_cpu and "no CPU limit",
         "5.13": not settings.get("ReadonlyRootfs") and "writable",
-        "5.14": " ".join(
-            sorted(
-                {
-                    port["HostPort"]
-                    for port in ports
-                    if port["HostIp"] in ("0.0.0.0", "::", "")
-                }
-            )
-        ),
+        "5.14": " ".join(sorted(unbound_ports)),
         "5.16": settings.get("PidMode") == "host" and "uses the host's processes",
         "5.17": settings.get("IpcMode") == "host" and "uses the host's IPC",
         "5.18": settings.get("Devices") and "has devices",
-        "5.20": " ".join(
-            mount["Destination"]
-            for mount in mounts
-            if mount.get("Propagation") == "shared"
-        ),
+        "5.20": " ".join(mount["Destination"] for mount in shared),
         "5.21": settings.get("UTSMode") == "host" and "uses the host's UTS",
         "5.22": "seccomp=unconfined" in options and "no seccomp profile",
         "5.25": settings.get("CgroupParent"),
         "5.26": gains_privileges and "may gain privileges",
         "5.27": not container["State"].get("Health") and "no health check",
-        "5.28": "@sha256:" not in container["Config"]["Image"]
-        and "the image has no digest",
+        "5.28": not is_pinned and "the image has no digest",
         "5.29": (settings.get("PidsLimit") or 0) <= 0 and "no process limit",
-        "5.30": "bridge" in container["NetworkSettings"]["Networks"]
-        and "uses the default bridge",
+        "5.30": "bridge" in networks and "uses the default bridge",
         "5.31": settings.get("UsernsMode") == "host" and "uses the host's users",
-        "5.32": " ".join(
-            mount["Source"] for mount in mounts if "docker.sock" in mount["Source"]
-        ),
+        "5.32": " ".join(mount["Source"] for mount in sockets),
     }
 
 
 def _check_swarm(host: Host) -> Results:
+    """Section 7: the swarm's configuration."""
     titles = {
         "7.1": "There are no more managers than needed",
         "7.2": "The swarm listens on one address",
@@ -519,41 +484,36 @@ def _check_swarm(host: Host) -> Results:
         "7.5": "Managers are locked",
         "7.7": "Node certificates are rotated",
     }
-    outcomes = dict.fromkeys(titles, _inform("checked on managers"))
     if host.swarm.get("ControlAvailable"):
         managers = int(host.swarm["Managers"])
-        spec = host.report["swarm"]["Spec"]
+        is_sensible = managers % 2 == 1 and managers <= 7
         anywhere = ("0.0.0.0:2377", "*:2377", "[::]:2377")
-        overlays = [
-            network
-            for network in host.report["networks"] or ()
-            if network["Driver"] == "overlay"
-        ]
-        plain = [
-            network["Name"]
-            for network in overlays
-            if "encrypted" not in (network["Options"] or {})
-        ]
+        listening = host.report["listening"]
+        spec = host.report["swarm"]["Spec"]
+        autolock = spec["EncryptionConfig"]["AutoLockManagers"]
         days = spec["CAConfig"]["NodeCertExpiry"] / 86_400e9
+
+        unencrypted = []
+        for network in host.report["networks"] or ():
+            is_overlay = network["Driver"] == "overlay"
+            if is_overlay and "encrypted" not in (network["Options"] or {}):
+                unencrypted.append(network["Name"])
+
         outcomes = {
-            "7.1": _require(
-                managers % 2 == 1 and managers <= 7, f"there are {managers} managers"
-            ),
-            "7.2": _forbid(
-                address for address in host.report["listening"] if address in anywhere
-            ),
-            "7.3": _forbid(f"{name} is not encrypted" for name in plain),
+            "7.1": _require(is_sensible, f"there are {managers} managers"),
+            "7.2": _forbid(address for address in listening if address in anywhere),
+            "7.3": _forbid(f"{name} is not encrypted" for name in unencrypted),
             "7.4": _require(host.report["secrets"], "the swarm has no secrets"),
-            "7.5": _require(
-                spec["EncryptionConfig"]["AutoLockManagers"],
-                "managers start without a key",
-            ),
+            "7.5": _require(autolock, "managers start without a key"),
             "7.7": _inform(
                 f"they are valid for {days:g} days, and renewed before that"
             ),
         }
+    else:
+        outcomes = dict.fromkeys(titles, _inform("checked on managers"))
     for number, title in titles.items():
         yield number, title, outcomes[number]
+
     yield (
         "7.6",
         "The unlock key is rotated",

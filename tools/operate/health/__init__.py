@@ -1,1 +1,7 @@
-"""Looks at a running stack, and says what is wrong with it. Changes nothing."""
+"""Looks at a running stack, and says what is wrong with it. Changes nothing.
+
+Open doctor.py first: its `CHECKS` lists every check of `make doctor`. inspection.py
+asks the hosts and returns an `Observation` (observations.py), which the checks judge
+without any I/O. status.py makes the tables of `make status`, endpoints.py probes
+published addresses, and local_machine.py checks the machine that runs the sandbox.
+"""

@@ -1,6 +1,6 @@
 """Finds what is wrong with a stack, and the command that fixes it.
 
-Here are the checks of hosts and endpoints. Pure.
+`CHECKS` lists all checks. Those of hosts and endpoints are here. Pure.
 """
 
 import dataclasses
@@ -34,7 +34,8 @@ __all__ = [
 ]
 
 _DAY = 86_400.0
-# Leaving takes minutes: failing probes, moving tasks, and a drain with every grace period.
+# Leaving takes minutes: probes must fail, tasks must move, and the drain waits for
+# every grace period.
 _LONGEST_LEAVE = 900.0
 # By certificate: how long before its expiry it becomes a finding, and the command that
 # renews it. Swarm itself renews a node's certificate in the second half of its 90 days.
@@ -47,7 +48,10 @@ _CLOCK_TOLERANCE = 2.0
 
 
 def check_stopped(observation: Observation) -> list[Finding]:
-    """Find stopped machines. `observe` refuses those without which nothing can be changed."""
+    """Find stopped machines.
+
+    If the swarm cannot be changed without them, `observe` has already raised an error.
+    """
     why = "It keeps its disk, its addresses and its place in the swarm."
     return [
         Finding(f"Machine {name} is stopped.", why, observation.commands.make("wake"))
@@ -59,84 +63,68 @@ def check_connections(observation: Observation) -> list[Finding]:
     """Find hosts and engines that do not answer."""
     commands = observation.commands
     if observation.is_blocked:
-        # A refresh would see no host either.
         why = (
-            f"The first error: {observation.hosts[0].error} A blocked connection is more "
-            "likely than the loss of every "
-            "machine: this machine's address is missing from operatorNetworks, "
-            "a VPN is down, or the jump host is. The "
-            "swarm may be fine."
+            f"The first error: {observation.hosts[0].error} A blocked connection is "
+            "more likely than the loss of every machine: this machine's address is "
+            "missing from operatorNetworks, a VPN is down, or the jump host is. "
+            "The swarm may be fine."
         )
-        command = (
-            f"ssh-keyscan -T 5 {observation.jump_host}"
-            if observation.jump_host
-            else commands.make("status")
-        )
+        # Do not suggest a refresh: it would see no host either.
+        command = commands.make("status")
+        if observation.jump_host:
+            command = f"ssh-keyscan -T 5 {observation.jump_host}"
         return [Finding("No host is reachable.", why, command)]
+
+    reported = list(observation.stopped)
+    if observation.swarm is None:
+        # Without a quorum, check_quorum already reports the managers.
+        reported += observation.desired.managers
+
     findings = []
-    # Without a quorum, check_quorum already reports the managers.
-    reported = [
-        *observation.stopped,
-        *(observation.desired.managers if observation.swarm is None else []),
-    ]
-    for host in [
-        host for host in observation.hosts if host.error and host.name not in reported
-    ]:
+    for host in observation.hosts:
+        if not host.error or host.name in reported:
+            continue
         if host.report is not None:
             what = f"The engine of host {host.name} does not answer."
-            findings.append(
-                Finding(
-                    what,
-                    host.error,
-                    commands.on(host.name, "sudo systemctl restart docker"),
-                )
-            )
+            why = host.error
+            command = commands.on(host.name, "sudo systemctl restart docker")
         else:
+            what = f"Host {host.name} is unreachable."
             why = f"{host.error} {swarm_checks.LOST_MACHINE}"
-            findings.append(
-                Finding(f"Host {host.name} is unreachable.", why, commands.recreate)
-            )
+            command = commands.recreate
+        findings.append(Finding(what, why, command))
     return findings
 
 
 def check_jump_host(observation: Observation) -> list[Finding]:
-    """Find a jump host whose installation failed: it works, but may be less hardened and install no upgrades."""
+    """Find a jump host whose installation failed.
+
+    It works, but it may be less hardened and install no upgrades.
+    """
+    if not observation.jump_failure:
+        return []
     why = (
         f"{observation.jump_failure} Set jumpSize to another size first, "
         "which replaces the jump host."
     )
     command = observation.commands.make("up")
-    return (
-        [Finding("The jump host is not fully installed.", why, command)]
-        if observation.jump_failure
-        else []
-    )
+    return [Finding("The jump host is not fully installed.", why, command)]
 
 
 def check_ports(observation: Observation) -> list[Finding]:
     """Find published ports that no host behind the load balancer serves."""
-    reports = observation.targets
+    answers_by_port: dict[str, dict[str, str]] = {}
+    for name, report in observation.targets.items():
+        for port, answer in report.ports.items():
+            answers_by_port.setdefault(port, {})[name] = answer
+
     findings = []
-    for port in dict.fromkeys(
-        port for report in reports.values() for port in report.ports
-    ):
-        answers = {
-            name: report.ports[port]
-            for name, report in reports.items()
-            if port in report.ports
-        }
+    for port, answers in answers_by_port.items():
         if "ready" not in answers.values():
-            why = (
-                "The hosts' readiness answers: "
-                f"{'; '.join(f'{name}: {answer}' for name, answer in answers.items())}."
-            )
-            findings.append(
-                Finding(
-                    f"No host serves port {port}.",
-                    why,
-                    observation.commands.make("status"),
-                )
-            )
+            quoted = "; ".join(f"{name}: {answer}" for name, answer in answers.items())
+            why = f"The hosts' readiness answers: {quoted}."
+            command = observation.commands.make("status")
+            findings.append(Finding(f"No host serves port {port}.", why, command))
     return findings
 
 
@@ -158,27 +146,26 @@ def check_leaving(observation: Observation) -> list[Finding]:
 
     Drained hosts may refuse them forever.
     """
-    drained = [
-        name
-        for name, node in observation.desired.nodes.items()
-        if node.get("availability") == "drain"
-    ]
-    return [
-        Finding(
-            f"Host {name} has refused new connections for "
-            f"{(observation.now - report.leaving_since) / 60:.0f} minutes.",
-            "Its leave was interrupted, and the file that marks it as leaving was left behind.",
-            observation.commands.on(name, f"sudo rm {host_script.LEAVING}"),
-        )
-        for name, report in observation.reports.items()
-        if name not in drained
-        and report.leaving_since
-        and observation.now - report.leaving_since > _LONGEST_LEAVE
-    ]
+    findings = []
+    for name, report in observation.reports.items():
+        node = observation.desired.nodes.get(name, {})
+        if node.get("availability") == "drain" or not report.leaving_since:
+            continue
+        seconds = observation.now - report.leaving_since
+        if seconds > _LONGEST_LEAVE:
+            minutes = seconds / 60
+            what = f"Host {name} has refused new connections for {minutes:.0f} minutes."
+            why = (
+                "Its leave was interrupted, "
+                "and the file that marks it as leaving was left behind."
+            )
+            command = observation.commands.on(name, f"sudo rm {host_script.LEAVING}")
+            findings.append(Finding(what, why, command))
+    return findings
 
 
 def check_restarts(observation: Observation) -> list[Finding]:
-    """Find hosts that need a restart after an upgrade, and hosts that an interrupted `make reboot` left drained."""
+    """Find hosts that need a restart, or that an interrupted one left drained."""
     reasons = {
         "pending": "An upgrade, usually of the kernel, takes effect after it.",
         "interrupted": (
@@ -203,70 +190,69 @@ def check_certificates(observation: Observation) -> list[Finding]:
     manager = observation.swarm.manager if observation.swarm else ""
     for host, report in observation.reports.items():
         for kind, expiry in report.expiries.items():
-            # All hosts have the same root, which only a manager can renew.
-            # check_expired reports the others.
-            if (kind == "swarm root" and host != manager) or (
-                kind == "swarm node" and host in observation.expired
-            ):
+            # All hosts have the same root, and only a manager can renew it.
+            if kind == "swarm root" and host != manager:
+                continue
+            # check_expired reports these.
+            if kind == "swarm node" and host in observation.expired:
                 continue
             notice, renewal = _RENEWALS[kind]
             left = expiry - observation.now
-            if left < notice:
-                when = (
-                    f"expires in {left / _DAY:.1f} days"
-                    if left > 0
-                    else f"expired {-left / _DAY:.1f} days ago"
+            if left >= notice:
+                continue
+
+            days = left / _DAY
+            when = f"expires in {days:.1f} days"
+            if left <= 0:
+                when = f"expired {-days:.1f} days ago"
+            what = f"The {kind} certificate of host {host} {when}."
+
+            if renewal:
+                why = (
+                    "The engine renews it automatically. "
+                    "That has failed, or the host's clock is wrong."
                 )
+                command = observation.commands.on(host, renewal)
+            else:
                 why = "It is issued with the host: a new host has a new one."
                 command = observation.commands.make("up")
-                if renewal:
-                    why = (
-                        "The engine renews it automatically. That has failed, "
-                        "or the host's clock is wrong."
-                    )
-                    command = observation.commands.on(host, renewal)
-                findings.append(
-                    Finding(
-                        f"The {kind} certificate of host {host} {when}.", why, command
-                    )
-                )
+            findings.append(Finding(what, why, command))
     return findings
 
 
 def check_clocks(observation: Observation) -> list[Finding]:
-    """Find clocks that differ from the others by more than the network delay explains."""
-    median = statistics.median(
-        [report.clock_offset for report in observation.reports.values()] or [0]
-    )
-    return [
-        Finding(
-            f"The clock of host {name} is {abs(report.clock_offset - median):.1f} s "
-            f"{'ahead of' if report.clock_offset > median else 'behind'} the others.",
-            "Certificates, logs and the managers' leases depend on it.",
-            observation.commands.on(
-                name,
-                "sudo systemctl restart systemd-timesyncd || sudo systemctl restart chrony",
-            ),
-        )
-        for name, report in observation.reports.items()
-        if abs(report.clock_offset - median) - report.clock_uncertainty
-        > _CLOCK_TOLERANCE
-    ]
+    """Find clocks that differ from the others by more than network delay explains."""
+    offsets = [report.clock_offset for report in observation.reports.values()]
+    median = statistics.median(offsets or [0])
+    why = "Certificates, logs and the managers' leases depend on it."
+    fix = "sudo systemctl restart systemd-timesyncd || sudo systemctl restart chrony"
+
+    findings = []
+    for name, report in observation.reports.items():
+        seconds = abs(report.clock_offset - median)
+        if seconds - report.clock_uncertainty > _CLOCK_TOLERANCE:
+            side = "ahead of" if report.clock_offset > median else "behind"
+            what = f"The clock of host {name} is {seconds:.1f} s {side} the others."
+            command = observation.commands.on(name, fix)
+            findings.append(Finding(what, why, command))
+    return findings
 
 
 def check_disks(observation: Observation) -> list[Finding]:
     """Find disks of hosts that are nearly full."""
-    return [
-        Finding(
-            f"The disk at {path} of host {name} is {used:.0%} full.",
-            "An engine with a full disk can neither pull images nor write the swarm's "
-            "log. Remove unused images first.",
-            observation.commands.on(name, "docker system prune --all --force"),
-        )
-        for name, report in observation.reports.items()
-        for path, used in report.disks.items()
-        if used > DISK_LIMIT and path != disk.FOLDER
-    ]
+    why = (
+        "An engine with a full disk can neither pull images nor write the swarm's log. "
+        "Remove unused images first."
+    )
+    findings = []
+    for name, report in observation.reports.items():
+        command = observation.commands.on(name, "docker system prune --all --force")
+        for path, used in report.disks.items():
+            # check_volume_disk reports the disk with the volumes.
+            if used > DISK_LIMIT and path != disk.FOLDER:
+                what = f"The disk at {path} of host {name} is {used:.0%} full."
+                findings.append(Finding(what, why, command))
+    return findings
 
 
 def check_logins(observation: Observation) -> list[Finding]:
@@ -319,30 +305,20 @@ def examine(observation: Observation) -> list[Finding]:
 
 def make_text(observation: Observation, findings: Sequence[Finding]) -> str:
     """Return the text that `make doctor` prints."""
-    hosts = len(observation.hosts)
-    services = len(observation.desired.services)
-    scope = (
-        f"{len(CHECKS)} checks of {messages.count(hosts, 'host')} and "
-        f"{messages.count(services, 'service')}."
-    )
+    hosts = messages.count(len(observation.hosts), "host")
+    services = messages.count(len(observation.desired.services), "service")
+    scope = f"{len(CHECKS)} checks of {hosts} and {services}."
     if not findings:
         return f"Nothing is wrong: {scope}"
+
     parts = []
     for number, finding in enumerate(findings, start=1):
-        quoted = [f"   | {line}" for line in finding.lines]
-        parts.append(
-            "\n".join(
-                [
-                    f"{number}. {finding.what}",
-                    f"   {finding.why}",
-                    *quoted,
-                    f"   > {finding.command}",
-                ]
-            )
-        )
-    return "\n\n".join(
-        [*parts, f"{messages.count(len(findings), 'finding')} in {scope}"]
-    )
+        lines = [f"{number}. {finding.what}", f"   {finding.why}"]
+        lines += [f"   | {line}" for line in finding.lines]
+        lines.append(f"   > {finding.command}")
+        parts.append("\n".join(lines))
+    parts.append(f"{messages.count(len(findings), 'finding')} in {scope}")
+    return "\n\n".join(parts)
 
 
 def make_json(

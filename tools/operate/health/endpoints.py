@@ -34,7 +34,10 @@ Probe = Callable[[str], Awaitable["Answer"]]
 
 @dataclasses.dataclass(frozen=True)
 class Answer:
-    """The result of a probe: an HTTP status, the time it took to connect, or the reason for a failure."""
+    """The result of a probe.
+
+    `text` is an HTTP status, the time it took to connect, or the reason for a failure.
+    """
 
     text: str
     succeeded: bool
@@ -45,6 +48,7 @@ async def probe(url: str, seconds: float = TIMEOUT_SECONDS) -> Answer:
     parts = urllib.parse.urlsplit(url)
     if _uses_proxy(parts):
         return await asyncio.to_thread(_probe_through_proxy, url, seconds)
+
     try:
         async with _connect(parts, seconds) as connection:
             answer = await connection.request(parts)
@@ -59,24 +63,20 @@ async def probe(url: str, seconds: float = TIMEOUT_SECONDS) -> Answer:
                     answer = await connection.request(parts) or connection.accepted
                 else:
                     answer = connection.interpret(data, time.monotonic() - started)
-        return answer or Answer(
-            "no answer: the connection was closed without a response", False
-        )
     except OSError as error:
         return Answer(f"no answer: {_describe(error)}", False)
+
+    if answer is None:
+        return Answer("no answer: the connection was closed without a response", False)
+    return answer
 
 
 async def probe_all(
     urls: Mapping[str, str], probe_once: Probe = probe
 ) -> dict[str, Answer]:
     """Probe addresses by name, all at once."""
-    return dict(
-        zip(
-            urls,
-            await asyncio.gather(*(probe_once(url) for url in urls.values())),
-            strict=True,
-        )
-    )
+    answers = await asyncio.gather(*map(probe_once, urls.values()))
+    return dict(zip(urls, answers, strict=True))
 
 
 async def wait_for_answers(
@@ -106,7 +106,7 @@ async def _connect(
     parts: urllib.parse.SplitResult, seconds: float
 ) -> "AsyncIterator[_Connection]":
     started = time.monotonic()
-    port = parts.port or {"https": 443}.get(parts.scheme, 80)
+    port = parts.port or (443 if parts.scheme == "https" else 80)
     async with asyncio.timeout(seconds):
         reader, writer = await asyncio.open_connection(parts.hostname, port)
     try:
@@ -126,14 +126,14 @@ class _Connection:
         self,
         reader: asyncio.StreamReader,
         writer: asyncio.StreamWriter,
-        took: float,
+        connect_seconds: float,
         seconds: float,
     ) -> None:
         self._reader = reader
         self._writer = writer
-        self._took = took
+        self._connect_seconds = connect_seconds
         self._seconds = seconds
-        self.accepted = Answer(f"connected in {took * 1000:.0f} ms", True)
+        self.accepted = Answer(f"connected in {connect_seconds * 1000:.0f} ms", True)
 
     async def request(self, parts: urllib.parse.SplitResult) -> Answer | None:
         """Send an HTTP request and return the answer."""
@@ -142,17 +142,16 @@ class _Connection:
             if parts.scheme == "https":
                 async with asyncio.timeout(self._seconds):
                     await self._writer.start_tls(_make_context())
-            self._writer.write(
-                _REQUEST.format(path=parts.path or "/", host=parts.netloc).encode()
-            )
+            request = _REQUEST.format(path=parts.path or "/", host=parts.netloc)
+            self._writer.write(request.encode())
         except (ConnectionError, ssl.SSLEOFError):
             return None
         except (TimeoutError, ssl.SSLError):
             # The other side is there, but does not speak TLS.
             return self.accepted
-        return self.interpret(
-            await self.receive(), self._took + time.monotonic() - started
-        )
+
+        data = await self.receive()
+        return self.interpret(data, self._connect_seconds + time.monotonic() - started)
 
     async def receive(self) -> bytes | None:
         """Read the first line, or enough of it to rule out HTTP.
@@ -162,11 +161,9 @@ class _Connection:
         data = b""
         try:
             async with asyncio.timeout(self._seconds):
-                while (
-                    b"HTTP/".startswith(data[:5])
-                    and b"\n" not in data
-                    and len(data) < _LONGEST_LINE
-                ):
+                while b"HTTP/".startswith(data[:5]):
+                    if b"\n" in data or len(data) >= _LONGEST_LINE:
+                        break
                     piece = await self._reader.read(_LONGEST_LINE)
                     if not piece:
                         break
@@ -183,9 +180,9 @@ class _Connection:
             return None
         if data is None or not data.startswith(b"HTTP/"):
             return self.accepted
-        return _interpret_status(
-            data.decode("latin-1").splitlines()[0].partition(" ")[2], seconds
-        )
+        first_line = data.decode("latin-1").splitlines()[0]
+        _version, _, status = first_line.partition(" ")
+        return _interpret_status(status, seconds)
 
 
 def _interpret_status(status: str, seconds: float) -> Answer:
@@ -208,7 +205,7 @@ def _make_context() -> ssl.SSLContext:
 def _uses_proxy(parts: urllib.parse.SplitResult) -> bool:
     """True if the environment has a proxy for an address.
 
-    It carries only HTTP, and no loopback traffic.
+    A proxy carries only HTTP, and no loopback traffic.
     """
     host = parts.hostname or ""
     try:
@@ -231,18 +228,15 @@ class _NoRedirects(urllib.request.HTTPRedirectHandler):
 
 def _probe_through_proxy(url: str, seconds: float) -> Answer:
     started = time.monotonic()
-    opener = urllib.request.build_opener(
-        _NoRedirects(), urllib.request.HTTPSHandler(context=_make_context())
-    )
+    https = urllib.request.HTTPSHandler(context=_make_context())
+    opener = urllib.request.build_opener(_NoRedirects(), https)
     try:
         with opener.open(url, timeout=seconds) as response:
-            return _interpret_status(
-                f"{response.status} {response.reason}", time.monotonic() - started
-            )
+            status = f"{response.status} {response.reason}"
+            return _interpret_status(status, time.monotonic() - started)
     except urllib.error.HTTPError as error:
-        return _interpret_status(
-            f"{error.code} {error.reason}", time.monotonic() - started
-        )
+        status = f"{error.code} {error.reason}"
+        return _interpret_status(status, time.monotonic() - started)
     except urllib.error.URLError as error:
         return Answer(f"no answer: {error.reason}", False)
     except (OSError, http.client.HTTPException) as error:

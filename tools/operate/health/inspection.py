@@ -1,4 +1,7 @@
-"""Collects what `make status` and `make doctor` show from hosts, managers and endpoints, without changing anything."""
+"""Asks hosts, managers and endpoints for what `make status` and `make doctor` show.
+
+It changes nothing.
+"""
 
 import asyncio
 import contextlib
@@ -63,16 +66,17 @@ def inspect_swarm(
     commands: messages.MakeCommands,
     connect: connections.Connect = connections.connect,
 ) -> tuple[state.DesiredSwarm, Swarm | None, str]:
-    """Return the swarm in the state, the real one as a manager describes it, and what is stopped or does not answer."""
+    """Return the swarm in the state, the real swarm, and the trouble in words.
+
+    The real swarm is None if no manager describes it. The trouble says which hosts are
+    stopped or do not answer.
+    """
     export = pulumi.read("stack", "export", "--show-secrets")
     outputs = pulumi_cli.read_outputs(pulumi)
     desired = state.read_swarm(export)
     if not desired.nodes:
-        return (
-            desired,
-            None,
-            state.explain_absence(pulumi.stack, outputs, export).rstrip("."),
-        )
+        absence = state.explain_absence(pulumi.stack, outputs, export)
+        return desired, None, absence.rstrip(".")
     try:
         access = state.make_access(outputs, export)
     except tools.ToolError as error:
@@ -85,20 +89,20 @@ def inspect_swarm(
         inspected = await _query_engines(hosts, desired.managers)
         swarm, error = await _query_swarm(hosts, inspected)
         observation = Observation(commands, desired, inspected)
-        locked = swarm_checks.check_locked(observation)
-        trouble = [
-            f"{item.what.rstrip('.')}: '{item.command}' unlocks it" for item in locked
-        ]
+
+        trouble = [stopped.advice] if stopped.names else []
+        for locked in swarm_checks.check_locked(observation):
+            what = locked.what.rstrip(".")
+            trouble.append(f"{what}: '{locked.command}' unlocks it")
         if swarm is None and observation.expired:
             trouble.append(
                 "The managers were stopped until their certificates expired: "
                 f"run '{commands.make('wake')}'"
             )
-        return swarm, "; ".join(
-            [*([stopped.advice] if stopped.names else []), *trouble]
-        ) or error
+        return swarm, "; ".join(trouble) or error
 
-    return desired, *connect(access, inspect)
+    swarm, trouble = connect(access, inspect)
+    return desired, swarm, trouble
 
 
 def observe(
@@ -114,10 +118,10 @@ def observe(
     export = pulumi.read("stack", "export", "--show-secrets")
     if not outputs:
         raise tools.ToolError(state.explain_absence(pulumi.stack, outputs, export))
+
     access = state.make_access(outputs, export)
-    observation: Observation = connect(
-        access, make_collector(commands, outputs, export, access)
-    )
+    collect = make_collector(commands, outputs, export, access)
+    observation: Observation = connect(access, collect)
     return observation
 
 
@@ -140,34 +144,45 @@ def make_collector(
     async def collect(hosts: Hosts) -> Observation:
         inspected = await _query_engines(hosts, state.list_hosts(export))
         swarm, error = await _query_swarm(hosts, inspected)
+
         logs: dict[str, list[str]] = {}
         refused_logins: dict[str, str] = {}
         if swarm:
             # The latest task may have ended before it logged anything, so read the one
             # before it too.
-            loops = list(swarm.list_restart_loops(time.time()).values())[:_LOGGED_LOOPS]
-            logs = await read_logs(
-                hosts,
-                swarm.manager,
-                [task["ID"] for failed in loops for task in failed[:2]],
-            )
-            refused_logins = await _list_refused_logins(
-                hosts, swarm.manager, state.list_registry_logins(export)
-            )
+            loops = swarm.list_restart_loops(time.time())
+            tasks = []
+            for failed in list(loops.values())[:_LOGGED_LOOPS]:
+                tasks += [task["ID"] for task in failed[:2]]
+            logs = await read_logs(hosts, swarm.manager, tasks)
+
+            logins = state.list_registry_logins(export)
+            refused_logins = await _list_refused_logins(hosts, swarm.manager, logins)
+
+        reported = await collect_reports(hosts, inspected, desired.published_ports)
+        answers = await endpoints.probe_all(urls)
+
+        jump_failure = ""
+        if swarm and access.jump_name:
+            # The jump host runs no other command than this one.
+            with contextlib.suppress(HostUnreachable):
+                output = await hosts.run(
+                    access.jump_name, host_ready.CLOUD_INIT, seconds=_REPORT_SECONDS
+                )
+                jump_failure = host_ready.find_failure(access.jump_name, output)
+
         return Observation(
             commands=commands,
             desired=desired,
-            hosts=await collect_reports(hosts, inspected, desired.published_ports),
+            hosts=reported,
             swarm=swarm,
             swarm_error=error,
             urls=urls,
-            answers=await endpoints.probe_all(urls),
+            answers=answers,
             logs=logs,
             refused_logins=refused_logins,
             jump_host=access.jump_host or "",
-            jump_failure=await _find_jump_failure(hosts, access.jump_name)
-            if swarm and access.jump_name
-            else "",
+            jump_failure=jump_failure,
             lost_nodes=state.list_lost_nodes(export, outputs),
             autolock=bool(state.find_unlock_key(outputs, export)),
             stopped=stopped.names,
@@ -176,18 +191,6 @@ def make_collector(
         )
 
     return collect
-
-
-async def _find_jump_failure(hosts: Hosts, name: str) -> str:
-    """Return why the jump host's installation has failed, or an empty string.
-
-    It runs no other command.
-    """
-    with contextlib.suppress(HostUnreachable):
-        return host_ready.find_failure(
-            name, await hosts.run(name, host_ready.CLOUD_INIT, seconds=_REPORT_SECONDS)
-        )
-    return ""
 
 
 async def _query_engines(hosts: Hosts, names: Iterable[str]) -> list[Host]:
@@ -203,7 +206,8 @@ async def _query_engines(hosts: Hosts, names: Iterable[str]) -> list[Host]:
 async def _get(hosts: Hosts, name: str, path: str, **query: str) -> Any:
     try:
         async with asyncio.timeout(_ENGINE_SECONDS):
-            return await (await hosts.engine(name)).request("GET", path, query=query)
+            engine = await hosts.engine(name)
+            return await engine.request("GET", path, query=query)
     except TimeoutError as error:
         raise HostUnreachable(
             f"The engine of host '{name}' did not answer within {_ENGINE_SECONDS:g} s."
@@ -213,21 +217,21 @@ async def _get(hosts: Hosts, name: str, path: str, **query: str) -> Any:
 async def read_swarm(hosts: Hosts, manager: str) -> Swarm:
     """Return the swarm as one of its managers describes it.
 
-    Raise a `ResourceError` if that does not answer.
+    Raise a `ResourceError` if the manager does not answer.
     """
     nodes = await _get(hosts, manager, "/nodes")
     services = await _get(hosts, manager, "/services", status="true")
-    return Swarm(
-        manager, nodes or (), services or (), await _get(hosts, manager, "/tasks") or ()
-    )
+    tasks = await _get(hosts, manager, "/tasks")
+    return Swarm(manager, nodes or (), services or (), tasks or ())
 
 
 async def _query_swarm(
     hosts: Hosts, inspected: Sequence[Host]
 ) -> tuple[Swarm | None, str]:
-    """Return the swarm as the first manager that answers describes it, or None and the errors of all managers.
+    """Return the swarm as the first manager that answers describes it.
 
-    During an election no manager answers, so wait for its end.
+    If none answers, return None and the errors of all managers. During an election no
+    manager answers, so wait for its end.
     """
     managers = [
         host.name for host in inspected if host.membership.get("ControlAvailable")
@@ -244,9 +248,10 @@ async def _query_swarm(
 
     if managers:
         with contextlib.suppress(waiting.DeadlineReached):
-            return await waiting.wait_for(
-                "a manager that answers", probe, seconds=_ELECTION_SECONDS
-            ), ""
+            what = "a manager that answers"
+            swarm = await waiting.wait_for(what, probe, seconds=_ELECTION_SECONDS)
+            return swarm, ""
+
     reasons = [f"{name}: {error}" for name, error in errors.items()]
     reasons += [host.error.rstrip(".") for host in inspected if host.error]
     return None, "; ".join(reasons) or "no host is a manager"
@@ -259,7 +264,8 @@ def make_script_command(
 
     `without_python` runs on hosts without python3.
     """
-    script = shlex.quote(pathlib.Path(host_script.__file__).read_text(encoding="utf-8"))
+    source = pathlib.Path(host_script.__file__).read_text(encoding="utf-8")
+    script = shlex.quote(source)
     return (
         f"command -v python3 >/dev/null || {{ {without_python}; }}; "
         f"sudo -n python3 -c {script} {arguments}"
@@ -274,58 +280,55 @@ async def collect_reports(
     # the host's own address ($3).
     arguments = f'doctor "$3" {" ".join(map(str, ports))}'
     # A host without python3 is healthy: its clock and engine are checked without it.
-    command = "set -- $SSH_CONNECTION; " + make_script_command(
-        arguments, without_python="echo '{}'; exit 0"
-    )
+    script = make_script_command(arguments, without_python="echo '{}'; exit 0")
+    command = f"set -- $SSH_CONNECTION; {script}"
 
     async def collect(host: Host) -> Host:
         try:
             before = time.time()
             clock = float(await hosts.run(host.name, "date +%s.%N"))
             after = time.time()
-            report = json.loads(
-                await hosts.run(host.name, command, seconds=_REPORT_SECONDS)
-            )
+            output = await hosts.run(host.name, command, seconds=_REPORT_SECONDS)
+            fields = json.loads(output)
         except (kit.ResourceError, ValueError) as error:
             reason = host.error or f"Host '{host.name}' gives no report: {error}"
             return dataclasses.replace(host, error=reason)
-        expiries = {
-            name: find_expiry(text)
-            for name, text in report.pop("certificates", {}).items()
-        }
-        return dataclasses.replace(
-            host,
-            report=HostReport(
-                clock_offset=clock - (before + after) / 2,
-                clock_uncertainty=(after - before) / 2,
-                expiries={
-                    name: expiry
-                    for name, expiry in expiries.items()
-                    if expiry is not None
-                },
-                **report,
-            ),
+
+        expiries = {}
+        for name, certificate in fields.pop("certificates", {}).items():
+            expiry = find_expiry(certificate)
+            if expiry is not None:
+                expiries[name] = expiry
+
+        report = HostReport(
+            clock_offset=clock - (before + after) / 2,
+            clock_uncertainty=(after - before) / 2,
+            expiries=expiries,
+            **fields,
         )
+        return dataclasses.replace(host, report=report)
 
     return list(await asyncio.gather(*map(collect, inspected)))
 
 
 def find_expiry(certificate: str) -> float | None:
-    """Return when an X.509 or OpenSSH certificate expires; None if it never does, or if the text is no certificate."""
+    """Return when an X.509 or OpenSSH certificate expires.
+
+    Return None if it never does, or if the text is no certificate.
+    """
     from cryptography import exceptions, x509
     from cryptography.hazmat.primitives import serialization
 
     with contextlib.suppress(ValueError, exceptions.UnsupportedAlgorithm):
         if "BEGIN CERTIFICATE" in certificate:
-            return x509.load_pem_x509_certificate(
-                certificate.encode()
-            ).not_valid_after_utc.timestamp()
-        signed = serialization.load_ssh_public_identity(certificate.encode())
-        if (
-            isinstance(signed, serialization.SSHCertificate)
-            and signed.valid_before != _NO_EXPIRY
-        ):
-            return float(signed.valid_before)
+            parsed = x509.load_pem_x509_certificate(certificate.encode())
+            return parsed.not_valid_after_utc.timestamp()
+
+        identity = serialization.load_ssh_public_identity(certificate.encode())
+        if not isinstance(identity, serialization.SSHCertificate):
+            return None
+        if identity.valid_before != _NO_EXPIRY:
+            return float(identity.valid_before)
     return None
 
 
@@ -340,12 +343,10 @@ async def read_logs(
             f"{shlex.quote(task)} 2>&1 || true"
         )
         with contextlib.suppress(kit.ResourceError):
-            lines = (
-                convergence.strip_controls(await hosts.run(manager, command))
-                .expandtabs()
-                .splitlines()
-            )
-            return task, [line for line in lines if line.strip()][-_LOG_LINES:]
+            output = await hosts.run(manager, command)
+            lines = convergence.strip_controls(output).expandtabs().splitlines()
+            filled = [line for line in lines if line.strip()]
+            return task, filled[-_LOG_LINES:]
         return task, []
 
     return dict(await asyncio.gather(*map(read, tasks)))
@@ -354,15 +355,15 @@ async def read_logs(
 async def _list_refused_logins(
     hosts: Hosts, manager: str, logins: Iterable[Mapping[str, str]]
 ) -> dict[str, str]:
-    """Try the registry logins of services on a manager, and return the refusals by server."""
+    """Try registry logins on a manager, and return the refusals by server."""
     refusals: dict[str, str] = {}
     for login in logins:
         try:
-            await (await hosts.engine(manager)).request(
-                "POST", "/auth", body=dict(login)
-            )
+            engine = await hosts.engine(manager)
+            await engine.request("POST", "/auth", body=dict(login))
         except EngineError as error:
-            refusals[login.get("serveraddress", "")] = str(error).strip().rstrip(".")
+            server = login.get("serveraddress", "")
+            refusals[server] = str(error).strip().rstrip(".")
         except HostUnreachable:
             continue
     return refusals
@@ -411,14 +412,13 @@ async def find_connection_error(
     names: Sequence[str],
     probe: Callable[[str, int], Awaitable[str]] = probe_ssh,
 ) -> str:
-    """Return why the connection to the hosts fails, or an empty string if the jump host or any host answers."""
+    """Return why the connection fails; empty if the jump host or any host answers."""
     if access.jump_host is not None:
         port = access.jump_port or ssh.PORT
         error = await probe(access.jump_host, port)
-        return (
-            error
-            and f"The jump host at {access.jump_host}:{port} does not answer ({error})"
-        )
+        if not error:
+            return ""
+        return f"The jump host at {access.jump_host}:{port} does not answer ({error})"
 
     async def find_error(name: str) -> str:
         try:
@@ -428,4 +428,6 @@ async def find_connection_error(
         return ""
 
     errors = await asyncio.gather(*map(find_error, names))
-    return "" if "" in errors or not errors else f"No host answers ({errors[0]})"
+    if errors and all(errors):
+        return f"No host answers ({errors[0]})"
+    return ""

@@ -1,4 +1,7 @@
-"""Checks whether this machine can run the sandbox: `read` collects its properties, `examine` judges them."""
+"""Checks whether this machine can run the sandbox.
+
+`read` collects its properties, and `examine` judges them.
+"""
 
 import dataclasses
 import http.client
@@ -26,6 +29,8 @@ __all__ = ["CONDITIONS", "Condition", "Machine", "examine", "make_text", "read"]
 
 _WEB_PORTS = (80, 443)
 _SANDBOX_BRIDGES = "az*"
+# The state of a listening socket in /proc/net/tcp.
+_LISTENING = "0A"
 # Not every user has root's programs on PATH.
 _PATH = f"{os.environ.get('PATH', '')}:/usr/sbin:/sbin"
 
@@ -73,91 +78,83 @@ def _check_docker(machine: Machine) -> tuple[str, ...]:
     if machine.refusal is None:
         return (f"{machine.engine['ServerVersion']} answers {machine.user}",)
     if isinstance(machine.refusal, PermissionError):
-        return (
-            f"{machine.user} may not use it: run this, then log in again",
-            f"sudo usermod -aG docker {machine.user}",
-        )
+        found = f"{machine.user} may not use it: run this, then log in again"
+        return found, f"sudo usermod -aG docker {machine.user}"
+
     found = "is not running" if machine.has_docker else "is missing"
     if machine.user == "root":
         return found, "make setup"
-    return (
-        found,
-        f"sudo {'systemctl start docker' if machine.has_docker else 'apt-get install docker.io'}",
-    )
+    if machine.has_docker:
+        return found, "sudo systemctl start docker"
+    return found, "sudo apt-get install docker.io"
 
 
 def _check_user_ids(machine: Machine) -> tuple[str, ...]:
-    if any(
-        option.startswith("name=userns")
-        for option in machine.engine.get("SecurityOptions") or []
-    ):
+    options = machine.engine.get("SecurityOptions") or []
+    if any(option.startswith("name=userns") for option in options):
         found = 'remapped, but nodes need the real ones: remove "userns-remap"'
-        return (
-            found,
-            "sudoedit /etc/docker/daemon.json && sudo systemctl restart docker",
-        )
+        command = "sudoedit /etc/docker/daemon.json && sudo systemctl restart docker"
+        return found, command
     return ("not remapped",) if machine.engine else ()
 
 
 def _check_networks(machine: Machine) -> tuple[str, ...]:
     if machine.subnet is None or not machine.engine:
         return ()
+
     overlapping = []
-    # Sandboxes choose their own ranges, and one of them may be this one.
-    for network in [
-        network
-        for network in machine.networks
-        if home.LABEL not in (network.get("Labels") or {})
-    ]:
-        configs = (network.get("IPAM") or {}).get("Config") or []
-        subnets = [
-            config["Subnet"]
-            for config in configs
-            if ":" not in (config.get("Subnet") or ":")
-        ]
-        if any(
-            machine.subnet.overlaps(ipaddress.IPv4Network(subnet, strict=False))
-            for subnet in subnets
-        ):
-            overlapping.append(network["Name"])
+    for network in machine.networks:
+        # Sandboxes choose their own ranges, and one of them may be this one.
+        if home.LABEL in (network.get("Labels") or {}):
+            continue
+        for config in (network.get("IPAM") or {}).get("Config") or []:
+            subnet = config.get("Subnet")
+            if not subnet or ":" in subnet:
+                continue
+            if machine.subnet.overlaps(ipaddress.IPv4Network(subnet, strict=False)):
+                overlapping.append(network["Name"])
+                break
+
     if overlapping:
-        return (
-            f"{', '.join(overlapping)} on {machine.subnet}: the sandbox uses another range",
-        )
+        names = ", ".join(overlapping)
+        return (f"{names} on {machine.subnet}: the sandbox uses another range",)
     return (f"none on the sandbox's {machine.subnet}",)
 
 
 def _check_firewall(machine: Machine) -> tuple[str, ...]:
     if machine.dropping is None:
         return ("only root can see whether it drops incoming traffic",)
-    # The sandbox allows its nodes with iptables, which has no effect on chains of other tables.
-    chain = next(
-        (chain for chain in machine.dropping if chain != "ip filter INPUT"), ""
-    )
-    if chain:
-        found = f"{chain} drops incoming traffic, so nodes cannot reach the registry"
-        return (
-            found,
-            f"sudo nft insert rule {chain} iifname '{_SANDBOX_BRIDGES}' accept",
-        )
-    return (
-        "drops incoming traffic, except from the sandbox's nodes"
-        if machine.dropping
-        else "allows incoming traffic",
-    )
+    if not machine.dropping:
+        return ("allows incoming traffic",)
+
+    for chain in machine.dropping:
+        # The sandbox lets its nodes in with iptables, which affects no other table.
+        if chain != "ip filter INPUT":
+            found = (
+                f"{chain} drops incoming traffic, so nodes cannot reach the registry"
+            )
+            command = (
+                f"sudo nft insert rule {chain} iifname '{_SANDBOX_BRIDGES}' accept"
+            )
+            return found, command
+    return ("drops incoming traffic, except from the sandbox's nodes",)
+
+
+def _check_proxies(machine: Machine) -> tuple[str, ...]:
+    if not machine.proxies:
+        return ("none",)
+    return (f"{', '.join(machine.proxies)}, not used for the sandbox",)
 
 
 def _check_web_ports(machine: Machine) -> tuple[str, ...]:
+    if not machine.ports:
+        return ("free",)
     ports = " and ".join(map(str, machine.ports))
-    return (
-        f"{ports} in use, which is fine: the sandbox has its own addresses"
-        if ports
-        else "free",
-    )
+    return (f"{ports} in use, which is fine: the sandbox has its own addresses",)
 
 
-# Each function returns what it found, and the command that fixes it if it is a problem;
-# nothing if it is unknown.
+# Each function returns (found,) if all is well, (found, command) for a problem and the
+# command that fixes it, and () if the condition is unknown.
 CONDITIONS: Mapping[str, Callable[[Machine], tuple[str, ...]]] = {
     "Docker": _check_docker,
     "Docker's data": lambda machine: (
@@ -180,11 +177,7 @@ CONDITIONS: Mapping[str, Callable[[Machine], tuple[str, ...]]] = {
     "SSH server": lambda machine: (
         "available" if machine.has_sshd else "none, not needed",
     ),
-    "HTTP proxy": lambda machine: (
-        f"{', '.join(machine.proxies)}, not used for the sandbox"
-        if machine.proxies
-        else "none",
-    ),
+    "HTTP proxy": _check_proxies,
     "ports 80 and 443": _check_web_ports,
     "checkout": lambda machine: (
         f"{machine.folder}{', spaces are fine' if ' ' in machine.folder else ''}",
@@ -194,11 +187,11 @@ CONDITIONS: Mapping[str, Callable[[Machine], tuple[str, ...]]] = {
 
 def examine(machine: Machine) -> list[Condition]:
     """Return the conditions that are known."""
-    return [
-        Condition(name, *result)
-        for name, check in CONDITIONS.items()
-        if (result := check(machine))
-    ]
+    conditions = []
+    for name, check in CONDITIONS.items():
+        if result := check(machine):
+            conditions.append(Condition(name, *result))
+    return conditions
 
 
 def make_text(conditions: Sequence[Condition]) -> str:
@@ -221,24 +214,51 @@ def read(stack: str) -> Machine:
         networks = _query_docker("/networks")
     except OSError as error:
         refusal = error
+
     try:
-        subnet = ipaddress.IPv4Network(
-            validators.find_host_subnet(settings_files.read_all(stack)["addressSpace"])
-        )
+        address_space = settings_files.read_all(stack)["addressSpace"]
+        subnet = ipaddress.IPv4Network(validators.find_host_subnet(address_space))
     except (ValueError, tools.ToolError):
         # An `up` reports broken settings.
         subnet = None
+
+    proxies = set()
+    for kind, url in urllib.request.getproxies().items():
+        if kind != "no":
+            parts = urllib.parse.urlsplit(url if "://" in url else f"//{url}")
+            # Leave out the account that the URL may contain.
+            proxies.add(parts.netloc.rpartition("@")[2])
+
+    try:
+        user = pwd.getpwuid(os.getuid()).pw_name
+    except KeyError:
+        # In a container of CI, the user may have only a number.
+        user = str(os.getuid())
+
     modules = pathlib.Path("/lib/modules", os.uname().release)
-    # Proxies without the account that their URLs may contain.
-    proxies = [
-        urllib.parse.urlsplit(url if "://" in url else f"//{url}").netloc.rpartition(
-            "@"
-        )[2]
-        for kind, url in urllib.request.getproxies().items()
-        if kind != "no"
-    ]
+    module_lists = [pathlib.Path("/proc/modules"), modules / "modules.dep"]
+    existing = [file for file in module_lists if file.exists()]
+    if any("ip_vs" in file.read_text(encoding="utf-8") for file in existing):
+        ipvs = "as a module"
+    elif pathlib.Path("/proc/net/ip_vs").exists():
+        ipvs = "built in"
+    else:
+        ipvs = ""
+
+    listening = set()
+    for file in pathlib.Path("/proc/net").glob("tcp*"):
+        for line in file.read_text(encoding="ascii").splitlines()[1:]:
+            _number, address, _peer, state, *_ = line.split()
+            if state == _LISTENING:
+                listening.add(int(address.rpartition(":")[2], 16))
+
+    # Only root may read the firewall's rules.
+    dropping = None
+    if os.getuid() == 0:
+        dropping = sorted(set(_list_dropping_chains()))
+
     return Machine(
-        user=_find_user(),
+        user=user,
         has_docker=shutil.which("dockerd", path=_PATH) is not None,
         refusal=refusal,
         engine=engine,
@@ -247,76 +267,46 @@ def read(stack: str) -> Machine:
         cgroup=2 if pathlib.Path("/sys/fs/cgroup/cgroup.controllers").exists() else 1,
         open_files=resource.getrlimit(resource.RLIMIT_NOFILE)[1],
         has_modules=modules.is_dir(),
-        ipvs=_find_ipvs(modules),
-        dropping=sorted(set(_list_dropping_chains())) if os.getuid() == 0 else None,
+        ipvs=ipvs,
+        dropping=dropping,
         has_ipv6=pathlib.Path("/proc/net/if_inet6").exists(),
         has_sshd=shutil.which("sshd", path=_PATH) is not None,
-        proxies=sorted(set(proxies)),
-        ports=sorted({*_WEB_PORTS} & {*_list_listening_ports()}),
+        proxies=sorted(proxies),
+        ports=sorted(listening.intersection(_WEB_PORTS)),
         folder=str(settings_files.ROOT),
     )
 
 
-def _find_user() -> str:
-    """Return the user's name, or the number if there is none, as in a container of CI."""
-    try:
-        return pwd.getpwuid(os.getuid()).pw_name
-    except KeyError:
-        return str(os.getuid())
-
-
 def _query_docker(path: str) -> Any:
+    configured = os.environ.get("DOCKER_HOST", "").removeprefix("unix://")
     connection = http.client.HTTPConnection("docker")
     with socket.socket(socket.AF_UNIX) as connection.sock:
         connection.sock.settimeout(10)
-        connection.sock.connect(
-            os.environ.get("DOCKER_HOST", "").removeprefix("unix://")
-            or "/var/run/docker.sock"
-        )
+        connection.sock.connect(configured or "/var/run/docker.sock")
         connection.request("GET", path)
         return json.load(connection.getresponse())
 
 
-def _find_ipvs(modules: pathlib.Path) -> str:
-    lists = [
-        file
-        for file in (pathlib.Path("/proc/modules"), modules / "modules.dep")
-        if file.exists()
-    ]
-    if any("ip_vs" in file.read_text(encoding="utf-8") for file in lists):
-        return "as a module"
-    return "built in" if pathlib.Path("/proc/net/ip_vs").exists() else ""
-
-
 def _list_dropping_chains() -> Iterator[str]:
+    """Yield the firewall's chains that drop incoming traffic."""
     if "-P INPUT DROP" in _run("iptables", "-S", "INPUT"):
         yield "ip filter INPUT"
-    for entry in json.loads(_run("nft", "--json", "list", "chains") or "{}").get(
-        "nftables", []
-    ):
+
+    listing = json.loads(_run("nft", "--json", "list", "chains") or "{}")
+    for entry in listing.get("nftables", []):
         chain = entry.get("chain") or {}
-        if (chain.get("hook"), chain.get("policy")) == ("input", "drop"):
+        if chain.get("hook") == "input" and chain.get("policy") == "drop":
             place = [chain["family"], chain["table"], chain["name"]]
+            rules = _run("nft", "list", "chain", *place)
             # A chain with the rule that `_check_firewall` suggests lets the nodes in.
-            if f'"{_SANDBOX_BRIDGES}" accept' not in _run(
-                "nft", "list", "chain", *place
-            ):
+            if f'"{_SANDBOX_BRIDGES}" accept' not in rules:
                 yield " ".join(place)
 
 
 def _run(program: str, *arguments: str) -> str:
-    """Return the output of one of root's programs, or an empty string if it is missing."""
+    """Return the output of one of root's programs; empty if it is missing."""
     path = shutil.which(program, path=_PATH)
-    return (
-        subprocess.run([path, *arguments], capture_output=True, encoding="utf-8").stdout
-        if path
-        else ""
-    )
-
-
-def _list_listening_ports() -> Iterator[int]:
-    for file in pathlib.Path("/proc/net").glob("tcp*"):
-        for line in file.read_text(encoding="ascii").splitlines()[1:]:
-            _number, address, _peer, state, *_ = line.split()
-            if state == "0A":
-                yield int(address.rpartition(":")[2], 16)
+    if not path:
+        return ""
+    done = subprocess.run([path, *arguments], capture_output=True, encoding="utf-8")
+    return done.stdout

@@ -11,10 +11,10 @@ __all__ = ["explain_lost_quorum"]
 
 _LOST = "The swarm has lost its quorum."
 # https://github.com/moby/moby/issues/36852
-_ANEW = (
+_START_ANEW = (
     "give this swarm up, since no manager with autolock can continue alone. "
-    "An up starts a new one with the same "
-    "services and volumes, but without what was created by hand."
+    "An up starts a new one with the same services and volumes, "
+    "but without what was created by hand."
 )
 
 
@@ -23,57 +23,52 @@ def explain_lost_quorum(
 ) -> messages.Finding:
     """Return how a swarm continues without a majority.
 
-    Some managers are alive, others have expired certificates.
+    `alive` are the managers that still run, `expired` those with expired certificates.
     """
     commands = observation.commands
     managers = observation.desired.managers
     if expired and len(managers) == 1 and not observation.autolock:
-        why = "Its host was stopped for too long to return by itself. This renews the certificate."
-        return messages.Finding(
-            f"The swarm certificate of {managers[0]} has expired.",
-            why,
-            commands.make("wake"),
+        what = f"The swarm certificate of {managers[0]} has expired."
+        why = (
+            "Its host was stopped for too long to return by itself. "
+            "This renews the certificate."
         )
+        return messages.Finding(what, why, commands.make("wake"))
+
+    if expired:
+        expired_names = ", ".join(host.name for host in expired)
+        why = (
+            f"The certificates of {expired_names} expired while they were stopped, "
+            "so they cannot return by themselves."
+        )
+    else:
+        known = alive[0].membership.get("RemoteManagers") or ()
+        total = messages.count(max(len(managers), len(known)), "manager")
+        why = (
+            f"{len(alive)} of {total} can be reached ({observation.swarm_error}). "
+            "Without a majority nothing can be changed, but tasks keep running."
+        )
+
     present = [*alive, *expired]
     names = [host.name for host in present]
     lost = [name for name in managers if name not in names]
-    why = _explain_absence(observation, alive, expired)
-    steps = "refresh and up"
     if lost or not expired:
-        why += f" Bring {' or '.join(lost) or 'the others'} back. If they are lost for good,"
+        others = " or ".join(lost) or "the others"
+        why += f" Bring {others} back. If they are lost for good,"
+        steps = "refresh and up"
     else:
         why += " To go on,"
         steps = "up"
+
     if observation.autolock:
-        leaves = [commands.on(name, "docker swarm leave --force") for name in names]
-        command = " && ".join(
-            [*leaves, commands.make("refresh", FORCE="1"), commands.make("up")]
-        )
-        return messages.Finding(_LOST, f"{why} {_ANEW}", command)
-    make_command = make_recovery_command if alive else make_renewal_command
-    command = commands.on(
-        names[0], make_command(str(present[0].membership.get("NodeAddr", "")))
-    )
-    return messages.Finding(
-        _LOST, f"{why} let {names[0]} continue alone, then {steps}.", command
-    )
+        chain = [commands.on(name, "docker swarm leave --force") for name in names]
+        chain += [commands.make("refresh", FORCE="1"), commands.make("up")]
+        return messages.Finding(_LOST, f"{why} {_START_ANEW}", " && ".join(chain))
 
-
-def _explain_absence(
-    observation: Observation, alive: Sequence[Host], expired: Sequence[Host]
-) -> str:
-    if expired:
-        names = ", ".join(host.name for host in expired)
-        return (
-            f"The certificates of {names} expired while they were stopped, "
-            "so they cannot return by themselves."
-        )
-    total = max(
-        len(observation.desired.managers),
-        len(alive[0].membership.get("RemoteManagers") or ()),
+    survivor = present[0]
+    address = str(survivor.membership.get("NodeAddr", ""))
+    recovery = (
+        make_recovery_command(address) if alive else make_renewal_command(address)
     )
-    return (
-        f"{len(alive)} of {messages.count(total, 'manager')} can be reached "
-        f"({observation.swarm_error}). Without a "
-        "majority nothing can be changed, but tasks keep running."
-    )
+    why += f" let {survivor.name} continue alone, then {steps}."
+    return messages.Finding(_LOST, why, commands.on(survivor.name, recovery))

@@ -1,6 +1,6 @@
-"""A snapshot for `make status` and `make doctor`: hosts, swarm, endpoints, and drift from Pulumi's state.
+"""What `make status` and `make doctor` observe: hosts, swarm and endpoints. Pure.
 
-Pure.
+`list_drift` compares the swarm with Pulumi's state.
 
 Docker's objects keep the form of the Engine API (https://docs.docker.com/engine/api/v1.41/).
 """
@@ -67,7 +67,10 @@ class HostReport:
 
 @dataclasses.dataclass(frozen=True)
 class Host:
-    """A host: its engine's answer to `GET /info` or the error instead, and its report if one was requested."""
+    """A host, with its engine's answer to `GET /info` or the error in its place.
+
+    It has a `report` only if one was requested.
+    """
 
     name: str
     info: Plain = dataclasses.field(default_factory=dict)
@@ -99,10 +102,8 @@ class Quorum:
     def __str__(self) -> str:
         leader = f"leader {self.leader}" if self.leader else "no leader"
         spare = f"{self.spare} may be lost" if self.spare >= 0 else "no quorum"
-        return (
-            f"{messages.count(self.managers, 'manager')}, {self.reachable} reachable, "
-            f"{leader}; {spare}"
-        )
+        managers = messages.count(self.managers, "manager")
+        return f"{managers}, {self.reachable} reachable, {leader}; {spare}"
 
 
 @dataclasses.dataclass(frozen=True)
@@ -116,30 +117,44 @@ class Swarm:
 
     def name_node(self, node_id: str) -> str:
         """Return a node's host name, or its id if the name is unknown."""
-        node = next((node for node in self.nodes if node["ID"] == node_id), {})
-        return read_hostname(node) or node_id
+        for node in self.nodes:
+            if node["ID"] == node_id:
+                return read_hostname(node) or node_id
+        return node_id
+
+    @property
+    def service_names(self) -> dict[str, str]:
+        """Return the names of the services by id."""
+        return {service["ID"]: service["Spec"]["Name"] for service in self.services}
+
+    @property
+    def specs(self) -> dict[str, Plain]:
+        """Return the specs of the services by name."""
+        return {service["Spec"]["Name"]: service["Spec"] for service in self.services}
 
     @property
     def quorum(self) -> Quorum:
         """Return the quorum of the managers that take part in the consensus."""
         managers = quorum.list_managers([read_node(node) for node in self.nodes])
-        leader = next(
-            (self.name_node(node.node_id) for node in managers if node.leader), ""
-        )
-        return Quorum(len(managers), sum(node.reachable for node in managers), leader)
+        leaders = (self.name_node(node.node_id) for node in managers if node.leader)
+        reachable = sum(node.reachable for node in managers)
+        return Quorum(len(managers), reachable, next(leaders, ""))
 
     def list_restart_loops(self, now: float) -> dict[str, list[Plain]]:
-        """List the failed tasks of each restart loop by service and slot, the latest first."""
-        names = {service["ID"]: service["Spec"]["Name"] for service in self.services}
+        """List the failed tasks of each restart loop by its slot, the latest first."""
+        names = self.service_names
         slots: dict[str, list[Plain]] = collections.defaultdict(list)
         for task in self.tasks:
-            if name := names.get(task["ServiceID"]):
-                slot = (
-                    f".{task['Slot']}"
-                    if task.get("Slot")
-                    else f" on {self.name_node(task.get('NodeID', ''))}"
-                )
-                slots[name + slot].append(task)
+            service = names.get(task["ServiceID"])
+            if not service:
+                continue
+            if task.get("Slot"):
+                slot = f"{service}.{task['Slot']}"
+            else:
+                node = self.name_node(task.get("NodeID", ""))
+                slot = f"{service} on {node}"
+            slots[slot].append(task)
+
         loops = {}
         for slot, tasks in slots.items():
             tasks.sort(key=_get_timestamp, reverse=True)
@@ -158,16 +173,16 @@ def _get_timestamp(task: Plain) -> str:
 
 
 def _is_stable(newest: Plain, failed: Sequence[Plain], now: float) -> bool:
-    """True if the newest task of a slot has run for a while, or runs a spec that has not failed."""
+    """True if a slot's newest task has run for a while, or its spec has not failed."""
     if newest["Status"]["State"] != "running":
         return False
     try:
         started = datetime.datetime.fromisoformat(_get_timestamp(newest)).timestamp()
     except ValueError:
         started = now
-    return now - started > _STABLE_SECONDS or all(
-        task["Spec"] != newest["Spec"] for task in failed
-    )
+    if now - started > _STABLE_SECONDS:
+        return True
+    return all(task["Spec"] != newest["Spec"] for task in failed)
 
 
 @dataclasses.dataclass(frozen=True)
@@ -183,68 +198,72 @@ class LastBackup:
 
     def __str__(self) -> str:
         if not self.name:
-            return (
-                f"unknown: {self.error}"
-                if self.error
-                else "none: 'make backup' takes one"
-            )
+            if self.error:
+                return f"unknown: {self.error}"
+            return "none: 'make backup' takes one"
+
         hours = self.age // datetime.timedelta(hours=1)
-        age = (
-            messages.count(hours, "hour")
-            if hours < 48
-            else messages.count(self.age.days, "day")
-        )
+        age = messages.count(hours, "hour")
+        if hours >= 48:
+            age = messages.count(self.age.days, "day")
         return f"{self.name}, {age} old"
 
 
 @dataclasses.dataclass(frozen=True)
 class Observation:
-    """Everything that `make doctor` examines.
-
-    `swarm` is None if no manager answers, and `swarm_error` is the reason. `logs` has
-    the last lines of tasks by id, `refused_logins` the answers of registries by server,
-    `jump_host` the jump host's address, `jump_failure` why its installation failed,
-    `lost_nodes` the nodes that are in the outputs but not in the state, `autolock`
-    whether managers need a key, `stopped` the machines that are stopped, and
-    `compose_files` the files by application.
-    """
+    """Everything that `make doctor` examines."""
 
     commands: messages.MakeCommands
     desired: state.DesiredSwarm
     hosts: Sequence[Host] = ()
     swarm: Swarm | None = None
+    """None if no manager answers; `swarm_error` is then the reason."""
     swarm_error: str = ""
     urls: Mapping[str, str] = dataclasses.field(default_factory=dict)
     answers: Mapping[str, endpoints.Answer] = dataclasses.field(default_factory=dict)
     logs: Mapping[str, Sequence[str]] = dataclasses.field(default_factory=dict)
+    """The last lines of tasks, by id."""
     refused_logins: Mapping[str, str] = dataclasses.field(default_factory=dict)
+    """The answers of the registries that refuse a login, by server."""
     jump_host: str = ""
+    """The jump host's address."""
     jump_failure: str = ""
+    """Why the jump host's installation failed."""
     lost_nodes: Sequence[str] = ()
+    """The nodes that are in the outputs but not in the state."""
     autolock: bool = False
+    """Whether managers need a key."""
     stopped: Sequence[str] = ()
+    """The machines that are stopped."""
     compose_files: Mapping[str, str] = dataclasses.field(default_factory=dict)
+    """The compose files, by application."""
     last_backup: LastBackup | None = None
     now: float = 0
 
     @property
     def paused(self) -> list[str]:
         """List the services that wait for the disk with the volumes."""
-        specs = (
-            [service["Spec"] for service in self.swarm.services] if self.swarm else []
-        )
+        if not self.swarm:
+            return []
+        specs = [service["Spec"] for service in self.swarm.services]
         return [spec["Name"] for spec in specs if disk.is_paused(spec)]
 
     @property
     def is_blocked(self) -> bool:
-        """True if no host is reachable: a blocked connection is more likely than the loss of every machine."""
-        return bool(self.hosts) and all(
-            host.error and host.report is None for host in self.hosts
-        )
+        """True if no host is reachable.
+
+        A blocked connection is then more likely than the loss of every machine.
+        """
+        if not self.hosts:
+            return False
+        return all(host.error and host.report is None for host in self.hosts)
 
     @property
     def expired(self) -> list[str]:
-        """List the hosts that were stopped until their certificates had expired, and cannot return to the swarm."""
+        """List the hosts whose certificates expired while they were stopped.
+
+        They cannot return to the swarm.
+        """
         return [host.name for host in self.hosts if has_expired(host.membership)]
 
     @property
@@ -256,13 +275,16 @@ class Observation:
 
     @property
     def targets(self) -> dict[str, HostReport]:
-        """Return the reports of the hosts behind the load balancer: the workers, or the managers if there are none."""
+        """Return the reports of the hosts behind the load balancer.
+
+        These are the workers, or the managers if there are no workers.
+        """
         managers = self.desired.managers
-        alone = all(host.name in managers for host in self.hosts)
+        only_managers = all(host.name in managers for host in self.hosts)
         return {
             name: report
             for name, report in self.reports.items()
-            if alone or name not in managers
+            if only_managers or name not in managers
         }
 
 
@@ -288,68 +310,61 @@ def _compare_nodes(desired: state.DesiredSwarm, swarm: Swarm) -> list[Drift]:
     for node in swarm.nodes:
         hostname = swarm.name_node(node["ID"])
         # The state may know the host by a name with a domain.
-        nodes[
-            next(
-                (host for host in desired.nodes if host_names.matches(hostname, host)),
-                hostname,
-            )
-        ] = node
-    drift = [
-        Drift(f"node {host}", str(desired.nodes[host]["role"]), NOTHING)
-        for host in desired.nodes
-        if host not in nodes
-    ]
-    drift += [
-        Drift(f"node {host}", NOTHING, nodes[host]["Spec"]["Role"])
-        for host in nodes
-        if host not in desired.nodes
-    ]
-    for host in [host for host in nodes if host in desired.nodes]:
+        known = (host for host in desired.nodes if host_names.matches(hostname, host))
+        nodes[next(known, hostname)] = node
+
+    drift = []
+    for host, inputs in desired.nodes.items():
+        if host not in nodes:
+            role = str(inputs["role"])
+            drift.append(Drift(f"node {host}", recorded=role, found=NOTHING))
+    for host, node in nodes.items():
+        if host not in desired.nodes:
+            role = node["Spec"]["Role"]
+            drift.append(Drift(f"node {host}", recorded=NOTHING, found=role))
+
+    for host, node in nodes.items():
+        if host not in desired.nodes:
+            continue
         inputs = desired.nodes[host]
-        spec = nodes[host]["Spec"]
-        drift += [
-            Drift(f"node {host} {key}", expected, found)
-            for key, expected, found in (
-                ("role", inputs.get("role", ""), spec["Role"]),
-                (
-                    "availability",
-                    inputs.get("availability", "active"),
-                    spec["Availability"],
-                ),
-                (
-                    "labels",
-                    _show_labels(inputs.get("labels")),
-                    _show_labels(spec.get("Labels")),
-                ),
-            )
-            if expected != found
-        ]
+        recorded = {
+            "role": inputs.get("role", ""),
+            "availability": inputs.get("availability", "active"),
+            "labels": _show_labels(inputs.get("labels")),
+        }
+        found = {
+            "role": node["Spec"]["Role"],
+            "availability": node["Spec"]["Availability"],
+            "labels": _show_labels(node["Spec"].get("Labels")),
+        }
+        for key in recorded:
+            if recorded[key] != found[key]:
+                what = f"node {host} {key}"
+                drift.append(Drift(what, recorded[key], found[key]))
     return drift
 
 
 def _show_labels(labels: Any) -> str:
-    """Return the labels as text, without the one that is set where the disk is."""
-    return (
-        ", ".join(
-            f"{key}={value}" for key, value in sorted(disk.drop_label(labels).items())
-        )
-        or "none"
-    )
+    """Return the labels as text, except the one that marks the host with the disk."""
+    pairs = sorted(disk.drop_label(labels).items())
+    return ", ".join(f"{key}={value}" for key, value in pairs) or "none"
 
 
 def _compare_services(desired: state.DesiredSwarm, swarm: Swarm) -> list[Drift]:
-    running = {service["Spec"]["Name"]: service["Spec"] for service in swarm.services}
+    running = swarm.specs
     drift = []
     for name, spec in desired.services.items():
         if name not in running:
             drift.append(Drift(f"service {name}", "a service", NOTHING))
             continue
+
         spec = comparison.defer_keepalive(spec, running[name])
-        live = comparison.normalize(
-            spec, {key: value for key, value in running[name].items() if key != "Name"}
-        )
+        unnamed = dict(running[name])
+        del unnamed["Name"]
+        live = comparison.normalize(spec, unnamed)
         if not comparison.compare(spec, live, ""):
             continue
+
         before = _flatten(spec)
         after = _flatten(live)
         external = any(path.startswith("TaskTemplate.Networks[net:") for path in before)
@@ -357,19 +372,15 @@ def _compare_services(desired: state.DesiredSwarm, swarm: Swarm) -> list[Drift]:
             expected = _show(path, before.get(path))
             found = _show(path, after.get(path))
             # The state refers to external objects by name, the engine by id.
-            refers = (external and ".Networks" in path) or expected.startswith(
-                ("config:", "secret:")
-            )
-            if before.get(path) != after.get(path) and not refers:
+            names_network = external and ".Networks" in path
+            is_reference = names_network or expected.startswith(("config:", "secret:"))
+            if before.get(path) != after.get(path) and not is_reference:
                 drift.append(Drift(f"service {name} {path}", expected, found))
-    return [
-        *drift,
-        *(
-            Drift(f"service {name}", NOTHING, "a service")
-            for name in running
-            if name not in desired.services
-        ),
-    ]
+
+    for name in running:
+        if name not in desired.services:
+            drift.append(Drift(f"service {name}", NOTHING, "a service"))
+    return drift
 
 
 def _flatten(spec: Plain) -> dict[str, Any]:

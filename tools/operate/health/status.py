@@ -1,4 +1,7 @@
-"""The tables of `make up` and `make status`: from the swarm if a manager answers, else from the stack's outputs."""
+"""The tables of `make up` and `make status`.
+
+They show the swarm if a manager answers, and otherwise the stack's outputs.
+"""
 
 import dataclasses
 from collections.abc import Mapping, Sequence
@@ -44,11 +47,11 @@ class Status:
 
 def make_status(stack: str, outputs: Mapping[str, Any]) -> Status:
     """Return the status from `pulumi stack output --json`."""
-    services = {
-        f"{name}_{service}": image
-        for name, images in sorted(outputs.get("stacks", {}).items())
-        for service, image in sorted(images.items())
-    }
+    services = {}
+    for application, images in sorted(outputs.get("stacks", {}).items()):
+        for service, image in sorted(images.items()):
+            services[f"{application}_{service}"] = image
+
     nodes = sorted(
         outputs.get("nodes", []), key=lambda node: (node["role"], node["name"])
     )
@@ -59,13 +62,16 @@ def make_status(stack: str, outputs: Mapping[str, Any]) -> Status:
 def make_changes(changes: Sequence[pulumi_cli.Change]) -> str:
     """Return the table of what an `up` changed."""
     rows = [
-        [row["change"], _join(row["hosts"]), _join(row["services"]), str(row["others"])]
+        [
+            row["change"],
+            _join(row["hosts"]),
+            _join(row["services"]),
+            str(row["others"]),
+        ]
         for row in list_changes(changes)
     ]
-    return (
-        messages.make_table(["CHANGE", "HOSTS", "SERVICES", "OTHER RESOURCES"], rows)
-        or "Nothing changed."
-    )
+    heads = ["CHANGE", "HOSTS", "SERVICES", "OTHER RESOURCES"]
+    return messages.make_table(heads, rows) or "Nothing changed."
 
 
 def list_changes(changes: Sequence[pulumi_cli.Change]) -> list[dict[str, Any]]:
@@ -87,16 +93,20 @@ def list_changes(changes: Sequence[pulumi_cli.Change]) -> list[dict[str, Any]]:
 
 def _list_names(urns: Sequence[str], kind: str) -> list[str]:
     """List the resources of a type such as `swarm:index:Service` by name."""
-    return sorted(
-        urn.rpartition("::")[2]
-        for urn in urns
-        if urn.rpartition("::")[0].endswith(f":{kind}")
-    )
+    names = []
+    for urn in urns:
+        prefix, _, name = urn.rpartition("::")
+        if prefix.endswith(f":{kind}"):
+            names.append(name)
+    return sorted(names)
 
 
 def _join(names: Sequence[str]) -> str:
-    more = [f"{len(names) - _MOST_NAMES} more"] if len(names) > _MOST_NAMES else []
-    return ", ".join([*names[:_MOST_NAMES], *more]) or _NONE
+    """Return the first few names, and count the others."""
+    shown = list(names[:_MOST_NAMES])
+    if len(names) > _MOST_NAMES:
+        shown.append(f"{len(names) - _MOST_NAMES} more")
+    return ", ".join(shown) or _NONE
 
 
 def make_text(
@@ -106,15 +116,22 @@ def make_text(
     swarm: Swarm | None,
     error: str,
 ) -> str:
-    """Return the text that `make status` prints; `error` is the reason if a manager does not answer."""
+    """Return the text that `make status` prints.
+
+    `error` is the reason if a manager does not answer.
+    """
+    parts = []
     if swarm:
-        drift = "\n        ".join(map(str, list_drift(desired, swarm))) or "none"
-        tables = map(_tabulate, _list_rows(status, swarm).values())
-        parts = [*tables, f"QUORUM  {swarm.quorum}", f"DRIFT   {drift}"]
-        parts += [
-            status.backup and f"BACKUP  {status.backup}",
-            error and f"TROUBLE {error}",
-        ]
+        differences = map(str, list_drift(desired, swarm))
+        drift = "\n        ".join(differences) or "none"
+        for rows in _list_rows(status, swarm).values():
+            parts.append(_tabulate(rows))
+        parts.append(f"QUORUM  {swarm.quorum}")
+        parts.append(f"DRIFT   {drift}")
+        if status.backup:
+            parts.append(f"BACKUP  {status.backup}")
+        if error:
+            parts.append(f"TROUBLE {error}")
     else:
         nodes = [
             {
@@ -129,17 +146,18 @@ def make_text(
         for name, reference in status.services.items():
             image, _, digest = reference.partition("@")
             services.append({"service": name, "image": image, "digest": digest})
-        reason = (
-            f"No manager answers, so these are the outputs of the last up. {error}."
-            if error
-            else ""
-        )
-        parts = [reason, _tabulate(nodes), _tabulate(services)]
+        if error:
+            parts.append(
+                f"No manager answers, so these are the outputs of the last up. {error}."
+            )
+        parts += [_tabulate(nodes), _tabulate(services)]
+
     urls = [
         {"port": name, "url": url, "answer": answers[name].text}
         for name, url in status.urls.items()
     ]
-    return "\n\n".join(part for part in [*parts, _tabulate(urls)] if part)
+    parts.append(_tabulate(urls))
+    return "\n\n".join(part for part in parts if part)
 
 
 def make_report(
@@ -149,7 +167,10 @@ def make_report(
     swarm: Swarm | None,
     error: str,
 ) -> dict[str, Any]:
-    """Return what `make status JSON=1` prints: the outputs, and `swarm`, None if no manager answers."""
+    """Return what `make status JSON=1` prints.
+
+    It has the outputs, and `swarm`, which is None if no manager answers.
+    """
     urls = [
         {
             "name": name,
@@ -159,11 +180,13 @@ def make_report(
         }
         for name, url in status.urls.items()
     ]
+
     details: dict[str, Any] | None = None
     if swarm:
         quorum = {**dataclasses.asdict(swarm.quorum), "spare": swarm.quorum.spare}
         drift = [dataclasses.asdict(item) for item in list_drift(desired, swarm)]
         details = {**_list_rows(status, swarm), "quorum": quorum, "drift": drift}
+
     return {
         **dataclasses.asdict(status),
         "urls": urls,
@@ -174,25 +197,25 @@ def make_report(
 
 def _tabulate(rows: Sequence[Mapping[str, str]]) -> str:
     """Return rows as a table, with long values shortened."""
+    if not rows:
+        return ""
+
     lines = []
     for row in rows:
-        short = {
-            "digest": row.get("digest", "")[:DIGEST_LENGTH],
-            "error": row.get("error", ""),
-        }
-        if len(short["error"]) > _LONGEST_ERROR:
-            short["error"] = f"{short['error'][:_LONGEST_ERROR]}..."
-        lines.append([short.get(key, cell) or _NONE for key, cell in row.items()])
-    return messages.make_table([key.upper() for key in rows[0]] if rows else [], lines)
+        cells = dict(row)
+        if "digest" in row:
+            cells["digest"] = row["digest"][:DIGEST_LENGTH]
+        if len(row.get("error", "")) > _LONGEST_ERROR:
+            cells["error"] = f"{row['error'][:_LONGEST_ERROR]}..."
+        lines.append([cell or _NONE for cell in cells.values()])
+    return messages.make_table([key.upper() for key in rows[0]], lines)
 
 
 def _list_rows(status: Status, swarm: Swarm) -> dict[str, list[dict[str, str]]]:
-    """List the rows of the tables of nodes, services and tasks. Keys are the columns' names."""
+    """List the rows of the tables of nodes, services and tasks. Keys name columns."""
     return {
         "nodes": _list_nodes(status, swarm),
-        "services": sorted(
-            map(_describe_service, swarm.services), key=lambda row: row["service"]
-        ),
+        "services": _list_services(swarm),
         "tasks": _list_tasks(swarm),
     }
 
@@ -203,67 +226,87 @@ def _list_nodes(status: Status, swarm: Swarm) -> list[dict[str, str]]:
     rows = []
     for node in swarm.nodes:
         name = swarm.name_node(node["ID"])
+        engine = (node.get("Description") or {}).get("Engine") or {}
         manager = node.get("ManagerStatus") or {}
-        rows.append(
-            {
-                "node": name,
-                "role": node["Spec"]["Role"],
-                "availability": node["Spec"]["Availability"],
-                "state": node["Status"]["State"],
-                "manager": "leader"
-                if manager.get("Leader")
-                else manager.get("Reachability", ""),
-                "engine": ((node.get("Description") or {}).get("Engine") or {}).get(
-                    "EngineVersion", ""
-                ),
-                "address": node["Status"].get("Addr", ""),
-                "zone": zones.get(name, ""),
-            }
-        )
-    absent = {"availability": "", "state": "missing", "manager": "", "engine": ""}
+        reachability = manager.get("Reachability", "")
+        row = {
+            "node": name,
+            "role": node["Spec"]["Role"],
+            "availability": node["Spec"]["Availability"],
+            "state": node["Status"]["State"],
+            "manager": "leader" if manager.get("Leader") else reachability,
+            "engine": engine.get("EngineVersion", ""),
+            "address": node["Status"].get("Addr", ""),
+            "zone": zones.get(name, ""),
+        }
+        rows.append(row)
+
     for node in status.nodes:
-        if node["name"] not in [row["node"] for row in rows]:
-            place = {"address": node["privateIp"], "zone": zones[node["name"]]}
-            rows.append({"node": node["name"], "role": node["role"], **absent, **place})
+        if any(row["node"] == node["name"] for row in rows):
+            continue
+        row = {
+            "node": node["name"],
+            "role": node["role"],
+            "availability": "",
+            "state": "missing",
+            "manager": "",
+            "engine": "",
+            "address": node["privateIp"],
+            "zone": zones[node["name"]],
+        }
+        rows.append(row)
     return sorted(rows, key=lambda row: (row["role"], row["node"]))
 
 
-def _describe_service(service: Mapping[str, Any]) -> dict[str, str]:
-    spec = service["Spec"]
-    tasks = service.get("ServiceStatus") or {}
-    image, _, digest = spec["TaskTemplate"]["ContainerSpec"]["Image"].partition("@")
-    return {
-        "service": spec["Name"],
-        "mode": _MODES[next(iter(spec["Mode"]))],
-        "running": f"{tasks.get('RunningTasks', 0)}/{tasks.get('DesiredTasks', 0)}",
-        "image": image,
-        "digest": digest,
-        "update": (service.get("UpdateStatus") or {}).get("State", ""),
-        "since": _shorten(service.get("UpdatedAt")),
-    }
-
-
-def _shorten(time: str | None) -> str:
-    """Return a time of the Engine API without the fraction of its seconds."""
-    return f"{time.partition('.')[0].removesuffix('Z')}Z" if time else ""
+def _list_services(swarm: Swarm) -> list[dict[str, str]]:
+    """List the services, with the number of their tasks and their last update."""
+    rows = []
+    for service in swarm.services:
+        spec = service["Spec"]
+        container = spec["TaskTemplate"]["ContainerSpec"]
+        image, _, digest = container["Image"].partition("@")
+        tasks = service.get("ServiceStatus") or {}
+        running = tasks.get("RunningTasks", 0)
+        desired = tasks.get("DesiredTasks", 0)
+        update = service.get("UpdateStatus") or {}
+        row = {
+            "service": spec["Name"],
+            "mode": _MODES[next(iter(spec["Mode"]))],
+            "running": f"{running}/{desired}",
+            "image": image,
+            "digest": digest,
+            "update": update.get("State", ""),
+            "since": _shorten(service.get("UpdatedAt")),
+        }
+        rows.append(row)
+    return sorted(rows, key=lambda row: row["service"])
 
 
 def _list_tasks(swarm: Swarm) -> list[dict[str, str]]:
     """List the tasks that should run, whether they have a node or wait for one."""
-    names = {service["ID"]: service["Spec"]["Name"] for service in swarm.services}
+    names = swarm.service_names
     rows = []
-    for task in [
-        task for task in swarm.tasks if task["DesiredState"] in ("running", "complete")
-    ]:
+    for task in swarm.tasks:
+        if task["DesiredState"] not in ("running", "complete"):
+            continue
         service = names.get(task["ServiceID"], "")
-        rows.append(
-            {
-                "task": f"{service}.{task['Slot']}" if task.get("Slot") else service,
-                "node": swarm.name_node(task["NodeID"]) if task.get("NodeID") else "",
-                "state": task["Status"]["State"],
-                "digest": task["Spec"]["ContainerSpec"]["Image"].partition("@")[2],
-                "since": _shorten(task["Status"].get("Timestamp")),
-                "error": task["Status"].get("Err") or "",
-            }
-        )
+        slot = task.get("Slot")
+        node_id = task.get("NodeID")
+        image = task["Spec"]["ContainerSpec"]["Image"]
+        row = {
+            "task": f"{service}.{slot}" if slot else service,
+            "node": swarm.name_node(node_id) if node_id else "",
+            "state": task["Status"]["State"],
+            "digest": image.partition("@")[2],
+            "since": _shorten(task["Status"].get("Timestamp")),
+            "error": task["Status"].get("Err") or "",
+        }
+        rows.append(row)
     return sorted(rows, key=lambda row: (row["task"], row["node"]))
+
+
+def _shorten(time: str | None) -> str:
+    """Return a time of the Engine API without the fraction of its seconds."""
+    if not time:
+        return ""
+    return time.partition(".")[0].removesuffix("Z") + "Z"

@@ -1,9 +1,9 @@
-"""The checks of `make doctor` on the swarm: its state, nodes, services and tasks. Pure."""
+"""The checks of `make doctor` on the swarm's state, nodes, services and tasks. Pure."""
 
 import collections
 import functools
 import shlex
-from collections.abc import Callable
+from collections.abc import Callable, Sequence
 
 from azure_swarm.engine_api import constraints, names
 from azure_swarm.providers.swarm.services import judgement
@@ -42,11 +42,12 @@ LOST_MACHINE = (
 _MEMBER = ("active", "pending")
 _CUT_OFF = (
     "Its engine runs but does not reach the managers; its log has the reason. "
-    "It returns by itself once the network "
-    "between the hosts works."
+    "It returns by itself once the network between the hosts works."
 )
 _READ_LOG = "sudo journalctl --unit docker --lines 20 --no-pager"
 _MOST_REASONS = 6
+# What a task can reserve: the key in the Engine API, and the unit's name and size.
+_RESOURCES = (("NanoCPUs", "CPUs", 1e9), ("MemoryBytes", "MiB of memory", 2**20))
 
 
 def _needs_swarm(
@@ -65,7 +66,8 @@ def check_state(observation: Observation) -> list[Finding]:
     """Find nodes that are in the outputs but not in the state."""
     if not observation.lost_nodes:
         return []
-    what = f"The state does not contain {', '.join(observation.lost_nodes)}, but the outputs do."
+    lost = ", ".join(observation.lost_nodes)
+    what = f"The state does not contain {lost}, but the outputs do."
     why = (
         "A refresh removes nodes that it cannot reach. "
         "An up takes over those that still run, and creates the others."
@@ -76,10 +78,9 @@ def check_state(observation: Observation) -> list[Finding]:
 def check_locked(observation: Observation) -> list[Finding]:
     """Find managers that need the unlock key since their engine has restarted."""
     why = "With autolock, a manager needs a key after each restart."
+    command = observation.commands.make("unlock")
     return [
-        Finding(
-            f"Manager {host.name} is locked.", why, observation.commands.make("unlock")
-        )
+        Finding(f"Manager {host.name} is locked.", why, command)
         for host in observation.hosts
         if _get_state(host) == "locked"
     ]
@@ -87,15 +88,13 @@ def check_locked(observation: Observation) -> list[Finding]:
 
 def check_quorum(observation: Observation) -> list[Finding]:
     """Find a lost quorum, or managers that do not answer."""
-    commands = observation.commands
-    # If no host is reachable at all, check_connections reports it.
-    if (
-        observation.swarm is not None
-        or not observation.desired.nodes
-        or observation.is_blocked
-        or check_locked(observation)
-    ):
+    if observation.swarm is not None or not observation.desired.nodes:
         return []
+    # check_connections and check_locked report these causes.
+    if observation.is_blocked or check_locked(observation):
+        return []
+
+    commands = observation.commands
     managers = observation.desired.managers
     alive = [
         host for host in observation.hosts if host.membership.get("ControlAvailable")
@@ -107,6 +106,7 @@ def check_quorum(observation: Observation) -> list[Finding]:
     ]
     if alive or expired:
         return [lost_quorum.explain_lost_quorum(observation, alive, expired)]
+
     what = f"No manager answers: {observation.swarm_error}."
     if any(name in managers for name in observation.reports):
         why = (
@@ -116,33 +116,30 @@ def check_quorum(observation: Observation) -> list[Finding]:
         return [Finding(what, why, commands.make("doctor"))]
     why = (
         "No manager is reachable. The swarm may be fine, and its tasks keep running. "
-        "If all managers are lost for "
-        "good, docs/disasters.md has the steps."
+        "If all managers are lost for good, docs/disasters.md has the steps."
     )
     return [Finding(what, why, commands.make("refresh"))]
 
 
 @_needs_swarm
 def check_expired(observation: Observation, _swarm: Swarm) -> list[Finding]:
-    """Find hosts that were stopped until their certificates had expired."""
-    why = "It was stopped for too long to return to the swarm by itself. An up lets it join again."
+    """Find hosts whose certificates expired while they were stopped."""
+    why = (
+        "It was stopped for too long to return to the swarm by itself. "
+        "An up lets it join again."
+    )
+    command = observation.commands.make("up")
     return [
-        Finding(
-            f"The swarm certificate of {name} has expired.",
-            why,
-            observation.commands.make("up"),
-        )
+        Finding(f"The swarm certificate of {name} has expired.", why, command)
         for name in observation.expired
     ]
 
 
 def _get_state(host: Host | None) -> str:
-    """Return the state of a host's own membership; empty if its engine does not answer."""
-    return (
-        ""
-        if host is None or host.error
-        else str(host.membership.get("LocalNodeState", ""))
-    )
+    """Return the state of a host's own membership; empty if its engine is silent."""
+    if host is None or host.error:
+        return ""
+    return str(host.membership.get("LocalNodeState", ""))
 
 
 @_needs_swarm
@@ -153,201 +150,192 @@ def check_managers(observation: Observation, swarm: Swarm) -> list[Finding]:
     for node in filter(_is_unreachable_manager, swarm.nodes):
         name = swarm.name_node(node["ID"])
         state = _get_state(hosts.get(name))
-        # check_stopped, check_locked, check_expired and check_nodes report these.
-        if state not in ("locked", "inactive") and name not in [
-            *observation.stopped,
-            *observation.expired,
-        ]:
+        # check_locked and check_nodes report these.
+        if state in ("locked", "inactive"):
+            continue
+        # check_stopped and check_expired report these.
+        if name in observation.stopped or name in observation.expired:
+            continue
+
+        what = f"The other managers cannot reach {name}."
+        if state in _MEMBER:
+            why = _CUT_OFF
+            command = observation.commands.on(name, _READ_LOG)
+        else:
             why = LOST_MACHINE
             command = observation.commands.recreate
-            if state in _MEMBER:
-                why = _CUT_OFF
-                command = observation.commands.on(name, _READ_LOG)
-            what = f"The other managers cannot reach {name}."
-            findings.append(Finding(what, f"Quorum: {swarm.quorum}. {why}", command))
+        why = f"Quorum: {swarm.quorum}. {why}"
+        findings.append(Finding(what, why, command))
     return findings
 
 
 def _is_unreachable_manager(node: Plain) -> bool:
-    return bool((node.get("ManagerStatus") or {}).get("Reachability") == "unreachable")
+    status = node.get("ManagerStatus") or {}
+    return status.get("Reachability") == "unreachable"
 
 
 @_needs_swarm
 def check_nodes(observation: Observation, swarm: Swarm) -> list[Finding]:
     """Find nodes that are down, and whether their machines still answer."""
+    commands = observation.commands
     hosts = {host.name: host for host in observation.hosts}
-    findings = [
-        Finding(
-            f"Host {name} has left the swarm.",
-            "An up lets it join again.",
-            observation.commands.recreate,
-        )
-        for name in observation.desired.nodes
-        if _get_state(hosts.get(name)) == "inactive"
-    ]
+    findings = []
+    for name in observation.desired.nodes:
+        if _get_state(hosts.get(name)) == "inactive":
+            what = f"Host {name} has left the swarm."
+            why = "An up lets it join again."
+            findings.append(Finding(what, why, commands.recreate))
+
     for node in swarm.nodes:
         name = swarm.name_node(node["ID"])
-        if (
-            constraints.is_ready(node)
-            or _is_unreachable_manager(node)
-            or _get_state(hosts.get(name)) == "inactive"
-        ):
+        host = hosts.get(name)
+        if constraints.is_ready(node):
             continue
-        if name in [*observation.stopped, *observation.expired]:
+        # The loop above, check_managers, check_stopped and check_expired report these.
+        if _is_unreachable_manager(node) or _get_state(host) == "inactive":
             continue
-        what = f"Node {name} is {node['Status']['State']}: the managers do not hear from it."
-        findings.append(
-            Finding(what, *_explain_silence(observation, swarm, node, hosts.get(name)))
-        )
-    return findings
+        if name in observation.stopped or name in observation.expired:
+            continue
 
-
-def _explain_silence(
-    observation: Observation, swarm: Swarm, node: Plain, host: Host | None
-) -> tuple[str, str]:
-    """Return why the managers do not hear from a node, and the command that helps."""
-    commands = observation.commands
-    if host is not None and host.error and host.report is None:
-        return f"Its machine is unreachable. {host.error}", commands.recreate
-    if node["Status"]["State"] == "unknown":
-        if not node.get("Description"):
-            return (
-                "It is joining, or its machine died while it did. Then an up removes it.",
-                commands.make("up"),
+        state = node["Status"]["State"]
+        if host is not None and host.error and host.report is None:
+            why = f"Its machine is unreachable. {host.error}"
+            command = commands.recreate
+        elif state == "unknown" and not node.get("Description"):
+            why = (
+                "It is joining, or its machine died while it did. "
+                "Then an up removes it."
             )
-        return (
-            "A leader has just been elected and has not heard from it yet.",
-            commands.make("doctor"),
-        )
-    if host is None:
-        # A recovery removes the other managers from the raft, and the engine refuses to
-        # demote those.
-        demotion = (
-            f"docker node demote {node['ID']} && " if node.get("ManagerStatus") else ""
-        )
-        removal = commands.on(
-            swarm.manager, f"{demotion}docker node rm --force {node['ID']}"
-        )
-        return (
-            "The state does not contain it: its machine is gone and has left it behind.",
-            removal,
-        )
-    if _get_state(host) in _MEMBER:
-        return _CUT_OFF, commands.on(host.name, _READ_LOG)
-    why = "Its machine answers over SSH. Its engine, or its connection to the managers, has failed."
-    return why, commands.on(host.name, "sudo systemctl restart docker")
+            command = commands.make("up")
+        elif state == "unknown":
+            why = "A leader has just been elected and has not heard from it yet."
+            command = commands.make("doctor")
+        elif host is None:
+            why = (
+                "The state does not contain it: "
+                "its machine is gone and has left it behind."
+            )
+            removal = f"docker node rm --force {node['ID']}"
+            # Demote only members of the raft. A recovery removes the other managers
+            # from it, and the engine refuses to demote those.
+            if node.get("ManagerStatus"):
+                removal = f"docker node demote {node['ID']} && {removal}"
+            command = commands.on(swarm.manager, removal)
+        elif _get_state(host) in _MEMBER:
+            why = _CUT_OFF
+            command = commands.on(name, _READ_LOG)
+        else:
+            why = (
+                "Its machine answers over SSH. "
+                "Its engine, or its connection to the managers, has failed."
+            )
+            command = commands.on(name, "sudo systemctl restart docker")
+
+        what = f"Node {name} is {state}: the managers do not hear from it."
+        findings.append(Finding(what, why, command))
+    return findings
 
 
 @_needs_swarm
 def check_drift(observation: Observation, swarm: Swarm) -> list[Finding]:
     """Find differences between the swarm and the state that no other check reports."""
-    findings = []
+    commands = observation.commands
     down = [
         f"node {swarm.name_node(node['ID'])}"
         for node in swarm.nodes
         if not constraints.is_ready(node)
     ]
+
+    findings = []
     for drift in list_drift(observation.desired, swarm):
-        kind, _, name = drift.what.partition(" ")
-        # check_state reports the nodes that the state has lost.
-        if (
-            drift.what in down
-            or name in observation.lost_nodes
-            or constraints.EXCLUSION in drift.found
-        ):
+        # The subject is a name, followed by a property if only that differs.
+        kind, _, subject = drift.what.partition(" ")
+        name, has_property, _ = subject.partition(" ")
+        # check_nodes and check_state report these.
+        if drift.what in down or subject in observation.lost_nodes:
             continue
-        if name.partition(" ")[0] in observation.paused:
+        # check_constraints and check_waiting report these.
+        if constraints.EXCLUSION in drift.found or name in observation.paused:
             continue
-        if drift.recorded != NOTHING or " " in name:
+
+        if drift.recorded != NOTHING or has_property:
             why = (
                 "Someone changed it by hand, or an up was interrupted. "
                 "A refresh records it, and an up reverts it."
             )
-            findings.append(
-                Finding(f"Drift of {drift}.", why, observation.commands.recreate)
-            )
-        elif file := kind == "service" and observation.compose_files.get(
-            _get_stack(swarm, name)
-        ):
+            findings.append(Finding(f"Drift of {drift}.", why, commands.recreate))
+            continue
+
+        if kind == "service":
+            labels = swarm.specs[name].get("Labels")
+            application = names.get_stack(labels) or ""
+            file = observation.compose_files.get(application)
+            removal = f"docker service rm {name}"
+        else:
+            file = None
+            removal = f"docker node update --availability drain {name}"
+
+        what = f"The state does not contain {drift.what}."
+        if file:
             why = (
                 "It belongs to an application of this environment. "
                 f"An up takes it over if {file} has it."
             )
-            findings.append(
-                Finding(
-                    f"The state does not contain {drift.what}.",
-                    why,
-                    observation.commands.make("up"),
-                )
-            )
+            command = commands.make("up")
         else:
-            why = f"The {kind} was created by hand or left behind. Remove it if nobody needs it."
-            removal = (
-                "docker service rm"
-                if kind == "service"
-                else "docker node update --availability drain"
+            why = (
+                f"The {kind} was created by hand or left behind. "
+                "Remove it if nobody needs it."
             )
-            command = observation.commands.on(swarm.manager, f"{removal} {name}")
-            findings.append(
-                Finding(f"The state does not contain {drift.what}.", why, command)
-            )
+            command = commands.on(swarm.manager, removal)
+        findings.append(Finding(what, why, command))
     return findings
-
-
-def _get_stack(swarm: Swarm, name: str) -> str:
-    spec = next(
-        service["Spec"] for service in swarm.services if service["Spec"]["Name"] == name
-    )
-    return names.get_stack(spec.get("Labels")) or ""
 
 
 @_needs_swarm
 def check_constraints(observation: Observation, swarm: Swarm) -> list[Finding]:
     """Find constraints that an interrupted leave left on services."""
-    findings = []
     leaving = [
         node["ID"] for node in swarm.nodes if node["Spec"]["Availability"] != "active"
     ]
+    why = (
+        "A node's leave was interrupted, "
+        "and the constraint that moved its tasks away was left behind."
+    )
+
+    findings = []
     for service in swarm.services:
         name = service["Spec"]["Name"]
         excluded = constraints.list_excluded_nodes(service["Spec"])
-        if leftovers := [node_id for node_id in excluded if node_id not in leaving]:
-            nodes = ", ".join(map(swarm.name_node, leftovers))
-            why = (
-                "A node's leave was interrupted, and the constraint that moved its "
-                "tasks away was left behind."
-            )
-            removals = " ".join(
-                f"--constraint-rm '{constraints.EXCLUSION}{node_id}'"
-                for node_id in leftovers
-            )
-            command = observation.commands.on(
-                swarm.manager, f"docker service update -d {removals} {name}"
-            )
-            findings.append(
-                Finding(f"Service {name} is kept off {nodes}.", why, command)
-            )
+        leftovers = [node_id for node_id in excluded if node_id not in leaving]
+        if not leftovers:
+            continue
+
+        nodes = ", ".join(map(swarm.name_node, leftovers))
+        removals = " ".join(
+            f"--constraint-rm '{constraints.EXCLUSION}{node_id}'"
+            for node_id in leftovers
+        )
+        update = f"docker service update -d {removals} {name}"
+        command = observation.commands.on(swarm.manager, update)
+        what = f"Service {name} is kept off {nodes}."
+        findings.append(Finding(what, why, command))
     return findings
 
 
 @_needs_swarm
 def check_updates(observation: Observation, swarm: Swarm) -> list[Finding]:
-    """Find updates that were paused or rolled back, so that the desired spec does not run."""
+    """Find updates that were paused or rolled back: the desired spec does not run."""
     findings = []
     for service in swarm.services:
         name = service["Spec"]["Name"]
         status = service.get("UpdateStatus") or {}
         if str(status.get("State", "")).startswith(("paused", "rollback")):
             source, command = _find_source(observation, name)
-            why = (
-                f"The swarm says: {str(status.get('Message', '')).rstrip('.')}. "
-                f"Fix the image or the file{source}."
-            )
-            findings.append(
-                Finding(
-                    f"The update of service {name} is {status['State']}.", why, command
-                )
-            )
+            message = str(status.get("Message", "")).rstrip(".")
+            what = f"The update of service {name} is {status['State']}."
+            why = f"The swarm says: {message}. Fix the image or the file{source}."
+            findings.append(Finding(what, why, command))
     return findings
 
 
@@ -355,63 +343,60 @@ def check_updates(observation: Observation, swarm: Swarm) -> list[Finding]:
 def check_restart_loops(observation: Observation, swarm: Swarm) -> list[Finding]:
     """Find tasks that restart again and again, and quote their last output."""
     findings = []
-    names = {service["ID"]: service["Spec"]["Name"] for service in swarm.services}
+    services = swarm.service_names
     for slot, failed in swarm.list_restart_loops(observation.now).items():
-        status = failed[0]["Status"]
-        error = str(status.get("Err") or status.get("Message") or "").rstrip(".")
-        hint = " Its health check failed." if "unhealthy" in error else ""
+        latest = failed[0]
+        status = latest["Status"]
+        message = status.get("Err") or status.get("Message") or ""
+        error = str(message).rstrip(".")
         if "(137)" in error:
-            hint = " It was killed: its memory limit may be too low, or its health check failed."
-        source, command = _find_source(observation, names[failed[0]["ServiceID"]])
+            hint = (
+                " It was killed: its memory limit may be too low, "
+                "or its health check failed."
+            )
+        elif "unhealthy" in error:
+            hint = " Its health check failed."
+        else:
+            hint = ""
+
+        source, command = _find_source(observation, services[latest["ServiceID"]])
+        what = f"Task {slot} keeps restarting: it has failed {len(failed)} times."
         why = (
             f"The last one ended with: {error}.{hint} Fix the image, the file{source}, "
             "or what the service depends on."
         )
-        lines = next(
-            (
-                tuple(observation.logs[task["ID"]])
-                for task in failed
-                if observation.logs.get(task["ID"])
-            ),
-            (),
-        )
-        findings.append(
-            Finding(
-                f"Task {slot} keeps restarting: it has failed {len(failed)} times.",
-                why,
-                command,
-                lines,
-            )
-        )
+        logs = (observation.logs.get(task["ID"]) for task in failed)
+        latest_log: Sequence[str] = next(filter(None, logs), ())
+        findings.append(Finding(what, why, command, tuple(latest_log)))
     return findings
 
 
 @_needs_swarm
 def check_pending_tasks(observation: Observation, swarm: Swarm) -> list[Finding]:
     """Find tasks that fit on no node, with the reason for every node."""
-    names = {service["ID"]: service["Spec"]["Name"] for service in swarm.services}
+    services = swarm.service_names
     pending: dict[str, list[Plain]] = collections.defaultdict(list)
     for task in swarm.tasks:
-        if (
-            task["ServiceID"] in names
-            and task["DesiredState"] == "running"
-            and judgement.finds_no_node([task])
-        ):
-            pending[names[task["ServiceID"]]].append(task)
+        should_run = task["ServiceID"] in services and task["DesiredState"] == "running"
+        if should_run and judgement.finds_no_node([task]):
+            pending[services[task["ServiceID"]]].append(task)
+
     findings = []
     for name, tasks in pending.items():
         if name in observation.paused:
             continue
-        reasons = [
-            f"{swarm.name_node(node['ID'])}: {_explain_refusal(tasks[0], node)}"
-            for node in swarm.nodes
-        ]
-        hidden = len(reasons) - _MOST_REASONS
-        explanation = "; ".join(
-            [*reasons[:_MOST_REASONS], *([f"and {hidden} more"] if hidden > 0 else [])]
-        )
+        reasons = []
+        for node in swarm.nodes:
+            host = swarm.name_node(node["ID"])
+            reason = _explain_refusal(tasks[0], node)
+            reasons.append(f"{host}: {reason}")
+        explanation = "; ".join(reasons[:_MOST_REASONS])
+        if len(reasons) > _MOST_REASONS:
+            explanation += f"; and {len(reasons) - _MOST_REASONS} more"
+
         source, command = _find_source(observation, name)
-        what = f"{messages.count(len(tasks), 'task')} of service {name} cannot be scheduled."
+        count = messages.count(len(tasks), "task")
+        what = f"{count} of service {name} cannot be scheduled."
         error = tasks[0]["Status"]["Err"]
         why = (
             f"The scheduler says: {error}. {explanation}. "
@@ -427,35 +412,34 @@ def _explain_refusal(task: Plain, node: Plain) -> str:
     Only the scheduler knows what other tasks have reserved.
     """
     if not constraints.takes_tasks(node):
-        return f"is {node['Status']['State']} with availability {node['Spec']['Availability']}"
-    for text in (task["Spec"].get("Placement") or {}).get("Constraints") or []:
+        state = node["Status"]["State"]
+        return f"is {state} with availability {node['Spec']['Availability']}"
+
+    placement = task["Spec"].get("Placement") or {}
+    for text in placement.get("Constraints") or []:
         constraint = constraints.parse(text)
         if constraint is not None and not constraints.satisfies(node, text):
             return constraint.lack
-    resources = (node.get("Description") or {}).get("Resources") or {}
-    reserved = (task["Spec"].get("Resources") or {}).get("Reservations") or {}
-    for key, noun, unit in (
-        ("NanoCPUs", "CPUs", 1e9),
-        ("MemoryBytes", "MiB of memory", 2**20),
-    ):
-        if (reserved.get(key) or 0) > (resources.get(key) or 0):
-            return (
-                f"has {(resources.get(key) or 0) / unit:.4g} {noun}, "
-                f"the task reserves {reserved[key] / unit:.4g}"
-            )
+
+    description = node.get("Description") or {}
+    resources = description.get("Resources") or {}
+    requirements = task["Spec"].get("Resources") or {}
+    reservations = requirements.get("Reservations") or {}
+    for key, noun, unit in _RESOURCES:
+        has = resources.get(key) or 0
+        needs = reservations.get(key) or 0
+        if needs > has:
+            return f"has {has / unit:.4g} {noun}, the task reserves {needs / unit:.4g}"
     return "has no room beside its other tasks"
 
 
 def _find_source(observation: Observation, name: str) -> tuple[str, str]:
-    """Return where a service is defined, in words, and the command that edits and deploys it."""
-    stack, _, service = name.partition("_")
-    file = observation.compose_files.get(stack)
+    """Return where a service is defined, and the command that edits and deploys it."""
+    application, _, service = name.partition("_")
+    file = observation.compose_files.get(application)
     up = observation.commands.make("up")
-    return (
-        (
-            f" (services.{service} in {file})",
-            f"${{EDITOR:-vi}} {shlex.quote(file)} && {up}",
-        )
-        if file
-        else ("", up)
-    )
+    if not file:
+        return "", up
+    edit = f"${{EDITOR:-vi}} {shlex.quote(file)}"
+    source = f" (services.{service} in {file})"
+    return source, f"{edit} && {up}"

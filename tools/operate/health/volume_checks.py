@@ -1,4 +1,4 @@
-"""The checks of `make doctor` on the disk with the volumes, and on its backups. Pure."""
+"""The checks of `make doctor` on the disk with the volumes and its backups. Pure."""
 
 import datetime
 
@@ -14,7 +14,10 @@ _OLDEST_BACKUP = datetime.timedelta(days=2)
 
 def check_waiting(observation: Observation) -> list[Finding]:
     """Find services that an interrupted run has stopped for the disk."""
-    why = "An up or a restore has stopped it. If that has ended, an up finishes what it began."
+    why = (
+        "An up or a restore has stopped it. "
+        "If that has ended, an up finishes what it began."
+    )
     return [
         Finding(
             f"Service {name} waits for the disk with the volumes.",
@@ -27,38 +30,31 @@ def check_waiting(observation: Observation) -> list[Finding]:
 
 def check_volume_disk(observation: Observation) -> list[Finding]:
     """Find that the disk is nearly full."""
-    used = max(
-        (report.disks.get(disk.FOLDER, 0) for report in observation.reports.values()),
-        default=0,
-    )
+    reports = observation.reports.values()
+    shares = [report.disks.get(disk.FOLDER, 0) for report in reports]
+    used = max(shares, default=0)
     if used <= DISK_LIMIT or observation.desired.disk is None:
         return []
-    commands = observation.commands
-    setting = commands.configure(
-        "storageDiskGib", str(2 * observation.desired.disk["sizeGib"])
+
+    what = f"The disk with the volumes is {used:.0%} full."
+    why = (
+        "Once it is full, no service can write to any volume. "
+        "It can grow, but never shrink."
     )
-    why = "Once it is full, no service can write to any volume. It can grow, but never shrink."
-    return [
-        Finding(
-            f"The disk with the volumes is {used:.0%} full.",
-            why,
-            f"{setting} && {commands.make('up')}",
-        )
-    ]
+    commands = observation.commands
+    doubled = 2 * observation.desired.disk["sizeGib"]
+    grow = commands.configure("storageDiskGib", str(doubled))
+    return [Finding(what, why, f"{grow} && {commands.make('up')}")]
 
 
 def check_backup(observation: Observation) -> list[Finding]:
-    """Find that a protected environment has data of days that no backup has."""
+    """Find that a protected environment has gone for days without a backup."""
     last = observation.last_backup
     if last is None or last.age <= _OLDEST_BACKUP:
         return []
-    what = (
-        f"The newest backup is {last}." if last.name else "The volumes have no backup."
-    )
-    return [
-        Finding(
-            what,
-            "Take one every night: docs/operations.md has a job for CI.",
-            observation.commands.make("backup"),
-        )
-    ]
+
+    what = "The volumes have no backup."
+    if last.name:
+        what = f"The newest backup is {last}."
+    why = "Take one every night: docs/operations.md has a job for CI."
+    return [Finding(what, why, observation.commands.make("backup"))]
