@@ -14,7 +14,7 @@ import sys
 import tempfile
 import urllib.parse
 from collections.abc import Callable, Iterator, Mapping, Sequence
-from typing import Any, Protocol
+from typing import IO, Any, Protocol
 
 import tools
 from tools.operate.stack import state
@@ -66,7 +66,7 @@ class Change:
 
 @dataclasses.dataclass(frozen=True)
 class Step:
-    """A resource that a command is working on, and the last that the resource said."""
+    """A resource that a command is working on, and its latest message."""
 
     urn: str
     message: str = ""
@@ -74,7 +74,7 @@ class Step:
 
 @dataclasses.dataclass(frozen=True)
 class Report:
-    """How a command ended: its exit code, the errors that it reported, and what it changed.
+    """How a command ended: its exit code, its errors, and what it changed.
 
     `steps` are those that it has not finished. The times are seconds since 1970.
     """
@@ -98,7 +98,7 @@ class Pulumi(Protocol):
         """Run a command on the user's terminal and return its exit code."""
 
     def run_with_report(self, *arguments: str) -> Report:
-        """Run a command that changes the stack as `run` does, and report what it did."""
+        """Like `run`, for a command that changes the stack: report what it did."""
 
     def read(self, *arguments: str) -> Any:
         """Return the JSON that a command prints, or None if there is no such stack.
@@ -125,33 +125,41 @@ class Cli:
         Ctrl-C reaches Pulumi directly, which then finishes the running steps. This
         process waits for that.
         """
-        # Pulumi says on stdout that it has created a stack, where the JSON of `make
-        # promote` may follow.
+        # Pulumi says on stdout that it has created a stack. Send that to stderr, since
+        # the JSON of `make promote` may follow on stdout.
         output = sys.stderr.fileno() if arguments[0] == "stack" else None
         return run_attached(self._command(arguments), os.environ, output)
 
     def run_with_report(self, *arguments: str) -> Report:
-        """Run a command that changes the stack as `run` does, and report what it did."""
+        """Like `run`, for a command that changes the stack: report what it did."""
         path = find_event_log(os.environ, self.stack)
         path.parent.mkdir(mode=0o700, parents=True, exist_ok=True)
-        # Empty it only once it is ours.
+        # Open it for appending: it may be emptied only once we hold the lock.
         with path.open("a") as log:
             try:
-                # The lock says that the run is alive. It ends with this process, however that ends.
+                # The lock says that the run is alive. It is released when this process
+                # ends, in whatever way.
                 fcntl.flock(log, fcntl.LOCK_EX | fcntl.LOCK_NB)
             except BlockingIOError as error:
                 raise tools.ToolError(
-                    f"Another run is changing stack {self.stack}: wait for it or end it."
+                    f"Another run is changing stack {self.stack}: "
+                    "wait for it or end it."
                 ) from error
             os.fchmod(log.fileno(), 0o600)
             log.truncate(0)
+
             # Pulumi hides --event-log behind this variable, although its automation API
             # relies on it.
             environment = {**os.environ, "PULUMI_DEBUG_COMMANDS": "true"}
-            code = run_attached(
-                self._command((*arguments, "--event-log", str(path))), environment
-            )
-            _drop_debug_lines(path)
+            command = self._command((*arguments, "--event-log", str(path)))
+            code = run_attached(command, environment)
+
+            # Drop the debug lines of providers: Docker's provider logs the account that
+            # it pushes with.
+            text = path.read_text(encoding="utf-8", errors="replace")
+            lines = text.splitlines(keepends=True)
+            kept = [line for line in lines if '"severity":"debug"' not in line]
+            path.write_text("".join(kept), encoding="utf-8")
             return read_report(path, code)
 
     def read(self, *arguments: str) -> Any:
@@ -166,22 +174,19 @@ class Cli:
 
     def read_plan(self) -> Any:
         """Return the plan of a preview, with its secrets. Raise a `ToolError`."""
-        # It ends with this process. macOS has no files in memory.
-        in_memory = hasattr(os, "memfd_create")
-        with (
-            open(os.memfd_create("plan"), "w+")
-            if in_memory
-            else tempfile.TemporaryFile("w+") as plan
-        ):
-            arguments = (
-                "preview",
-                "--show-secrets",
-                "--save-plan",
-                f"/dev/fd/{plan.fileno()}",
-            )
-            self._require_success(
-                self._capture(arguments, "", [plan.fileno()]), arguments
-            )
+        with contextlib.ExitStack() as files:
+            # Either file disappears with this process. macOS has no files in memory.
+            plan: IO[str]
+            if hasattr(os, "memfd_create"):
+                plan = files.enter_context(open(os.memfd_create("plan"), "w+"))
+            else:
+                plan = files.enter_context(tempfile.TemporaryFile("w+"))
+
+            path = f"/dev/fd/{plan.fileno()}"
+            arguments = ("preview", "--show-secrets", "--save-plan", path)
+            done = self._capture(arguments, "", [plan.fileno()])
+            self._require_success(done, arguments)
+
             # On macOS, Pulumi and this process share the position in the file.
             plan.seek(0)
             return json.load(plan)
@@ -197,7 +202,8 @@ class Cli:
     ) -> subprocess.CompletedProcess[str]:
         """Run a command, which inherits `files`."""
         pipe = subprocess.PIPE
-        # In a session of its own, it gets no signal of the terminal, but the one below.
+        # In its own session, the command gets no signals from the terminal. Only the
+        # `terminate` below ends it.
         with subprocess.Popen(
             self._command(arguments),
             stdin=pipe,
@@ -221,25 +227,30 @@ class Cli:
     ) -> str:
         if done.returncode == 0:
             return done.stdout
-        message = " ".join(
-            (done.stderr or _read_errors(done.stdout)).split()
-        ).removeprefix("error: ")
-        message = message or f"exit code {done.returncode}"
+
+        errors = done.stderr
+        if not errors:
+            # A preview prints its errors on stdout, as part of its JSON.
+            try:
+                entries = json.loads(done.stdout)["diagnostics"]
+            except (ValueError, KeyError, TypeError):
+                entries = []
+            errors = " ".join(
+                entry["message"] for entry in entries if entry["severity"] == "error"
+            )
+
+        command = " ".join(arguments[:2])
+        message = _make_one_line(errors) or f"exit code {done.returncode}"
         raise tools.ToolError(
-            f"'pulumi {' '.join(arguments[:2])}' of stack {self.stack} failed: {message}"
+            f"'pulumi {command}' of stack {self.stack} failed: {message}"
         )
 
     def _command(self, arguments: tuple[str, ...]) -> list[str]:
         return ["pulumi", *arguments, "--stack", self.stack]
 
 
-def _read_errors(output: str) -> str:
-    """Return the errors of a preview, which prints them as JSON, too."""
-    try:
-        found = json.loads(output)["diagnostics"]
-    except (ValueError, KeyError, TypeError):
-        return ""
-    return " ".join(entry["message"] for entry in found if entry["severity"] == "error")
+def _make_one_line(errors: str) -> str:
+    return " ".join(errors.split()).removeprefix("error: ")
 
 
 def read_history(pulumi: Pulumi) -> Iterator[dict[str, Any]]:
@@ -254,13 +265,11 @@ def read_history(pulumi: Pulumi) -> Iterator[dict[str, Any]]:
 
 def list_stacks() -> list[str]:
     """List the stacks of the project. Raise a `ToolError` with Pulumi's message."""
-    done = subprocess.run(
-        ["pulumi", "stack", "ls", "--json"], capture_output=True, encoding="utf-8"
-    )
+    command = ["pulumi", "stack", "ls", "--json"]
+    done = subprocess.run(command, capture_output=True, encoding="utf-8")
     if done.returncode != 0:
-        raise tools.ToolError(
-            f"'pulumi stack ls' failed: {' '.join(done.stderr.split()).removeprefix('error: ')}"
-        )
+        message = _make_one_line(done.stderr)
+        raise tools.ToolError(f"'pulumi stack ls' failed: {message}")
     return [stack["name"] for stack in json.loads(done.stdout)]
 
 
@@ -283,66 +292,55 @@ def is_running(path: pathlib.Path) -> bool:
     return False
 
 
-def _drop_debug_lines(path: pathlib.Path) -> None:
-    """Leave out what providers say for their authors: the one of Docker logs the account that it pushes with."""
-    lines = path.read_text(encoding="utf-8", errors="replace").splitlines(keepends=True)
-    path.write_text(
-        "".join(line for line in lines if '"severity":"debug"' not in line),
-        encoding="utf-8",
-    )
-
-
 def read_report(path: pathlib.Path, code: int = 0) -> Report:
     """Read an event log, also while it is written."""
-    errors = list[Error]()
-    changes = list[Change]()
-    steps = dict[str, str]()
-    times = [0]
+    errors: list[Error] = []
+    changes: list[Change] = []
+    # The latest message of each resource that is being changed, by URN.
+    running: dict[str, str] = {}
+    started = 0
+    ended = 0
+
     for line in path.read_text(encoding="utf-8", errors="replace").splitlines():
-        # A killed Pulumi leaves half a line.
-        with contextlib.suppress(json.JSONDecodeError):
+        try:
             event = json.loads(line)
-            times.append(event.get("timestamp", 0))
-            message = event.get("diagnosticEvent") or {}
-            step = event.get("resOutputsEvent") or {}
-            if message.get("severity") == "error":
-                errors.append(Error(message.get("urn", ""), message["message"]))
-            # A preview reports the same steps. Pulumi's own summary does not count the stack.
-            if (
-                step
-                and not step.get("planning")
-                and step["metadata"]["type"] != "pulumi:pulumi:Stack"
-            ):
-                verb = _VERBS.get(step["metadata"]["op"])
-                urn = step["metadata"]["urn"]
-                changes += [Change(verb, urn)] if verb else []
-            _follow(event, steps)
-    started = next(filter(None, times), 0)
-    return Report(
-        code,
-        errors,
-        changes,
-        tuple(Step(*step) for step in steps.items()),
-        started,
-        times[-1],
-    )
+        except json.JSONDecodeError:
+            # A killed Pulumi leaves half a line.
+            continue
+        ended = event.get("timestamp", 0)
+        if ended and not started:
+            started = ended
 
+        begun = event.get("resourcePreEvent") or {}
+        said = event.get("diagnosticEvent") or {}
+        succeeded = event.get("resOutputsEvent") or {}
+        finished = succeeded or event.get("resOpFailedEvent") or {}
 
-def _follow(event: Mapping[str, Any], steps: dict[str, str]) -> None:
-    """Keep in `steps` what the resources that are being changed said last, by URN."""
-    begun = event.get("resourcePreEvent") or {}
-    said = event.get("diagnosticEvent") or {}
-    ended = event.get("resOutputsEvent") or event.get("resOpFailedEvent") or {}
-    if (
-        begun
-        and not begun.get("planning")
-        and not begun["metadata"]["type"].startswith(state.VIRTUAL_TYPES)
-    ):
-        steps[begun["metadata"]["urn"]] = ""
-    elif ended:
-        steps.pop(ended["metadata"]["urn"], None)
-    elif said.get("urn") in steps:
-        steps[said["urn"]] = _COLOR.sub("", said["message"]).strip()
+        if said.get("severity") == "error":
+            urn = said.get("urn", "")
+            errors.append(Error(urn, said["message"]))
+
+        # A preview reports the same steps, marked as "planning".
+        if succeeded and not succeeded.get("planning"):
+            step = succeeded["metadata"]
+            # Like Pulumi's own summary, do not count the stack itself.
+            is_stack = step["type"] == "pulumi:pulumi:Stack"
+            if not is_stack and step["op"] in _VERBS:
+                verb = _VERBS[step["op"]]
+                changes.append(Change(verb, step["urn"]))
+
+        if begun and not begun.get("planning"):
+            step = begun["metadata"]
+            if not step["type"].startswith(state.VIRTUAL_TYPES):
+                running[step["urn"]] = ""
+        elif finished:
+            running.pop(finished["metadata"]["urn"], None)
+        elif said.get("urn") in running:
+            message = _COLOR.sub("", said["message"])
+            running[said["urn"]] = message.strip()
+
+    steps = tuple(Step(urn, message) for urn, message in running.items())
+    return Report(code, errors, changes, steps, started, ended)
 
 
 def run_attached(
@@ -350,18 +348,17 @@ def run_attached(
 ) -> int:
     """Run a command on the user's terminal and return its exit code.
 
-    `output` takes the place of its stdout.
-
-    Ctrl-C reaches the command directly. Other signals that end this process end the command first.
+    `output` takes the place of its stdout. Ctrl-C reaches the command directly. Other
+    signals that end this process end the command first.
     """
-    started = list[subprocess.Popen[bytes]]()
+    started: list[subprocess.Popen[bytes]] = []
 
     def end() -> None:
         for process in started:
             process.terminate()
 
-    # Ignore Ctrl-C before the child starts, so that it never ends this process alone. A
-    # handler, not SIG_IGN, which the child would inherit.
+    # Ignore Ctrl-C before the child starts, so that it never ends this process alone.
+    # Use a handler, because the child would inherit SIG_IGN.
     handler = signal.signal(signal.SIGINT, lambda *_: None)
     try:
         with _postpone(signal.SIGTERM, signal.SIGHUP, pass_on=end) as received:
@@ -379,12 +376,11 @@ def _postpone(
 ) -> Iterator[list[int]]:
     """Let signals wait until the end of the block.
 
-    Call `pass_on` at the first one, and yield the list of them.
-
-    A closed terminal and `timeout` may send several at once. Pulumi would not finish
-    its steps after the second.
+    Yield the list of the received signals. Call `pass_on` only for the first one: a
+    closed terminal and `timeout` may send several at once, and after a second signal
+    Pulumi would not finish its steps.
     """
-    received = list[int]()
+    received: list[int] = []
 
     def receive(number: int, _frame: object) -> None:
         received.append(number)
@@ -406,16 +402,15 @@ def _postpone(
 
 
 def find_lock_folder(environment: Mapping[str, str], stack: str) -> pathlib.Path | None:
-    """Return the folder of the stack's locks, or None if the backend is not on this machine."""
+    """Return the folder of the stack's locks; None unless the backend is local."""
     url = environment.get("PULUMI_BACKEND_URL", "")
     if not url.startswith("file://"):
         return None
-    backend = pathlib.Path(
-        urllib.parse.unquote(url.removeprefix("file://").partition("?")[0])
-    ).expanduser()
-    return next(
-        iter(sorted((backend / ".pulumi/locks/organization").glob(f"*/{stack}"))), None
-    )
+
+    quoted_path = url.removeprefix("file://").partition("?")[0]
+    backend = pathlib.Path(urllib.parse.unquote(quoted_path)).expanduser()
+    folders = (backend / ".pulumi/locks/organization").glob(f"*/{stack}")
+    return min(folders, default=None)
 
 
 def remove_stale_locks(
@@ -425,27 +420,31 @@ def remove_stale_locks(
 
     Raise a `ToolError` if a run is still active.
     """
+    if folder is None:
+        return 0
+
     stale = []
-    for lock in folder.glob("*.json") if folder else ():
+    for lock in folder.glob("*.json"):
         try:
             process = int(json.loads(lock.read_text())["pid"])
-            name, _, state = (
-                (processes / str(process) / "stat")
-                .read_text()
-                .partition("(")[2]
-                .rpartition(") ")
-            )
+            stat = (processes / str(process) / "stat").read_text()
         except (OSError, ValueError, KeyError, TypeError):
             # The process is gone, or was killed while it wrote the lock.
-            name = state = ""
+            stale.append(lock)
+            continue
+
+        # The file begins with "PID (NAME) STATUS".
+        _pid, _, rest = stat.partition("(")
+        name, _, status = rest.rpartition(") ")
         # Another program may have the process id by now. A killed process stays listed
         # (Z) until its parent reaps it.
-        if name.startswith("pulumi") and not state.startswith(("Z", "X")):
+        if name.startswith("pulumi") and not status.startswith(("Z", "X")):
             raise tools.ToolError(
                 f"Another pulumi (process {process}) is working on stack "
                 f"{lock.parent.name}: wait for it or end it."
             )
         stale.append(lock)
+
     for lock in stale:
         lock.unlink(missing_ok=True)
     return len(stale)
@@ -454,6 +453,6 @@ def remove_stale_locks(
 def read_outputs(pulumi: Pulumi) -> dict[str, Any]:
     """Return the stack's outputs, the operator's private key among them.
 
-    It must not leave this process.
+    That key must not leave this process.
     """
     return pulumi.read("stack", "output", "--json", "--show-secrets") or {}

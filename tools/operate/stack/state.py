@@ -1,6 +1,7 @@
-"""What Pulumi's state says about a stack, read from `pulumi stack export` and `pulumi stack output`.
+"""What Pulumi's state says about a stack. Pure.
 
-Pure.
+An `export` is the JSON of `pulumi stack export`, and `outputs` that of
+`pulumi stack output`.
 """
 
 import copy
@@ -42,6 +43,8 @@ __all__ = [
     "reveal",
 ]
 
+_Export = Mapping[str, Any]
+
 _NODE = "swarm:index:SwarmNode"
 _SERVICE = "swarm:index:Service"
 _READY = "swarm:index:HostReady"
@@ -58,9 +61,10 @@ _SECRET = "1b47061264138c4ac30d75fd1eb44270"
 
 @dataclasses.dataclass(frozen=True)
 class DesiredSwarm:
-    """The swarm as the state describes it: the inputs of its nodes by host, and the specs of its services by name.
+    """The swarm as the state describes it.
 
-    `disk` has the inputs of the `AttachedDisk`.
+    `nodes` has the inputs of its nodes by host, `services` the specs of its services by
+    name, and `disk` the inputs of the `AttachedDisk`.
     """
 
     nodes: Mapping[str, Mapping[str, Any]] = dataclasses.field(default_factory=dict)
@@ -83,20 +87,16 @@ class DesiredSwarm:
     @property
     def published_ports(self) -> list[int]:
         """List the TCP ports that the services publish."""
-        ports = [
-            port
-            for spec in self.services.values()
-            for port in (spec.get("EndpointSpec") or {}).get("Ports") or []
-        ]
-        tcp = [
-            port.get("PublishedPort")
-            for port in ports
-            if port.get("Protocol", "tcp") == "tcp"
-        ]
-        return sorted({int(port) for port in tcp if port})
+        published = set()
+        for spec in self.services.values():
+            endpoint = spec.get("EndpointSpec") or {}
+            for port in endpoint.get("Ports") or []:
+                if port.get("Protocol", "tcp") == "tcp" and port.get("PublishedPort"):
+                    published.add(int(port["PublishedPort"]))
+        return sorted(published)
 
 
-def read_swarm(export: Mapping[str, Any] | None) -> DesiredSwarm:
+def read_swarm(export: _Export | None) -> DesiredSwarm:
     """Return the nodes and services in a state.
 
     A resource that is being replaced counts as its replacement.
@@ -110,29 +110,23 @@ def read_swarm(export: Mapping[str, Any] | None) -> DesiredSwarm:
     return DesiredSwarm(nodes, specs, find_disk(export), has_protected(export))
 
 
-def list_hosts(export: Mapping[str, Any] | None) -> list[str]:
+def list_hosts(export: _Export | None) -> list[str]:
     """List all hosts by name, also those that have not joined the swarm yet."""
-    return sorted(
-        {
-            inputs["host"]
-            for kind in (_NODE, _READY)
-            for inputs in _list_inputs(export, kind)
-        }
-    )
+    resources = _list_inputs(export, _NODE) + _list_inputs(export, _READY)
+    return sorted({inputs["host"] for inputs in resources})
 
 
-def list_machines(export: Mapping[str, Any] | None) -> dict[str, str]:
+def list_machines(export: _Export | None) -> dict[str, str]:
     """Return the ids of the virtual machines by name, the jump host among them."""
-    resources = _deployment(export).get("resources") or []
-    ids = [
-        item["id"]
-        for item in resources
-        if item["type"] == catalogue.MACHINE and item.get("id")
-    ]
-    return {resource_id.rpartition("/")[2]: resource_id for resource_id in ids}
+    machines = {}
+    for item in _list_entries(export):
+        if item["type"] == catalogue.MACHINE and item.get("id"):
+            name = item["id"].rpartition("/")[2]
+            machines[name] = item["id"]
+    return machines
 
 
-def list_resources(export: Mapping[str, Any] | None) -> list[arm.Resource]:
+def list_resources(export: _Export | None) -> list[arm.Resource]:
     """List what is deployed, with its inputs."""
     return [
         arm.Resource(
@@ -140,16 +134,17 @@ def list_resources(export: Mapping[str, Any] | None) -> list[arm.Resource]:
             name=item["urn"].rpartition("::")[2],
             inputs=item.get("inputs") or {},
         )
-        for item in _deployment(export).get("resources") or []
+        for item in _list_entries(export)
         if not item.get("delete")
     ]
 
 
-def find_jump_name(export: Mapping[str, Any] | None) -> str:
-    """Return the name of the jump host, or an empty string if the hosts are reached in another way."""
-    return next(
-        (str(inputs.get("jumpName") or "") for inputs in _list_connections(export)), ""
-    )
+def find_jump_name(export: _Export | None) -> str:
+    """Return the jump host's name; empty if the hosts are reached in another way."""
+    connections = _list_connections(export)
+    if not connections:
+        return ""
+    return str(connections[0].get("jumpName") or "")
 
 
 def require_host(name: str, hosts: Iterable[str]) -> str:
@@ -162,7 +157,8 @@ def require_host(name: str, hosts: Iterable[str]) -> str:
         host for host in known if name in (host, host_names.strip_generation(host))
     ]
     if len(matches) != 1:
-        raise tools.ToolError(f"HOST must be one of {', '.join(known)}; got '{name}'.")
+        choices = ", ".join(known)
+        raise tools.ToolError(f"HOST must be one of {choices}; got '{name}'.")
     return matches[0]
 
 
@@ -176,26 +172,20 @@ def require_service(name: str, services: Iterable[str]) -> str:
         service for service in known if name in (service, service.partition("_")[2])
     ]
     if len(matches) != 1:
-        raise tools.ToolError(
-            f"SERVICE must be one of {', '.join(known)}; got '{name}'."
-        )
+        choices = ", ".join(known)
+        raise tools.ToolError(f"SERVICE must be one of {choices}; got '{name}'.")
     return matches[0]
 
 
-def list_lost_nodes(
-    export: Mapping[str, Any] | None, outputs: Mapping[str, Any]
-) -> list[str]:
+def list_lost_nodes(export: _Export | None, outputs: Mapping[str, Any]) -> list[str]:
     """List the nodes that are in the outputs but not in the state."""
     members = read_swarm(export).nodes
-    return [
-        node["name"]
-        for node in outputs.get("nodes") or []
-        if node["name"] not in members
-    ]
+    names = [node["name"] for node in outputs.get("nodes") or []]
+    return [name for name in names if name not in members]
 
 
 def explain_absence(
-    stack: str, outputs: Mapping[str, Any] | None, export: Mapping[str, Any] | None
+    stack: str, outputs: Mapping[str, Any] | None, export: _Export | None
 ) -> str:
     """Explain why a stack has no outputs, or no hosts."""
     up = "'make up' with the same STACK and CLOUD"
@@ -205,10 +195,11 @@ def explain_absence(
             f"The state of stack {stack} has no swarm, but its outputs list {known}: "
             f"{up} takes over a running swarm."
         )
-    resources = [
-        *(_deployment(export).get("resources") or []),
-        *_list_pending_creates(export),
-    ]
+
+    resources = list(_list_entries(export))
+    for operation in _deployment(export).get("pending_operations") or []:
+        if operation["type"] == "creating":
+            resources.append(operation["resource"])
     deployed = sum(
         not resource["type"].startswith(VIRTUAL_TYPES) for resource in resources
     )
@@ -221,16 +212,20 @@ def explain_absence(
     return f"Stack {stack} is not deployed: {up} deploys it."
 
 
-def list_registry_logins(export: Mapping[str, Any] | None) -> list[dict[str, str]]:
-    """List the registry logins of services, each once, from an export that shows secrets."""
+def list_registry_logins(export: _Export | None) -> list[dict[str, str]]:
+    """List the services' registry logins, each once. The export must show secrets."""
     logins = [
         reveal(inputs.get("registryAuth")) for inputs in _list_inputs(export, _SERVICE)
     ]
-    return list({str(login): login for login in logins if login}.values())
+    unique = {str(login): login for login in logins if login}
+    return list(unique.values())
 
 
-def find_push_login(export: Mapping[str, Any]) -> dict[str, str] | None:
-    """Return the account that pushes images, from an export that shows secrets, in the format of the Engine API."""
+def find_push_login(export: _Export) -> dict[str, str] | None:
+    """Return the account that pushes images, in the format of the Engine API.
+
+    The export must show secrets.
+    """
     for inputs in _list_inputs(export, "pulumi:providers:docker"):
         for account in json.loads(reveal(inputs.get("registryAuth")) or "[]"):
             address = account["address"].rpartition("//")[2]
@@ -242,24 +237,24 @@ def find_push_login(export: Mapping[str, Any]) -> dict[str, str] | None:
     return None
 
 
-def list_forwards(export: Mapping[str, Any]) -> dict[str, str]:
-    """Return the local addresses at which the provider answers during an `up`, with the port of a host behind each."""
-    inputs = _list_inputs(export, _PROVIDER)
-    return {
-        address: end
-        for config in inputs
-        for address, end in (reveal(config.get("forwards")) or {}).items()
-    }
+def list_forwards(export: _Export) -> dict[str, str]:
+    """Return the local addresses that the provider forwards during an `up`.
+
+    Each maps to the port of a host behind it.
+    """
+    forwards: dict[str, str] = {}
+    for config in _list_inputs(export, _PROVIDER):
+        forwards.update(reveal(config.get("forwards")) or {})
+    return forwards
 
 
 def make_access(
-    outputs: Mapping[str, Any], export: Mapping[str, Any] | None = None
+    outputs: Mapping[str, Any], export: _Export | None = None
 ) -> ssh.SshAccess[str]:
     """Return the connection settings, from an export and outputs that show secrets.
 
-    A failed up leaves old outputs.
-
-    Raise a `ToolError` if there are none.
+    The export comes first, since a failed up leaves old outputs. Raise a `ToolError` if
+    neither has the settings.
     """
     if known := find_access(export or {}):
         return known
@@ -272,44 +267,43 @@ def make_access(
     return ssh.read_access({**access, "operatorPrivateKey": outputs["operatorKey"]})
 
 
-def find_unlock_key(
-    outputs: Mapping[str, Any], export: Mapping[str, Any] | None
-) -> str:
-    """Return the unlock key, from an export and outputs that show secrets; empty without autolock."""
-    swarms = [
-        item
-        for item in _deployment(export).get("resources") or []
-        if item["type"] == _SWARM
-    ]
-    known = [
-        reveal(swarm.get("outputs") or {}).get("unlockKey")
-        for swarm in swarms
-        if not swarm.get("delete")
-    ]
-    return next(filter(None, [*known, outputs.get("unlockKey")]), "")
+def find_unlock_key(outputs: Mapping[str, Any], export: _Export | None) -> str:
+    """Return the unlock key; empty without autolock.
+
+    The export and the outputs must show secrets.
+    """
+    keys = []
+    for item in _list_entries(export):
+        if item["type"] == _SWARM and not item.get("delete"):
+            swarm_outputs = reveal(item.get("outputs") or {})
+            keys.append(swarm_outputs.get("unlockKey"))
+    keys.append(outputs.get("unlockKey"))
+    return next(filter(None, keys), "")
 
 
-def find_access(export: Mapping[str, Any]) -> ssh.SshAccess[str] | None:
+def find_access(export: _Export) -> ssh.SshAccess[str] | None:
     """Return the provider's connection settings from an export that shows secrets.
 
-    A failed up leaves no outputs.
+    This also works after a failed up, which leaves no outputs.
     """
-    config = next(map(reveal, _list_connections(export)), None)
-    if config is None:
+    connections = _list_connections(export)
+    if not connections:
         return None
-    addresses = dict[str, str]()
+    config = reveal(connections[0])
+
+    addresses: dict[str, str] = {}
     for other in map(reveal, _list_inputs(export, _PROVIDER)):
-        # The registry's host has a provider of its own. One of another stack's may have
-        # a host of the same name.
+        # The registry's host has a provider of its own, so add its addresses. But skip
+        # providers for another stack, which may have a host of the same name.
         if other.get("caPublicKey") == config["caPublicKey"]:
             addresses |= other.get("addresses") or {}
     return ssh.read_access({**config, "addresses": addresses})
 
 
-def _list_connections(export: Mapping[str, Any] | None) -> list[dict[str, Any]]:
-    """List the connections to the swarm.
+def _list_connections(export: _Export | None) -> list[dict[str, Any]]:
+    """List the inputs of the providers that connect to the swarm.
 
-    Other providers have none, or one to a registry, perhaps of another stack.
+    The others connect to nothing, or to a registry, which may be another stack's.
     """
     return [
         inputs
@@ -318,25 +312,26 @@ def _list_connections(export: Mapping[str, Any] | None) -> list[dict[str, Any]]:
     ]
 
 
-def has_protected(export: Mapping[str, Any] | None) -> bool:
+def has_protected(export: _Export | None) -> bool:
     """True if Pulumi refuses to delete some of the resources."""
-    return any(
-        resource.get("protect")
-        for resource in _deployment(export).get("resources") or []
-    )
+    return any(resource.get("protect") for resource in _list_entries(export))
 
 
-def find_disk(export: Mapping[str, Any] | None) -> dict[str, Any] | None:
-    """Return the inputs of the `AttachedDisk`: which disk has the volumes, and where it is; None without one."""
+def find_disk(export: _Export | None) -> dict[str, Any] | None:
+    """Return the inputs of the `AttachedDisk`, or None if there is none.
+
+    They say which disk has the volumes, and where it is.
+    """
     return next(iter(_list_inputs(export, _DISK)), None)
 
 
-def list_protected_machines(export: Mapping[str, Any] | None) -> list[str]:
-    """List the URNs of the machines that an older release has protected, since it kept volumes on their own disks.
+def list_protected_machines(export: _Export | None) -> list[str]:
+    """List the URNs of the machines that an older release has protected.
 
-    The program protects them again if they still have the only copy of something.
+    That release kept volumes on the machines' own disks. The program protects them
+    again if they still have the only copy of something.
     """
-    resources = _deployment(export).get("resources") or []
+    resources = _list_entries(export)
     if any(resource["type"] == _DISK for resource in resources):
         return []
     return [
@@ -346,64 +341,68 @@ def list_protected_machines(export: Mapping[str, Any] | None) -> list[str]:
     ]
 
 
-def drop_back_references(export: Mapping[str, Any]) -> dict[str, Any]:
+def drop_back_references(export: _Export) -> dict[str, Any]:
     """Return the state without the inputs that Azure fills itself.
 
     A refresh finds them, and the program does not have them, so the next preview would
     show them as deleted.
     """
     result = copy.deepcopy(dict(export))
-    for resource in _deployment(result).get("resources") or []:
+    for resource in _list_entries(result):
         type_ = catalogue.TYPES.get(resource["type"])
-        for path in type_.back_references if type_ else ():
+        if type_ is None:
+            continue
+        for path in type_.back_references:
             resource["inputs"] = _drop(resource["inputs"], path.split("."))
     return result
 
 
 def _drop(value: Any, path: list[str]) -> Any:
-    """Return a value without what is at a path; a list stands for each of its items."""
+    """Return a value without the part at a path. In a list, drop it from each item."""
     if isinstance(value, list):
         return [_drop(item, path) for item in value]
     key, *rest = path
     if not isinstance(value, dict) or key not in value:
         return value
-    others = {name: item for name, item in value.items() if name != key}
-    return {**others, key: _drop(value[key], rest)} if rest else others
+
+    result = dict(value)
+    part = result.pop(key)
+    if rest:
+        result[key] = _drop(part, rest)
+    return result
 
 
-def find_subscription(export: Mapping[str, Any]) -> str | None:
+def find_subscription(export: _Export) -> str | None:
     """Return the Azure subscription of the resources in a state."""
-    resources = _deployment(export).get("resources") or []
-    matches = (_SUBSCRIPTION.match(resource.get("id") or "") for resource in resources)
-    return next((match[1] for match in matches if match), None)
+    for resource in _list_entries(export):
+        if match := _SUBSCRIPTION.match(resource.get("id") or ""):
+            return match[1]
+    return None
 
 
-def _deployment(export: Mapping[str, Any] | None) -> Mapping[str, Any]:
-    # A stack that was never updated has none.
-    deployment: Mapping[str, Any] = (export or {}).get("deployment") or {}
-    return deployment
+def _deployment(export: _Export | None) -> Mapping[str, Any]:
+    if not export:
+        return {}
+    # A stack that was never updated has no deployment.
+    return export.get("deployment") or {}
 
 
-def _list_inputs(export: Mapping[str, Any] | None, kind: str) -> list[dict[str, Any]]:
-    resources = _deployment(export).get("resources") or []
+def _list_entries(export: _Export | None) -> list[dict[str, Any]]:
+    """List the resources as the state has them."""
+    return _deployment(export).get("resources") or []
+
+
+def _list_inputs(export: _Export | None, kind: str) -> list[dict[str, Any]]:
+    """List the inputs of the resources of one type, except those to be deleted."""
     return [
         item.get("inputs") or {}
-        for item in resources
+        for item in _list_entries(export)
         if item["type"] == kind and not item.get("delete")
     ]
 
 
-def _list_pending_creates(export: Mapping[str, Any] | None) -> list[dict[str, Any]]:
-    operations = _deployment(export).get("pending_operations") or []
-    return [
-        operation["resource"]
-        for operation in operations
-        if operation["type"] == "creating"
-    ]
-
-
 def make_secret(value: dict[str, Any]) -> dict[str, str]:
-    """Return a value as a state has it that is secret as a whole."""
+    """Return a value as one secret, in the form that a state uses."""
     return {_KIND: _SECRET, "plaintext": json.dumps(reveal(value))}
 
 

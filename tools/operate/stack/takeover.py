@@ -1,6 +1,6 @@
-"""What a state takes over: from a run that was interrupted, and from an environment that is newer than the state.
+"""Brings a state up to date with what exists. Pure.
 
-Pure.
+A state is behind after an interrupted run, or when it is older than the environment.
 
 Pending operations: a run that was killed may have created, changed or deleted the
 resources that it was working on. `mark_unconfirmed` marks them, and a refresh of these
@@ -45,18 +45,18 @@ __all__ = [
 _Resource = dict[str, Any]
 _GROUP = "azure-native:resources:ResourceGroup"
 _GROUP_ID = re.compile(r"/subscriptions/[^/]*/resourcegroups/[^/]+")
-# azure-native keeps the inputs of the last create or update here, and compares the
-# program with them.
+# azure-native keeps the inputs of the last create or update in this output, and
+# compares the program with them.
 _INPUTS = "__inputs"
-# What the swarm provider finds by the value of this input.
+# The swarm provider finds objects of these types by the value of this input.
 _NAME_INPUTS = {
     "swarm:index:SwarmNode": "host",
-    **{
-        f"swarm:index:{kind}": "name"
-        for kind in ("Network", "Config", "Secret", "Service")
-    },
+    "swarm:index:Network": "name",
+    "swarm:index:Config": "name",
+    "swarm:index:Secret": "name",
+    "swarm:index:Service": "name",
 }
-# What the goal in a plan and a resource in a state have in common.
+# The fields that a goal in a plan and a resource in a state have in common.
 _GOALS = (
     "type",
     "custom",
@@ -71,18 +71,20 @@ _GOALS = (
 _UNCONFIRMED = "__unconfirmed"
 _CREATED = "created"
 _CHANGED = "changed"
-# What exists only in a state.
-_TEXTS = tuple(
-    f"swarm:index:{kind}"
-    for kind in ("SshAuthority", "HostIdentity", "RandomToken", "ServerCertificate")
+# Resources of these types exist only in a state.
+_TEXTS = (
+    "swarm:index:SshAuthority",
+    "swarm:index:HostIdentity",
+    "swarm:index:RandomToken",
+    "swarm:index:ServerCertificate",
 )
-# An entry of our own, which a refresh leaves alone. It has the inputs of what was being
-# created, by URN.
+# An entry of our own, which a refresh leaves alone. It has the inputs of the resources
+# that were being created, by URN.
 _SENT = "azure-swarm:operate:SentInputs"
 
 
 def was_interrupted(export: Mapping[str, Any]) -> bool:
-    """True if a run was interrupted while it changed resources, or while it checked them."""
+    """True if a run was interrupted while it changed or checked resources."""
     deployment = export.get("deployment") or {}
     resources = deployment.get("resources") or []
     return bool(
@@ -96,187 +98,193 @@ def list_unconfirmed(export: Mapping[str, Any]) -> list[str]:
     """List the URNs of the resources that a refresh must check."""
     resources = (export.get("deployment") or {}).get("resources") or []
     sent = _find_sent(resources)
-    return [
-        item["urn"]
-        for item in resources
-        if _UNCONFIRMED in (item.get("outputs") or {}) or item.get("urn") in sent
-    ]
+    urns = []
+    for item in resources:
+        outputs = item.get("outputs") or {}
+        if _UNCONFIRMED in outputs or item.get("urn") in sent:
+            urns.append(item["urn"])
+    return urns
 
 
 def list_new_groups(export: Mapping[str, Any], subscription: str | None) -> list[str]:
     """List the ids of the resource groups that an interrupted run was creating."""
     operations = (export.get("deployment") or {}).get("pending_operations") or []
-    created = [
-        operation["resource"]
-        for operation in operations
-        if operation["type"] == "creating"
-    ]
-    ids = [
-        _make_id(resource, export, subscription)
-        for resource in created
-        if _get_token(resource) == _GROUP
-    ]
-    return [group for group in ids if group is not None]
+    groups = []
+    for operation in operations:
+        if operation["type"] != "creating":
+            continue
+        resource = operation["resource"]
+        if _get_token(resource) == _GROUP:
+            groups.append(_make_id(resource, export, subscription))
+    return [group for group in groups if group is not None]
 
 
 def mark_unconfirmed(
     export: Mapping[str, Any], subscription: str | None, foreign: Collection[str] = ()
 ) -> dict[str, Any]:
-    """Return the state with a mark on the resources of pending operations, and with no operation pending.
+    """Return the state with marks on resources in place of its pending operations.
 
     `foreign` lists ids that were being created and belong to somebody else.
     """
     result = copy.deepcopy(dict(export))
     deployment = result["deployment"]
     resources = deployment["resources"]
-    known = {
-        resource["urn"]: resource
-        for resource in resources
-        if not resource.get("delete")
-    }
-    taken = {*_index_ids(resources), *(group.lower() for group in foreign)}
+    known = _index_urns(resources)
+    taken = {*_index_ids(resources), *map(str.lower, foreign)}
+
     for operation in deployment.get("pending_operations") or []:
         resource = operation["resource"]
         existing = known.get(resource["urn"])
         if operation["type"] != "creating":
             if existing is not None:
-                existing["outputs"] = {
-                    **(existing.get("outputs") or {}),
-                    _UNCONFIRMED: _CHANGED,
-                }
+                outputs = existing.get("outputs") or {}
+                existing["outputs"] = {**outputs, _UNCONFIRMED: _CHANGED}
             continue
+
         resource_id = _make_id(resource, export, subscription)
         if resource_id is None or resource_id.lower() in taken:
             continue
-        created = _adopt(resource, resource_id)
+
+        # Describe the resource as if its creation had succeeded.
+        inputs = resource.get("inputs") or {}
+        outputs = dict(inputs)
+        if resource["type"] not in _NAME_INPUTS:
+            outputs[_INPUTS] = state.make_secret(inputs)
+        outputs[_UNCONFIRMED] = _CREATED
+        created = {**resource, "id": resource_id, "outputs": outputs}
+
         if existing is None:
             resources.append(created)
         elif existing.get("pendingReplacement"):
-            # Pulumi has deleted it, and its entry only keeps the place.
+            # Pulumi has deleted the old resource, and its entry only keeps the place.
             existing.clear()
             existing.update(created)
         elif resource["type"] in _NAME_INPUTS:
-            resources.append({**created, "urn": _find_free(resource["urn"], known)})
+            # A replacement has the URN of the object that it replaces: find a free one.
+            while created["urn"] in known:
+                created["urn"] += "-interrupted"
+            resources.append(created)
+
     deployment["pending_operations"] = []
     _keep_sent(resources)
     _add_managers(resources)
     return result
 
 
-def _find_free(urn: str, known: Collection[str]) -> str:
-    """Return a URN for the object of an interrupted replacement, which has the URN of what it replaces."""
-    while urn in known:
-        urn += "-interrupted"
-    return urn
-
-
 def _keep_sent(resources: list[_Resource]) -> None:
-    """Keep the inputs of what was being created until `restore_inputs`, however often that is interrupted."""
+    """Save the inputs of the resources that were being created, for `restore_inputs`.
+
+    They are saved in the state, so they survive any number of further interruptions.
+    """
     marked = [
         item
         for item in resources
         if (item.get("outputs") or {}).get(_UNCONFIRMED) == _CREATED
     ]
-    if marked:
-        sent = {
-            **_find_sent(resources),
-            **{item["urn"]: item["inputs"] for item in marked},
-        }
-        resources[:] = [item for item in resources if item["type"] != _SENT]
-        stack = "::".join(marked[0]["urn"].split("::")[:2])
-        resources.append(
-            {
-                "urn": f"{stack}::{_SENT}::sent",
-                "type": _SENT,
-                "custom": False,
-                "outputs": sent,
-            }
-        )
+    if not marked:
+        return
+
+    sent = dict(_find_sent(resources))
+    for item in marked:
+        sent[item["urn"]] = item["inputs"]
+
+    # A URN begins with the stack and the project.
+    parts = marked[0]["urn"].split("::")
+    prefix = "::".join(parts[:2])
+    entry = {
+        "urn": f"{prefix}::{_SENT}::sent",
+        "type": _SENT,
+        "custom": False,
+        "outputs": sent,
+    }
+    resources[:] = [item for item in resources if item["type"] != _SENT]
+    resources.append(entry)
 
 
 def _find_sent(resources: Iterable[_Resource]) -> dict[str, Any]:
-    return next((item["outputs"] for item in resources if item["type"] == _SENT), {})
+    """Return the inputs that `_keep_sent` has saved, by URN."""
+    saved = (item["outputs"] for item in resources if item["type"] == _SENT)
+    return next(saved, {})
 
 
 def _add_managers(resources: list[_Resource]) -> None:
-    """Let the swarm provider ask the managers that the swarm had, too.
+    """Let the swarm provider also ask the managers that the swarm had before.
 
-    The wanted ones may not be managers yet.
-
-    If none answered, a host that was joining would drop out of the state, and its node
-    would outlive its machine.
+    The wanted ones may not be managers yet. If no manager answered, a host that was
+    joining would drop out of the state, and its node would outlive its machine.
     """
-    swarms = [
-        resource.get("outputs") or {}
-        for resource in resources
-        if resource["type"] == "swarm:index:Swarm"
-    ]
-    members = [name for outputs in swarms for name in outputs.get("addressBook") or []]
+    members: list[str] = []
     for resource in resources:
-        if resource["type"] == "pulumi:providers:swarm" and (
-            wanted := (resource.get("inputs") or {}).get("managers")
-        ):
-            resource["inputs"]["managers"] = list(dict.fromkeys([*wanted, *members]))
+        if resource["type"] == "swarm:index:Swarm":
+            outputs = resource.get("outputs") or {}
+            members += outputs.get("addressBook") or []
 
-
-def _adopt(resource: _Resource, resource_id: str) -> _Resource:
-    """Return a resource that was being created, as if it existed."""
-    inputs = resource.get("inputs") or {}
-    kept = (
-        {} if resource["type"] in _NAME_INPUTS else {_INPUTS: state.make_secret(inputs)}
-    )
-    return {
-        **resource,
-        "id": resource_id,
-        "outputs": {**inputs, **kept, _UNCONFIRMED: _CREATED},
-    }
+    for resource in resources:
+        inputs = resource.get("inputs") or {}
+        if resource["type"] == "pulumi:providers:swarm" and inputs.get("managers"):
+            managers = [*inputs["managers"], *members]
+            inputs["managers"] = list(dict.fromkeys(managers))
 
 
 def _make_id(
     resource: _Resource, export: Mapping[str, Any], subscription: str | None
 ) -> str | None:
-    """Return the id by which a refresh finds a resource that was being created, or None if there is none."""
+    """Return the id by which a refresh finds a resource that was being created.
+
+    Return None if there is no such id.
+    """
     inputs = resource.get("inputs") or {}
     if resource["type"] in _NAME_INPUTS:
         return str(inputs[_NAME_INPUTS[resource["type"]]])
+
     subscription = state.find_subscription(export) or subscription
-    return (
-        catalogue.make_id(_get_token(resource), inputs, subscription)
-        if subscription
-        else None
-    )
+    if not subscription:
+        return None
+    return catalogue.make_id(_get_token(resource), inputs, subscription)
 
 
 def _get_token(resource: _Resource) -> str:
-    """Return the type: azure-native:network/v20240501:Subnet is azure-native:network:Subnet in another API version."""
+    """Return a resource's type without its API version.
+
+    azure-native:network/v20240501:Subnet becomes azure-native:network:Subnet.
+    """
     return re.sub(r"/v\d+(preview)?:", ":", resource["type"])
 
 
-def _index_ids(resources: Iterable[_Resource]) -> dict[str, _Resource]:
-    """Return what the state has on Azure, by id. Azure ignores the case of ids.
+def _index_urns(resources: Iterable[_Resource]) -> dict[str, _Resource]:
+    """Return the resources by URN, except those that wait to be deleted."""
+    return {item["urn"]: item for item in resources if not item.get("delete")}
 
-    It does not have what the program only reads, nor what has been deleted to be created again.
+
+def _index_ids(resources: Iterable[_Resource]) -> dict[str, _Resource]:
+    """Return the resources that the state owns on Azure, by id in lower case.
+
+    Azure ignores the case of ids. The state does not own resources that the program
+    only reads, nor those that were deleted to be created again.
     """
-    owned = [
-        item
-        for item in resources
-        if not item.get("external") and not item.get("pendingReplacement")
-    ]
-    return {
-        item["id"].lower(): item
-        for item in owned
-        if (item.get("id") or "").startswith("/")
-    }
+    owned = {}
+    for item in resources:
+        if item.get("external") or item.get("pendingReplacement"):
+            continue
+        resource_id = item.get("id") or ""
+        if resource_id.startswith("/"):
+            owned[resource_id.lower()] = item
+    return owned
 
 
 def restore_inputs(export: Mapping[str, Any]) -> dict[str, Any]:
-    """Return a refreshed state with the inputs that were sent, and without what the swarm's managers found twice."""
+    """Return a refreshed state with the inputs that were sent.
+
+    If the swarm's managers found an object that the state already had, drop the second
+    entry.
+    """
     result = copy.deepcopy(dict(export))
     resources = result["deployment"]["resources"]
     sent = _find_sent(resources)
     known = {
         (item["type"], item.get("id")) for item in resources if item["urn"] not in sent
     }
+
     kept = []
     for resource in resources:
         if resource["type"] == _SENT:
@@ -301,88 +309,80 @@ def add_existing(
 ) -> dict[str, Any]:
     """Return the state with pending creations of resources that exist.
 
-    The plan of a preview has their inputs.
-
-    Raise a `ToolError` if one is not this state's to take over.
+    The plan of a preview has their inputs. Raise a `ToolError` if this state must not
+    take over one of them.
     """
     result = copy.deepcopy(dict(export))
     deployment = result["deployment"]
-    known = {
-        resource["urn"]: resource
-        for resource in deployment["resources"]
-        if not resource.get("delete")
-    }
-    created = []
-    refusals = list[str]()
+    known = _index_urns(deployment["resources"])
+
+    operations = []
+    refusals: list[str] = []
     for urn in urns:
         replaced = known.get(urn, {})
-        resource = _read_goal(urn, plan, replaced)
+
+        # Describe the resource as the program wants it. The plan has only the changes
+        # to the inputs.
+        goal = plan["resourcePlans"][urn]["goal"]
+        diff = goal.get("inputDiff") or {}
+        inputs = dict(replaced.get("inputs", {}))
+        inputs.update(diff.get("adds") or {})
+        inputs.update(diff.get("updates") or {})
+        for key in diff.get("deletes") or ():
+            inputs.pop(key, None)
+        fields = {key: goal[key] for key in _GOALS if key in goal}
+        resource = {**fields, "urn": urn, "inputs": inputs}
+
         resource_id = _make_id(resource, export, subscription)
         if resource_id is None:
             continue
-        refusals.append(_find_refusal(resource, resource_id, deployment["resources"]))
-        created.append({"type": "creating", "resource": resource})
+        refusal = _find_refusal(resource, resource_id, deployment["resources"])
+        if refusal and refusal not in refusals:
+            refusals.append(refusal)
+
+        operations.append({"type": "creating", "resource": resource})
         if replaced and not replaced.get("pendingReplacement"):
             # The next update deletes what the existing resource replaces.
             replaced["delete"] = True
-    if any(refusals):
-        raise tools.ToolError(" ".join(dict.fromkeys(filter(None, refusals))))
-    deployment["pending_operations"] = created
+
+    if refusals:
+        raise tools.ToolError(" ".join(refusals))
+    deployment["pending_operations"] = operations
     return result
 
 
 def forget(export: Mapping[str, Any], created: Collection[str]) -> dict[str, Any]:
-    """Return the state without what a refused run has created nowhere but there, such as components and keys.
+    """Return the state without the entries that a refused run has `created` only there.
 
-    If a component that has moved stayed, its alias would not apply to its parts.
+    Components and keys are such entries. If a component that has moved stayed in the
+    state, its alias would not apply to its parts.
     """
     result = copy.deepcopy(dict(export))
-    kept = list[_Resource]()
-    needed = set[str]()
-    # What a resource needs is before it.
+    kept: list[_Resource] = []
+    needed: set[str] = set()
+    # Go backwards: a resource comes after everything that it needs.
     for resource in reversed(result["deployment"]["resources"]):
-        is_text = (
-            resource["type"].startswith(state.VIRTUAL_TYPES)
-            or resource["type"] in _TEXTS
-        )
-        if not is_text or resource["urn"] not in created or resource["urn"] in needed:
-            kept.insert(0, resource)
-            parts = [
-                resource.get("dependencies"),
-                *(resource.get("propertyDependencies") or {}).values(),
-            ]
-            needed |= {urn for part in parts for urn in part or ()}
-            needed |= {
-                resource.get("parent", ""),
-                resource.get("provider", "").rpartition("::")[0],
-            }
+        urn = resource["urn"]
+        kind = resource["type"]
+        only_in_state = kind.startswith(state.VIRTUAL_TYPES) or kind in _TEXTS
+        if only_in_state and urn in created and urn not in needed:
+            continue
+
+        kept.insert(0, resource)
+        needed.add(resource.get("parent", ""))
+        provider_urn, _, _id = resource.get("provider", "").rpartition("::")
+        needed.add(provider_urn)
+        needed.update(resource.get("dependencies") or ())
+        for urns in (resource.get("propertyDependencies") or {}).values():
+            needed.update(urns or ())
     result["deployment"]["resources"] = kept
     return result
-
-
-def _read_goal(urn: str, plan: Mapping[str, Any], replaced: _Resource) -> _Resource:
-    """Return a resource as the program wants it."""
-    goal = plan["resourcePlans"][urn]["goal"]
-    diff = goal.get("inputDiff") or {}
-    inputs = {
-        **replaced.get("inputs", {}),
-        **(diff.get("adds") or {}),
-        **(diff.get("updates") or {}),
-    }
-    wanted = {
-        key: inputs[key] for key in inputs if key not in (diff.get("deletes") or ())
-    }
-    return {
-        **{key: goal[key] for key in _GOALS if key in goal},
-        "urn": urn,
-        "inputs": wanted,
-    }
 
 
 def _find_refusal(
     resource: _Resource, resource_id: str, resources: list[_Resource]
 ) -> str:
-    """Return why a state must not take over a resource that exists on Azure, or an empty string."""
+    """Return why the state must not take over a resource on Azure; empty if it may."""
     ids = _index_ids(resources)
     if owner := ids.get(resource_id.lower()):
         old, new = _find_move(owner, resource, resources)
@@ -395,10 +395,15 @@ def _find_refusal(
             f"The program has moved {old}: add aliases=['{old}'] to the resource "
             f"options of {new}, and it stays."
         )
+
     group = _GROUP_ID.match(resource_id.lower())
     if group and group[0] in ids:
         return ""
-    what = f"the resource group {resource_id.split('/')[4]}" if group else resource_id
+
+    what = resource_id
+    if group:
+        group_name = resource_id.split("/")[4]
+        what = f"the resource group {group_name}"
     return (
         f"Azure has {what} already, which this state does not know: "
         "choose another stack name, or restore the state."
@@ -415,11 +420,8 @@ def _find_move(
     known = {resource["urn"]: resource for resource in resources}
     old_parent = known.get(old.get("parent", ""))
     new_parent = known.get(new.get("parent", ""))
-    if (
-        old_parent
-        and new_parent
-        and old_parent is not new_parent
-        and old_parent["type"] == new_parent["type"]
-    ):
-        return _find_move(old_parent, new_parent, resources)
+    if old_parent and new_parent:
+        has_moved = old_parent is not new_parent
+        if has_moved and old_parent["type"] == new_parent["type"]:
+            return _find_move(old_parent, new_parent, resources)
     return old["urn"], new["urn"]
