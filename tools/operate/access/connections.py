@@ -14,8 +14,8 @@ Connect = Callable[[ssh.SshAccess[str], Callable[[Hosts], Any]], Any]
 
 
 def connect(access: ssh.SshAccess[str], work: Callable[[Hosts], Any]) -> Any:
-    """Run a coroutine function on the hosts, return its result, and close every connection."""
-    # Imported here because `make up` and `make url`, which do not connect, would wait for it.
+    """Run `work` on the hosts, close every connection, and return its result."""
+    # Imported here so that `make up` and `make url`, which never connect, start sooner.
     from azure_swarm.providers.swarm.transport import ssh_hosts
 
     async def main() -> Any:

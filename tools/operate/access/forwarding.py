@@ -1,4 +1,7 @@
-"""The way to a registry that only its own host reaches, for commands that need it without a provider of the stack."""
+"""Reaches a registry that only its own host can reach.
+
+During an `up`, the stack's provider forwards the ports. Other commands do it here.
+"""
 
 import asyncio
 import contextlib
@@ -17,28 +20,29 @@ __all__ = ["forward_ports"]
 def forward_ports(
     export: Mapping[str, Any], connect: connections.Connect = connections.connect
 ) -> Iterator[None]:
-    """Let local addresses end at the registry's host meanwhile, as the provider does during an `up`.
+    """Forward local addresses to the registry's host until the block ends.
 
     The export must show secrets. There is nothing to do for other registries.
     """
-    ends = state.list_forwards(export)
+    targets = state.list_forwards(export)
     access = state.find_access(export)
-    if not ends or access is None:
+    if not targets or access is None:
         yield
         return
-    # Imported here because `make up`, which needs no such way, would wait for it.
+
+    # Imported here because `make up`, which does not need it, would wait for it.
     from azure_swarm.providers.swarm.transport import forwards
 
-    listening = futures.Future[None]()
+    listening: futures.Future[None] = futures.Future()
     done = threading.Event()
 
     async def serve(hosts: Any) -> None:
-        ports = forwards.Forwards(hosts, ends)
+        ports = forwards.Forwards(hosts, targets)
         listening.set_result(None)
         await asyncio.to_thread(done.wait)
         ports.close()
 
-    # In a thread of its own, since Pulumi must run in the main one, which gets Ctrl-C.
+    # Serve in another thread: Pulumi must run in the main one, which gets Ctrl-C.
     with futures.ThreadPoolExecutor(1) as pool:
         serving = pool.submit(connect, access, serve)
         futures.wait([serving, listening], return_when=futures.FIRST_COMPLETED)

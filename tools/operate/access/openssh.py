@@ -1,4 +1,7 @@
-"""The operator's own `ssh`, with a configuration that knows the hosts of a stack, their authority and the key."""
+"""Runs and sets up the operator's own `ssh`.
+
+Its configuration names the hosts of a stack, their certificate authority and the key.
+"""
 
 import contextlib
 import dataclasses
@@ -47,26 +50,23 @@ class Environment:
 
     @property
     def aliases(self) -> list[str]:
-        """The names that stay when a host is replaced, such as manager-0.azure-swarm-dev."""
-        return sorted(
-            {
-                f"{host_names.strip_generation(host)}.{self.domain}"
-                for host in self.hosts
-            }
-        )
+        """The names that outlive a replaced host, such as manager-0.azure-swarm-dev."""
+        names = {host_names.strip_generation(host) for host in self.hosts}
+        return sorted(f"{name}.{self.domain}" for name in names)
 
     def write(self, folder: pathlib.Path) -> pathlib.Path:
         """Write the configuration and the files that it names, for this user alone."""
         folder.mkdir(mode=0o700, parents=True, exist_ok=True)
-        _write(folder / "key", self.access.operator_private_key.rstrip("\n") + "\n")
-        _write(
-            folder / "known_hosts",
-            f"{ssh.make_known_hosts(self.access.ca_public_key)}\n",
-        )
-        return _write(
-            folder / "config",
-            ssh.make_config(self.access, self.domain, self.hosts, folder),
-        )
+
+        key = self.access.operator_private_key.rstrip("\n") + "\n"
+        home.write_private(folder / "key", key.encode())
+
+        known_hosts = ssh.make_known_hosts(self.access.ca_public_key) + "\n"
+        home.write_private(folder / "known_hosts", known_hosts.encode())
+
+        config = ssh.make_config(self.access, self.domain, self.hosts, folder)
+        home.write_private(folder / "config", config.encode())
+        return folder / "config"
 
 
 def name_domain(stack: str) -> str:
@@ -80,26 +80,21 @@ def read(pulumi: pulumi_cli.Pulumi) -> Environment:
     hosts = state.list_hosts(export)
     access = state.find_access(export or {})
     if not hosts or access is None:
-        raise tools.ToolError(
-            state.explain_absence(pulumi.stack, pulumi_cli.read_outputs(pulumi), export)
-        )
-    return Environment(
-        name_domain(pulumi.stack), hosts, access, state.read_swarm(export)
-    )
+        outputs = pulumi_cli.read_outputs(pulumi)
+        raise tools.ToolError(state.explain_absence(pulumi.stack, outputs, export))
+
+    domain = name_domain(pulumi.stack)
+    return Environment(domain, hosts, access, state.read_swarm(export))
 
 
 def run(environment: Environment, host: str, command: str) -> int:
     """Open a shell on a host, or run a command there, and return its exit code."""
+    target = f"{host}.{environment.domain}"
     terminal = ["-t"] if command and has_terminal() else []
     with _write_temporarily(environment) as config:
-        words = [
-            "ssh",
-            "-F",
-            config,
-            *terminal,
-            f"{host}.{environment.domain}",
-            *([command] if command else []),
-        ]
+        words = ["ssh", "-F", config, *terminal, target]
+        if command:
+            words.append(command)
         return pulumi_cli.run_attached(words, os.environ)
 
 
@@ -111,25 +106,21 @@ def has_terminal() -> bool:
 def read_lines(
     environment: Environment, host: str, command: str, use: Callable[[str], object]
 ) -> int:
-    """Run a command on a host, pass each line of its output to `use`, and return its exit code.
-
-    It ends with this process: sshd closes its input then, but would let it run until it
-    writes again.
-    """
+    """Run a command on a host, pass its lines to `use`, and return its exit code."""
+    # The guard kills the command when this process ends. sshd only closes the command's
+    # input then, and would let it run until it writes again.
     guard = "{ cat; kill $$; } <&3 >/dev/null 2>&1 &"
+    guarded = f"exec 3<&0; {guard} exec {command}"
+    target = f"{host}.{environment.domain}"
     pipe = subprocess.PIPE
+
     with _write_temporarily(environment) as config:
-        words = [
-            "ssh",
-            "-F",
-            config,
-            f"{host}.{environment.domain}",
-            f"exec 3<&0; {guard} exec {command}",
-        ]
+        words = ["ssh", "-F", config, target, guarded]
         with subprocess.Popen(words, stdin=pipe, stdout=pipe) as process:
             try:
                 for line in process.stdout or ():
-                    use(line.decode(errors="replace").rstrip("\n"))
+                    text = line.decode(errors="replace")
+                    use(text.rstrip("\n"))
             except BaseException:
                 process.terminate()
                 raise
@@ -139,7 +130,7 @@ def read_lines(
 def forward(
     environment: Environment, host: str, container: str, ports: tuple[str, str]
 ) -> int:
-    """Forward a port of this machine's loopback to one in a container until Ctrl-C, and return the exit code.
+    """Forward a loopback port to a container until Ctrl-C, and return the exit code.
 
     A host cannot reach a container that is only on an internal network. So the
     connection ends at a second sshd, which runs in the container's network and answers
@@ -148,37 +139,25 @@ def forward(
     target = f"{host}.{environment.domain}"
     here, there = ports
     process = f"$(docker inspect --format {{{{.State.Pid}}}} {container})"
+    second_sshd = f"sudo nsenter --net --target {process} /usr/sbin/sshd -i"
+    notice = (
+        f"127.0.0.1:{here} is port {there} of the container until you press Ctrl-C."
+    )
+    tunnel = f"127.0.0.1:{here}:localhost:{there}"
+
     with _write_temporarily(environment) as config:
-        inner = [
-            "ssh",
-            "-F",
-            config,
-            target,
-            f"sudo nsenter --net --target {process} /usr/sbin/sshd -i",
-        ]
+        inner = shlex.join(["ssh", "-F", config, target, second_sshd])
         # Ctrl-C ends the outer session alone, which then closes this one.
-        proxy = shlex.join(["sh", "-c", f"trap '' INT; exec {shlex.join(inner)}"])
+        proxy = shlex.join(["sh", "-c", f"trap '' INT; exec {inner}"])
         options = {
             "ProxyCommand": proxy.replace("%", "%%"),
             "ExitOnForwardFailure": "yes",
             "PermitLocalCommand": "yes",
             # OpenSSH runs it once the port is open.
-            "LocalCommand": (
-                f"echo 127.0.0.1:{here} is port {there} of the container until you "
-                "press Ctrl-C."
-            ),
+            "LocalCommand": f"echo {notice}",
         }
-        words = [f"-o{key}={value}" for key, value in options.items()]
-        command = [
-            "ssh",
-            "-F",
-            config,
-            *words,
-            "-N",
-            "-L",
-            f"127.0.0.1:{here}:localhost:{there}",
-            target,
-        ]
+        flags = [f"-o{key}={value}" for key, value in options.items()]
+        command = ["ssh", "-F", config, *flags, "-N", "-L", tunnel, target]
         return pulumi_cli.run_attached(command, os.environ)
 
 
@@ -198,7 +177,8 @@ def install(environment: Environment) -> None:
     config.parent.mkdir(mode=0o700, exist_ok=True)
     # At the top, because after a `Host` it would apply to that host alone.
     user_files.edit(
-        config, lambda content: content if include in content else include + content
+        config,
+        lambda content: content if include in content else include + content,
     )
     environment.write(_find_folder(environment.domain))
 
@@ -209,24 +189,27 @@ def installed(domain: str) -> bool:
 
 
 def leads_elsewhere(domain: str, access: ssh.SshAccess[str] | None) -> bool:
-    """True if this user's `ssh` knows another stack of this name: the sandbox and Azure may each have one."""
+    """True if this user's `ssh` knows another stack of this name.
+
+    The sandbox and Azure may each have one.
+    """
     known_hosts = _find_folder(domain) / "known_hosts"
     if access is None or not known_hosts.exists():
         return False
-    return known_hosts.read_text(encoding="utf-8").strip() != ssh.make_known_hosts(
-        access.ca_public_key
-    )
+    authority = known_hosts.read_text(encoding="utf-8").strip()
+    return authority != ssh.make_known_hosts(access.ca_public_key)
 
 
 def uninstall(domain: str) -> None:
     """Undo `install`, and delete the key."""
-    shutil.rmtree(_find_folder(domain), ignore_errors=True)
-    parent = _find_folder(domain).parent
+    folder = _find_folder(domain)
+    shutil.rmtree(folder, ignore_errors=True)
+
+    parent = folder.parent
     if parent.exists() and not any(parent.iterdir()):
         parent.rmdir()
-        user_files.edit(
-            _find_config(), lambda content: content.replace(_make_include(), b"")
-        )
+        include = _make_include()
+        user_files.edit(_find_config(), lambda content: content.replace(include, b""))
 
 
 def _find_config() -> pathlib.Path:
@@ -239,8 +222,3 @@ def _find_folder(domain: str) -> pathlib.Path:
 
 def _make_include() -> bytes:
     return f'Include "{_find_folder("*")}/config"\n'.encode()
-
-
-def _write(file: pathlib.Path, text: str) -> pathlib.Path:
-    home.write_private(file, text.encode())
-    return file

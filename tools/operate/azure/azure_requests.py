@@ -1,4 +1,7 @@
-"""Requests to Azure by commands that run no program: in the sandbox, this process answers them from its records."""
+"""Sends requests to Azure for commands that run no program.
+
+In the sandbox, this process answers them itself, from the sandbox's records.
+"""
 
 import asyncio
 import contextlib
@@ -14,19 +17,18 @@ __all__ = ["find_subscription", "open_manager"]
 
 def find_subscription(stack: str, cloud: str) -> str | None:
     """Return the subscription that a stack is deployed to."""
-    return (
-        home.SUBSCRIPTION
-        if cloud == "sandbox"
-        else settings_files.find_subscription(stack)
-    )
+    if cloud == "sandbox":
+        return home.SUBSCRIPTION
+    return settings_files.find_subscription(stack)
 
 
 @contextlib.asynccontextmanager
 async def open_manager(cloud: str) -> AsyncIterator[resource_manager.ResourceManager]:
-    """Yield what sends requests with the user's login."""
+    """Yield a client that sends requests with the user's login."""
     if cloud != "sandbox":
         yield resource_manager.ResourceManager()
         return
+
     # Imported here because every command would wait for it.
     from sandbox import endpoint, plugin
 
@@ -34,11 +36,11 @@ async def open_manager(cloud: str) -> AsyncIterator[resource_manager.ResourceMan
     certificates.ensure_bundle(place.folder / "ca")
     record_only = os.environ.get("SANDBOX_RECORD_ONLY") == "1"
     before = dict(os.environ)
-    server = endpoint.Endpoint(
-        place, plugin.make_plugin(place, record_only=record_only).types
-    )
+    types = plugin.make_plugin(place, record_only=record_only).types
+    server = endpoint.Endpoint(place, types)
     server.start()
-    # As `sandbox/bin/pulumi` does for the provider.
+
+    # Point the client at the sandbox, as `sandbox/bin/pulumi` does for the provider.
     os.environ.update(place.make_environment({}))
     try:
         yield resource_manager.ResourceManager()

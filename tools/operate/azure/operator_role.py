@@ -1,4 +1,7 @@
-"""Whether the operator has the role of an earlier version, with which an update on Azure would stop half way."""
+"""Detects that the operator has the role of an earlier version.
+
+With such a role, an update on Azure would stop half way.
+"""
 
 import tools
 from azure_swarm.arm import catalogue
@@ -8,35 +11,39 @@ from tools import settings_files
 
 __all__ = ["find_advice"]
 
-# Roles cannot read themselves. But Azure checks the right for a request before it looks
-# for the resource, so these two requests for nothing tell whether a role has the newest
-# right, and one that it always had.
+# A role cannot read itself. But Azure checks the right to a request before it looks for
+# the resource. So we ask for two resources that do not exist: one needs the role's
+# newest right, the other a right that the role always had.
 _NEWEST = "/providers/Microsoft.Compute/locations/westeurope/diskOperations/none"
-_OLDEST = "/resourceGroups/none/providers/Microsoft.ContainerRegistry/registries/azureswarm/operationStatuses/none"
+_OLDEST = (
+    "/resourceGroups/none/providers/Microsoft.ContainerRegistry"
+    "/registries/azureswarm/operationStatuses/none"
+)
 _FORBIDDEN = 403
 
 
 def find_advice(stack: str) -> str:
-    """Return how to update the role, or an empty string if it is current, or if nobody can tell."""
+    """Return how to update the role; empty if it is current, or if nobody can tell."""
     subscription = settings_files.find_subscription(stack)
     if not subscription or not tools.run(_is_older(f"/subscriptions/{subscription}")):
         return ""
+
     command = (
-        f"sed s/{catalogue.SUBSCRIPTION}/{subscription}/ docs/azure-role.json > role.json && "
-        "az role definition update --role-definition role.json"
+        f"sed s/{catalogue.SUBSCRIPTION}/{subscription}/ docs/azure-role.json "
+        "> role.json && az role definition update --role-definition role.json"
     )
     return (
-        "Your role on Azure is older than this version, "
-        "so an update can stop half way. An owner of the subscription "
-        f"updates it: {command}"
+        "Your role on Azure is older than this version, so an update can stop "
+        f"half way. An owner of the subscription updates it: {command}"
     )
 
 
 async def _is_older(scope: str) -> bool:
+    """True if the role lacks the newest right, but has the oldest."""
     azure = resource_manager.ResourceManager()
-    return await _is_forbidden(azure, f"{scope}{_NEWEST}") and not await _is_forbidden(
-        azure, f"{scope}{_OLDEST}"
-    )
+    if not await _is_forbidden(azure, f"{scope}{_NEWEST}"):
+        return False
+    return not await _is_forbidden(azure, f"{scope}{_OLDEST}")
 
 
 async def _is_forbidden(azure: resource_manager.ResourceManager, path: str) -> bool:

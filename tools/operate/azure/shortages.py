@@ -1,4 +1,7 @@
-"""What to do when Azure has no capacity or no quota for a host. docs/adr/0013 explains why that is not automatic."""
+"""What to do when Azure has no capacity or no quota for a host.
+
+docs/adr/0013 explains why that is not automatic.
+"""
 
 import re
 from collections.abc import Iterable, Iterator, Sequence
@@ -15,7 +18,8 @@ if TYPE_CHECKING:
 __all__ = ["find_shortages", "suggest_size", "suggest_sizes"]
 
 _SHORTAGE = re.compile(
-    r"\b(SkuNotAvailable|(?:Zonal)?AllocationFailed|Overconstrained(?:Zonal)?AllocationRequest"
+    r"\b(SkuNotAvailable|(?:Zonal)?AllocationFailed"
+    r"|Overconstrained(?:Zonal)?AllocationRequest"
     # Azure uses the second code for much else.
     r"|QuotaExceeded|OperationNotAllowed(?=.*\bquota\b))\b",
     re.DOTALL,
@@ -26,43 +30,46 @@ _REGIONAL_QUOTA = re.compile(
     r"exceeding (approved Total Regional Cores quota|quota limits of Core)\b"
 )
 _MACHINE = "azure-native:compute:VirtualMachine"
-# The host of a registry of blobs. The only other one outside the swarm is the jump host.
+# The host that serves a registry of blobs. Only it and the jump host are outside the
+# swarm.
 _REGISTRY = "registry"
 
 
 def suggest_sizes(
     errors: Sequence[pulumi_cli.Error], commands: messages.MakeCommands
 ) -> Iterator[str]:
-    """Return what to do about each host that Azure had no capacity or quota for."""
+    """Yield what to do about each host that Azure had no capacity or quota for."""
     others = [error for error in errors if not _REGIONAL_QUOTA.search(error.message)]
     if len(others) < len(errors):
         yield (
             "Your subscription has no quota left for processors in this region, "
-            "whatever the size: ask for more of "
-            "'Total Regional vCPUs' on the page Quotas of Azure's portal, "
-            f"then {commands.make('up')}"
+            "whatever the size: ask for more of 'Total Regional vCPUs' on the page "
+            f"Quotas of Azure's portal, then {commands.make('up')}"
         )
+
     shortages = find_shortages(others)
     if shortages:
         # Imported here because it loads the whole program, which takes seconds.
         from tools.record import environments
 
         loaded = environments.load_settings(commands.stack)
-        yield from (
-            suggest_size(name, code, loaded, commands)
-            for name, code in shortages.items()
-        )
+        for name, code in shortages.items():
+            yield suggest_size(name, code, loaded, commands)
 
 
 def find_shortages(errors: Iterable[pulumi_cli.Error]) -> dict[str, str]:
-    """Return Azure's error code for each host that it had no capacity or quota for, by name without generation."""
+    """Return Azure's error code for each host that it had no capacity or quota for.
+
+    The keys are the hosts' names without their generation.
+    """
     shortages = {}
     for error in errors:
         code = _SHORTAGE.search(error.message)
-        if code is not None and f"::{_MACHINE}::" in error.urn.replace("$", "::"):
-            shortages[host_names.strip_generation(error.urn.rpartition("::")[2])] = (
-                code[1]
-            )
+        # In a URN, "$" separates the type of a resource from those of its parents.
+        is_machine = f"::{_MACHINE}::" in error.urn.replace("$", "::")
+        if code is not None and is_machine:
+            host = error.urn.rpartition("::")[2]
+            shortages[host_names.strip_generation(host)] = code[1]
     return shortages
 
 
@@ -80,18 +87,20 @@ def suggest_size(
     else:
         setting = "jumpSize"
         size = loaded.access.jump_size
-    location = loaded.network.location
-    place = (
-        f"zone {host.zone} of {location}"
-        if host is not None and host.zone
-        else location
-    )
+
+    place = loaded.network.location
+    if host is not None and host.zone:
+        place = f"zone {host.zone} of {place}"
     lack = "quota" if code in _QUOTA_CODES else "capacity"
     problem = f"Azure has no {lack} for {name}, {size} in {place} ({code})."
     again = f"then {commands.make('up')}"
+
     alternative = sizes.find_alternative(size)
     if alternative is None:
-        return f"{problem} Set {setting} to another size, or choose another zone or region, {again}"
+        return (
+            f"{problem} Set {setting} to another size, "
+            f"or choose another zone or region, {again}"
+        )
     config = f"config set --path {setting} {alternative} --stack {commands.stack}"
     program = "sandbox/run pulumi" if commands.cloud == "sandbox" else "pulumi"
     return f"{problem} {alternative} is as large or larger: {program} {config}, {again}"

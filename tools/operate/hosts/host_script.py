@@ -2,8 +2,10 @@
 
 It runs on the host, so it imports nothing else from this project.
 
-python3 host_script.py doctor ADDRESS PORT...    disks, certificates, restarts, and the readiness of these ports
-python3 host_script.py audit                     what the rules of docker-bench-security examine; as root
+python3 host_script.py doctor ADDRESS PORT...
+    disks, certificates, restarts, and the readiness of these ports
+python3 host_script.py audit
+    what the rules of docker-bench-security examine; as root
 """
 
 from __future__ import annotations
@@ -26,7 +28,8 @@ RESTART_REQUIRED = "/var/run/reboot-required"
 # `make reboot` leaves this file on a host until the host serves again
 # (tools/operate/hosts/restarts.py).
 RESTARTING = "/var/lib/azure-swarm/restarting"
-# How often it touches that file meanwhile. One that gets older was left by an interrupted run.
+# `make reboot` touches that file this often. An older one was left by an interrupted
+# run.
 BEAT_SECONDS = 5.0
 READINESS = "http://{address}:9180/ready/{port}"
 READINESS_SECONDS = 3.0
@@ -93,20 +96,20 @@ def measure_disks() -> dict[str, float]:
         if os.path.isdir(path):
             disk = os.statvfs(path)
             usable = disk.f_blocks - disk.f_bfree + disk.f_bavail
-            disks.setdefault(
-                os.stat(path).st_dev,
-                (path, 1 - disk.f_bavail / usable if usable else 0),
-            )
+            used = 1 - disk.f_bavail / usable if usable else 0
+            disks.setdefault(os.stat(path).st_dev, (path, used))
     return dict(disks.values())
 
 
 def query_readiness(address: str, port: str) -> str:
-    """Return the readiness responder's answer for a port, at the address that the load balancer uses."""
+    """Ask the readiness responder about a port.
+
+    `address` is the one that the load balancer uses.
+    """
     opener = urllib.request.build_opener(urllib.request.ProxyHandler({}))
+    url = READINESS.format(address=address, port=port)
     try:
-        with opener.open(
-            READINESS.format(address=address, port=port), timeout=READINESS_SECONDS
-        ) as answer:
+        with opener.open(url, timeout=READINESS_SECONDS) as answer:
             return str(answer.read().decode().strip())
     except urllib.error.HTTPError as error:
         return error.read().decode().strip()
@@ -127,44 +130,40 @@ def report_health(address: str, *ports: str) -> dict[str, object]:
 
 def query_engine(path: str) -> object:
     """Return the engine's answer to a request, or None if it refuses."""
-    answer = run(
-        "curl",
-        "-fsS",
-        "--unix-socket",
-        "/var/run/docker.sock",
-        f"http://localhost{path}",
-    )
+    url = f"http://localhost{path}"
+    answer = run("curl", "-fsS", "--unix-socket", "/var/run/docker.sock", url)
     return json.loads(answer) if answer else None
 
 
 def report_audit() -> dict[str, object]:
     """Return what `make audit` checks."""
     summaries = query_engine("/containers/json")
-    ids = (
-        [container["Id"] for container in summaries]
-        if isinstance(summaries, list)
-        else []
-    )
-    containers = {
-        key: details
-        for key in ids
-        if (details := query_engine(f"/containers/{key}/json"))
-    }
-    engine = (run("pidof", "dockerd") or "").split()
+    containers = {}
+    if isinstance(summaries, list):
+        for summary in summaries:
+            details = query_engine(f"/containers/{summary['Id']}/json")
+            if details:
+                containers[summary["Id"]] = details
+
+    pids = (run("pidof", "dockerd") or "").split()
+    command_line = read_text(f"/proc/{pids[0]}/cmdline") if pids else ""
     secrets = query_engine("/secrets")
-    swarm = query_engine("/swarm")
+
+    # Join tokens stay on the host. Workers have no answer.
+    answer = query_engine("/swarm")
+    swarm = None
+    if isinstance(answer, dict):
+        swarm = {key: value for key, value in answer.items() if key != "JoinTokens"}
+
     certificates = sorted(glob.glob("/etc/docker/certs.d/*/*"))
+    audit_rules = sorted(glob.glob("/etc/audit/rules.d/*.rules"))
     return {
         "info": query_engine("/info"),
-        "arguments": read_text(f"/proc/{engine[0]}/cmdline").split("\0")[:-1]
-        if engine
-        else [],
+        "arguments": command_line.split("\0")[:-1],
         "daemon": json.loads(read_text("/etc/docker/daemon.json") or "{}"),
         "firewall": run("iptables", "-w", "-S"),
         "audit_loaded": run("auditctl", "-l"),
-        "audit_written": "".join(
-            read_text(path) for path in sorted(glob.glob("/etc/audit/rules.d/*.rules"))
-        ),
+        "audit_written": "".join(map(read_text, audit_rules)),
         "files": {
             path: describe_file(path)
             for path in (*AUDITED_FILES, *certificates)
@@ -180,10 +179,7 @@ def report_audit() -> dict[str, object]:
         "networks": query_engine("/networks"),
         "services": query_engine("/services"),
         "secrets": len(secrets) if isinstance(secrets, list) else None,
-        # Join tokens stay on the host. Workers have no answer.
-        "swarm": {key: value for key, value in swarm.items() if key != "JoinTokens"}
-        if isinstance(swarm, dict)
-        else None,
+        "swarm": swarm,
         "listening": [
             line.split()[3]
             for line in (run("ss", "-H", "-l", "-n", "-t") or "").splitlines()
@@ -196,12 +192,12 @@ def describe_file(path: str) -> dict[str, str]:
     status = os.stat(path)
     owner = pwd.getpwuid(status.st_uid).pw_name
     group = grp.getgrgid(status.st_gid).gr_name
-    return {"owner": f"{owner}:{group}", "mode": f"{stat.S_IMODE(status.st_mode):o}"}
+    mode = stat.S_IMODE(status.st_mode)
+    return {"owner": f"{owner}:{group}", "mode": f"{mode:o}"}
 
 
 if __name__ == "__main__":
-    print(
-        json.dumps(
-            report_health(*sys.argv[2:]) if sys.argv[1] == "doctor" else report_audit()
-        )
-    )
+    if sys.argv[1] == "doctor":
+        print(json.dumps(report_health(*sys.argv[2:])))
+    else:
+        print(json.dumps(report_audit()))

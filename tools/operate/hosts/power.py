@@ -1,6 +1,7 @@
-"""Finds, stops and starts the machines of a stack: containers in the sandbox, virtual machines on Azure.
+"""Finds, stops and starts the machines of a stack.
 
-A stopped machine is not gone: it keeps its disk, its addresses and its place in the swarm.
+They are containers in the sandbox, and virtual machines on Azure. A stopped machine is
+not gone: it keeps its disk, its addresses and its place in the swarm.
 """
 
 import asyncio
@@ -28,13 +29,15 @@ if TYPE_CHECKING:
 
 __all__ = ["Stopped", "Switch", "choose_switch", "find_stopped", "sleep", "wake"]
 
-
-"""Runs a coroutine function on the hosts that these settings lead to."""
-
 _BOOT_SECONDS = 600.0
 _RETURN_SECONDS = 180.0
-_STOPPED = ("stopping", "stopped", "deallocating", "deallocated")
-# The level of a line in az's log, and the machine.
+_STOPPED = (
+    "PowerState/stopping",
+    "PowerState/stopped",
+    "PowerState/deallocating",
+    "PowerState/deallocated",
+)
+# A line of az's log begins with its level, and perhaps with the id of a machine.
 _LOG_PREFIX = re.compile(r"^(ERROR|WARNING): (/subscriptions/\S+: )?", re.MULTILINE)
 _PARTIAL = "Encountered more than one exception."
 
@@ -43,7 +46,7 @@ class Switch(Protocol):
     """Stops and starts machines, which it knows by their Azure ids."""
 
     async def list_stopped(self, ids: Sequence[str]) -> list[str]:
-        """List the stopped ones of these machines. Raise a `ToolError`."""
+        """List which of these machines are stopped. Raise a `ToolError`."""
 
     async def start(self, ids: Sequence[str]) -> None:
         """Start machines, all at once. Raise a `ToolError`."""
@@ -82,28 +85,31 @@ class SandboxSwitch:
         # Imported here because every `make up` would wait for it.
         from sandbox import docker_driver
 
-        return docker_driver.DockerDriver(
-            self._home, store.Store(self._home.folder / "resources.json")
-        )
+        resources = store.Store(self._home.folder / "resources.json")
+        return docker_driver.DockerDriver(self._home, resources)
 
 
 class AzureSwitch:
     """Virtual machines on Azure, with the login of its CLI."""
 
     async def list_stopped(self, ids: Sequence[str]) -> list[str]:
-        """List the stopped ones of these machines, with one request for the whole subscription."""
+        """List which machines are stopped, asking once for the whole subscription."""
         # https://learn.microsoft.com/rest/api/compute/virtual-machines/list-all
         subscription = "/".join(ids[0].split("/")[:3])
         machine = catalogue.TYPES[catalogue.MACHINE]
-        url = f"{subscription}/providers/{machine.arm_type}?api-version={machine.api_version}&statusOnly=true"
-        stopped = set[str]()
+        query = f"api-version={machine.api_version}&statusOnly=true"
+        url = f"{subscription}/providers/{machine.arm_type}?{query}"
+
+        stopped = set()
         while url:
             output, _ = await _run_az("rest", "--url", url)
             page = json.loads(output)
-            # Azure returns ids in other letters than it got.
-            stopped |= {
-                item["id"].lower() for item in page["value"] if _is_stopped(item)
-            }
+            for item in page["value"]:
+                view = item["properties"].get("instanceView") or {}
+                statuses = view.get("statuses") or ()
+                if any(status.get("code") in _STOPPED for status in statuses):
+                    # Azure may return an id in another case than it was given.
+                    stopped.add(item["id"].lower())
             url = page.get("nextLink") or ""
         return [machine_id for machine_id in ids if machine_id.lower() in stopped]
 
@@ -116,24 +122,15 @@ class AzureSwitch:
 
     async def _change(self, verb: str, ids: Sequence[str]) -> None:
         _, warnings = await _run_az("vm", verb, "--ids", *ids)
-        # If it works for some machines, the exit code is 0, and warnings have the
-        # errors. Their ids may be wrong.
+        # If only some machines fail, az exits with 0 and prints the errors as warnings.
+        # The ids in those warnings may be wrong.
         if _PARTIAL in warnings:
-            raise tools.ToolError(
-                f"'az vm {verb}' failed: {warnings.replace(_PARTIAL, '').strip()}"
-            )
-
-
-def _is_stopped(machine: Mapping[str, Any]) -> bool:
-    statuses = (machine["properties"].get("instanceView") or {}).get("statuses") or ()
-    return any(
-        status.get("code") in [f"PowerState/{word}" for word in _STOPPED]
-        for status in statuses
-    )
+            reason = warnings.replace(_PARTIAL, "").strip()
+            raise tools.ToolError(f"'az vm {verb}' failed: {reason}")
 
 
 async def _run_az(*arguments: str) -> tuple[bytes, str]:
-    """Return the output and the warnings of Azure's CLI. Raise a `ToolError` if it fails."""
+    """Run Azure's CLI, and return its output and warnings. Raise a `ToolError`."""
     pipe = asyncio.subprocess.PIPE
     try:
         process = await asyncio.create_subprocess_exec(
@@ -143,10 +140,14 @@ async def _run_az(*arguments: str) -> tuple[bytes, str]:
         raise tools.ToolError(
             "Azure's CLI 'az' must be installed, with 'az login'; it cannot be started."
         ) from error
+
     output, errors = await process.communicate()
-    reason = " ".join(_LOG_PREFIX.sub("", errors.decode(errors="replace")).split())
+    log = errors.decode(errors="replace")
+    log = _LOG_PREFIX.sub("", log)
+    reason = " ".join(log.split())
     if process.returncode != 0:
-        raise tools.ToolError(f"'az {' '.join(arguments[:2])}' failed: {reason}")
+        command = " ".join(arguments[:2])
+        raise tools.ToolError(f"'az {command}' failed: {reason}")
     return output, reason
 
 
@@ -157,7 +158,10 @@ def choose_switch(cloud: str) -> Switch:
 
 @dataclasses.dataclass(frozen=True)
 class Stopped:
-    """The stopped machines of a stack, how to start them, and whether the swarm cannot be changed without them."""
+    """The stopped machines of a stack, and advice on how to start them.
+
+    `blocks` is true if the swarm cannot be changed without them.
+    """
 
     names: Sequence[str] = ()
     advice: str = ""
@@ -170,30 +174,30 @@ def find_stopped(
     """Return the stopped machines of a stack; none if Azure's CLI does not answer."""
     names = []
     with contextlib.suppress(tools.ToolError):
-        names = _list_stopped(
-            choose_switch(commands.cloud), state.list_machines(export)
-        )
+        switch = choose_switch(commands.cloud)
+        names = _list_stopped(switch, state.list_machines(export))
     if not names:
         return Stopped()
-    be, them = ("is", "it") if len(names) == 1 else ("are", "them")
+
+    command = commands.make("wake")
+    if len(names) == 1:
+        advice = f"{names[0]} is stopped: '{command}' starts it"
+    else:
+        advice = f"{', '.join(names)} are stopped: '{command}' starts them"
+
     managers = state.read_swarm(export).managers
     running = [name for name in managers if name not in names]
-    return Stopped(
-        names=names,
-        advice=f"{', '.join(names)} {be} stopped: '{commands.make('wake')}' starts {them}",
-        blocks=2 * len(running) <= len(managers)
-        or state.find_jump_name(export) in names,
-    )
+    lacks_majority = 2 * len(running) <= len(managers)
+    blocks = lacks_majority or state.find_jump_name(export) in names
+    return Stopped(names, advice, blocks)
 
 
 def _list_stopped(switch: Switch, machines: Mapping[str, str]) -> list[str]:
-    """List the names of the stopped ones of these machines, which are ids by name."""
-    stopped = (
-        tools.run(switch.list_stopped(list(machines.values()))) if machines else []
-    )
-    return sorted(
-        name for name, machine_id in machines.items() if machine_id in stopped
-    )
+    """List the names of the stopped machines. `machines` maps names to ids."""
+    if not machines:
+        return []
+    stopped_ids = tools.run(switch.list_stopped(list(machines.values())))
+    return sorted(name for name in machines if machines[name] in stopped_ids)
 
 
 def wake(
@@ -206,8 +210,8 @@ def wake(
     """Start the stopped machines of a stack and return their names.
 
     The managers start together, since the swarm needs most of them, and the workers
-    once a manager answers. What fails keeps no other machine asleep: raise a
-    `ToolError` at the end.
+    once a manager answers. After a failure, start the other machines anyway, and raise
+    a `ToolError` at the end.
     """
     run = _Run(export, commands, report)
     workers = [name for name in run.stopped if name in run.swarm.workers]
@@ -218,19 +222,21 @@ def wake(
         return access is not None and run.attempt(lambda: connect(access, work))
 
     run.start([name for name in run.stopped if name not in workers])
-    answers = False
+    has_leader = False
     if managers.names and not run.find_asleep().blocks:
         seconds = _BOOT_SECONDS if run.stopped else _RETURN_SECONDS
-        answers = ask(lambda hosts: managers.await_leader(hosts, seconds))
+        has_leader = ask(lambda hosts: managers.await_leader(hosts, seconds))
+
     run.start(workers)
     asleep = run.find_asleep()
-    if answers:
+    if has_leader:
         nodes = [
             name
             for name in run.stopped
             if name in run.swarm.nodes and name not in asleep.names
         ]
         ask(lambda hosts: managers.await_nodes(hosts, nodes, _RETURN_SECONDS))
+
     run.finish(f"{asleep.advice}." if asleep.advice else "")
     return run.stopped
 
@@ -242,8 +248,8 @@ def sleep(
 ) -> list[str]:
     """Shut the machines of a stack down, the managers last, and return their names.
 
-    Ask first on Azure, and raise a `ToolError` if the stack is protected. What fails
-    keeps no other machine awake: raise one at the end.
+    Ask first on Azure, and raise a `ToolError` if the stack is protected. After a
+    failure, stop the other machines anyway, and raise one at the end.
     """
     run = _Run(export, commands, report)
     if state.has_protected(export):
@@ -257,6 +263,7 @@ def sleep(
     )
     if commands.cloud == "azure" and not messages.confirm(question):
         return []
+
     running = sorted(name for name in run.machines if name not in run.stopped)
     workers = [name for name in running if name in run.swarm.workers]
     run.stop(workers)
@@ -298,29 +305,24 @@ class _Run:
         """Start machines."""
         if names:
             self._report(f"Starting {', '.join(names)}.")
-            self.attempt(
-                lambda: tools.run(
-                    self._switch.start([self.machines[name] for name in names])
-                )
-            )
+            ids = [self.machines[name] for name in names]
+            self.attempt(lambda: tools.run(self._switch.start(ids)))
 
     def stop(self, names: Sequence[str]) -> None:
         """Shut machines down."""
         if names:
             self._report(f"Stopping {', '.join(names)}.")
-            self.attempt(
-                lambda: tools.run(
-                    self._switch.stop([self.machines[name] for name in names])
-                )
-            )
+            ids = [self.machines[name] for name in names]
+            self.attempt(lambda: tools.run(self._switch.stop(ids)))
 
     def find_asleep(self) -> Stopped:
         """Return the machines that are still stopped after a failure."""
-        return (
-            find_stopped(self._export, self._commands) if self._failures else Stopped()
-        )
+        if not self._failures:
+            return Stopped()
+        return find_stopped(self._export, self._commands)
 
     def finish(self, advice: str) -> None:
         """Raise a `ToolError` if anything has failed."""
         if self._failures:
-            raise tools.ToolError(" ".join([*self._failures, advice]).rstrip())
+            message = " ".join([*self._failures, advice])
+            raise tools.ToolError(message.rstrip())

@@ -28,11 +28,11 @@ _RENEWAL_SECONDS = 120.0
 
 
 def make_renewal_command(address: str) -> str:
-    """Return the command by which a manager continues alone although its certificate expired while it was stopped.
+    """Return the command that lets a manager with an expired certificate go on alone.
 
-    An engine refuses to recover a swarm that it could not return to. So it must first
-    forget that it was in one. The swarm's data stay, and the manager gets a new
-    certificate.
+    The certificate expired while the host was stopped, and an engine refuses to recover
+    a swarm that it could not return to. So the engine must first forget that it was in
+    one. The swarm's data stay, and the manager gets a new certificate.
     """
     steps = [
         "sudo systemctl stop docker.socket docker",
@@ -71,6 +71,7 @@ class Managers:
             with contextlib.suppress(QuorumLost):
                 if await client.exists():
                     return True
+
             engines = await client.inspect_all(self.names)
             away = [host for host, engine in engines.items() if engine is None]
             expired = [
@@ -97,53 +98,52 @@ class Managers:
     async def _renew(self, hosts: Hosts, expired: Sequence[str]) -> None:
         """Let the only manager continue with a new certificate.
 
-        Somebody must choose one of several.
+        With several managers a person must choose one, so raise a `ToolError`. Raise
+        one with autolock, too.
         """
         if len(self.names) > 1 or self._unlock_key:
             raise tools.ToolError(
                 "The swarm cannot start, since the certificates of "
-                f"{', '.join(expired)} expired while they were "
-                f"stopped: '{self._commands.make('doctor')}' names the way out."
+                f"{', '.join(expired)} expired while they were stopped: "
+                f"'{self._commands.make('doctor')}' names the way out."
             )
+
         (manager,) = expired
         self._report(
-            f"The swarm certificate of {manager} expired while it was stopped: renewing it."
+            f"The swarm certificate of {manager} expired while it was stopped: "
+            "renewing it."
         )
-        info = await (await hosts.engine(manager)).request("GET", "/info")
-        await hosts.run(
-            manager,
-            make_renewal_command(info["Swarm"]["NodeAddr"]),
-            seconds=_RENEWAL_SECONDS,
-        )
+        engine = await hosts.engine(manager)
+        info = await engine.request("GET", "/info")
+        command = make_renewal_command(info["Swarm"]["NodeAddr"])
+        await hosts.run(manager, command, seconds=_RENEWAL_SECONDS)
 
     async def await_nodes(
         self, hosts: Hosts, nodes: Sequence[str], seconds: float
     ) -> None:
-        """Wait until nodes are back in the swarm. Managers may be late, and need the key, too."""
+        """Wait until nodes are back in the swarm."""
         client = SwarmClient(hosts, self.names)
 
         async def probe(waiter: waiting.Waiter) -> list[str] | None:
+            # Managers may be late, and they need the key, too.
             await self._unlock(client)
+
             engines = await client.inspect_all(nodes)
-            expired = [
-                host
-                for host, engine in engines.items()
-                if engine is not None and engine.expired
-            ]
+            expired = []
             missing = []
             for host, engine in engines.items():
-                if host not in expired and (
-                    engine is None or engine.state is not LocalState.ACTIVE
-                ):
+                if engine is not None and engine.expired:
+                    expired.append(host)
+                elif engine is None or engine.state is not LocalState.ACTIVE:
                     missing.append(host)
             waiter.last_seen = f"without {', '.join(missing)}"
             return None if missing else expired
 
-        expired = await waiting.wait_for(
-            "the hosts to be back in the swarm", probe, seconds=seconds
-        )
+        what = "the hosts to be back in the swarm"
+        expired = await waiting.wait_for(what, probe, seconds=seconds)
         if expired:
             raise tools.ToolError(
-                f"The certificates of {', '.join(expired)} expired while they were stopped: "
-                f"'{self._commands.make('up')}' lets them join the swarm again."
+                f"The certificates of {', '.join(expired)} expired while they were "
+                f"stopped: '{self._commands.make('up')}' lets them join "
+                "the swarm again."
             )

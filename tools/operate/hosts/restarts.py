@@ -1,4 +1,6 @@
-"""Restarts hosts one at a time, drained, and the tasks of services: what `make reboot` and `make restart` do.
+"""Restarts hosts (`make reboot`) and the tasks of services (`make restart`).
+
+Hosts restart one at a time, and are drained first.
 
 An upgrade that needs a restart writes /var/run/reboot-required. Before a host is
 drained, a marker file with the id of its boot is written to its disk, and removed when
@@ -16,7 +18,7 @@ from typing import Any
 import tools
 from azure_swarm.boot import host_names
 from azure_swarm.engine_api import comparison
-from azure_swarm.engine_api.nodes import LocalState, Node, Role, read_hostname
+from azure_swarm.engine_api.nodes import LocalState, Role, read_hostname
 from azure_swarm.providers import kit
 from azure_swarm.providers.swarm.membership import (
     membership,
@@ -42,9 +44,10 @@ _INSPECT = (
     f"test ! -e {_MARKER} || {{ cat {_MARKER}; stat -c %Y {_MARKER}; }}"
 )
 _MARK = (
-    f'sudo mkdir -p {_MARKER.rpartition("/")[0]} && echo "{_BOOT}" | sudo tee '
-    f"{_MARKER} >/dev/null"
+    f"sudo mkdir -p {_MARKER.rpartition('/')[0]} && "
+    f'echo "{_BOOT}" | sudo tee {_MARKER} >/dev/null'
 )
+_REBOOT = "sudo systemctl reboot"
 _BOOT_SECONDS = 600.0
 _STEP_SECONDS = 180.0
 _LOGIN_SECONDS = 15.0
@@ -53,7 +56,11 @@ _SERVICE_SECONDS = 600.0
 
 @dataclasses.dataclass(frozen=True)
 class Boot:
-    """A host's current boot, whether it needs a restart, the boot in which a run drained it, and the marker's time."""
+    """A host's current boot, and whether it needs a restart.
+
+    If the host has a marker, `marked_id` is the boot in which a run drained it, and
+    `marked_at` is when the marker was last touched.
+    """
 
     boot_id: str
     needs_restart: bool
@@ -64,7 +71,7 @@ class Boot:
 async def restart_hosts(
     hosts: Hosts, desired: state.DesiredSwarm, only: str, report: Callable[[str], None]
 ) -> Sequence[str]:
-    """Restart the host `only`, or all that need it, and return their names in that order.
+    """Restart the host `only`, or all that need it, and return their names in order.
 
     Leave out hosts that are down, and raise a `ResourceError` that names them once the
     others have restarted. Raise one before anything changes if a manager must not
@@ -72,42 +79,38 @@ async def restart_hosts(
     """
     run = _Run(hosts, desired, report)
     names = [only] if only else list(desired.nodes)
-    boots = dict(
-        zip(names, await asyncio.gather(*map(run.find_boot, names)), strict=True)
-    )
+    boots = await asyncio.gather(*map(run.find_boot, names))
     nodes = await run.client.list_nodes()
+    ready = [node.hostname for node in nodes if node.ready]
+
     selected = []
-    for name, boot in boots.items():
+    for name, boot in zip(names, boots, strict=True):
         if boot is None or not (only or boot.needs_restart or boot.marked_id):
             continue
-        if (
-            name in desired.workers
-            and not boot.marked_id
-            and not _is_ready(name, nodes)
-        ):
+        is_ready = any(host_names.matches(hostname, name) for hostname in ready)
+        if name in desired.workers and not boot.marked_id and not is_ready:
             run.left_out[name] = "The managers do not hear from it."
-            continue
-        selected.append(name)
+        else:
+            selected.append(name)
+
     order = planner.order_restarts(selected, nodes)
     for name in order:
         if name in desired.managers:
             await run.check(name)
     for name in order:
         await run.restart(name)
+
     if run.left_out:
         reasons = " ".join(
             f"{name} was left out: {reason}" for name, reason in run.left_out.items()
         )
-        raise kit.ResourceError(f"Restarted {', '.join(order) or 'no host'}. {reasons}")
+        restarted = ", ".join(order) or "no host"
+        raise kit.ResourceError(f"Restarted {restarted}. {reasons}")
     return order
 
 
-def _is_ready(host: str, nodes: Sequence[Node]) -> bool:
-    return any(node.ready and host_names.matches(node.hostname, host) for node in nodes)
-
-
 class _Run:
-    """One run of the command. `left_out` has the hosts that are down, with the reasons."""
+    """One run of `make reboot`. `left_out` maps hosts that are down to the reasons."""
 
     def __init__(
         self, hosts: Hosts, desired: state.DesiredSwarm, report: Callable[[str], None]
@@ -120,10 +123,11 @@ class _Run:
         self._report = report
 
     def _log(self, host: str, text: str) -> None:
-        self._report(f"{time.monotonic() - self._started:6.1f} s  {host}: {text}")
+        elapsed = time.monotonic() - self._started
+        self._report(f"{elapsed:6.1f} s  {host}: {text}")
 
     async def find_boot(self, host: str) -> Boot | None:
-        """Return the boot of a host; None if the host does not answer, and is left out."""
+        """Return a host's boot. If it does not answer, leave it out and return None."""
         try:
             return await self._inspect(host)
         except waiting.DeadlineReached as error:
@@ -131,49 +135,47 @@ class _Run:
             return None
 
     async def _inspect(self, host: str) -> Boot:
-        """Return the boot of a host. Raise a `ResourceError` if another run works on it."""
+        """Return a host's boot. Raise a `ResourceError` if another run works on it."""
         boot = await self._read_boot(host)
 
         async def probe(_waiter: waiting.Waiter) -> bool | None:
-            return (await self._read_boot(host)).marked_at != boot.marked_at or None
+            current = await self._read_boot(host)
+            return True if current.marked_at != boot.marked_at else None
 
         if boot.marked_id:
-            # Only a run that was interrupted leaves the marker as it is.
+            # A live run keeps touching its marker. An interrupted one does not.
+            seconds = 2 * host_script.BEAT_SECONDS
             with contextlib.suppress(waiting.DeadlineReached):
-                await waiting.wait_for(
-                    "another run", probe, seconds=2 * host_script.BEAT_SECONDS
-                )
+                await waiting.wait_for("another run", probe, seconds=seconds)
                 raise quorum.Refused(
                     f"Another 'make reboot' works on host '{host}': wait for its end."
                 )
         return boot
 
     async def _read_boot(self, host: str) -> Boot:
-        """Return the boot of a host.
+        """Return a host's boot.
 
-        One that an interrupted run restarted may still be booting, so wait for it.
+        Wait for the host: if an interrupted run restarted it, it may still be booting.
         """
-        answer = await self._wait_for_answer(
-            host, _INSPECT, f"host '{host}' to answer", _STEP_SECONDS
-        )
+        what = f"host '{host}' to answer"
+        answer = await self._wait_for_answer(host, _INSPECT, what, _STEP_SECONDS)
         boot_id, required, *marker = answer.splitlines()
         return Boot(boot_id, required == "yes", *marker)
 
     async def _wait_for_answer(
         self, host: str, command: str, what: str, seconds: float, old: str = ""
     ) -> str:
-        """Return the output of a command as soon as the host answers with anything but `old`."""
+        """Repeat a command until the host's answer is not `old`, and return it."""
 
         async def probe(waiter: waiting.Waiter) -> str | None:
             try:
-                answer = (
-                    await self._hosts.run(host, command, seconds=_LOGIN_SECONDS)
-                ).strip()
+                output = await self._hosts.run(host, command, seconds=_LOGIN_SECONDS)
             except HostUnreachable as error:
                 await self._hosts.disconnect(host)
                 waiter.last_seen = str(error).rstrip(".")
                 return None
             waiter.last_seen = "not restarted yet"
+            answer = output.strip()
             return None if answer == old else answer
 
         return await waiting.wait_for(what, probe, seconds=seconds)
@@ -181,9 +183,8 @@ class _Run:
     def _make_spec(self, host: str) -> planner.NodeSpec:
         node = self._nodes[host]
         role = Role(node.get("role", "worker"))
-        return planner.NodeSpec(
-            host, role, str(node.get("availability", "active")), node.get("labels", {})
-        )
+        availability = str(node.get("availability", "active"))
+        return planner.NodeSpec(host, role, availability, node.get("labels", {}))
 
     def _make_member(self, host: str) -> membership.Membership:
         node = self._nodes[host]
@@ -198,35 +199,51 @@ class _Run:
 
     async def check(self, host: str) -> None:
         """Raise `Refused` if a host must not restart now."""
-        planner.plan_restart(host, await self._make_member(host).take_snapshot())
+        snapshot = await self._make_member(host).take_snapshot()
+        planner.plan_restart(host, snapshot)
 
     async def restart(self, host: str) -> None:
-        """Drain a host, restart it and return it to service, from wherever an earlier run stopped."""
+        """Drain a host, restart it and return it to service.
+
+        If an earlier run was interrupted, continue where it stopped.
+        """
         boot = await self._inspect(host)
-        # The only manager cannot be asked for it once it has restarted.
+        # Read the key now: if this is the only manager, nobody can tell it afterwards.
         unlock_key = await unlocking.read_key(self.client)
+
         beat = asyncio.ensure_future(self._keep_marker(host))
         try:
             if boot.marked_id and boot.marked_id != boot.boot_id:
-                self._log(
-                    host, "was restarted by an earlier run, and returns to service"
-                )
+                news = "was restarted by an earlier run, and returns to service"
+                self._log(host, news)
             else:
                 await self._drain(host)
-                await self._reboot(host, boot.boot_id)
+
+                self._log(host, "restart")
+                with contextlib.suppress(HostUnreachable):
+                    await self._hosts.run(host, _REBOOT, seconds=_LOGIN_SECONDS)
+                await self._hosts.disconnect(host)
+                await self._wait_for_answer(
+                    host,
+                    command=f'echo "{_BOOT}"',
+                    what=f"host '{host}' to come back from its restart",
+                    seconds=_BOOT_SECONDS,
+                    old=boot.boot_id,
+                )
+                self._log(host, "answers")
+
             await self._wait_for_swarm(host, unlock_key)
             await self._resume(host)
         finally:
             beat.cancel()
 
     async def _keep_marker(self, host: str) -> None:
-        """Touch the marker again and again, so that other runs see that this one is at work."""
+        """Keep touching the marker, so that other runs see that this one is at work."""
+        touch = f"sudo touch -c {_MARKER}"
         while True:
             await asyncio.sleep(host_script.BEAT_SECONDS)
             with contextlib.suppress(kit.ResourceError):
-                await self._hosts.run(
-                    host, f"sudo touch -c {_MARKER}", seconds=_LOGIN_SECONDS
-                )
+                await self._hosts.run(host, touch, seconds=_LOGIN_SECONDS)
 
     async def _drain(self, host: str) -> None:
         """Mark a host and drain it.
@@ -241,6 +258,7 @@ class _Run:
                 "is the only manager: services continue, "
                 "but nothing can be changed until it is back",
             )
+
         await self._hosts.run(host, _MARK)
         try:
             await member.perform(actions)
@@ -252,20 +270,12 @@ class _Run:
 
     async def _resume(self, host: str) -> None:
         member = self._make_member(host)
-        plan = planner.plan_return(self._make_spec(host), await member.take_snapshot())
-        await member.perform([*plan, planner.Action(planner.Verb.END_RESTART)])
+        spec = self._make_spec(host)
+        snapshot = await member.take_snapshot()
+        plan = planner.plan_return(spec, snapshot)
+        end = planner.Action(planner.Verb.END_RESTART)
+        await member.perform([*plan, end])
         self._log(host, "serves again")
-
-    async def _reboot(self, host: str, boot_id: str) -> None:
-        self._log(host, "restart")
-        with contextlib.suppress(HostUnreachable):
-            await self._hosts.run(host, "sudo systemctl reboot", seconds=_LOGIN_SECONDS)
-        await self._hosts.disconnect(host)
-        what = f"host '{host}' to come back from its restart"
-        await self._wait_for_answer(
-            host, f'echo "{_BOOT}"', what, _BOOT_SECONDS, old=boot_id
-        )
-        self._log(host, "answers")
 
     async def _wait_for_swarm(self, host: str, unlock_key: str) -> None:
         """Wait until the host's engine is back in the swarm.
@@ -275,19 +285,17 @@ class _Run:
 
         async def probe(waiter: waiting.Waiter) -> bool | None:
             view = await self.client.inspect(host)
-            waiter.last_seen = "no engine" if view is None else view.state.value
-            if view is not None and view.state is LocalState.LOCKED:
+            if view is None:
+                waiter.last_seen = "no engine"
+                return None
+            waiter.last_seen = view.state.value
+            if view.state is LocalState.LOCKED:
                 self._log(host, "unlock")
                 await unlocking.unlock(self.client, host, [unlock_key])
-            return (
-                True if view is not None and view.state is LocalState.ACTIVE else None
-            )
+            return True if view.state is LocalState.ACTIVE else None
 
-        await waiting.wait_for(
-            f"the engine of host '{host}' to be back in the swarm",
-            probe,
-            seconds=_STEP_SECONDS,
-        )
+        what = f"the engine of host '{host}' to be back in the swarm"
+        await waiting.wait_for(what, probe, seconds=_STEP_SECONDS)
 
 
 async def plan_service(
@@ -303,24 +311,26 @@ async def plan_service(
     ]
     hosts = sorted(names.get(task["NodeID"], "") for task in running)
     update = comparison.fill_defaults(service["Spec"])["UpdateConfig"]
-    most = int(update["Parallelism"]) or len(hosts)
-    order = "each new task runs before the old one stops"
-    if update["Order"] != "start-first":
-        ports = (service["Spec"].get("EndpointSpec") or {}).get("Ports") or []
-        # The load balancer sends requests to the workers if there are any, and these
-        # ports forward to no other node.
-        behind = (
-            desired.workers
-            if any(port.get("PublishMode") == "host" for port in ports)
-            else []
-        )
-        serving = [host for host in hosts if host in (behind or hosts)]
+    at_a_time = int(update["Parallelism"]) or len(hosts)
+
+    if update["Order"] == "start-first":
+        order = "each new task runs before the old one stops"
+    else:
         order = "each old task stops before the new one starts"
-        order += ", and requests fail in between" if len(serving) <= most else ""
-    return (
-        f"{name} restarts its tasks on {', '.join(hosts) or 'no host'}, "
-        f"{most} at a time: {order}."
-    )
+        endpoint = service["Spec"].get("EndpointSpec") or {}
+        ports = endpoint.get("Ports") or []
+        has_host_port = any(port.get("PublishMode") == "host" for port in ports)
+
+        # The load balancer sends requests to the workers if there are any, and a port
+        # in host mode forwards them to no other node.
+        serving = hosts
+        if has_host_port and desired.workers:
+            serving = [host for host in hosts if host in desired.workers]
+        if len(serving) <= at_a_time:
+            order += ", and requests fail in between"
+
+    places = ", ".join(hosts) or "no host"
+    return f"{name} restarts its tasks on {places}, {at_a_time} at a time: {order}."
 
 
 async def restart_service(
@@ -339,15 +349,20 @@ async def restart_service(
         # Neither a preview nor a refresh compares this counter.
         template["ForceUpdate"] = template.get("ForceUpdate", 0) + 1
 
+    def progress(text: str) -> None:
+        elapsed = time.monotonic() - started
+        report(f"{elapsed:6.1f} s  {text}")
+
     await client.change(f"/services/{service['ID']}", force)
+
+    update_seconds = len(baseline.running) * judgement.get_step_seconds(service)
     await convergence.wait_until_complete(
         client,
         name,
         service["ID"],
         baseline,
-        seconds=_SERVICE_SECONDS
-        + len(baseline.running) * judgement.get_step_seconds(service),
-        progress=lambda text: report(f"{time.monotonic() - started:6.1f} s  {text}"),
+        seconds=_SERVICE_SECONDS + update_seconds,
+        progress=progress,
     )
 
 
