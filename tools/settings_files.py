@@ -1,5 +1,6 @@
-"""Reads the settings files: Pulumi.yaml with the schema and the defaults, Pulumi.<stack>.yaml with a stack's settings.
+"""Reads the settings files.
 
+Pulumi.yaml has the schema and the defaults, and Pulumi.<stack>.yaml a stack's settings.
 Pulumi silently ignores sections and namespaces that it does not know, so misspelt ones
 are refused here.
 """
@@ -70,61 +71,70 @@ _SANDBOX_NETWORK = "203.0.113.0/24"
 
 def read_schema(folder: pathlib.Path = ROOT) -> dict[str, dict[str, Any]]:
     """Return the schema of the settings."""
-    return _read_config(folder / "Pulumi.yaml", "the schema of the settings")[1]
+    _, schema = _read_config(folder / "Pulumi.yaml", "the schema of the settings")
+    return schema
 
 
 def read_prices() -> dict[str, Any]:
     """Read docs/prices.yaml."""
-    prices: dict[str, Any] = yaml.safe_load(
-        (ROOT / "docs/prices.yaml").read_text(encoding="utf-8")
-    )
+    text = (ROOT / "docs/prices.yaml").read_text(encoding="utf-8")
+    prices: dict[str, Any] = yaml.safe_load(text)
     return prices
 
 
 def read(stack: str, folder: pathlib.Path = ROOT) -> dict[str, Any]:
-    """Return the settings of a stack.
+    """Return the settings of a stack. Raise a `ToolError`.
 
-    This project's keys lose their namespace. Raise a `ToolError`.
-
-    The stack's file has them, an environment of Pulumi ESC that the file names, or Pulumi Cloud.
+    They come from the stack's file, from an environment of Pulumi ESC that the file
+    names, or from Pulumi Cloud. This project's keys lose their namespace.
     """
     file = folder / f"Pulumi.{stack}.yaml"
     if file.exists():
         sections, config = _read_config(file, f"the settings of stack {stack}")
         for section in sections:
             if section not in _SECTIONS:
+                hint = _suggest(_guess(section, _SECTIONS))
                 raise tools.ToolError(
-                    f"{file.name}: {section} must be "
-                    f"{_join(_SECTIONS)}{_suggest(_guess(section, _SECTIONS))}"
+                    f"{file.name}: {section} must be {_join(_SECTIONS)}{hint}"
                 )
         if sections.get("environment"):
-            config = _open(
-                stack,
-                folder,
-                f"{file.name}: environment must be one that Pulumi can open",
-            )
+            expected = f"{file.name}: environment must be one that Pulumi can open"
+            config = _open(stack, folder, expected)
     else:
         expected = (
             f"{file.name}: the file must exist, unless Pulumi Cloud has the settings"
         )
         config = _open(stack, folder, expected)
-        # For a stack without settings, Pulumi answers with those of Pulumi.yaml: that
-        # would be another environment.
-        if config == _list_defaults(folder):
+        # For a stack without settings, Pulumi answers with the defaults of Pulumi.yaml.
+        # Those would describe another environment.
+        defaults = {}
+        for key, entry in read_schema(folder).items():
+            default = entry["default"]
+            # Pulumi prints numbers and booleans as text.
+            if not isinstance(default, str | list | dict):
+                default = json.dumps(default)
+            defaults[f"{PROJECT}:{key}"] = default
+        if config == defaults:
             raise tools.ToolError(f"{expected}; it has none.")
+
     settings = {}
     for key, value in config.items():
         namespace, _, name = key.rpartition(":")
         # Pulumi still accepts the older form azure-swarm:config:workers.
         namespace = namespace.removesuffix(":config")
-        # Another one may be that of a provider, such as azuread.
+        # Refuse only near misses: other namespaces may be providers, such as azuread.
         guess = _guess(namespace, _NAMESPACES, 0.8)
         if guess and guess != namespace:
+            hint = _suggest(f"{guess}:{name}")
             raise tools.ToolError(
                 f"{file.name}: {key} must be in the namespace "
-                f"{_join(_NAMESPACES)}{_suggest(f'{guess}:{name}')}"
+                f"{_join(_NAMESPACES)}{hint}"
             )
-        settings[name if namespace in ("", PROJECT) else f"{namespace}:{name}"] = value
+        if namespace in ("", PROJECT):
+            settings[name] = value
+        else:
+            settings[f"{namespace}:{name}"] = value
+
     own = {key: value for key, value in settings.items() if ":" not in key}
     where = f"{file.name}: {PROJECT}:"
     require_declared(where, own, folder)
@@ -138,11 +148,10 @@ def read(stack: str, folder: pathlib.Path = ROOT) -> dict[str, Any]:
 
 
 def read_all(stack: str, folder: pathlib.Path = ROOT) -> dict[str, Any]:
-    """Return the settings of a stack with the defaults of the schema. Raise a `ToolError`."""
-    return {
-        **{key: entry["default"] for key, entry in read_schema(folder).items()},
-        **read(stack, folder),
-    }
+    """Return a stack's settings with the schema's defaults. Raise a `ToolError`."""
+    schema = read_schema(folder)
+    defaults = {key: entry["default"] for key, entry in schema.items()}
+    return {**defaults, **read(stack, folder)}
 
 
 def replace(file: pathlib.Path, settings: Mapping[str, Any]) -> str:
@@ -159,24 +168,25 @@ def replace(file: pathlib.Path, settings: Mapping[str, Any]) -> str:
 
 
 def decrypt(value: Any) -> Any:
-    """Return a setting with a sample in place of each encrypted account, which only Pulumi can decrypt."""
-    if isinstance(value, dict):
-        return (
-            "user:password"
-            if "secure" in value
-            else {key: decrypt(item) for key, item in value.items()}
-        )
-    return value
+    """Return a setting with a sample in place of each encrypted account.
+
+    Only Pulumi can really decrypt them.
+    """
+    if not isinstance(value, dict):
+        return value
+    if "secure" in value:
+        return "user:password"
+    return {key: decrypt(item) for key, item in value.items()}
 
 
 def _is_encrypted(value: Any) -> bool:
-    return isinstance(value, dict) and (
-        "secure" in value or all(map(_is_encrypted, value.values()))
-    )
+    if not isinstance(value, dict):
+        return False
+    return "secure" in value or all(map(_is_encrypted, value.values()))
 
 
 def list_applications(stack: str, folder: pathlib.Path = ROOT) -> dict[str, str]:
-    """Return a stack's compose files by application; none if the settings are broken."""
+    """Return a stack's compose files by application; none if settings are broken."""
     try:
         value = read_all(stack, folder)["applications"]
         entries = json.loads(value) if isinstance(value, str) else value
@@ -186,50 +196,49 @@ def list_applications(stack: str, folder: pathlib.Path = ROOT) -> dict[str, str]
 
 
 def find_subscription(stack: str) -> str | None:
-    """Return the subscription that azure-native would use for a stack without resources."""
-    configured = read(stack).get("azure-native:subscriptionId") or os.environ.get(
-        "ARM_SUBSCRIPTION_ID"
-    )
-    if configured:
+    """Return the subscription that azure-native would use for an empty stack."""
+    if configured := read(stack).get("azure-native:subscriptionId"):
         return str(configured)
+    if variable := os.environ.get("ARM_SUBSCRIPTION_ID"):
+        return variable
+
+    command = ["az", "account", "show", "--query", "id", "--output", "tsv"]
     try:
-        command = ["az", "account", "show", "--query", "id", "--output", "tsv"]
-        return (
-            subprocess.run(
-                command, capture_output=True, encoding="utf-8", check=True
-            ).stdout.strip()
-            or None
+        done = subprocess.run(
+            command, capture_output=True, encoding="utf-8", check=True
         )
     except (OSError, subprocess.CalledProcessError):
         return None
+    return done.stdout.strip() or None
 
 
 def require_declared(
     where: str, keys: Iterable[str], folder: pathlib.Path = ROOT
 ) -> None:
-    """Refuse keys that are not in the schema. `where` begins the message. Raise a `ToolError`."""
+    """Raise a `ToolError`, beginning with `where`, for a key that the schema lacks."""
     declared = read_schema(folder)
     for key in keys:
         if key not in declared:
-            raise tools.ToolError(
-                f"{where}{key} is not declared in Pulumi.yaml{_suggest(_guess(key, declared))}"
-            )
+            hint = _suggest(_guess(key, declared))
+            raise tools.ToolError(f"{where}{key} is not declared in Pulumi.yaml{hint}")
 
 
 def _require_types(
     where: str, settings: Mapping[str, Any], folder: pathlib.Path
 ) -> None:
-    """Refuse other values than numbers or booleans where the schema wants these: Pulumi's own refusal has no value."""
+    """Refuse a value that is not the number or boolean that the schema wants.
+
+    Pulumi refuses it too, but its message does not show the value.
+    """
     declared = read_schema(folder)
     for key, value in settings.items():
-        pattern, expected = _SCALARS.get(declared[key]["type"], (None, ""))
+        kind = declared[key]["type"]
+        # An encrypted value is a map, and None means the default.
+        if kind not in _SCALARS or isinstance(value, dict | None):
+            continue
+        pattern, expected = _SCALARS[kind]
         text = str(value).lower() if isinstance(value, bool) else str(value)
-        # An encrypted value is a map, and nothing means the default.
-        if (
-            pattern
-            and not isinstance(value, dict | None)
-            and not pattern.fullmatch(text)
-        ):
+        if not pattern.fullmatch(text):
             raise tools.ToolError(f"{where}{key} must be {expected}; got {text!r}.")
 
 
@@ -241,50 +250,63 @@ def require_operator(stack: str, cloud: str, folder: pathlib.Path = ROOT) -> Non
     settings = read_all(stack, folder)
     value = settings["operatorNetworks"]
     try:
-        networks = list(
-            map(str, json.loads(value) if isinstance(value, str) else value)
-        )
+        entries = json.loads(value) if isinstance(value, str) else value
+        networks = [str(entry) for entry in entries]
     except (TypeError, ValueError):
         # The program refuses these itself.
         return
+
     where = f"Pulumi.{stack}.yaml: {PROJECT}:operatorNetworks"
     for index, network in enumerate(networks):
         if expected := validators.operator_network(network):
             raise tools.ToolError(
                 f"{where}[{index}] must be {expected}; got '{network}'."
             )
+
     # Private hosts are reached from inside their network, which always has access.
     if settings["access"] == "private":
         return
-    if cloud == "sandbox" and not any(
-        _SANDBOX_OPERATOR in ipaddress.IPv4Network(network) for network in networks
-    ):
-        raise tools.ToolError(
-            f"{where} must contain {_SANDBOX_OPERATOR}, "
-            f"the operator's address in the sandbox; got {networks}: add "
-            f"{_SANDBOX_NETWORK}, which is harmless on Azure."
-        )
-    if (
-        cloud == "azure"
-        and not settings["proxyCommand"]
-        and (expected := validators.reachable_from(networks))
-    ):
-        command = validators.allow_own_address(stack)
-        raise tools.ToolError(
-            f"{where} must be {expected}; got {networks}. To allow your own address, run: {command}"
-        )
+    if cloud == "sandbox":
+        parsed = map(ipaddress.IPv4Network, networks)
+        if not any(_SANDBOX_OPERATOR in network for network in parsed):
+            raise tools.ToolError(
+                f"{where} must contain {_SANDBOX_OPERATOR}, "
+                f"the operator's address in the sandbox; got {networks}: "
+                f"add {_SANDBOX_NETWORK}, which is harmless on Azure."
+            )
+    elif cloud == "azure" and not settings["proxyCommand"]:
+        expected = validators.reachable_from(networks)
+        if expected:
+            command = validators.allow_own_address(stack)
+            raise tools.ToolError(
+                f"{where} must be {expected}; got {networks}. "
+                f"To allow your own address, run: {command}"
+            )
 
 
 def _read_config(
     file: pathlib.Path, content: str
 ) -> tuple[dict[str, Any], dict[str, Any]]:
-    """Return the sections of a file, and the settings in its section config."""
-    sections = _require_map(
-        file.name, "the file", "a map with the section config", _load(file, content)
-    )
-    return sections, _require_map(
-        file.name, "config", "a map of settings", sections.get("config")
-    )
+    """Return the sections of a file, and the settings in its section config.
+
+    `content` says what the file should hold, for the error if it is missing.
+    """
+    name = file.name
+    try:
+        text = user_files.read(file)
+        values = documents.read_values(text, pathlib.Path(name), _resolve)
+        document = next(iter(values), None)
+    except OSError as error:
+        reason = (error.strerror or str(error)).lower()
+        raise tools.ToolError(
+            f"{name}: the file must exist, with {content}; {reason}."
+        ) from error
+    except errors.FileError as error:
+        raise tools.ToolError(str(error)) from error
+
+    sections = _require_map(name, "the file", "a map with the section config", document)
+    config = _require_map(name, "config", "a map of settings", sections.get("config"))
+    return sections, config
 
 
 def _open(stack: str, folder: pathlib.Path, expected: str) -> dict[str, Any]:
@@ -292,15 +314,8 @@ def _open(stack: str, folder: pathlib.Path, expected: str) -> dict[str, Any]:
 
     `expected` begins the sentence of the `ToolError`.
     """
-    command = [
-        "pulumi",
-        "config",
-        "--open",
-        "--json",
-        "--non-interactive",
-        "--stack",
-        stack,
-    ]
+    options = ["--open", "--json", "--non-interactive", "--stack", stack]
+    command = ["pulumi", "config", *options]
     try:
         done = subprocess.run(
             command, cwd=folder, capture_output=True, encoding="utf-8"
@@ -308,45 +323,18 @@ def _open(stack: str, folder: pathlib.Path, expected: str) -> dict[str, Any]:
     except OSError as error:
         raise tools.ToolError(f"{expected}; the program pulumi is missing.") from error
     if done.returncode != 0:
-        reason = done.stderr.strip().rpartition("\n")[2].removeprefix("error: ")
+        last_line = done.stderr.strip().rpartition("\n")[2]
+        reason = last_line.removeprefix("error: ")
         raise tools.ToolError(f"{expected}; {reason}.")
-    # Pulumi does not show secrets.
-    hidden = {"secure": ""}
-    return {
-        key: hidden if entry["secret"] else entry.get("objectValue", entry.get("value"))
-        for key, entry in json.loads(done.stdout).items()
-    }
 
-
-def _list_defaults(folder: pathlib.Path) -> dict[str, Any]:
-    """Return the default of each setting as `_open` does."""
-    defaults = {
-        f"{PROJECT}:{key}": entry["default"]
-        for key, entry in read_schema(folder).items()
-    }
-    return {
-        key: default if isinstance(default, str | list | dict) else json.dumps(default)
-        for key, default in defaults.items()
-    }
-
-
-def _load(file: pathlib.Path, content: str) -> Any:
-    try:
-        return next(
-            iter(
-                documents.read_values(
-                    user_files.read(file), pathlib.Path(file.name), _resolve
-                )
-            ),
-            None,
-        )
-    except OSError as error:
-        reason = (error.strerror or str(error)).lower()
-        raise tools.ToolError(
-            f"{file.name}: the file must exist, with {content}; {reason}."
-        ) from error
-    except errors.FileError as error:
-        raise tools.ToolError(str(error)) from error
+    config: dict[str, Any] = {}
+    for key, entry in json.loads(done.stdout).items():
+        if entry["secret"]:
+            # Pulumi does not show secrets.
+            config[key] = {"secure": ""}
+        else:
+            config[key] = entry.get("objectValue", entry.get("value"))
+    return config
 
 
 def _resolve(text: str) -> Any:
@@ -356,15 +344,17 @@ def _resolve(text: str) -> Any:
 
 
 def _require_map(file: str, what: str, expected: str, value: Any) -> dict[str, Any]:
-    if isinstance(value, dict | None):
-        return {str(key): item for key, item in (value or {}).items()}
-    raise tools.ToolError(
-        f"{file}: {what} must be {expected}; got {_TYPES.get(type(value), 'something else')}."
-    )
+    if value is None:
+        return {}
+    if isinstance(value, dict):
+        return {str(key): item for key, item in value.items()}
+    found = _TYPES.get(type(value), "something else")
+    raise tools.ToolError(f"{file}: {what} must be {expected}; got {found}.")
 
 
 def _guess(word: str, known: Collection[str], likeness: float = 0.6) -> str:
-    return next(iter(difflib.get_close_matches(word, known, 1, likeness)), "")
+    matches = difflib.get_close_matches(word, known, n=1, cutoff=likeness)
+    return matches[0] if matches else ""
 
 
 def _suggest(guess: str) -> str:
