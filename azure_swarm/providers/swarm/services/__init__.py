@@ -1,0 +1,12 @@
+"""What it takes to update a service on a live swarm, and to know when it is complete.
+
+The resource itself is `types/service.py`, which calls these modules. Open
+`convergence` first.
+
+- `convergence` waits until a service is complete or gone, and explains a failure.
+- `judgement` decides from its tasks whether a service is done, pending or failed.
+- `changes` describes what an update changes in a spec.
+- `images` pins the tag of an image to a digest.
+- `networks` moves services to a network that replaces another one.
+- `ports` hands a published port from one service to another.
+"""

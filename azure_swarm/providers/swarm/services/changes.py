@@ -11,35 +11,41 @@ _LONGEST_VALUE = 120
 
 
 def list_changes(wanted: Mapping[str, Any], live: Mapping[str, Any]) -> list[str]:
-    """List the paths at which a live ServiceSpec differs from the wanted one, each with both values."""
+    """List the paths at which two ServiceSpecs differ, as "path: live -> wanted"."""
     template = comparison.merge_template(wanted[_TEMPLATE], live[_TEMPLATE])
     after = {**wanted, _TEMPLATE: {"ForceUpdate": 0, **template}}
-    before = comparison.normalize(
-        after,
-        {key: value for key, value in live.items() if key != "Name" or key in after},
-    )
+    compared = dict(live)
+    if "Name" not in after:
+        compared.pop("Name", None)
+    before = comparison.normalize(after, compared)
     before[_TEMPLATE]["ForceUpdate"] = live[_TEMPLATE].get("ForceUpdate", 0)
-    old, new = (
-        {
-            path: value
-            for path, value in comparison.flatten(spec)
-            if not comparison.is_empty(value)
-        }
-        for spec in (before, after)
-    )
-    return [
-        f"{path}: {_show(path, old.get(path))} -> {_show(path, new.get(path))}"
-        for path in sorted({**old, **new})
-        if old.get(path) != new.get(path)
-    ]
+
+    old = _flatten(before)
+    new = _flatten(after)
+    changes = []
+    for path in sorted({**old, **new}):
+        was = old.get(path)
+        becomes = new.get(path)
+        if was != becomes:
+            changes.append(f"{path}: {_show(path, was)} -> {_show(path, becomes)}")
+    return changes
+
+
+def _flatten(spec: Mapping[str, Any]) -> dict[str, Any]:
+    """Return the values of a spec by their paths, without the empty ones."""
+    return {
+        path: value
+        for path, value in comparison.flatten(spec)
+        if not comparison.is_empty(value)
+    }
 
 
 def restarts_tasks(wanted: Mapping[str, Any], live: Mapping[str, Any]) -> bool:
     """True if the tasks of a live ServiceSpec differ from the wanted ones."""
-    return _has_template(list_changes(wanted, live))
+    return _touches_template(list_changes(wanted, live))
 
 
-def _has_template(changes: Sequence[str]) -> bool:
+def _touches_template(changes: Sequence[str]) -> bool:
     return any(change.startswith(f"{_TEMPLATE}.") for change in changes)
 
 
@@ -50,23 +56,28 @@ def replaces_endpoints(changes: Sequence[str]) -> bool:
     orchestrator/task.go: IsTaskDirty).
     """
     paths = [change.partition(":")[0] for change in changes]
-    placement = any(path.startswith(f"{_TEMPLATE}.Placement") for path in paths)
-    return not placement and any(path.startswith("EndpointSpec") for path in paths)
+    if any(path.startswith(f"{_TEMPLATE}.Placement") for path in paths):
+        return False
+    return any(path.startswith("EndpointSpec") for path in paths)
 
 
 def _show(path: str, value: Any) -> str:
-    if value is None or kit.contains_unknown(value):
-        return "(absent)" if value is None else "(not known yet)"
+    if value is None:
+        return "(absent)"
+    if kit.contains_unknown(value):
+        return "(not known yet)"
     shown = comparison.hide(path, value)
     text = repr(shown) if shown is value else str(shown)
     return text if len(text) <= _LONGEST_VALUE else f"{text[:_LONGEST_VALUE]}..."
 
 
 def describe_adoption(name: str, changes: Sequence[str]) -> str:
-    """Return a sentence about the adoption of a service, then a line for each changed path."""
+    """Return a sentence about the adoption of a service, and a line for each change."""
     if not changes:
-        return f"Service '{name}' exists already and is adopted as it is; no task restarts."
-    tasks = "its tasks restart" if _has_template(changes) else "no task restarts"
-    return "\n  ".join(
-        [f"Service '{name}' exists already and is adopted; {tasks}. Changes:", *changes]
-    )
+        return (
+            f"Service '{name}' exists already and is adopted as it is; "
+            "no task restarts."
+        )
+    tasks = "its tasks restart" if _touches_template(changes) else "no task restarts"
+    sentence = f"Service '{name}' exists already and is adopted; {tasks}. Changes:"
+    return "\n  ".join([sentence, *changes])

@@ -1,4 +1,7 @@
-"""Waits until services are complete or gone, and explains failures from tasks, their logs and the node's engine."""
+"""Waits until services are complete or gone.
+
+A failure is explained from the tasks, their logs and the engine of their node.
+"""
 
 import asyncio
 import json
@@ -25,9 +28,13 @@ _NO_IMAGE = "No such image"
 # The engine writes logfmt and quotes as Go does: like JSON, except for control
 # characters (\x1b, \a, \v).
 _LOGGED_ERROR = re.compile(r'error=("(?:[^"\\]|\\.)*"|\S+)')
-# The sequences of a terminal, and all other control characters but tabs and the ends of lines.
 _CONTROLS = re.compile(
-    r"\x1b\[[0-?]*[ -/]*[@-~]|\x1b\][^\x07\x1b]*(?:\x07|\x1b\\)?|[\x00-\x08\x0b\x0c\x0e-\x1f\x7f-\x9f]"
+    # Sequences that colour or clear a terminal.
+    r"\x1b\[[0-?]*[ -/]*[@-~]"
+    # Sequences that name its window.
+    r"|\x1b\][^\x07\x1b]*(?:\x07|\x1b\\)?"
+    # All other control characters, except tabs and the ends of lines.
+    r"|[\x00-\x08\x0b\x0c\x0e-\x1f\x7f-\x9f]"
 )
 
 
@@ -37,17 +44,16 @@ async def read_service(
     """Return a service, its tasks and the nodes."""
     service = await client.request("GET", f"/services/{service_id}")
     tasks = await list_tasks(client, {"service": [service_id]})
-    return service, tasks, await client.read_shared("/nodes", _NODES_SECONDS)
+    nodes = await client.read_shared("/nodes", _NODES_SECONDS)
+    return service, tasks, nodes
 
 
 async def list_tasks(
     client: SwarmClient, filters: Mapping[str, Sequence[str]]
 ) -> list[ApiObject]:
     """List the tasks that match filters of the Engine API."""
-    return (
-        await client.request("GET", "/tasks", query={"filters": json.dumps(filters)})
-        or []
-    )
+    query = {"filters": json.dumps(filters)}
+    return await client.request("GET", "/tasks", query=query) or []
 
 
 async def wait_until_complete(
@@ -62,15 +68,13 @@ async def wait_until_complete(
 ) -> None:
     """Wait until every task runs the wanted spec and stays up.
 
-    Raises a `ResourceError` with the tasks' own errors.
-
-    `on_tasks` gets the tasks each time that they were read.
-
     Applications may exit until their database answers, so tasks that end fail a service
-    only after two minutes.
+    only after two minutes. `on_tasks` gets the tasks each time that they were read.
+
+    Raises a `ResourceError` with the tasks' own errors.
     """
     shown = ""
-    tasks = list[ApiObject]()
+    tasks: list[ApiObject] = []
     uptimes = _Uptimes(baseline.running)
 
     async def probe(waiter: waiting.Waiter) -> bool | None:
@@ -78,23 +82,22 @@ async def wait_until_complete(
         service, tasks, nodes = await read_service(client, service_id)
         if on_tasks is not None:
             await on_tasks(tasks)
+
         result = judgement.judge(service, tasks, nodes, baseline)
         waiter.last_seen = result.text
         if result.text != shown:
             progress(result.text)
             shown = result.text
-        missing = uptimes.update(result, judgement.get_monitor_seconds(service))
-        waiter.next_look = missing or math.inf
+
+        seconds_left = uptimes.update(result, judgement.get_monitor_seconds(service))
+        waiter.next_look = seconds_left or math.inf
         if result.verdict is Verdict.FAILED or uptimes.has_failed:
-            reason = (
-                f"no task stayed up for {_LONGEST_FAILURE} s; "
-                if uptimes.has_failed
-                else ""
-            )
-            raise kit.ResourceError(
-                f"Service '{name}' failed: {reason}{result.text}.{await _explain(client, tasks)}"
-            )
-        return True if not missing and result.verdict is Verdict.DONE else None
+            reason = result.text
+            if uptimes.has_failed:
+                reason = f"no task stayed up for {_LONGEST_FAILURE} s; {reason}"
+            explanation = await _explain(client, tasks)
+            raise kit.ResourceError(f"Service '{name}' failed: {reason}.{explanation}")
+        return True if result.verdict is Verdict.DONE and not seconds_left else None
 
     try:
         await waiting.wait_for(f"service '{name}' to converge", probe, seconds=seconds)
@@ -113,9 +116,14 @@ class _Uptimes:
         self._last_up = waiting.get_time()
 
     def update(self, result: judgement.Judgement, monitor: float) -> float:
-        """Add what runs now, and return in how many seconds all of it will have been running for `monitor` seconds."""
+        """Note the running tasks, and return the seconds until all count as up.
+
+        A task counts as up once it has run for `monitor` seconds.
+        """
         now = waiting.get_time()
-        ages = [now - self._since.setdefault(task, now) for task in result.running]
+        for task in result.running:
+            self._since.setdefault(task, now)
+        ages = [now - self._since[task] for task in result.running]
         if not result.failures or any(age >= monitor for age in ages):
             self._last_up = now
         return max([0.0, *(monitor - age for age in ages)])
@@ -127,49 +135,51 @@ class _Uptimes:
 
 
 async def find_failure(client: SwarmClient, service_id: str) -> str | None:
-    """Return why a service has failed, keeps restarting, finds no node or is being updated; None if it is fine."""
+    """Return what is wrong with a service, or None if it is fine.
+
+    It may have failed, keep restarting, find no node, or be in the middle of an update.
+    """
     service, tasks, nodes = await read_service(client, service_id)
     result = judgement.judge(service, tasks, nodes)
     restarts = result.failures >= _MOST_RESTARTS and not result.running
     stuck = judgement.finds_no_node(judgement.list_alive(tasks, nodes))
     updating = (service.get("UpdateStatus") or {}).get("State") == "updating"
-    return (
-        result.text
-        if result.verdict is Verdict.FAILED or restarts or stuck or updating
-        else None
-    )
+    if result.verdict is Verdict.FAILED or restarts or stuck or updating:
+        return result.text
+    return None
 
 
 async def wait_until_gone(
-    client: SwarmClient, name: str, service_id: str, *, seconds: float
+    client: SwarmClient,
+    name: str,
+    service_id: str,
+    *,
+    seconds: float,
 ) -> None:
-    """Wait until the tasks of a deleted service have ended, which frees its networks."""
+    """Wait until a deleted service's tasks have ended, which frees its networks."""
 
     async def probe(waiter: waiting.Waiter) -> bool | None:
-        # By name, since the engine answers 404 to a filter with the id of a deleted service.
-        tasks = [
-            task
-            for task in await list_tasks(client, {"name": [name]})
-            if task["ServiceID"] == service_id
-        ]
-        left = judgement.list_alive(
-            tasks, await client.read_shared("/nodes", _NODES_SECONDS)
-        )
+        # The engine answers 404 to a filter with the id of a deleted service.
+        named = await list_tasks(client, {"name": [name]})
+        tasks = [task for task in named if task["ServiceID"] == service_id]
+        nodes = await client.read_shared("/nodes", _NODES_SECONDS)
+        left = judgement.list_alive(tasks, nodes)
         waiter.last_seen = f"{len(left)} tasks that have not ended"
         return None if left else True
 
     await waiting.wait_for(
-        f"the tasks of service '{name}' to stop", probe, seconds=seconds
+        f"the tasks of service '{name}' to stop",
+        probe,
+        seconds=seconds,
     )
 
 
 async def _explain(client: SwarmClient, tasks: Sequence[ApiObject]) -> str:
-    """Quote what only the nodes know about failed tasks: why an image is missing, a health check, the end of a log."""
-    sentences = [
-        await quote_pull_error(client, tasks),
-        await quote_health_check(client, tasks),
-    ]
-    return "".join([*sentences, await _quote_log(client, tasks)])
+    """Quote what only the nodes know about failed tasks."""
+    pull_error = await quote_pull_error(client, tasks)
+    health_check = await quote_health_check(client, tasks)
+    log = await _quote_log(client, tasks)
+    return pull_error + health_check + log
 
 
 def _find_latest(tasks: Sequence[ApiObject]) -> ApiObject | None:
@@ -177,30 +187,32 @@ def _find_latest(tasks: Sequence[ApiObject]) -> ApiObject | None:
 
 
 async def quote_pull_error(client: SwarmClient, tasks: Sequence[ApiObject]) -> str:
-    """Return, as a sentence, why the latest task without an image could not pull it; empty if unknown.
+    """Say why the latest task without an image could not pull it; empty if unknown.
 
     To swarm, a wrong digest, a refused login and a full disk are all "No such image".
     Only the log of the node's engine has the cause.
     """
-    task = _find_latest(
-        [
-            task
-            for task in tasks
-            if str(task["Status"].get("Err") or "").startswith(_NO_IMAGE)
-        ]
-    )
+    without_image = [
+        task
+        for task in tasks
+        if str(task["Status"].get("Err") or "").startswith(_NO_IMAGE)
+    ]
+    task = _find_latest(without_image)
     if task is None:
         return ""
+
     pattern = shlex.quote(f"pulling image failed.*task.id={task['ID']}")
-    command = f"sudo journalctl --unit docker --output cat --no-pager | grep {pattern} | tail -n 1"
+    command = (
+        "sudo journalctl --unit docker --output cat --no-pager "
+        f"| grep {pattern} | tail -n 1"
+    )
     try:
         host = await _find_host(client, task)
-        cause = read_logged_error(
-            await client.hosts.run(host, command, seconds=_EXPLAIN_SECONDS)
-        )
+        line = await client.hosts.run(host, command, seconds=_EXPLAIN_SECONDS)
     except kit.ResourceError:
         # A host that is gone must not hide the failure itself.
         return ""
+    cause = read_logged_error(line)
     return f" Host '{host}' could not pull it: {cause}." if cause else ""
 
 
@@ -212,37 +224,36 @@ async def _find_host(client: SwarmClient, task: ApiObject) -> str:
 
 
 async def quote_health_check(client: SwarmClient, tasks: Sequence[ApiObject]) -> str:
-    """Return, as a sentence, why the container of the latest task that ended was unhealthy; empty if it was not.
+    """Say why the latest task that ended was unhealthy; empty if it was not.
 
-    Swarm stops such a container. If it then exits with 0, its task has no error.
+    Swarm stops an unhealthy container. If it then exits with 0, its task has no error.
     """
-    task = _find_latest(
-        [task for task in tasks if task["Status"]["State"] in ("failed", "complete")]
-    )
-    container = ((task or {}).get("Status", {}).get("ContainerStatus") or {}).get(
-        "ContainerID"
-    )
-    if task is None or not container:
+    ended = [
+        task for task in tasks if task["Status"]["State"] in ("failed", "complete")
+    ]
+    task = _find_latest(ended)
+    if task is None:
         return ""
+    container = (task["Status"].get("ContainerStatus") or {}).get("ContainerID")
+    if not container:
+        return ""
+
     try:
         async with asyncio.timeout(_EXPLAIN_SECONDS):
             host = await _find_host(client, task)
-            found = await (await client.hosts.engine(host)).request(
-                "GET", f"/containers/{container}/json"
-            )
+            engine = await client.hosts.engine(host)
+            found = await engine.request("GET", f"/containers/{container}/json")
     except (kit.ResourceError, TimeoutError):
         return ""
     health = found["State"].get("Health") or {}
     if health.get("Status") != "unhealthy" or not health.get("Log"):
         return ""
+
     # The last checks often say nothing, since the application is stopping already.
-    outputs = [
-        check["Output"].strip() for check in health["Log"] if check["ExitCode"] != 0
-    ]
-    reason = next(
-        (text[:_LONGEST_LINE] for text in reversed(outputs) if text),
-        "it gave no reason",
-    )
+    failed = [check for check in health["Log"] if check["ExitCode"] != 0]
+    outputs = [check["Output"].strip() for check in failed]
+    reasons = [output for output in outputs if output]
+    reason = reasons[-1][:_LONGEST_LINE] if reasons else "it gave no reason"
     return f" Its health check failed on host '{host}': {reason}."
 
 
@@ -262,43 +273,45 @@ def read_logged_error(line: str) -> str:
 
 
 async def _quote_log(client: SwarmClient, tasks: Sequence[ApiObject]) -> str:
-    """Quote the end of the log of the latest task that failed after its container had started."""
+    """Quote the end of the log of the latest task that failed after it had started."""
     task = _find_latest([task for task in tasks if task["Status"]["State"] == "failed"])
     if task is None:
         return ""
+
     query = {"stdout": "true", "stderr": "true", "tail": str(_LOG_LINES)}
     try:
-        # A log driver that keeps nothing, or a host that is gone, must not hide the failure itself.
         async with asyncio.timeout(_EXPLAIN_SECONDS):
             stream = await client.fetch(f"/tasks/{task['ID']}/logs", query=query)
     except (kit.ResourceError, TimeoutError):
+        # A log driver that keeps nothing, or a host that is gone, must not hide the
+        # failure itself.
         return ""
-    lines = strip_controls(strip_frames(stream).decode(errors="replace")).splitlines()[
-        -_LOG_LINES:
-    ]
-    return (
-        "".join(
-            ["\nIts log ends with:", *(f"\n  {line[:_LONGEST_LINE]}" for line in lines)]
-        )
-        if lines
-        else ""
-    )
+
+    text = strip_frames(stream).decode(errors="replace")
+    lines = strip_controls(text).splitlines()[-_LOG_LINES:]
+    if not lines:
+        return ""
+    quoted = "".join(f"\n  {line[:_LONGEST_LINE]}" for line in lines)
+    return "\nIts log ends with:" + quoted
 
 
 def strip_frames(stream: bytes) -> bytes:
-    """Return the text of a log without the frames that mark stdout and stderr; a terminal's log has none."""
+    """Return the text of a log without the frames that mark stdout and stderr.
+
+    The log of a terminal has no frames.
+    """
     texts: list[bytes] = []
-    while (
-        len(stream) >= _FRAME_HEADER
-        and stream[0] in (0, 1, 2)
-        and stream[1:4] == bytes(3)
-    ):
+    while len(stream) >= _FRAME_HEADER:
+        # A header has the number of the stream, three zeros and the size of the text.
+        if stream[0] not in (0, 1, 2) or stream[1:4] != bytes(3):
+            break
         size = int.from_bytes(stream[4:_FRAME_HEADER], "big")
-        texts.append(stream[_FRAME_HEADER : _FRAME_HEADER + size])
-        stream = stream[_FRAME_HEADER + size :]
+        end = _FRAME_HEADER + size
+        texts.append(stream[_FRAME_HEADER:end])
+        stream = stream[end:]
     return b"".join([*texts, stream])
 
 
 def strip_controls(text: str) -> str:
-    """Return what a container wrote without what would colour a terminal, name its window or clear it."""
+    """Return a container's output without the characters that control a terminal."""
     return _CONTROLS.sub("", text)

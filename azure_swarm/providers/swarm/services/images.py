@@ -1,4 +1,4 @@
-"""Pins the images of services to digests, so that all tasks of a service run the same one.
+"""Pins the images of services to digests, so that all their tasks run the same one.
 
 This is what `docker stack deploy --resolve-image` does: the registry says which digest
 a tag means now.
@@ -31,7 +31,7 @@ class Images:
         self._silent: set[str] = set()
 
     async def has_moved(self, client: SwarmClient, inputs: Plain, live: Plain) -> bool:
-        """True if a live ServiceSpec has the wanted tag, but not the digest that the tag means now."""
+        """True if a live ServiceSpec has the wanted tag, but an outdated digest."""
         image = _get_image(inputs["spec"])
         old = _get_image(live)
         if not _is_same(image, old) or not _needs_digest(client, image, old):
@@ -47,7 +47,7 @@ class Images:
         spec: Plain,
         live: Plain | None = None,
     ) -> Plain:
-        """Return the ServiceSpec to write over a live one, with the digest of its image, and say what is new about it.
+        """Return the ServiceSpec with the digest of its image, and report a new image.
 
         If the digest is not known, a service keeps the one that it has.
         """
@@ -55,51 +55,55 @@ class Images:
         old = _get_image(live)
         if not _needs_digest(client, image, old):
             return spec
-        digest, error = await self._find_digest(
-            client, image, inputs.get("registryAuth")
-        )
+        account = inputs.get("registryAuth")
+        digest, error = await self._find_digest(client, image, account)
         pinned = f"{image}@{digest}" if digest else image
+
+        name = inputs["name"]
         if digest and not old:
-            context.info(f"Service '{inputs['name']}' gets the image {pinned}.")
+            context.info(f"Service '{name}' gets the image {pinned}.")
         elif digest and pinned != old:
-            reason = (
-                ", since the tag has moved" if comparison.is_pinned(image, old) else ""
-            )
+            has_moved = comparison.is_pinned(image, old)
+            reason = ", since the tag has moved" if has_moved else ""
             context.warn(
-                f"Service '{inputs['name']}' gets another image{reason}: {old} -> {pinned}."
+                f"Service '{name}' gets another image{reason}: {old} -> {pinned}."
             )
         elif not digest and not _is_same(image, old):
             context.warn(
-                f"Service '{inputs['name']}' gets the image {image} without a digest, "
-                "so each node pulls what the tag "
-                f"means at that moment. The registry's answer: {error}"
+                f"Service '{name}' gets the image {image} without a digest, "
+                "so each node pulls what the tag means at that moment. "
+                f"The registry's answer: {error}"
             )
-        return _set_image(spec, pinned)
+
+        template = spec["TaskTemplate"]
+        container = {**template["ContainerSpec"], "Image": pinned}
+        return {**spec, "TaskTemplate": {**template, "ContainerSpec": container}}
 
     async def _find_digest(
         self, client: SwarmClient, image: str, account: Any
     ) -> tuple[str, str]:
-        """Return the digest that a tag means in its registry, or nothing and the reason."""
+        """Return the digest of a tag and an error text; one of the two is empty."""
         if image not in self._answers:
-            self._answers[image] = asyncio.ensure_future(
-                self._ask(client, image, account)
-            )
+            question = self._ask_registry(client, image, account)
+            self._answers[image] = asyncio.ensure_future(question)
         # Shielded, since a caller that gives up must not cancel it for the others.
         return await asyncio.shield(self._answers[image])
 
-    async def _ask(
+    async def _ask_registry(
         self, client: SwarmClient, image: str, account: Any
     ) -> tuple[str, str]:
         registry = names.get_registry(image)
         if registry in self._silent:
             return "", _NO_ANSWER
+
         path = f"/distribution/{image}/json"
-        known = None if kit.contains_unknown(account) else account
+        auth = None if kit.contains_unknown(account) else account
         try:
-            # Not `SwarmClient.request`, which takes some errors of a registry for an election.
+            # `SwarmClient.request` would take some of a registry's errors for an
+            # election, so ask a manager directly.
             manager = await client.manager()
             async with asyncio.timeout(_SECONDS):
-                answer = await manager.request("GET", path, registry_auth=known)
+                answer = await manager.request("GET", path, registry_auth=auth)
         except TimeoutError:
             self._silent.add(registry)
             return "", _NO_ANSWER
@@ -110,11 +114,12 @@ class Images:
 
 def _needs_digest(client: SwarmClient, image: str, old: str) -> bool:
     """True if the setting says that the registry decides about an image."""
-    if not image or "@" in image or client.options.resolve_image is ResolveImage.NEVER:
+    if not image or "@" in image:
         return False
-    return client.options.resolve_image is ResolveImage.ALWAYS or not _is_same(
-        image, old
-    )
+    setting = client.options.resolve_image
+    if setting is ResolveImage.NEVER:
+        return False
+    return setting is ResolveImage.ALWAYS or not _is_same(image, old)
 
 
 def _is_same(image: str, old: str) -> bool:
@@ -123,18 +128,7 @@ def _is_same(image: str, old: str) -> bool:
 
 
 def _get_image(spec: Any) -> str:
-    """Return the image of a ServiceSpec; empty if it has none or a preview does not know it yet."""
+    """Return the image of a ServiceSpec; empty if it has none, or it is unknown."""
     for key in ("TaskTemplate", "ContainerSpec", "Image"):
         spec = spec.get(key) if isinstance(spec, Mapping) else None
     return spec if isinstance(spec, str) else ""
-
-
-def _set_image(spec: Plain, image: str) -> Plain:
-    template = spec["TaskTemplate"]
-    return {
-        **spec,
-        "TaskTemplate": {
-            **template,
-            "ContainerSpec": {**template["ContainerSpec"], "Image": image},
-        },
-    }

@@ -1,6 +1,6 @@
-"""When a service is complete: every task runs the wanted spec.
+"""Decides whether a service is complete: every task runs the wanted spec.
 
-Pure, on objects of the Engine API.
+These are pure functions on objects of the Engine API.
 """
 
 import dataclasses
@@ -47,12 +47,12 @@ class Judgement:
 
 @dataclasses.dataclass(frozen=True)
 class Baseline:
-    """The tasks of a service before a write: those that had failed, and those that ran."""
+    """The tasks of a service before a write: those that had failed or were running."""
 
     failed: frozenset[str] = frozenset()
     running: frozenset[str] = frozenset()
     outdated: frozenset[str] = frozenset()
-    """The running tasks that swarm replaces although their template stays: those with another endpoint."""
+    """The running tasks that swarm replaces only because the endpoint changes."""
 
 
 def make_baseline(
@@ -62,7 +62,8 @@ def make_baseline(
     states = {str(task["ID"]): task["Status"]["State"] for task in tasks}
     running = frozenset(task for task, state in states.items() if state == "running")
     failed = frozenset(task for task, state in states.items() if state in FAILED_STATES)
-    return Baseline(failed, running, running if changes_endpoint else frozenset())
+    outdated = running if changes_endpoint else frozenset()
+    return Baseline(failed, running, outdated)
 
 
 def judge(
@@ -92,60 +93,56 @@ def _judge_tasks(
     nodes: Sequence[ApiObject],
     baseline: Baseline,
 ) -> Judgement:
-    frozen = _list_frozen(service, nodes)
-    alive = [
-        task for task in list_alive(tasks, nodes) if task.get("NodeID") not in frozen
-    ]
+    """Judge a service that is not a job."""
+    alive = list_alive(tasks, nodes)
+    if "Global" in service["Spec"]["Mode"]:
+        # Swarm updates no global service on a paused node.
+        paused = {
+            node["ID"] for node in nodes if node["Spec"].get("Availability") == "pause"
+        }
+        alive = [task for task in alive if task.get("NodeID") not in paused]
     running = [task for task in alive if task["Status"]["State"] == "running"]
-    current = [
-        task
-        for task in running
-        if task["DesiredState"] == "running"
-        and task.get("ID") not in baseline.outdated
-        and _is_current(service, task, nodes)
-    ]
-    busy = {_get_slot(task) for task in alive}
+
+    # The running tasks that swarm will keep.
+    current = []
+    nodes_by_id = {node["ID"]: node for node in nodes}
+    for task in running:
+        if task["DesiredState"] != "running" or task.get("ID") in baseline.outdated:
+            continue
+        node = nodes_by_id.get(task.get("NodeID"))
+        if runs_wanted(service, task) and (node is None or suits(service, node)):
+            current.append(task)
+
+    busy_slots = {_get_slot(task) for task in alive}
     attempts = [task for task in tasks if runs_wanted(service, task)]
-    ended = {
+    complete = {
         _get_slot(task): task
         for task in attempts
-        if _get_slot(task) not in busy and _is_complete(service, task)
+        if _get_slot(task) not in busy_slots and _is_complete(service, task)
     }
-    missing, wanted = _count_missing(service, [*current, *ended.values()], nodes)
-    others = len(running) - len(current)
+    missing, wanted = _count_missing(service, [*current, *complete.values()], nodes)
+    outdated = len(running) - len(current)
+
     text = f"{len(current)} of {wanted} tasks run the wanted spec"
-    text += f", {len(ended)} complete" if ended else ""
-    text += f", {others} outdated" if others else ""
-    if (
-        not missing
-        and not others
-        and (service.get("UpdateStatus") or {}).get("State") != "updating"
-    ):
+    if complete:
+        text += f", {len(complete)} complete"
+    if outdated:
+        text += f", {outdated} outdated"
+    updating = (service.get("UpdateStatus") or {}).get("State") == "updating"
+    if not (missing or outdated or updating):
         return Judgement(Verdict.DONE, text, _list_ids(current))
+
     failures = [
         task
         for task in attempts
         if task["Status"]["State"] in _STOPPED and not _is_complete(service, task)
     ]
-    failed = _has_given_up(
-        service, [task for task in failures if _get_slot(task) not in busy]
-    )
+    unreplaced = [task for task in failures if _get_slot(task) not in busy_slots]
+    given_up = _has_given_up(service, unreplaced)
     rejected = not current and _is_rejected(failures)
-    verdict = Verdict.FAILED if failed or rejected else Verdict.PENDING
-    return Judgement(
-        verdict,
-        f"{text}{_quote_errors(tasks)}",
-        _list_ids(current),
-        _count_most(failures),
-    )
-
-
-def _list_frozen(service: ApiObject, nodes: Sequence[ApiObject]) -> set[str]:
-    """List the nodes whose tasks stay as they are: swarm updates no global service on a paused node."""
-    paused = {
-        str(node["ID"]) for node in nodes if node["Spec"].get("Availability") == "pause"
-    }
-    return paused if "Global" in service["Spec"]["Mode"] else set()
+    verdict = Verdict.FAILED if given_up or rejected else Verdict.PENDING
+    text += _quote_errors(tasks)
+    return Judgement(verdict, text, _list_ids(current), _count_most(failures))
 
 
 def _list_ids(tasks: Iterable[ApiObject]) -> frozenset[str]:
@@ -154,20 +151,18 @@ def _list_ids(tasks: Iterable[ApiObject]) -> frozenset[str]:
 
 def _is_complete(service: ApiObject, task: ApiObject) -> bool:
     """True if a task has ended with success and its restart policy leaves it so."""
-    return task["Status"]["State"] == "complete" and _get_policy(service).get(
-        "Condition"
-    ) in ("none", "on-failure")
+    if task["Status"]["State"] != "complete":
+        return False
+    return _get_policy(service).get("Condition") in ("none", "on-failure")
 
 
 def _has_given_up(service: ApiObject, failures: Sequence[ApiObject]) -> bool:
     """True if the restart policy allows no more tasks in one of the slots."""
     policy = _get_policy(service)
-    most = (
-        0
-        if policy.get("Condition") == "none"
-        else policy.get("MaxAttempts") or math.inf
-    )
-    return _count_most(failures) > most
+    if policy.get("Condition") == "none":
+        return bool(failures)
+    most_restarts = policy.get("MaxAttempts") or math.inf
+    return _count_most(failures) > most_restarts
 
 
 def _is_rejected(failures: Sequence[ApiObject]) -> bool:
@@ -180,7 +175,9 @@ def _get_policy(service: ApiObject) -> ApiObject:
 
 
 def _count_missing(
-    service: ApiObject, current: Sequence[ApiObject], nodes: Sequence[ApiObject]
+    service: ApiObject,
+    current: Sequence[ApiObject],
+    nodes: Sequence[ApiObject],
 ) -> tuple[int, int]:
     """Return how many tasks are missing or superfluous, and how many are wanted.
 
@@ -192,7 +189,8 @@ def _count_missing(
         wanted = 1 if replicas is None else int(replicas)
         return abs(wanted - len(current)), wanted
     eligible = set(list_eligible(service, nodes))
-    return len(eligible - {task.get("NodeID") for task in current}), len(eligible)
+    served = {task.get("NodeID") for task in current}
+    return len(eligible - served), len(eligible)
 
 
 def list_eligible(service: ApiObject, nodes: Sequence[ApiObject]) -> list[str]:
@@ -205,11 +203,9 @@ def list_eligible(service: ApiObject, nodes: Sequence[ApiObject]) -> list[str]:
 
 
 def suits(service: ApiObject, node: ApiObject) -> bool:
-    """True if a node satisfies the constraints of a service, whatever its availability."""
-    return all(
-        constraints.satisfies(node, text)
-        for text in constraints.list_constraints(service["Spec"])
-    )
+    """True if a node satisfies a service's constraints, whatever its availability."""
+    texts = constraints.list_constraints(service["Spec"])
+    return all(constraints.satisfies(node, text) for text in texts)
 
 
 def list_alive(
@@ -226,17 +222,20 @@ def list_alive(
 
 
 def _judge_job(
-    service: ApiObject, tasks: Sequence[ApiObject], nodes: Sequence[ApiObject]
+    service: ApiObject,
+    tasks: Sequence[ApiObject],
+    nodes: Sequence[ApiObject],
 ) -> Judgement:
-    iteration = ((service.get("JobStatus") or {}).get("JobIteration") or {}).get(
-        "Index", 0
-    )
+    """Judge a job by the tasks of its latest run."""
+    status = service.get("JobStatus") or {}
+    iteration = (status.get("JobIteration") or {}).get("Index", 0)
     current = [
         task
         for task in tasks
         if (task.get("JobIteration") or {}).get("Index", 0) == iteration
     ]
     complete = sum(task["Status"]["State"] == "complete" for task in current)
+
     mode = service["Spec"]["Mode"]
     if "GlobalJob" in mode:
         wanted = len(list_eligible(service, nodes))
@@ -248,18 +247,13 @@ def _judge_job(
     text = f"{complete} of {wanted} tasks of the job are complete"
     if complete >= wanted:
         return Judgement(Verdict.DONE, text)
+
     failures = [task for task in current if task["Status"]["State"] in FAILED_STATES]
-    verdict = (
-        Verdict.FAILED
-        if _has_given_up(service, failures) or _is_rejected(failures)
-        else Verdict.PENDING
-    )
-    running = _list_ids(
-        task for task in current if task["Status"]["State"] == "running"
-    )
-    return Judgement(
-        verdict, f"{text}{_quote_errors(current)}", running, _count_most(failures)
-    )
+    running = [task for task in current if task["Status"]["State"] == "running"]
+    failed = _has_given_up(service, failures) or _is_rejected(failures)
+    verdict = Verdict.FAILED if failed else Verdict.PENDING
+    text += _quote_errors(current)
+    return Judgement(verdict, text, _list_ids(running), _count_most(failures))
 
 
 def runs_wanted(service: ApiObject, task: ApiObject) -> bool:
@@ -278,7 +272,10 @@ def runs_wanted(service: ApiObject, task: ApiObject) -> bool:
 
 
 def has_moved_tasks(service: ApiObject, tasks: Sequence[ApiObject]) -> bool:
-    """True if a running task was placed by other constraints than the service has now, such as those of a drain."""
+    """True if a running task was placed by other constraints than the service has now.
+
+    A drain, for example, adds constraints for a while.
+    """
     placement = _strip_empty(service["Spec"]["TaskTemplate"].get("Placement"))
     running = [
         task
@@ -290,15 +287,8 @@ def has_moved_tasks(service: ApiObject, tasks: Sequence[ApiObject]) -> bool:
     )
 
 
-def _is_current(
-    service: ApiObject, task: ApiObject, nodes: Sequence[ApiObject]
-) -> bool:
-    node = next((node for node in nodes if node["ID"] == task.get("NodeID")), None)
-    return runs_wanted(service, task) and (node is None or suits(service, node))
-
-
 def _strip_empty(value: Any) -> Any:
-    """Return a value without its empty parts, which the engine sometimes writes and sometimes leaves out."""
+    """Return a value without its empty parts, which the engine may write or omit."""
     if isinstance(value, Mapping):
         stripped = {key: _strip_empty(item) for key, item in value.items()}
         return {key: item for key, item in stripped.items() if item is not None} or None
@@ -323,9 +313,8 @@ def get_monitor_seconds(service: ApiObject) -> float:
 
     With a health check, it runs only once it is healthy.
     """
-    check = (service["Spec"]["TaskTemplate"].get("ContainerSpec") or {}).get(
-        "Healthcheck"
-    ) or {}
+    container = service["Spec"]["TaskTemplate"].get("ContainerSpec") or {}
+    check = container.get("Healthcheck") or {}
     if check.get("Test") and check["Test"] != ["NONE"]:
         return 0
     monitor = (service["Spec"].get("UpdateConfig") or {}).get("Monitor")
@@ -343,34 +332,35 @@ def finds_no_node(tasks: Sequence[ApiObject]) -> bool:
 def _quote_errors(tasks: Sequence[ApiObject]) -> str:
     """Quote the latest errors of tasks, each once."""
     latest = sorted(
-        tasks, key=lambda task: str(task.get("UpdatedAt", "")), reverse=True
+        tasks,
+        key=lambda task: str(task.get("UpdatedAt", "")),
+        reverse=True,
     )
-    errors = dict.fromkeys(str(task["Status"].get("Err") or "") for task in latest)
-    quoted = [error for error in errors if error][:_MOST_ERRORS]
-    return f"; its tasks say: {'; '.join(quoted)}" if quoted else ""
+    errors = []
+    for task in latest:
+        error = str(task["Status"].get("Err") or "")
+        if error and error not in errors:
+            errors.append(error)
+    if not errors:
+        return ""
+    return f"; its tasks say: {'; '.join(errors[:_MOST_ERRORS])}"
 
 
 def find_grace_seconds(tasks: Iterable[ApiObject]) -> float:
-    """Return the longest time that one of the tasks may take to stop; 0 without tasks."""
+    """Return the longest time that one of the tasks may take to stop; 0 for none."""
     return max((_get_grace_seconds(task["Spec"]) for task in tasks), default=0.0)
 
 
 def get_step_seconds(service: ApiObject) -> float:
     """Return how long an update may take from one task to the next."""
     update = service["Spec"].get("UpdateConfig") or {}
-    return (
-        _get_grace_seconds(service["Spec"]["TaskTemplate"])
-        + float(update.get("Delay") or 0) / _NANO
-    )
+    grace = _get_grace_seconds(service["Spec"]["TaskTemplate"])
+    delay = float(update.get("Delay") or 0) / _NANO
+    return grace + delay
 
 
 def _get_grace_seconds(template: ApiObject) -> float:
     grace = (template.get("ContainerSpec") or {}).get("StopGracePeriod")
-    return (
-        float(
-            comparison.DEFAULTS["ContainerSpec"]["StopGracePeriod"]
-            if grace is None
-            else grace
-        )
-        / _NANO
-    )
+    if grace is None:
+        grace = comparison.DEFAULTS["ContainerSpec"]["StopGracePeriod"]
+    return float(grace) / _NANO

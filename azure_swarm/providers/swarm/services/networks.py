@@ -16,12 +16,14 @@ from azure_swarm.providers.swarm.transport.swarm_client import SwarmClient
 
 
 def keep_networks(
-    spec: ApiObject, live: ApiObject, replaced: Mapping[str, str | None]
+    spec: ApiObject,
+    live: ApiObject,
+    replaced: Mapping[str, str | None],
 ) -> dict[str, Any]:
-    """Return a ServiceSpec that keeps the live one's networks that are being replaced.
+    """Return a ServiceSpec that stays on those live networks that are being replaced.
 
-    `replaced` has the application of each. Other applications need not wait: their
-    services are updated later.
+    `replaced` maps the id of each such network to its application. Only that
+    application's services stay. Others need not wait: they are updated later.
     """
     application = names.get_stack(spec.get("Labels"))
     kept = [
@@ -29,7 +31,9 @@ def keep_networks(
         for network in _get_networks(live)
         if application and replaced.get(network["Target"]) == application
     ]
-    return _set_networks(spec, [*_get_networks(spec), *kept]) if kept else dict(spec)
+    if not kept:
+        return dict(spec)
+    return _set_networks(spec, [*_get_networks(spec), *kept])
 
 
 async def detach_services(
@@ -40,27 +44,32 @@ async def detach_services(
     seconds: float,
     progress: Callable[[str], None],
 ) -> None:
-    """Let the services of an application leave a network, and wait until they are complete.
+    """Take an application's services off a network, and wait until they are complete.
 
     Global services that publish ports come last, one by one: when the networks of their
     nodes change, swarm replaces all of their outdated tasks at once.
     """
-    services = [
-        service
-        for service in await client.request("GET", "/services") or []
-        if any(
-            network["Target"] == network_id
-            for network in _get_networks(service["Spec"])
-        )
-        and names.get_stack(service["Spec"].get("Labels")) == application
-    ]
-    entries = [service for service in services if ports.is_entry(service["Spec"])]
+    entries = []
+    others = []
+    for service in await client.request("GET", "/services") or []:
+        spec = service["Spec"]
+        if not any(network["Target"] == network_id for network in _get_networks(spec)):
+            continue
+        if names.get_stack(spec.get("Labels")) != application:
+            continue
+        if ports.is_entry(spec):
+            entries.append(service)
+        else:
+            others.append(service)
+
     detach = functools.partial(
-        _detach, client, network_id, seconds=seconds, progress=progress
+        _detach,
+        client,
+        network_id,
+        seconds=seconds,
+        progress=progress,
     )
-    await asyncio.gather(
-        *(detach(service) for service in services if service not in entries)
-    )
+    await asyncio.gather(*(detach(service) for service in others))
     for entry in entries:
         await detach(entry)
 
@@ -82,13 +91,16 @@ async def _detach(
         spec.update(_set_networks(spec, others))
 
     name = service["Spec"]["Name"]
-    path = f"/services/{service['ID']}"
-    baseline = judgement.make_baseline(
-        await convergence.list_tasks(client, {"service": [service["ID"]]})
-    )
-    await client.change(path, leave)
+    tasks = await convergence.list_tasks(client, {"service": [service["ID"]]})
+    baseline = judgement.make_baseline(tasks)
+    await client.change(f"/services/{service['ID']}", leave)
     await convergence.wait_until_complete(
-        client, name, service["ID"], baseline, seconds=seconds, progress=progress
+        client,
+        name,
+        service["ID"],
+        baseline,
+        seconds=seconds,
+        progress=progress,
     )
 
 

@@ -36,24 +36,23 @@ class Move:
 
     def describe(self, name: str) -> str:
         """Return a sentence for the preview."""
-        gap = (
-            "one node after the other"
-            if self.of_nodes
-            else "and does not answer for some seconds"
-        )
-        return (
-            f"Port {self.port[1]} moves from service '{self.holder['Spec']['Name']}' "
-            f"to '{name}', {gap}."
-        )
+        _, number = self.port
+        holder = self.holder["Spec"]["Name"]
+        move = f"Port {number} moves from service '{holder}' to '{name}'"
+        if self.of_nodes:
+            return f"{move}, one node after the other."
+        return f"{move}, and does not answer for some seconds."
 
 
 def read_ports(spec: Any) -> dict[Port, bool]:
-    """Return the published ports of a ServiceSpec, each with whether nodes themselves publish it."""
+    """Map the published ports of a ServiceSpec to whether the nodes publish them."""
     endpoint = spec.get("EndpointSpec") if isinstance(spec, Mapping) else None
     ports = endpoint.get("Ports") if isinstance(endpoint, Mapping) else None
+    if not isinstance(ports, list):
+        return {}
     return {
         _get_key(port): port.get("PublishMode") == "host"
-        for port in (ports if isinstance(ports, list) else [])
+        for port in ports
         if isinstance(port, Mapping) and port.get("PublishedPort")
     }
 
@@ -74,61 +73,53 @@ def find_moves(
 
     `wanted` has the ports of the program's services by name.
 
-    Raise a `ResourceError` if a port belongs to a service of somebody else.
+    Raises a `ResourceError` if a port belongs to a service of somebody else.
     """
-    live = next(
-        (service["Spec"] for service in services if service["Spec"]["Name"] == name),
-        None,
-    )
-    gained = {
-        port: of_nodes
-        for port, of_nodes in read_ports(spec).items()
-        if port not in read_ports(live)
-    }
+    specs = (service["Spec"] for service in services)
+    live = next((other for other in specs if other["Name"] == name), None)
+    published = read_ports(spec)
+    gained = published.keys() - read_ports(live).keys()
+
     moves = []
     for holder in services:
+        holder_name = holder["Spec"]["Name"]
         held = read_ports(holder["Spec"])
-        for port in sorted(
-            gained.keys() & held.keys() - set(wanted.get(holder["Spec"]["Name"], ()))
-        ):
-            of_nodes = gained[port] and held[port]
+        given_up = held.keys() - set(wanted.get(holder_name, ()))
+        for port in sorted(gained & given_up):
+            of_nodes = published[port] and held[port]
             is_ours = _belong_together(spec, holder["Spec"])
-            if of_nodes and not (
-                is_ours and _share_nodes({"Spec": spec}, holder, nodes)
-            ):
-                # Their tasks run side by side, on different nodes.
-                continue
-            if not is_ours:
+            if of_nodes:
+                # Two services can have the same port on different nodes.
+                if not is_ours:
+                    continue
+                own_nodes = judgement.list_eligible({"Spec": spec}, nodes)
+                holder_nodes = judgement.list_eligible(holder, nodes)
+                if set(own_nodes).isdisjoint(holder_nodes):
+                    continue
+            elif not is_ours:
                 raise kit.ResourceError(
                     f"Service '{name}' publishes port {port[1]}, "
-                    f"which service '{holder['Spec']['Name']}' of another "
-                    "program has; remove that service or choose another port."
+                    f"which service '{holder_name}' of another program has; "
+                    "remove that service or choose another port."
                 )
             moves.append(Move(port, holder, of_nodes))
     return moves
 
 
-def _share_nodes(
-    first: ApiObject, second: ApiObject, nodes: Sequence[ApiObject]
-) -> bool:
-    return not set(judgement.list_eligible(first, nodes)).isdisjoint(
-        judgement.list_eligible(second, nodes)
-    )
-
-
 def _belong_together(first: ApiObject, second: ApiObject) -> bool:
     """True if two services are of one application or of one program."""
-    labels = first.get("Labels") or {}, second.get("Labels") or {}
+    labels = first.get("Labels") or {}
+    others = second.get("Labels") or {}
     keys = (names.STACK_LABEL, names.PROGRAM_LABEL)
-    return any(
-        key in labels[0] and labels[0][key] == labels[1].get(key) for key in keys
-    )
+    shared = [key for key in keys if key in labels]
+    return any(labels[key] == others.get(key) for key in shared)
 
 
 def remove_ports(spec: ApiObject, ports: Container[Port]) -> dict[str, Any]:
     """Return a ServiceSpec without some of its published ports."""
     endpoint = spec.get("EndpointSpec") or {}
-    kept = [port for port in endpoint.get("Ports") or [] if _get_key(port) not in ports]
+    published = endpoint.get("Ports") or []
+    kept = [port for port in published if _get_key(port) not in ports]
     return {**spec, "EndpointSpec": {**endpoint, "Ports": kept}}
 
 
@@ -137,7 +128,7 @@ def _get_key(port: ApiObject) -> Port:
 
 
 async def release(client: SwarmClient, moves: Iterable[Move]) -> None:
-    """Take ports from their holders, except those of nodes, which follow one by one (`free_node`)."""
+    """Take ports from their holders; `free_node` moves those of nodes, one by one."""
     for move in moves:
         if not move.of_nodes:
             path = f"/services/{move.holder['ID']}"
@@ -150,43 +141,48 @@ def _drop_port(spec: dict[str, Any], port: Port) -> None:
 
 
 async def free_node(
-    client: SwarmClient, moves: Iterable[Move], tasks: Sequence[ApiObject]
+    client: SwarmClient,
+    moves: Iterable[Move],
+    tasks: Sequence[ApiObject],
 ) -> None:
-    """Keep the holder of a node's port off the node where a task of the new service waits for it.
+    """Keep the holder of a port off the node where the new service waits for it.
 
     So the update of the new service sets the pace: the other nodes still answer.
     """
-    waiting = [
-        task
-        for task in tasks
-        if _TAKEN in str(task["Status"].get("Err")) and judgement.finds_no_node([task])
-    ]
-    for holder in (
-        {move.holder["ID"] for move in moves if move.of_nodes} if waiting else ()
-    ):
-        tasks = await convergence.list_tasks(client, {"service": [holder]})
-        running = [task for task in tasks if task["Status"]["State"] == "running"]
+    blocked = [task for task in tasks if _TAKEN in str(task["Status"].get("Err"))]
+    waiting = [task for task in blocked if judgement.finds_no_node([task])]
+    if not waiting:
+        return
+
+    holders = {move.holder["ID"] for move in moves if move.of_nodes}
+    for holder in holders:
+        held = await convergence.list_tasks(client, {"service": [holder]})
+        running = [task for task in held if task["Status"]["State"] == "running"]
         # A task that is stopping frees its port soon.
         if running and all(task["DesiredState"] == "running" for task in running):
-            node = waiting[0].get("NodeID") or running[0]["NodeID"]
-            await client.change(
-                f"/services/{holder}",
-                functools.partial(constraints.exclude_node, node_id=node),
-            )
+            node_id = waiting[0].get("NodeID") or running[0]["NodeID"]
+            exclude = functools.partial(constraints.exclude_node, node_id=node_id)
+            await client.change(f"/services/{holder}", exclude)
 
 
 def find_losses(
-    wanted: Any, live: ApiObject, nodes: Sequence[ApiObject]
+    wanted: Any,
+    live: ApiObject,
+    nodes: Sequence[ApiObject],
 ) -> dict[str, kit.Change]:
-    """Return what a service has lost to one that was to replace it, by property path, in case that was taken back."""
+    """Return the changes that give a service back the ports and nodes that it lost.
+
+    It lost them to a service that was to replace it, before that edit was taken back.
+    """
     active = {node["ID"] for node in nodes if constraints.takes_tasks(node)}
+    lost_ports = read_ports(wanted).keys() - read_ports(live).keys()
+    lost_nodes = active & set(constraints.list_excluded_nodes(live))
+    lost_nodes -= set(constraints.list_excluded_nodes(wanted))
+
+    update = kit.Change(kit.ChangeKind.UPDATE)
     losses = {}
-    if read_ports(wanted).keys() - read_ports(live).keys():
-        losses["spec.EndpointSpec.Ports"] = kit.Change(kit.ChangeKind.UPDATE)
-    if active & {*constraints.list_excluded_nodes(live)} - {
-        *constraints.list_excluded_nodes(wanted)
-    }:
-        losses["spec.TaskTemplate.Placement.Constraints"] = kit.Change(
-            kit.ChangeKind.UPDATE
-        )
+    if lost_ports:
+        losses["spec.EndpointSpec.Ports"] = update
+    if lost_nodes:
+        losses["spec.TaskTemplate.Placement.Constraints"] = update
     return losses

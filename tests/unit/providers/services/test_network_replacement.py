@@ -36,13 +36,12 @@ def _service(name, network):
 
 def _list_networks(provider):
     """Return the networks of each service on the swarm."""
-    services = provider.swarm.objects.stored["services"].values()
-    return {
-        service["Spec"]["Name"]: [
-            network["Target"] for network in service["Spec"]["TaskTemplate"]["Networks"]
-        ]
-        for service in services
-    }
+    targets = {}
+    for service in provider.swarm.objects.stored["services"].values():
+        spec = service["Spec"]
+        networks = spec["TaskTemplate"]["Networks"]
+        targets[spec["Name"]] = [network["Target"] for network in networks]
+    return targets
 
 
 def test_services_leave_a_network_only_when_it_is_deleted():

@@ -42,14 +42,12 @@ def _create(provider, name, spec):
 
 def _read_ports(provider):
     """Return the published ports on the swarm, by service."""
-    services = provider.swarm.objects.stored["services"].values()
-    return {
-        service["Spec"]["Name"]: [
-            port["PublishedPort"]
-            for port in service["Spec"]["EndpointSpec"].get("Ports", [])
-        ]
-        for service in services
-    }
+    published = {}
+    for service in provider.swarm.objects.stored["services"].values():
+        spec = service["Spec"]
+        ports = spec["EndpointSpec"].get("Ports", [])
+        published[spec["Name"]] = [port["PublishedPort"] for port in ports]
+    return published
 
 
 def _list_nodes(provider, service):
