@@ -1,4 +1,6 @@
-"""Brings the disk with the volumes to a host: no service writes while it moves, and none starts without its data.
+"""Brings the disk with the volumes to a host.
+
+No service writes while the disk moves, and none starts without its data.
 
 Each step looks at the facts first: where Azure says that the disk is, what the hosts
 have, and which services wait. So an interrupted move continues with the next `up`.
@@ -26,17 +28,20 @@ from azure_swarm.providers.swarm.volumes import (
 from azure_swarm.providers.swarm.volumes.host_disk import HostDisk
 
 _KIB_PER_GIB = 2**20
-# What a file system needs itself.
+# The file system needs the rest for itself.
 _USABLE = 0.95
 
 
 @dataclasses.dataclass(frozen=True)
 class _Plan:
-    """The services that stop, the volumes that are copied, and the hosts that get the disk one after the other."""
+    """What a move has to do."""
 
     stopping: Sequence[ApiObject]
+    """The services that stop."""
     copied: Sequence[local_volumes.LocalVolume]
+    """The volumes that are copied from hosts to the disk."""
     route: Sequence[str]
+    """The hosts that get the disk, one after the other. The last one keeps it."""
 
 
 class DiskMove:
@@ -58,77 +63,105 @@ class DiskMove:
         self._volumes = disk.collect_volumes(self._services)
 
     async def is_complete(self) -> bool:
-        """True if the managers say that the disk is on its host, and no service waits for it."""
+        """True if the managers see the disk on its host, and no service waits."""
         nodes = await self._client.read_shared("/nodes", waiting.LONGEST_INTERVAL)
-        # A machine that was lost has the name of the one in its place.
-        present = max(
-            _list_named(nodes, self._host), key=constraints.is_ready, default=None
-        )
+        # A lost machine and its replacement have the same name.
+        named = _list_named(nodes, self._host)
+        present = max(named, key=constraints.is_ready, default=None)
         is_there = [node for node in nodes if disk.is_on(node)] == [present]
         return is_there and not await self._list_waiting()
 
     async def announce(self) -> None:
-        """Say which services stop. Raise a `ResourceError` if the move cannot succeed."""
+        """Say which services stop. Raise a `ResourceError` if the move cannot work."""
         plan = await self._plan()
-        if moving := [
-            service for service in plan.stopping if not self._is_replaced(service)
-        ]:
+        moving = []
+        replaced = []
+        for service in plan.stopping:
+            if self._is_replaced(service):
+                replaced.append(service)
+            else:
+                moving.append(service)
+
+        if moving:
             self._context.info(
                 f"Stops while the disk with its volumes moves to {self._host}, "
-                "on Azure for 1 to 4 minutes: "
-                f"{disk_services.name(moving)}."
+                f"on Azure for 1 to 4 minutes: {disk_services.name(moving)}."
             )
-        if replaced := [
-            service for service in plan.stopping if self._is_replaced(service)
-        ]:
+        if replaced:
             self._context.info(
-                f"Stops before another service gets its volume: {disk_services.name(replaced)}."
+                "Stops before another service gets its volume: "
+                f"{disk_services.name(replaced)}."
             )
 
     async def perform(self, precaution: snapshots.Precaution) -> None:
-        """Move the disk, copy to it what hosts have, and start the services beside it."""
+        """Move the disk, copy the hosts' volumes to it, and start the services."""
         plan = await self._plan()
-        if any(_is_on_disk(service) for service in plan.stopping):
+        specs = [service["Spec"] for service in plan.stopping]
+
+        # A paused service writes nothing, and the run that paused it took a snapshot.
+        if any(disk.follows(spec) and not disk.is_paused(spec) for spec in specs):
             await precaution.take(self._context, self._inputs["diskId"])
         if not await self._disk.find_machine():
-            # This takes minutes on Azure, and may be refused. No service has to stop for it.
+            # This takes minutes on Azure, and may be refused. No service has to stop
+            # for it.
             await self._bring(plan.route[0])
         await disk_services.stop(self._client, self._context, plan.stopping)
+
+        # Collect the volumes that other hosts have.
         for host in plan.route[:-1]:
             await self._bring(host)
-            await self._take(
-                host, [volume.name for volume in plan.copied if volume.host == host]
-            )
-        if not await self._bring(self._host):
-            await self._grow_unmounted()
-        used = {
-            volume
-            for service in plan.stopping
-            for volume in disk.list_volumes(service["Spec"])
-        }
-        await self._take(self._host, sorted(self._volumes | used))
+            names = [volume.name for volume in plan.copied if volume.host == host]
+            await self._take(host, names)
+
+        has_full_size = await self._bring(self._host)
+        if not has_full_size:
+            # The file system can grow only while it is unmounted.
+            users = await self._list_users()
+            await disk_services.stop(self._client, self._context, users)
+            await self._unmount(self._host)
+            await self._bring(self._host)
+
+        volumes = set(self._volumes)
+        for spec in specs:
+            volumes.update(disk.list_volumes(spec))
+        await self._take(self._host, sorted(volumes))
         await self._label(self._host)
-        await disk_services.start(
-            self._client, self._context, await self._list_waiting()
-        )
+        paused = await self._list_waiting()
+        await disk_services.start(self._client, self._context, paused)
 
     async def _plan(self) -> _Plan:
-        """Look at swarm, hosts and Azure.
+        """Look at the swarm, the hosts and Azure, and decide what to do.
 
-        Raise a `ResourceError` for what would fail once services have stopped.
+        Raises a `ResourceError` now if a step would fail after services have stopped.
         """
         users = await self._list_users()
         copied = await local_volumes.list_volumes(self._client, users, self._host)
-        route = [*sorted({volume.host for volume in copied} - {self._host}), self._host]
+        sources = {volume.host for volume in copied} - {self._host}
+        route = [*sorted(sources), self._host]
         moves = len(route) > 1 or not await self.is_complete()
         stopping = [
             service
             for service in users
             if moves or self._is_replaced(service) or not disk.follows(service["Spec"])
         ]
-        if moves:
-            await self._refuse_other_zone()
-        self._refuse_small_disk(copied)
+
+        if moves and self._inputs["diskId"] is not kit.UNKNOWN:
+            reason = await self._disk.explain_zone(self._inputs.get("zone", ""))
+            if reason:
+                raise kit.ResourceError(
+                    f"Host '{self._host}' cannot have the volumes: {reason}. "
+                    "Choose another storageHost."
+                )
+
+        needed = sum(volume.kib for volume in copied) / _KIB_PER_GIB
+        if needed > self._inputs["sizeGib"] * _USABLE:
+            names = ", ".join(volume.name for volume in copied)
+            raise kit.ResourceError(
+                f"storageDiskGib must be at least {2 * needed:.0f}, "
+                f"since there are {needed:.0f} GiB in {names}; "
+                f"got {self._inputs['sizeGib']}."
+            )
+
         following = [
             service for service in stopping if service["Spec"]["Name"] in self._services
         ]
@@ -137,6 +170,7 @@ class DiskMove:
         )
         if moves or copied:
             await self._refuse_strangers(users, route)
+
         for volume in copied:
             if volume.others:
                 others = ", ".join(volume.others)
@@ -147,39 +181,39 @@ class DiskMove:
         return _Plan(stopping, copied, route)
 
     async def _list_users(self) -> list[ApiObject]:
-        """List the services that are on the disk, and those whose volumes are to be there.
+        """List the services whose volumes are on the disk, or are to be there.
 
         Some may no longer be in the program: Pulumi deletes them last.
         """
         services = await self._client.request("GET", "/services") or []
         existing = {service["Spec"]["Name"] for service in services}
-        of_new = disk.collect_volumes(
-            {
-                name: names
-                for name, names in self._services.items()
-                if name not in existing
-            }
-        )
+        new_services = {
+            name: names
+            for name, names in self._services.items()
+            if name not in existing
+        }
+        volumes_of_new = disk.collect_volumes(new_services)
 
         def is_user(spec: ApiObject) -> bool:
-            wanted = self._volumes if spec["Name"] in self._services else of_new
+            if disk.follows(spec):
+                return True
             # Any change would run a job again.
-            is_job = any(mode.endswith("Job") for mode in spec["Mode"])
-            return disk.follows(spec) or not (
-                is_job or wanted.isdisjoint(disk.list_volumes(spec))
-            )
+            if any(mode.endswith("Job") for mode in spec["Mode"]):
+                return False
+            wanted = self._volumes if spec["Name"] in self._services else volumes_of_new
+            return not wanted.isdisjoint(disk.list_volumes(spec))
 
         return [service for service in services if is_user(service["Spec"])]
 
     def _is_replaced(self, service: ApiObject) -> bool:
-        """True if another service gets its volume, as after a new name.
+        """True if another service gets this one's volume, as after a renaming.
 
-        Two databases would destroy their files.
+        Then this one must stay stopped: two databases would destroy their files.
         """
         spec = service["Spec"]
-        return spec["Name"] not in self._services and not self._volumes.isdisjoint(
-            disk.list_volumes(spec)
-        )
+        if spec["Name"] in self._services:
+            return False
+        return not self._volumes.isdisjoint(disk.list_volumes(spec))
 
     async def _list_waiting(self) -> list[ApiObject]:
         """List the services that wait for the disk, also since an earlier run."""
@@ -190,52 +224,37 @@ class DiskMove:
             if disk.is_paused(service["Spec"]) and not self._is_replaced(service)
         ]
 
-    async def _refuse_other_zone(self) -> None:
-        if self._inputs["diskId"] is kit.UNKNOWN:
-            return
-        if reason := await self._disk.explain_zone(self._inputs.get("zone", "")):
-            raise kit.ResourceError(
-                f"Host '{self._host}' cannot have the volumes: {reason}. "
-                "Choose another storageHost."
-            )
-
-    def _refuse_small_disk(self, copied: Sequence[local_volumes.LocalVolume]) -> None:
-        needed = sum(volume.kib for volume in copied) / _KIB_PER_GIB
-        if needed > self._inputs["sizeGib"] * _USABLE:
-            names = ", ".join(volume.name for volume in copied)
-            raise kit.ResourceError(
-                f"storageDiskGib must be at least {2 * needed:.0f}, "
-                f"since there are {needed:.0f} GiB in {names}; "
-                f"got {self._inputs['sizeGib']}."
-            )
-
     async def _refuse_strangers(
-        self, users: Sequence[ApiObject], route: Sequence[str]
+        self,
+        users: Sequence[ApiObject],
+        route: Sequence[str],
     ) -> None:
-        """Refuse to take a volume from a container that no `up` stops, such as one that was started by hand."""
+        """Refuse to take a volume from a container that `up` does not stop.
+
+        Somebody may have started one by hand.
+        """
         nodes = await self._client.request("GET", "/nodes")
         hosts = [read_hostname(node) for node in nodes if constraints.is_ready(node)]
         present = [read_hostname(node) for node in nodes if disk.is_on(node)]
         # Swarm names the container of a task after its service.
         ours = tuple(f"{service['Spec']['Name']}." for service in users)
-        for host in [host for host in hosts if host in (*present, *route)]:
+
+        for host in hosts:
+            if host not in present and host not in route:
+                continue
             on_host = HostDisk(self._client, host)
             containers = []
             # Managers need some seconds to notice that a host is lost.
             with contextlib.suppress(HostUnreachable):
-                containers += (
-                    await on_host.list_local_users(self._volumes)
-                    if host in route
-                    else []
-                )
-                containers += await on_host.list_users() if [host] != route else []
-            if strangers := [
-                container for container in containers if not container.startswith(ours)
-            ]:
+                if host in route:
+                    containers += await on_host.list_local_users(self._volumes)
+                if route != [host]:
+                    containers += await on_host.list_users()
+            strangers = [name for name in containers if not name.startswith(ours)]
+            if strangers:
                 raise kit.ResourceError(
                     "The volumes cannot move while other containers use them; "
-                    f"remove {', '.join(strangers)} on "
-                    f"host '{host}' first."
+                    f"remove {', '.join(strangers)} on host '{host}' first."
                 )
 
     async def _bring(self, host: str) -> bool:
@@ -257,31 +276,25 @@ class DiskMove:
     async def _release(self, machine_id: str) -> None:
         """Take the disk from a machine.
 
-        One that hangs is stopped first, or it could still write.
+        A machine that hangs is stopped first, or it could still write.
         """
         host = machine_id.rpartition("/")[2]
-        if not _list_named(await self._client.request("GET", "/nodes"), host):
+        nodes = await self._client.request("GET", "/nodes")
+        if not _list_named(nodes, host):
             raise kit.ResourceError(
-                f"The disk must be free, or on a host of the swarm; it is attached to {machine_id}."
+                "The disk must be free, or on a host of the swarm; "
+                f"it is attached to {machine_id}."
             )
+
         try:
             await self._unmount(host)
         except HostUnreachable:
-            if any(
-                map(
-                    constraints.is_ready,
-                    _list_named(await self._client.request("GET", "/nodes"), host),
-                )
-            ):
+            nodes = await self._client.request("GET", "/nodes")
+            if any(constraints.is_ready(node) for node in _list_named(nodes, host)):
                 raise
             self._context.progress(f"stopping {host}, which does not answer")
             await self._disk.stop(machine_id)
         await self._disk.detach(machine_id)
-
-    async def _grow_unmounted(self) -> None:
-        await disk_services.stop(self._client, self._context, await self._list_users())
-        await self._unmount(self._host)
-        await self._bring(self._host)
 
     async def _unmount(self, host: str) -> None:
         """Wait until no container of a host uses the disk, and unmount it."""
@@ -301,17 +314,18 @@ class DiskMove:
         await on_host.release()
 
     async def _take(self, host: str, names: Sequence[str]) -> None:
+        """Copy volumes to the disk from the host that has it now."""
         self._context.progress(f"putting {', '.join(names) or 'nothing'} on the disk")
         left = await HostDisk(self._client, host).take(names)
         for volume, kept in left.items():
             self._context.warn(
                 f"Volume '{volume}' is on the disk already, "
-                f"so what {host} had is not copied; it is in volume "
-                f"'{kept}' there, until the host is replaced."
+                f"so what {host} had is not copied; "
+                f"it is in volume '{kept}' there, until the host is replaced."
             )
 
     async def _label(self, host: str) -> None:
-        """Let services of the disk run on this host, and on no other."""
+        """Let the disk's services run on this host only; on none if it is empty."""
         nodes = await self._client.request("GET", "/nodes")
         for node in nodes:
             wanted = (
@@ -320,19 +334,9 @@ class DiskMove:
                 and node in _list_named(nodes, host)
             )
             if disk.is_on(node) is not wanted:
-                await self._client.change(
-                    f"/nodes/{node['ID']}",
-                    functools.partial(disk.set_label, wanted=wanted),
-                )
+                alter = functools.partial(disk.set_label, wanted=wanted)
+                await self._client.change(f"/nodes/{node['ID']}", alter)
 
 
 def _list_named(nodes: Sequence[ApiObject], host: str) -> list[ApiObject]:
     return [node for node in nodes if host_names.matches(read_hostname(node), host)]
-
-
-def _is_on_disk(service: ApiObject) -> bool:
-    """True if a service writes to the disk.
-
-    One that waits has stopped in a run that took a snapshot before.
-    """
-    return disk.follows(service["Spec"]) and not disk.is_paused(service["Spec"])

@@ -17,9 +17,11 @@ _START_SECONDS = 180
 
 
 async def stop(
-    client: SwarmClient, context: kit.Context, services: Sequence[ApiObject]
+    client: SwarmClient,
+    context: kit.Context,
+    services: Sequence[ApiObject],
 ) -> None:
-    """Stop services, and wait until their tasks have ended. Their new tasks wait for `start`."""
+    """Stop services, and wait until their tasks end. New tasks wait for `start`."""
     if not services:
         return
     context.progress(f"waiting for {name(services)} to stop")
@@ -27,10 +29,10 @@ async def stop(
         await client.change(f"/services/{service['ID']}", disk.pause)
 
     async def probe(waiter: waiting.Waiter) -> bool | None:
-        tasks = await convergence.list_tasks(
-            client, {"service": [service["ID"] for service in services]}
-        )
-        alive = judgement.list_alive(tasks, await client.request("GET", "/nodes"))
+        ids = [service["ID"] for service in services]
+        tasks = await convergence.list_tasks(client, {"service": ids})
+        nodes = await client.request("GET", "/nodes")
+        alive = judgement.list_alive(tasks, nodes)
         left = [task for task in alive if task.get("NodeID")]
         waiter.last_seen = f"{len(left)} that run"
         return None if left else True
@@ -43,9 +45,11 @@ async def stop(
 
 
 async def start(
-    client: SwarmClient, context: kit.Context, services: Sequence[ApiObject]
+    client: SwarmClient,
+    context: kit.Context,
+    services: Sequence[ApiObject],
 ) -> None:
-    """Let stopped services run where the disk is, and wait until they do. Warn if they do not."""
+    """Let stopped services run where the disk is. Wait for them; warn if they fail."""
     if not services:
         return
     context.progress(f"waiting for {name(services)} to start")
@@ -57,11 +61,11 @@ async def start(
         running = {
             task["ServiceID"] for task in tasks if task["Status"]["State"] == "running"
         }
-        missing = [
-            service
-            for service in services
-            if _must_run(service) and service["ID"] not in running
-        ]
+        missing = []
+        for service in services:
+            mode = service["Spec"]["Mode"].get("Replicated") or {}
+            if mode.get("Replicas", 1) and service["ID"] not in running:
+                missing.append(service)
         waiter.last_seen = f"not yet: {name(missing)}"
         return None if missing else True
 
@@ -79,7 +83,3 @@ async def start(
 def name(services: Iterable[ApiObject]) -> str:
     """Return the names of services as text."""
     return ", ".join(service["Spec"]["Name"] for service in services)
-
-
-def _must_run(service: ApiObject) -> bool:
-    return bool((service["Spec"]["Mode"].get("Replicated") or {}).get("Replicas", 1))

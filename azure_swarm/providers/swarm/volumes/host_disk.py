@@ -1,4 +1,4 @@
-"""The disk on the host that has it: formats it once, mounts it, and brings the volumes of the host there."""
+"""The disk on the host that has it: formats it, mounts it and copies volumes to it."""
 
 import shlex
 from collections.abc import Iterable
@@ -14,7 +14,8 @@ COPY_LUN = 1
 _COPY = "/run/azure-swarm-backup"
 # A copy may take hours.
 _COPY_SECONDS = 12 * 3_600
-# $1 is the verb. A volume without options is in a folder of Docker's own; `$v` is one at a time.
+# $1 is the verb, and `$v` is one volume at a time. A volume without options is in a
+# folder of Docker's own. Python joins a line that ends in one backslash with the next.
 _SCRIPT = f"""\
 folder={disk.FOLDER} unit={_UNIT} verb=$1
 shift
@@ -23,11 +24,13 @@ is_local() {{ [ "$(read_fact "$1" '{{{{.Driver}}}}{{{{len .Options}}}}')" = loca
 find_data() {{ read_fact "$1" '{{{{.Mountpoint}}}}'; }}
 has_data() {{ is_local "$1" && [ -n "$(ls -A "$(find_data "$1")")" ]; }}
 is_small() {{ # True if the file system leaves more than 16 MiB of a device unused.
-    used=$(dumpe2fs -h "$1" 2>/dev/null | awk '/^Block (count|size):/ {{ size = size ? size * $3 : $3 }}
+    used=$(dumpe2fs -h "$1" 2>/dev/null | awk '/^Block (count|size):/\
+ {{ size = size ? size * $3 : $3 }}
         END {{ printf "%.0f", size }}')
     [ $(($(blockdev --getsize64 "$1") - used)) -gt 16777216 ]
 }}
-require_disk() {{ mountpoint -q "$folder" || {{ echo "The disk is not mounted at $folder." >&2; exit 1; }}; }}
+require_disk() {{ mountpoint -q "$folder" ||\
+ {{ echo "The disk is not mounted at $folder." >&2; exit 1; }}; }}
 await_device() {{ # LUN. It appears some seconds after Azure has attached the disk.
     end=$(($(date +%s) + {_DEVICE_SECONDS}))
     while [ "$(date +%s)" -lt "$end" ]; do
@@ -85,7 +88,8 @@ Description=The disk with the volumes
 Type=oneshot
 RemainAfterExit=yes
 TimeoutStartSec=infinity
-ExecStart=/bin/sh -c 'until mountpoint -q $folder || mount -t ext4 $device $folder; do sleep 1; done'
+ExecStart=/bin/sh -c 'until mountpoint -q $folder || mount -t ext4 $device $folder;\
+ do sleep 1; done'
 [Install]
 WantedBy=multi-user.target
 UNIT
@@ -93,13 +97,15 @@ UNIT
     systemctl enable --quiet "$unit"
     systemctl restart "$unit"
     ;;
-# Prints the volumes that are not copied since the disk has them, each with the name of the host's old one.
+# Prints the volumes that are not copied since the disk has them,\
+ each with the name of the host's old one.
 take)
     require_disk
     for v; do
         if is_local "$v"; then
             data=$(find_data "$v")
-            docker ps -aq --filter "volume=$v" --filter label=com.docker.swarm.task | xargs -r docker rm >/dev/null
+            docker ps -aq --filter "volume=$v" --filter label=com.docker.swarm.task |\
+ xargs -r docker rm >/dev/null
             if has_data "$v"; then
                 kept=$v.$(date +%Y%m%d%H%M%S)
                 if [ -n "$(ls -A "$folder/$v" 2>/dev/null)" ]; then
@@ -132,7 +138,8 @@ fetch)
     ;;
 # Does nothing but wait for the lock: an interrupted `fetch` may still run.
 wait) ;;
-# Puts that copy in the place of the volume. If there is one, it stays under another name, which this prints.
+# Puts that copy in the place of the volume.\
+ If there is one, it stays under another name, which this prints.
 swap)
     if [ -e "$folder/$1" ]; then
         kept=$1.$(date +%Y%m%d%H%M%S)
@@ -144,12 +151,15 @@ swap)
     ;;
 # Prints the running containers that use the disk.
 users)
-    docker volume ls -q | xargs -r docker volume inspect --format '{{{{.Name}}}} {{{{index .Options "device"}}}}' \\
+    docker volume ls -q | xargs -r docker volume inspect\
+ --format '{{{{.Name}}}} {{{{index .Options "device"}}}}' \\
         2>/dev/null | while read -r v device; do
-        case $device in "$folder"/*) docker ps --filter "volume=$v" --format '{{{{.Names}}}}' ;; esac
+        case $device in "$folder"/*) docker ps --filter "volume=$v"\
+ --format '{{{{.Names}}}}' ;; esac
     done
     ;;
-# Prints the containers that have volumes of the host. Docker removes no volume that a stopped one has, either.
+# Prints the containers that have volumes of the host.\
+ Docker removes no volume that a stopped one has, either.
 local-users)
     for v; do
         if is_local "$v"; then docker ps -a --filter "volume=$v" --format '{{{{.Names}}}}'; fi
@@ -172,28 +182,31 @@ class HostDisk:
         self._host = host
 
     async def _run(
-        self, verb: str, volumes: Iterable[str] = (), seconds: float = _SECONDS
+        self,
+        verb: str,
+        volumes: Iterable[str] = (),
+        seconds: float = _SECONDS,
     ) -> str:
         command = shlex.join(["sudo", "sh", "-euc", _SCRIPT, "volumes", verb, *volumes])
         return await self._client.hosts.run(self._host, command, seconds=seconds)
 
     async def list_local(self, volumes: Iterable[str]) -> dict[str, int]:
-        """Return the size in KiB of the volumes that have data on the host's own disk."""
+        """Return the size in KiB of each volume with data on the host's own disk."""
         lines = (await self._run("list", volumes)).splitlines()
         return {name: int(size) for name, size in map(str.split, lines)}
 
     async def mount(self) -> bool:
         """Mount the disk now and at every boot. Format it if there is nothing on it.
 
-        Return False if it has grown, and the file system cannot while it is mounted.
+        Return False if the disk has grown, but its file system cannot while mounted.
         """
         return await self._run("mount") == ""
 
     async def take(self, volumes: Iterable[str]) -> dict[str, str]:
         """Copy volumes of the host to the disk, and make folders for the others.
 
-        Return those that the disk had already, each with the name under which the host
-        keeps its own.
+        Return the volumes that the disk had already, each with the name under which the
+        host keeps its own files.
         """
         lines = (await self._run("take", volumes, _COPY_SECONDS)).splitlines()
         return dict(map(str.split, lines))
@@ -203,13 +216,13 @@ class HostDisk:
         await self._run("fetch", [volume], _COPY_SECONDS)
 
     async def wait_until_idle(self) -> None:
-        """Wait for the end of what an interrupted run has begun."""
+        """Wait for the end of a step that an interrupted run began."""
         await self._run("wait", seconds=_COPY_SECONDS)
 
     async def swap(self, volume: str) -> str:
-        """Put that copy in the place of the volume.
+        """Put the copy that `fetch` made in the place of the volume.
 
-        Return the name under which that stays; empty if there was none.
+        Return the new name of the old volume; empty if there was none.
         """
         return (await self._run("swap", [volume])).strip()
 
@@ -218,7 +231,7 @@ class HostDisk:
         return (await self._run("users")).split()
 
     async def list_local_users(self, volumes: Iterable[str]) -> list[str]:
-        """List the containers, running or not, that have these volumes on the host's own disk."""
+        """List all containers, also stopped ones, that use these local volumes."""
         return (await self._run("local-users", volumes)).split()
 
     async def release(self) -> None:

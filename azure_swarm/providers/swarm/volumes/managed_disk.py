@@ -1,20 +1,18 @@
-"""A managed disk on Azure, which azure-native cannot attach: to it, a machine and its disks are one resource.
+"""Attaches, detaches and copies a managed disk, by requests to Azure.
+
+azure-native cannot attach one: to it, a machine and its disks are one resource.
 
 Azure also has the request `attachDetachDataDisks`. It needs a right that the roles of
 older releases lack.
 """
-
-from collections.abc import Callable
-from typing import Any
 
 from azure_swarm.providers import kit
 from azure_swarm.providers.swarm.transport import resource_manager, waiting
 
 VERSION = "2024-03-02"
 """The version of Azure's API for disks and snapshots."""
-_MACHINES = "2024-11-01"
+_MACHINES_VERSION = "2024-11-01"
 _SECONDS = 600
-_Disks = list[dict[str, Any]]
 
 
 class ManagedDisk:
@@ -33,7 +31,10 @@ class ManagedDisk:
         return str((await self.read()).get("managedBy") or "")
 
     async def explain_zone(self, zone: str) -> str:
-        """Return why a machine in a zone cannot have the disk, or an empty string; an empty zone is none."""
+        """Return why a machine in a zone cannot have the disk; empty if it can.
+
+        `zone` is empty for a machine in no zone.
+        """
         found = await self.read()
         own = "".join(found.get("zones") or [])
         if found["sku"]["name"].endswith("_ZRS") or own == zone:
@@ -44,22 +45,23 @@ class ManagedDisk:
         return f"the disk is {disk}, and the host {host}"
 
     async def take_snapshot(self, snapshot_id: str) -> kit.Plain:
-        """Create a snapshot that stores only what has changed since the last one, and return what Azure says of it."""
-        body = _make_copy(self._id, incremental=True) | {
-            "location": (await self.read())["location"]
-        }
+        """Create an incremental snapshot, and return what Azure says of it."""
+        found = await self.read()
+        body = _make_copy(self._id, incremental=True) | {"location": found["location"]}
         await self._azure.send("PUT", snapshot_id, body, version=VERSION)
         return await self._await_end(snapshot_id, VERSION)
 
     async def create_from(self, snapshot_id: str, model: "ManagedDisk") -> None:
-        """Create the disk from a snapshot, so that any machine can have it that can have the model."""
+        """Create the disk from a snapshot, with the model's location, type and zone.
+
+        So any machine that can have the model can have this disk.
+        """
         found = await model.read()
         place = {"location": found["location"], "sku": {"name": found["sku"]["name"]}}
         if found.get("zones"):
             place["zones"] = found["zones"]
-        await self._azure.send(
-            "PUT", self._id, _make_copy(snapshot_id) | place, version=VERSION
-        )
+        body = _make_copy(snapshot_id) | place
+        await self._azure.send("PUT", self._id, body, version=VERSION)
         await self._await_end(self._id, VERSION)
 
     async def exists(self) -> bool:
@@ -87,30 +89,26 @@ class ManagedDisk:
             "createOption": "Attach",
             "caching": "None",
             "deleteOption": "Detach",
+            "managedDisk": {"id": self._id},
         }
-        await self._change(
-            machine_id,
-            lambda disks: [*disks, {**disk, "managedDisk": {"id": self._id}}],
-        )
+        await self._set_disks(machine_id, added=[disk])
 
     async def detach(self, machine_id: str) -> None:
         """Detach the disk, which nothing may use any more."""
-        await self._change(machine_id, lambda disks: disks)
+        await self._set_disks(machine_id, added=[])
 
-    async def _change(self, machine_id: str, alter: Callable[[_Disks], _Disks]) -> None:
-        """Send all disks of a machine but this one, as altered, and wait until it has them."""
-        machine = await self._azure.send("GET", machine_id, version=_MACHINES)
+    async def _set_disks(self, machine_id: str, added: list[kit.Plain]) -> None:
+        """Give a machine its other disks and the `added` ones, and wait for Azure."""
+        machine = await self._azure.send("GET", machine_id, version=_MACHINES_VERSION)
         present = machine["properties"]["storageProfile"].get("dataDisks") or []
         others = [
             disk
             for disk in present
             if disk["managedDisk"]["id"].lower() != self._id.lower()
         ]
-        storage = {"storageProfile": {"dataDisks": alter(others)}}
-        await self._azure.send(
-            "PATCH", machine_id, {"properties": storage}, version=_MACHINES
-        )
-        await self._await_end(machine_id, _MACHINES)
+        body = {"properties": {"storageProfile": {"dataDisks": [*others, *added]}}}
+        await self._azure.send("PATCH", machine_id, body, version=_MACHINES_VERSION)
+        await self._await_end(machine_id, _MACHINES_VERSION)
 
     async def _await_end(self, resource_id: str, version: str) -> kit.Plain:
         """Wait until Azure has made a change, and return the resource."""
@@ -123,12 +121,15 @@ class ManagedDisk:
             return found if waiter.last_seen == "Succeeded" else None
 
         return await waiting.wait_for(
-            f"Azure to change {resource_id}", probe, seconds=_SECONDS
+            f"Azure to change {resource_id}",
+            probe,
+            seconds=_SECONDS,
         )
 
     async def stop(self, machine_id: str) -> None:
         """Stop a machine that hangs, so that it writes no more."""
-        await self._azure.send("POST", f"{machine_id}/deallocate", version=_MACHINES)
+        path = f"{machine_id}/deallocate"
+        await self._azure.send("POST", path, version=_MACHINES_VERSION)
 
 
 def _make_copy(source_id: str, **more: object) -> kit.Plain:

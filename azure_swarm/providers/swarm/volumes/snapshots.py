@@ -37,7 +37,7 @@ def get_group(disk_id: str) -> str:
 def make_backup_group(group_id: str) -> str:
     """Return the id of the resource group with the backups of an environment."""
     folder, _, name = group_id.rpartition("/")
-    # A long name ends with a hash.
+    # Keep the end of a long name: that is where its hash is.
     return f"{folder}/{(name + _BACKUPS)[-_LONGEST_GROUP:]}"
 
 
@@ -60,12 +60,16 @@ async def list_snapshots(
 
 
 async def back_up(
-    azure: resource_manager.ResourceManager, disk_id: str, stack: str, keep: int | None
+    azure: resource_manager.ResourceManager,
+    disk_id: str,
+    stack: str,
+    keep: int | None,
 ) -> Snapshot:
     """Take a backup, and delete all but the newest `keep`."""
     group_id = make_backup_group(get_group(disk_id))
-    location = (await managed_disk.ManagedDisk(azure, disk_id).read())["location"]
-    await azure.send("PUT", group_id, {"location": location}, version=_GROUPS_VERSION)
+    found = await managed_disk.ManagedDisk(azure, disk_id).read()
+    body = {"location": found["location"]}
+    await azure.send("PUT", group_id, body, version=_GROUPS_VERSION)
     return await _take(azure, disk_id, group_id, stack, keep)
 
 
@@ -76,23 +80,20 @@ async def _take(
     prefix: str,
     keep: int | None,
 ) -> Snapshot:
-    """Take a snapshot, and delete older ones with its prefix and a time.
+    """Take a snapshot, and keep only the newest `keep` with this prefix.
 
-    Those that people have named stay.
+    Only names that end in a time count, so snapshots that people have named stay.
     """
     name = f"{prefix}-{datetime.datetime.now(datetime.UTC):%Y%m%d-%H%M%S}"
     snapshot_id = f"{_make_path(group_id)}/{name}"
     taken = await managed_disk.ManagedDisk(azure, disk_id).take_snapshot(snapshot_id)
+
     if keep is not None:
-        others = [
-            other
-            for other in await list_snapshots(azure, group_id)
-            if other.name != name
-        ]
+        pattern = rf"{re.escape(prefix)}-\d{{8}}-\d+"
         older = [
             other
-            for other in others
-            if re.fullmatch(rf"{re.escape(prefix)}-\d{{8}}-\d+", other.name)
+            for other in await list_snapshots(azure, group_id)
+            if other.name != name and re.fullmatch(pattern, other.name)
         ]
         for snapshot in older[keep - 1 :]:
             await managed_disk.ManagedDisk(azure, snapshot.id).delete()
@@ -104,22 +105,25 @@ def _make_path(group_id: str) -> str:
 
 
 class Precaution:
-    """The snapshot that a run takes before it first stops or restarts a service on a disk."""
+    """The snapshot that a run takes before it first stops a service on a disk.
+
+    A restart counts as a stop.
+    """
 
     def __init__(self, azure: resource_manager.ResourceManager) -> None:
         self._azure = azure
         self._lock = asyncio.Lock()
-        self._disks = set[str]()
+        self._tried: set[str] = set()
 
     async def take(self, context: kit.Context, disk_id: str) -> None:
-        """Take it, unless this run has tried.
+        """Take the snapshot, unless this run has tried already.
 
         If Azure refuses, only warn: the update may be the repair of prod.
         """
         async with self._lock:
-            if disk_id in self._disks:
+            if disk_id in self._tried:
                 return
-            self._disks.add(disk_id)
+            self._tried.add(disk_id)
             context.progress("taking a snapshot of the volumes")
             try:
                 snapshot = await _take(
@@ -135,5 +139,6 @@ class Precaution:
                 )
             else:
                 context.info(
-                    f"Snapshot {snapshot.name} has the volumes as they were before this update."
+                    f"Snapshot {snapshot.name} has the volumes "
+                    "as they were before this update."
                 )

@@ -49,7 +49,8 @@ class World:
         swarm = self.provider.swarm
         services = swarm.objects.stored["services"]
         return sorted(
-            f"{services[task['ServiceID']]['Spec']['Name']}@{swarm.nodes[task['NodeID']]['Description']['Hostname']}"
+            f"{services[task['ServiceID']]['Spec']['Name']}@"
+            f"{swarm.nodes[task['NodeID']]['Description']['Hostname']}"
             for task in swarm.objects.tasks.values()
             if task["Status"]["State"] == "running"
         )
