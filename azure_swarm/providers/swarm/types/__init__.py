@@ -1,0 +1,14 @@
+"""The provider's resource types: what Pulumi can create, read, update and delete.
+
+Each is a `kit.ResourceType`, and ../plugin.py lists them all. Open `host_text` first
+to see the shape of one, then `service`, which most updates go through.
+
+- The swarm: `swarm`, with its network `ingress`, and `nodes`.
+- Objects in it: `service`, `network` and `content` (configs and secrets). They share
+  `objects`, which finds, adopts and deletes them.
+- Hosts: `host_ready`, `host_software`, `host_text`, `container` and `attached_disk`.
+- Registries: `image_copy` and `registry_password`.
+- Values that exist only in the state: `keys` and `certificate`.
+
+../sdk.py is generated from the descriptions of these types and their properties.
+"""

@@ -13,7 +13,7 @@ from azure_swarm.providers.swarm.volumes.disk_move import DiskMove
 
 
 class AttachedDisk(kit.ResourceType):
-    """A managed disk that follows its host.
+    """A managed disk that follows its host; volumes/disk_move.py does the work.
 
     Services stop while it moves, and volumes of hosts are copied to it.
     """
@@ -25,19 +25,30 @@ class AttachedDisk(kit.ResourceType):
     )
     inputs = {
         "diskId": kit.Property(
-            "string", "The disk's id on Azure.", required=True, replaces=True
+            "string",
+            "The disk's id on Azure.",
+            required=True,
+            replaces=True,
         ),
         "host": kit.Property(
-            "string", "The host that is to have the disk.", required=True
+            "string",
+            "The host that is to have the disk.",
+            required=True,
         ),
         "machineId": kit.Property(
-            "string", "The id of its machine on Azure.", required=True
+            "string",
+            "The id of its machine on Azure.",
+            required=True,
         ),
         "zone": kit.Property(
-            "string", "The zone of that machine; empty for none.", default=""
+            "string",
+            "The zone of that machine; empty for none.",
+            default="",
         ),
         "sizeGib": kit.Property(
-            "integer", "The disk's size. The file system grows with it.", required=True
+            "integer",
+            "The disk's size. The file system grows with it.",
+            required=True,
         ),
         "services": kit.Property(
             "object",
@@ -59,16 +70,17 @@ class AttachedDisk(kit.ResourceType):
     async def find_drift(
         self, context: kit.Context, resource_id: str, state: Plain, inputs: Plain
     ) -> dict[str, kit.Change]:
-        """Find that the disk is not on its host, for example since a run was killed or the machine is a new one."""
+        """Find out whether the disk is away from its host.
+
+        A run may have been killed, or the machine may be a new one.
+        """
 
         async def read(client: SwarmClient) -> bool:
             return await self._make_move(client, context, inputs).is_complete()
 
-        return (
-            {"host": kit.Change(kit.ChangeKind.UPDATE)}
-            if await self._client.try_read(read) is False
-            else {}
-        )
+        if await self._client.try_read(read) is False:
+            return {"host": kit.Change(kit.ChangeKind.UPDATE)}
+        return {}
 
     def _make_move(
         self, client: SwarmClient, context: kit.Context, inputs: Plain
@@ -99,27 +111,24 @@ class AttachedDisk(kit.ResourceType):
 
     async def create(self, context: kit.Context, inputs: Plain) -> kit.CreateResult:
         """Bring the disk to its host, with all volumes."""
-        await self._make_move(self._client.get(), context, inputs).perform(
-            self._precaution
-        )
+        move = self._make_move(self._client.get(), context, inputs)
+        await move.perform(self._precaution)
         return kit.CreateResult(inputs["diskId"], {})
 
     async def read(
         self, context: kit.Context, resource_id: str, state: Plain
     ) -> kit.ReadResult | None:
         """Return the state: `find_drift` looks where the disk is."""
-        return kit.ReadResult(
-            resource_id, {}, {key: state[key] for key in self.inputs if key in state}
-        )
+        inputs = {key: state[key] for key in self.inputs if key in state}
+        return kit.ReadResult(resource_id, {}, inputs)
 
     async def update(
         self, context: kit.Context, resource_id: str, state: Plain, inputs: Plain
     ) -> Plain:
-        """Do the same."""
+        """Bring the disk to its host, as `create` does."""
         _warn_of_new_names(context, state, inputs)
-        await self._make_move(self._client.get(), context, inputs).perform(
-            self._precaution
-        )
+        move = self._make_move(self._client.get(), context, inputs)
+        await move.perform(self._precaution)
         return {}
 
     async def delete(
@@ -129,14 +138,15 @@ class AttachedDisk(kit.ResourceType):
 
 
 def _warn_of_new_names(context: kit.Context, state: Plain, inputs: Plain) -> None:
-    """Warn if volumes go while others come, as after a new name for their application."""
+    """Warn if volumes go while others come, as when their application is renamed."""
     before = disk.collect_volumes(state["services"])
     after = disk.collect_volumes(inputs["services"])
-    if before - after and after - before:
+    gone = sorted(before - after)
+    new = sorted(after - before)
+    if gone and new:
         context.warn(
-            f"No service has {', '.join(sorted(before - after))} any more, "
-            f"and {', '.join(sorted(after - before))} "
-            "does not get its files. They stay on the disk: to go on with them, "
-            "give the volume its old name with "
-            "'name:' in the compose file."
+            f"No service has {', '.join(gone)} any more, "
+            f"and {', '.join(new)} does not get its files. "
+            "They stay on the disk: to go on with them, "
+            "give the volume its old name with 'name:' in the compose file."
         )

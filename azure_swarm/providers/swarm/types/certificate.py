@@ -1,4 +1,4 @@
-"""ServerCertificate: the TLS key of a server inside the environment, and the authority that vouches for it alone."""
+"""ServerCertificate: the TLS key of an internal server, with its own authority."""
 
 import datetime
 import ipaddress
@@ -25,30 +25,32 @@ class ServerCertificate(keys.StateOnly):
     )
     inputs = {
         "address": kit.Property(
-            "string", "The server's IP address.", required=True, replaces=True
+            "string",
+            "The server's IP address.",
+            required=True,
+            replaces=True,
         )
     }
     outputs = {
         "authority": kit.Property(
-            "string", "The certificate of the authority, which clients trust."
+            "string",
+            "The certificate of the authority, which clients trust.",
         ),
         "certificate": kit.Property("string", "The server's certificate."),
         "privateKey": kit.Property("string", "The server's private key.", secret=True),
     }
 
     def check(self, inputs: Plain, old_inputs: Plain) -> kit.CheckResult:
-        """Find text that is no address."""
+        """Refuse an address that is not an IP address."""
         checked = super().check(inputs, old_inputs)
         address = inputs.get("address")
+        if not isinstance(address, str) or kit.contains_unknown(address):
+            return checked
         try:
-            if isinstance(address, str) and not kit.contains_unknown(address):
-                ipaddress.ip_address(address)
+            ipaddress.ip_address(address)
         except ValueError:
-            return checked.refuse(
-                kit.CheckFailure(
-                    "address", f"'address' must be an IP address; got {address!r}"
-                )
-            )
+            reason = f"'address' must be an IP address; got {address!r}"
+            return checked.refuse(kit.CheckFailure("address", reason))
         return checked
 
     async def create(self, context: kit.Context, inputs: Plain) -> kit.CreateResult:

@@ -1,4 +1,4 @@
-"""Container: a container on one host, outside the swarm, such as a server that the swarm itself needs."""
+"""Container: one outside the swarm, such as a server that the swarm itself needs."""
 
 import asyncio
 import contextlib
@@ -30,10 +30,16 @@ class Container(kit.ResourceType):
     description = "A container on one host, outside the swarm."
     inputs = {
         "host": kit.Property(
-            "string", "The host's name.", required=True, replaces=True
+            "string",
+            "The host's name.",
+            required=True,
+            replaces=True,
         ),
         "name": kit.Property(
-            "string", "The container's name.", required=True, replaces=True
+            "string",
+            "The container's name.",
+            required=True,
+            replaces=True,
         ),
         "spec": kit.Property(
             "object",
@@ -54,20 +60,25 @@ class Container(kit.ResourceType):
         self._client = client
 
     def deletes_first(self, state: Plain, inputs: Plain) -> bool:
-        """Return whether the old container goes first: on another host it can stay until the new one runs."""
+        """True on the same host; on another, the old one stays until the new runs."""
         return bool(state.get("host") == inputs.get("host"))
 
     async def _engine(self, host: str) -> Engine:
         return await self._client.get().hosts.engine(host)
 
     async def create(self, context: kit.Context, inputs: Plain) -> kit.CreateResult:
-        """Pull the image if the host lacks it, and start the container, after removing what a killed run left."""
+        """Pull the image if the host lacks it, and start the container."""
         host = inputs["host"]
         image = shlex.quote(inputs["spec"]["Image"])
         context.progress("waiting for the image")
-        pull = f"docker image inspect {image} >/dev/null 2>&1 || docker pull --quiet {image}"
+        pull = (
+            f"docker image inspect {image} >/dev/null 2>&1 "
+            f"|| docker pull --quiet {image}"
+        )
         await self._client.get().hosts.run(host, pull, seconds=_PULL_SECONDS)
+
         engine = await self._engine(host)
+        # A killed run may have left a container of this name.
         await _remove(engine, inputs["name"])
         created = await engine.request(
             "POST",
@@ -76,6 +87,7 @@ class Container(kit.ResourceType):
             body=inputs["spec"],
         )
         await engine.request("POST", f"/containers/{created['Id']}/start")
+
         if inputs["readySeconds"]:
             context.progress("waiting for the load balancer to use it")
             await asyncio.sleep(inputs["readySeconds"])
@@ -87,9 +99,8 @@ class Container(kit.ResourceType):
         """Return what is in the state, unless somebody has deleted the container."""
         container = state["containerId"]
         try:
-            await (await self._engine(state["host"])).request(
-                "GET", f"/containers/{container}/json"
-            )
+            engine = await self._engine(state["host"])
+            await engine.request("GET", f"/containers/{container}/json")
         except EngineError as error:
             if error.status == GONE:
                 return None
@@ -100,23 +111,25 @@ class Container(kit.ResourceType):
     async def update(
         self, context: kit.Context, resource_id: str, state: Plain, inputs: Plain
     ) -> Plain:
-        """Start it again if it is gone: while the host did not answer, another machine may have taken its place."""
+        """Start the container again if it is gone.
+
+        While the host did not answer, another machine may have taken its place.
+        """
         found = await self.read(context, resource_id, state)
-        return (
-            found.state
-            if found is not None
-            else (await self.create(context, inputs)).outputs
-        )
+        if found is not None:
+            return found.state
+        created = await self.create(context, inputs)
+        return created.outputs
 
     async def delete(
         self, context: kit.Context, resource_id: str, state: Plain
     ) -> None:
         """Stop and delete the container. It is gone with its host."""
         with contextlib.suppress(HostUnreachable):
-            await _remove(await self._engine(state["host"]), state["containerId"])
+            engine = await self._engine(state["host"])
+            await _remove(engine, state["containerId"])
 
 
 async def _remove(engine: Engine, container: str) -> None:
-    await ignore_missing(
-        engine.request("DELETE", f"/containers/{container}", query={"force": "true"})
-    )
+    path = f"/containers/{container}"
+    await ignore_missing(engine.request("DELETE", path, query={"force": "true"}))

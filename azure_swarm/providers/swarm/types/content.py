@@ -1,4 +1,6 @@
-"""Config and Secret: the engine cannot change their content, so new content becomes a new object with a new name.
+"""Config and Secret: content that services read as files.
+
+The engine cannot change content, so new content becomes a new object with a new name.
 
 An object that `docker stack deploy` created has the plain name. If its content is the
 wanted one, it is adopted under that name, so that no task restarts; its next content is
@@ -9,7 +11,6 @@ import abc
 import base64
 import binascii
 import hashlib
-from collections.abc import Mapping
 from typing import Any
 
 from azure_swarm.engine_api import names
@@ -43,7 +44,10 @@ class _Content(kit.ResourceType, abc.ABC):
             replaces=True,
         ),
         "data": kit.Property(
-            "string", "The content in base64.", required=True, replaces=True
+            "string",
+            "The content in base64.",
+            required=True,
+            replaces=True,
         ),
         "labels": kit.Property("object", "The labels; default none.", default={}),
         "templating": kit.Property(
@@ -57,7 +61,7 @@ class _Content(kit.ResourceType, abc.ABC):
         self._client = client
 
     def check(self, inputs: Plain, old_inputs: Plain) -> kit.CheckResult:
-        """Find content that is not base64, a name that the managers would refuse, and labels that are not strings."""
+        """Refuse invalid base64, an invalid name, and labels that are not strings."""
         checked = super().check(inputs, old_inputs)
         data = checked.inputs.get("data")
         failures = objects.check_labels(checked.inputs.get("labels"))
@@ -66,11 +70,8 @@ class _Content(kit.ResourceType, abc.ABC):
             try:
                 base64.b64decode(data, validate=True)
             except binascii.Error:
-                failures.append(
-                    kit.CheckFailure(
-                        "data", "'data' must be base64; got something else"
-                    )
-                )
+                reason = "'data' must be base64; got something else"
+                failures.append(kit.CheckFailure("data", reason))
         return checked.refuse(*failures)
 
     async def find_drift(
@@ -106,13 +107,14 @@ class _Content(kit.ResourceType, abc.ABC):
                 "Data": inputs.get("data", ""),
                 "Labels": inputs["labels"],
             }
-            body |= {
-                field: inputs[key] for key, field in _SPEC_KEYS.items() if key in inputs
-            }
+            for key, field in _SPEC_KEYS.items():
+                if key in inputs:
+                    body[field] = inputs[key]
             answer = await objects.create_or_find(
                 client, self.path, body, lambda: self._find_adopted(client, inputs)
             )
             adopted = {"Spec": {"Name": name, "Labels": inputs["labels"]}, **answer}
+
         if (adopted["Spec"].get("Labels") or {}) != inputs["labels"]:
             await self._relabel(adopted["ID"], inputs["labels"])
         if plain is not None and plain["ID"] != adopted["ID"]:
@@ -121,14 +123,16 @@ class _Content(kit.ResourceType, abc.ABC):
         return kit.CreateResult(adopted["ID"], self._make_outputs(adopted))
 
     async def _find_adopted(self, client: SwarmClient, inputs: Plain) -> Plain | None:
-        return (await self._find(client, inputs))[0]
+        adopted, _ = await self._find(client, inputs)
+        return adopted
 
     async def _find(
         self, client: SwarmClient, inputs: Plain
     ) -> tuple[Plain | None, Plain | None]:
-        """Return the object to adopt, and the stack's object with the plain name, whatever its content.
+        """Return the object to adopt, and the stack's object with the plain name.
 
-        The object to adopt has the name with the hash, or else the plain name and the same content.
+        The first has the name with the hash, or else the plain name and the same
+        content. The second may have any content.
         """
         name = _add_hash(inputs)
         existing = await objects.find_by_name(client, self.path, inputs["name"])
@@ -138,6 +142,7 @@ class _Content(kit.ResourceType, abc.ABC):
             owner = names.get_stack(plain["Spec"].get("Labels"))
             if not owner or owner != names.get_stack(inputs["labels"]):
                 plain = None
+
         if hashed is not None:
             objects.refuse_foreign(
                 self.kind.capitalize(),
@@ -148,13 +153,14 @@ class _Content(kit.ResourceType, abc.ABC):
             return hashed, plain
         if plain is None:
             return None, None
-        same = all(
+
+        same_options = all(
             (plain["Spec"].get(field) or None) == inputs.get(key)
             for key, field in _SPEC_KEYS.items()
         )
-        return plain if same and await self._has_data(
-            client, plain, inputs
-        ) else None, plain
+        if same_options and await self._has_data(client, plain, inputs):
+            return plain, plain
+        return None, plain
 
     @abc.abstractmethod
     async def _has_data(
@@ -202,11 +208,9 @@ class _Content(kit.ResourceType, abc.ABC):
 def _add_hash(inputs: Plain) -> Any:
     """Return the name with a hash of the content; unknown while the content is."""
     content = {key: inputs.get(key) for key in ("name", "data", "templating", "driver")}
-    return (
-        kit.UNKNOWN
-        if kit.contains_unknown(content)
-        else names.add_hash(inputs["name"], content)
-    )
+    if kit.contains_unknown(content):
+        return kit.UNKNOWN
+    return names.add_hash(inputs["name"], content)
 
 
 class Config(_Content):
@@ -223,16 +227,16 @@ class Config(_Content):
     outputs = {
         "configId": kit.Property("string", "The config's id."),
         "objectName": kit.Property(
-            "string", "The name on the swarm, with the hash of the content."
+            "string",
+            "The name on the swarm, with the hash of the content.",
         ),
     }
 
     async def _has_data(
         self, client: SwarmClient, existing: Plain, inputs: Plain
     ) -> bool:
-        return base64.b64decode(existing["Spec"].get("Data") or "") == base64.b64decode(
-            inputs["data"]
-        )
+        data = base64.b64decode(existing["Spec"].get("Data") or "")
+        return data == base64.b64decode(inputs["data"])
 
 
 class Secret(_Content):
@@ -264,14 +268,15 @@ class Secret(_Content):
     outputs = {
         "secretId": kit.Property("string", "The secret's id."),
         "objectName": kit.Property(
-            "string", "The name on the swarm, with the hash of the content."
+            "string",
+            "The name on the swarm, with the hash of the content.",
         ),
     }
 
     async def _has_data(
         self, client: SwarmClient, existing: Plain, inputs: Plain
     ) -> bool:
-        """Compare hashes on a host that has the secret, since the engine never returns its data.
+        """Compare hashes on a host that has the secret: the engine never returns data.
 
         The file says nothing about the data if a driver or a template produces it.
         """
@@ -279,11 +284,21 @@ class Secret(_Content):
             return True
         if "templating" in inputs:
             return False
+
         wanted = hashlib.sha256(base64.b64decode(inputs["data"])).hexdigest()
-        for host, container in (await _list_users(client, existing["ID"]))[
-            :_MOST_HOSTS
-        ]:
-            digest = await _hash_on_host(client, host, container, existing["ID"])
+        secret_id = existing["ID"]
+        users = await _list_users(client, secret_id)
+        for host, container in users[:_MOST_HOSTS]:
+            try:
+                engine = await client.hosts.engine(host)
+                info = await engine.request("GET", "/info")
+                root = info["DockerRootDir"]
+                file = f"{root}/containers/{container}/mounts/secrets/{secret_id}"
+                output = await client.hosts.run(host, f"sudo sha256sum '{file}'")
+            except kit.ResourceError:
+                # This host cannot tell; the next one may.
+                continue
+            digest = output.partition(" ")[0]
             if digest:
                 return digest == wanted
         return False
@@ -292,40 +307,17 @@ class Secret(_Content):
 async def _list_users(client: SwarmClient, secret_id: str) -> list[tuple[str, str]]:
     """List the running tasks that use a secret, as host and container."""
     tasks = await convergence.list_tasks(client, {"desired-state": ["running"]})
-    hosts = {
-        node["ID"]: read_hostname(node)
-        for node in await client.request("GET", "/nodes")
-    }
-    return [
-        (
-            hosts[task["NodeID"]],
-            str((task["Status"].get("ContainerStatus") or {}).get("ContainerID", "")),
-        )
-        for task in tasks
-        if task["Status"]["State"] == "running"
-        and _uses(task, secret_id)
-        and hosts.get(task["NodeID"])
-    ]
+    nodes = await client.request("GET", "/nodes")
+    hosts = {node["ID"]: read_hostname(node) for node in nodes}
 
-
-def _uses(task: Mapping[str, Any], secret_id: str) -> bool:
-    container = task["Spec"].get("ContainerSpec") or {}
-    return any(
-        secret["SecretID"] == secret_id for secret in container.get("Secrets") or []
-    )
-
-
-async def _hash_on_host(
-    client: SwarmClient, host: str, container: str, secret_id: str
-) -> str:
-    """Return the hash of the secret's file in a container; empty if the host cannot tell."""
-    try:
-        root = (await (await client.hosts.engine(host)).request("GET", "/info"))[
-            "DockerRootDir"
-        ]
-        file = f"{root}/containers/{container}/mounts/secrets/{secret_id}"
-        return (await client.hosts.run(host, f"sudo sha256sum '{file}'")).partition(
-            " "
-        )[0]
-    except kit.ResourceError:
-        return ""
+    users = []
+    for task in tasks:
+        if task["Status"]["State"] != "running":
+            continue
+        secrets = (task["Spec"].get("ContainerSpec") or {}).get("Secrets") or []
+        uses_it = any(secret["SecretID"] == secret_id for secret in secrets)
+        if uses_it and hosts.get(task["NodeID"]):
+            status = task["Status"].get("ContainerStatus") or {}
+            container = str(status.get("ContainerID", ""))
+            users.append((hosts[task["NodeID"]], container))
+    return users

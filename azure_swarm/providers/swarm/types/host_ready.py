@@ -25,17 +25,26 @@ CLOUD_INIT = (
 _LOG = "/var/log/cloud-init-output.log"
 # The last lines of the commands in the user-data, which run last, without what
 # cloud-init itself logs about them.
-READ_LOG = rf"sudo sed -n '/modules:final/,/\[WARNING\]\|^Cloud-init .* finished/{{//!p}}' {_LOG} | tail -n 5"
+READ_LOG = (
+    r"sudo sed -n '/modules:final/,/\[WARNING\]\|^Cloud-init .* finished/{//!p}' "
+    f"{_LOG} | tail -n 5"
+)
 
 
 class HostReady(kit.ResourceType):
     """A host that answers over SSH, has finished cloud-init and runs an engine."""
 
     token = "swarm:index:HostReady"
-    description = "Waits until a host has booted, and fails with the host's own cloud-init errors."
+    description = (
+        "Waits until a host has booted, "
+        "and fails with the host's own cloud-init errors."
+    )
     inputs = {
         "host": kit.Property(
-            "string", "The host's name.", required=True, replaces=True
+            "string",
+            "The host's name.",
+            required=True,
+            replaces=True,
         ),
         "existing": kit.Property(
             "boolean",
@@ -62,8 +71,8 @@ class HostReady(kit.ResourceType):
         "access": kit.Property(
             "string",
             "By what hosts are reached, such as the name of the jump host. "
-            "After a change, 'up' fails before it "
-            "deletes the old way unless a host answers by the new one.",
+            "After a change, 'up' fails before it deletes the old way "
+            "unless a host answers by the new one.",
         ),
     }
     outputs = {
@@ -76,9 +85,9 @@ class HostReady(kit.ResourceType):
         self._client = client
 
     def diff(self, state: Plain, inputs: Plain) -> dict[str, kit.Change]:
-        """Return the changes.
+        """Return the changes, without that of `access`.
 
-        Another access is none as soon as a host answers; see `find_drift`.
+        A new access is a change only while no host answers by it; see `find_drift`.
         """
         return {
             path: change
@@ -89,7 +98,10 @@ class HostReady(kit.ResourceType):
     async def find_drift(
         self, context: kit.Context, resource_id: str, state: Plain, inputs: Plain
     ) -> dict[str, kit.Change]:
-        """Find that no host answers by an access that is new, or that an older program has not noted."""
+        """Find out whether no host answers by a new access.
+
+        An access is also new if an older program has not noted it in the state.
+        """
         access = inputs.get("access")
         if access in (None, state.get("access")) or kit.contains_unknown(access):
             return {}
@@ -102,6 +114,7 @@ class HostReady(kit.ResourceType):
         """Wait for SSH, cloud-init and the engine, with one deadline for all."""
         host = inputs["host"]
         deadline = waiting.get_time() + (context.timeout or inputs["timeoutSeconds"])
+
         context.progress("waiting for SSH")
         await self._await_output(
             host,
@@ -110,6 +123,7 @@ class HostReady(kit.ResourceType):
             deadline,
             seconds=_LOGIN_SECONDS,
         )
+
         context.progress("waiting for cloud-init")
         status = await self._await_output(
             host, CLOUD_INIT, f"cloud-init of host '{host}'", deadline
@@ -120,6 +134,7 @@ class HostReady(kit.ResourceType):
             if not inputs["existing"]:
                 raise kit.ResourceError(failure)
             context.warn(failure)
+
         context.progress("waiting for Docker's engine")
         outputs = await self._await_engine(host, deadline)
         expected = inputs["dockerVersion"]
@@ -133,16 +148,14 @@ class HostReady(kit.ResourceType):
         return kit.CreateResult(host, outputs)
 
     async def _quote_log(self, host: str) -> str:
-        """Return the last lines that the host's installation has logged, as a sentence; empty if there are none."""
+        """Quote the end of the log of the host's installation; empty without one."""
         try:
-            lines = (
-                await self._client.get().hosts.run(
-                    host, READ_LOG, seconds=_LOGIN_SECONDS
-                )
-            ).strip()
+            hosts = self._client.get().hosts
+            output = await hosts.run(host, READ_LOG, seconds=_LOGIN_SECONDS)
         except kit.ResourceError:
             # This must not hide the failure itself.
             return ""
+        lines = output.strip()
         return f" {_LOG} there ends with:\n{lines}" if lines else ""
 
     async def _await_output(
@@ -153,7 +166,10 @@ class HostReady(kit.ResourceType):
         deadline: float,
         seconds: float | None = None,
     ) -> str:
-        """Return the output of a command, and try again while the host cannot be reached: its network may restart."""
+        """Return the output of a command.
+
+        Try again while the host cannot be reached: its network may restart.
+        """
 
         async def probe(waiter: waiting.Waiter) -> str | None:
             try:
@@ -177,13 +193,14 @@ class HostReady(kit.ResourceType):
                 return None
 
         return await waiting.wait_for(
-            f"the engine of host '{host}'", probe, seconds=_get_remaining(deadline)
+            f"the engine of host '{host}'",
+            probe,
+            seconds=_get_remaining(deadline),
         )
 
     async def _read_outputs(self, host: str) -> Plain:
-        info = await (await self._client.get().hosts.engine(host)).request(
-            "GET", "/info"
-        )
+        engine = await self._client.get().hosts.engine(host)
+        info = await engine.request("GET", "/info")
         return {
             "engineVersion": info["ServerVersion"],
             "cpus": info["NCPU"],
@@ -200,13 +217,13 @@ class HostReady(kit.ResourceType):
             raise kit.NoAnswer(
                 f"The engine of host '{resource_id}' answers: {error}"
             ) from error
-        inputs = {
-            key: state.get(key, prop.default)
-            for key, prop in self.inputs.items()
-            if key != "host"
-        }
-        known = {key: value for key, value in inputs.items() if value is not None}
-        return kit.ReadResult(resource_id, outputs, {"host": resource_id, **known})
+
+        inputs = {"host": resource_id}
+        for key, prop in self.inputs.items():
+            value = state.get(key, prop.default)
+            if key != "host" and value is not None:
+                inputs[key] = value
+        return kit.ReadResult(resource_id, outputs, inputs)
 
     async def update(
         self, context: kit.Context, resource_id: str, state: Plain, inputs: Plain
@@ -229,15 +246,14 @@ class HostReady(kit.ResourceType):
 
         what = f"a host to answer by the new access, '{access}'"
         context.progress(f"waiting for {what}")
+        seconds = context.timeout or _ACCESS_SECONDS
         try:
-            await waiting.wait_for(
-                what, probe, seconds=context.timeout or _ACCESS_SECONDS
-            )
+            await waiting.wait_for(what, probe, seconds=seconds)
         except waiting.DeadlineReached as error:
             raise kit.ResourceError(
                 f"{error} The old way to the hosts stays: "
-                "correct 'access' or 'proxyCommand', or set it back, then run "
-                "'up' again."
+                "correct 'access' or 'proxyCommand', or set it back, "
+                "then run 'up' again."
             ) from error
         return self.predict_update(state, inputs)
 
@@ -262,7 +278,7 @@ class HostReady(kit.ResourceType):
     ) -> None:
         """Stop the traffic to a host that serves outside the swarm.
 
-        What takes over from it gets requests already.
+        Its successor gets requests already.
         """
         if not state.get("drainSeconds"):
             return
@@ -283,7 +299,10 @@ def _get_remaining(deadline: float) -> float:
 
 
 def find_failure(host: str, answer: str) -> str:
-    """Return why cloud-init has failed, or an empty string; without an answer there is no cloud-init."""
+    """Return why cloud-init has failed, or an empty string.
+
+    An empty answer means that the host has no cloud-init.
+    """
     if not answer.strip():
         return ""
     try:
@@ -294,7 +313,6 @@ def find_failure(host: str, answer: str) -> str:
         )
     if status.get("status") in _FINISHED:
         return ""
-    reasons = "; ".join(str(error) for error in status.get("errors") or []) or str(
-        status.get("status")
-    )
+    errors = "; ".join(str(error) for error in status.get("errors") or [])
+    reasons = errors or str(status.get("status"))
     return f"Cloud-init failed on host '{host}': {reasons}."

@@ -13,7 +13,7 @@ _SECONDS = 600
 
 
 class HostSoftware(kit.ResourceType):
-    """The files of a host that has booted with those of an older program, or with other settings."""
+    """The files of a host that booted with an older program or other settings."""
 
     token = "swarm:index:HostSoftware"
     description = (
@@ -22,7 +22,10 @@ class HostSoftware(kit.ResourceType):
     )
     inputs = {
         "host": kit.Property(
-            "string", "The host's name.", required=True, replaces=True
+            "string",
+            "The host's name.",
+            required=True,
+            replaces=True,
         ),
         "version": kit.Property(
             "string",
@@ -35,13 +38,19 @@ class HostSoftware(kit.ResourceType):
             default=0,
         ),
         "flatcar": kit.Property(
-            "boolean", "Whether the host runs Flatcar.", default=False
+            "boolean",
+            "Whether the host runs Flatcar.",
+            default=False,
         ),
         "unattendedUpgrades": kit.Property(
-            "boolean", "Whether the host installs security updates.", default=False
+            "boolean",
+            "Whether the host installs security updates.",
+            default=False,
         ),
         "monitoring": kit.Property(
-            "boolean", "Whether the host writes metrics.", default=False
+            "boolean",
+            "Whether the host writes metrics.",
+            default=False,
         ),
         "metadataForContainers": kit.Property(
             "boolean",
@@ -62,11 +71,9 @@ class HostSoftware(kit.ResourceType):
         )
         script = upkeep.make_script(wanted, flatcar=inputs["flatcar"])
         command = shlex.join(["sudo", "sh", "-c", script])
-        changed = (
-            await self._client.get().hosts.run(
-                inputs["host"], command, seconds=_SECONDS
-            )
-        ).split()
+        hosts = self._client.get().hosts
+        output = await hosts.run(inputs["host"], command, seconds=_SECONDS)
+        changed = output.split()
         if changed:
             context.info(f"changed on the host: {', '.join(changed)}")
         return kit.CreateResult(inputs["host"], {})
@@ -74,17 +81,16 @@ class HostSoftware(kit.ResourceType):
     async def read(
         self, context: kit.Context, resource_id: str, state: Plain
     ) -> kit.ReadResult | None:
-        """Return the state: the next change brings back what somebody else has edited."""
-        return kit.ReadResult(
-            resource_id,
-            {},
-            {key: state.get(key, item.default) for key, item in self.inputs.items()},
-        )
+        """Return the state. The next change undoes any edits by somebody else."""
+        inputs = {
+            key: state.get(key, prop.default) for key, prop in self.inputs.items()
+        }
+        return kit.ReadResult(resource_id, {}, inputs)
 
     async def update(
         self, context: kit.Context, resource_id: str, state: Plain, inputs: Plain
     ) -> Plain:
-        """Do the same."""
+        """Write the files that differ, as `create` does."""
         return (await self.create(context, inputs)).outputs
 
     async def delete(

@@ -1,4 +1,4 @@
-"""HostText: a text in a file of a host that may hold others, such as an account or an authority."""
+"""HostText: one of several texts in a host's file, such as an account or authority."""
 
 import hashlib
 import posixpath
@@ -9,8 +9,8 @@ from azure_swarm.providers.kit import Plain
 from azure_swarm.providers.swarm.transport.hosts import HostUnreachable
 from azure_swarm.providers.swarm.transport.swarm_client import SwarmClientSource
 
-# Each text has a file of its own in a hidden folder, and readers get all of them in
-# one. Without a text there is none.
+# Each text has a file of its own in a hidden folder. The file that programs read joins
+# them all, and is removed with the last text.
 _WRITE = """\
 parts=$1 file=$2
 mkdir -p "$parts"
@@ -38,10 +38,16 @@ class HostText(kit.ResourceType):
     )
     inputs = {
         "host": kit.Property(
-            "string", "The host's name.", required=True, replaces=True
+            "string",
+            "The host's name.",
+            required=True,
+            replaces=True,
         ),
         "path": kit.Property(
-            "string", "The file's path.", required=True, replaces=True
+            "string",
+            "The file's path.",
+            required=True,
+            replaces=True,
         ),
         "text": kit.Property(
             "string",
@@ -57,31 +63,35 @@ class HostText(kit.ResourceType):
         self._client = client
 
     async def _run(self, host: str, *words: str) -> None:
-        await self._client.get().hosts.run(host, shlex.join(["sudo", *words]))
+        command = shlex.join(["sudo", *words])
+        await self._client.get().hosts.run(host, command)
 
     async def create(self, context: kit.Context, inputs: Plain) -> kit.CreateResult:
         """Add the text, unless an interrupted run did."""
         await self._run(inputs["host"], *_make_command(inputs), inputs["text"])
-        return kit.CreateResult(f"{inputs['host']}:{_find_part(inputs)}", {})
+        resource_id = f"{inputs['host']}:{_make_part_path(inputs)}"
+        return kit.CreateResult(resource_id, {})
 
     async def read(
         self, context: kit.Context, resource_id: str, state: Plain
     ) -> kit.ReadResult | None:
         """Return the state, or None if the text is gone."""
         try:
-            await self._run(state["host"], "test", "-e", _find_part(state))
+            await self._run(state["host"], "test", "-e", _make_part_path(state))
         except HostUnreachable:
             raise
         except kit.ResourceError:
             return None
-        return kit.ReadResult(
-            resource_id, state, {key: state[key] for key in self.inputs}
-        )
+        inputs = {key: state[key] for key in self.inputs}
+        return kit.ReadResult(resource_id, state, inputs)
 
     async def update(
         self, context: kit.Context, resource_id: str, state: Plain, inputs: Plain
     ) -> Plain:
-        """Add the text again: while the host did not answer, another machine may have taken its place."""
+        """Add the text again.
+
+        While the host did not answer, another machine may have taken its place.
+        """
         return (await self.create(context, inputs)).outputs
 
     async def delete(
@@ -96,12 +106,15 @@ class HostText(kit.ResourceType):
             )
 
 
-def _find_part(inputs: Plain) -> str:
+def _make_part_path(inputs: Plain) -> str:
+    """Return the path of the hidden file that holds this text alone."""
     folder, name = posixpath.split(inputs["path"])
+    digest = hashlib.sha256(inputs["text"].encode()).hexdigest()[:16]
     # Docker's engine would read a name that ends in .crt.
-    return f"{folder}/.{name}.parts/{hashlib.sha256(inputs['text'].encode()).hexdigest()[:16]}"
+    return f"{folder}/.{name}.parts/{digest}"
 
 
 def _make_command(inputs: Plain) -> list[str]:
-    parts, name = posixpath.split(_find_part(inputs))
+    """Return the command that removes the text; given the text, it adds it."""
+    parts, name = posixpath.split(_make_part_path(inputs))
     return ["sh", "-euc", _WRITE, "sh", parts, inputs["path"], name]

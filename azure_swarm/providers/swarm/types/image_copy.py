@@ -48,7 +48,8 @@ class ImageCopy(kit.ResourceType):
         ),
         "authorities": kit.Property(
             "array",
-            "Authorities in PEM form to trust in addition to the system's; default none.",
+            "Authorities in PEM form to trust in addition to the system's; "
+            "default none.",
             default=[],
         ),
     }
@@ -56,20 +57,21 @@ class ImageCopy(kit.ResourceType):
 
     def __init__(self) -> None:
         self._copier = image_registry.Copier()
-        # What tags mean; a run asks for each once.
+        # The digests of tags; a run asks for each once.
         self._digests: dict[str, str] = {}
 
     def diff(self, state: Plain, inputs: Plain) -> dict[str, kit.Change]:
         """Compare the inputs.
 
-        What has been copied needs neither the registry that it came from nor its login.
+        If the digest stays, the source and its login do not count: the copy is there.
         """
         changes = super().diff(state, inputs)
-        same = _find_digest(inputs["source"]) == state["digest"]
+        if _find_digest(inputs["source"]) != state["digest"]:
+            return changes
         return {
             path: change
             for path, change in changes.items()
-            if not (same and path.startswith("source"))
+            if not path.startswith("source")
         }
 
     async def find_drift(
@@ -95,16 +97,15 @@ class ImageCopy(kit.ResourceType):
         digest = await self._resolve(inputs)
         if digest not in ("", state["digest"]):
             context.warn(
-                f"The tag of {inputs['source']} has moved: {state['digest']} -> {digest}."
+                f"The tag of {inputs['source']} has moved: "
+                f"{state['digest']} -> {digest}."
             )
         return {"digest": digest or state["digest"]}
 
     async def create(self, context: kit.Context, inputs: Plain) -> kit.CreateResult:
         """Copy what the registry lacks."""
-        return kit.CreateResult(
-            inputs["repository"],
-            {"digest": await asyncio.to_thread(self._copy, inputs)},
-        )
+        digest = await asyncio.to_thread(self._copy, inputs)
+        return kit.CreateResult(inputs["repository"], {"digest": digest})
 
     async def update(
         self, context: kit.Context, resource_id: str, state: Plain, inputs: Plain
@@ -115,37 +116,33 @@ class ImageCopy(kit.ResourceType):
     async def read(
         self, context: kit.Context, resource_id: str, state: Plain
     ) -> kit.ReadResult | None:
-        """Return the state, or None if the copy is gone, but not if the registry does not answer."""
+        """Return the state, or None if the registry says that the copy is gone."""
         if not state:
             return None
         try:
-            if (
-                await asyncio.to_thread(
-                    _open_copies(state).find_manifest, state["digest"]
-                )
-                is None
-            ):
+            copies = _open_copies(state)
+            manifest = await asyncio.to_thread(copies.find_manifest, state["digest"])
+            if manifest is None:
                 return None
         except image_registry.RegistryError as error:
             if not error.is_passing:
                 raise
             context.warn(str(error))
-        return kit.ReadResult(
-            resource_id, state, {key: state[key] for key in self.inputs if key in state}
-        )
+        inputs = {key: state[key] for key in self.inputs if key in state}
+        return kit.ReadResult(resource_id, state, inputs)
 
     def _copy(self, inputs: Plain) -> str:
         source, reference = _open_source(inputs)
         return self._copier.copy(source, reference, _open_copies(inputs))
 
     async def _resolve(self, inputs: Plain) -> str:
-        """Return the digest of the source, or nothing if it is unknown: the registry may not answer."""
+        """Return the source's digest; empty if it is unknown or the registry fails."""
         image = inputs["source"]
-        is_known = not kit.contains_unknown(
-            [image, inputs.get("sourceLogin"), inputs.get("authorities")]
-        )
-        if not is_known or _find_digest(image):
-            return _find_digest(image)
+        digest = _find_digest(image)
+        needed = [image, inputs.get("sourceLogin"), inputs.get("authorities")]
+        if digest or kit.contains_unknown(needed):
+            return digest
+
         if image not in self._digests:
             source, tag = _open_source(inputs, _SECONDS)
             try:
@@ -162,9 +159,8 @@ def _open_source(
     server, name, reference = names.split_reference(inputs["source"])
     login = inputs.get("sourceLogin")
     authorities = inputs["authorities"]
-    return image_registry.Repository(
-        server, name, login, authorities, seconds
-    ), reference
+    source = image_registry.Repository(server, name, login, authorities, seconds)
+    return source, reference
 
 
 def _open_copies(inputs: Plain) -> image_registry.Repository:
@@ -175,5 +171,5 @@ def _open_copies(inputs: Plain) -> image_registry.Repository:
 
 
 def _find_digest(image: object) -> str:
-    """Return the digest in the name of an image, or nothing if it has none or is unknown."""
+    """Return the digest in an image's name; empty if it has none or is unknown."""
     return image.partition("@")[2] if isinstance(image, str) else ""

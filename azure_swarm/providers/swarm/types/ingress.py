@@ -24,41 +24,36 @@ async def finish(client: SwarmClient) -> None:
     swarm = await client.request("GET", "/swarm")
     if _UNFINISHED not in (swarm["Spec"].get("Labels") or {}):
         return
-    # Somebody may have deployed services since an interrupted run, and they need the network.
+    # Services that somebody deployed after an interrupted run need the network.
     is_used = bool(await client.request("GET", "/services"))
 
     async def probe(waiter: waiting.Waiter) -> bool | None:
         networks = await client.request("GET", "/networks")
         existing = next((item for item in networks if item.get("Ingress")), None)
         if existing is None:
-            waiter.last_seen = await _create(client)
+            try:
+                await client.request("POST", "/networks/create", body=_SPEC)
+            except EngineError as error:
+                # The engine forgets the old network a moment after the managers.
+                if error.status != _TAKEN:
+                    raise
+                waiter.last_seen = str(error).rstrip(".")
+            else:
+                waiter.last_seen = "created"
             return None
+
         if is_used or network.has_mtu(existing):
             return True
+
         # A new network has no driver until the managers have given it its options.
         if existing["Driver"]:
-            await _remove(client, existing["Id"])
+            try:
+                await client.request("DELETE", f"/networks/{existing['Id']}")
+            except EngineError as error:
+                # Until the engine has forgotten a deleted network, its status is 500.
+                if "not found" not in str(error):
+                    raise
         return None
 
     await waiting.wait_for("the swarm's new network 'ingress'", probe, seconds=_SECONDS)
     await client.change("/swarm", lambda spec: spec["Labels"].pop(_UNFINISHED, None))
-
-
-async def _remove(client: SwarmClient, network_id: str) -> None:
-    try:
-        await client.request("DELETE", f"/networks/{network_id}")
-    except EngineError as error:
-        # The engine forgets it a moment after the managers. Its status is 500 until then.
-        if "not found" not in str(error):
-            raise
-
-
-async def _create(client: SwarmClient) -> str:
-    """Create the network, and return the engine's answer: it forgets the old one a moment after the managers."""
-    try:
-        await client.request("POST", "/networks/create", body=_SPEC)
-    except EngineError as error:
-        if error.status != _TAKEN:
-            raise
-        return str(error).rstrip(".")
-    return "created"

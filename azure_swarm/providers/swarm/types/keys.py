@@ -1,7 +1,7 @@
-"""SshAuthority, HostIdentity and RandomToken: random values that are created once and then live in the state.
+"""SshAuthority, HostIdentity and RandomToken: random values that live in the state.
 
-asyncssh is imported where a key is created. Most runs create none, and the import takes
-a third of a plugin's start.
+Each is created once. asyncssh is imported only where a key is created: most runs create
+none, and the import takes a third of a plugin's start.
 """
 
 import datetime
@@ -28,13 +28,12 @@ class StateOnly(kit.ResourceType):
         self, context: kit.Context, resource_id: str, state: Plain
     ) -> kit.ReadResult | None:
         """Return the state."""
-        return kit.ReadResult(
-            resource_id, state, {key: state[key] for key in self.inputs if key in state}
-        )
+        inputs = {key: state[key] for key in self.inputs if key in state}
+        return kit.ReadResult(resource_id, state, inputs)
 
 
 class SshAuthority(StateOnly):
-    """The authority of a cluster, which signs host keys, and the operator's key pair."""
+    """A cluster's authority, which signs host keys, and the operator's key pair."""
 
     token = "swarm:index:SshAuthority"
     description = (
@@ -43,21 +42,30 @@ class SshAuthority(StateOnly):
     )
     inputs = {
         "comment": kit.Property(
-            "string", "The comment of the keys.", required=True, replaces=True
+            "string",
+            "The comment of the keys.",
+            required=True,
+            replaces=True,
         )
     }
     outputs = {
         "caPublicKey": kit.Property(
-            "string", "The authority's public key in OpenSSH form."
+            "string",
+            "The authority's public key in OpenSSH form.",
         ),
         "caPrivateKey": kit.Property(
-            "string", "The authority's private key in OpenSSH form.", secret=True
+            "string",
+            "The authority's private key in OpenSSH form.",
+            secret=True,
         ),
         "operatorPublicKey": kit.Property(
-            "string", "The operator's public key in OpenSSH form."
+            "string",
+            "The operator's public key in OpenSSH form.",
         ),
         "operatorPrivateKey": kit.Property(
-            "string", "The operator's private key in OpenSSH form.", secret=True
+            "string",
+            "The operator's private key in OpenSSH form.",
+            secret=True,
         ),
     }
 
@@ -65,19 +73,16 @@ class SshAuthority(StateOnly):
         """Create two ed25519 key pairs."""
         import asyncssh
 
-        authority = asyncssh.generate_private_key(
-            _KEY_TYPE, comment=f"{inputs['comment']}-ca"
-        )
-        operator = asyncssh.generate_private_key(_KEY_TYPE, comment=inputs["comment"])
-        return kit.CreateResult(
-            inputs["comment"],
-            {
-                "caPublicKey": _export_public(authority),
-                "caPrivateKey": _export_private(authority),
-                "operatorPublicKey": _export_public(operator),
-                "operatorPrivateKey": _export_private(operator),
-            },
-        )
+        comment = inputs["comment"]
+        authority = asyncssh.generate_private_key(_KEY_TYPE, comment=f"{comment}-ca")
+        operator = asyncssh.generate_private_key(_KEY_TYPE, comment=comment)
+        outputs = {
+            "caPublicKey": _export_public(authority),
+            "caPrivateKey": _export_private(authority),
+            "operatorPublicKey": _export_public(operator),
+            "operatorPrivateKey": _export_private(operator),
+        }
+        return kit.CreateResult(comment, outputs)
 
 
 class HostIdentity(StateOnly):
@@ -112,21 +117,20 @@ class HostIdentity(StateOnly):
     outputs = {
         "publicKey": kit.Property("string", "The public key in OpenSSH form."),
         "privateKey": kit.Property(
-            "string", "The private key in OpenSSH form.", secret=True
+            "string",
+            "The private key in OpenSSH form.",
+            secret=True,
         ),
         "certificate": kit.Property("string", "The host certificate in OpenSSH form."),
     }
 
     def check(self, inputs: Plain, old_inputs: Plain) -> kit.CheckResult:
-        """Find an empty list of principals, with which OpenSSH accepts a certificate for every name."""
+        """Refuse an empty list of principals: OpenSSH takes that for every name."""
         checked = super().check(inputs, old_inputs)
         if checked.inputs.get("principals") != []:
             return checked
-        return checked.refuse(
-            kit.CheckFailure(
-                "principals", "'principals' must hold at least one name; got none"
-            )
-        )
+        reason = "'principals' must hold at least one name; got none"
+        return checked.refuse(kit.CheckFailure("principals", reason))
 
     async def create(self, context: kit.Context, inputs: Plain) -> kit.CreateResult:
         """Create an ed25519 key pair and sign it; the certificate does not expire."""
@@ -138,14 +142,15 @@ class HostIdentity(StateOnly):
             raise kit.ResourceError(
                 "The value of 'caPrivateKey' is not an OpenSSH private key."
             ) from error
+
         key = asyncssh.generate_private_key(_KEY_TYPE, comment=inputs["name"])
+        now = datetime.datetime.now(datetime.UTC)
         certificate = authority.generate_host_certificate(
             key,
             inputs["name"],
             principals=list(inputs["principals"]),
             # A host may boot with a clock that is a little slow.
-            valid_after=datetime.datetime.now(datetime.UTC)
-            - datetime.timedelta(hours=1),
+            valid_after=now - datetime.timedelta(hours=1),
             comment=inputs["name"],
         )
         outputs = {
@@ -157,7 +162,7 @@ class HostIdentity(StateOnly):
 
 
 class RandomToken(StateOnly):
-    """A random string that stays the same as long as the resource exists, such as a password."""
+    """A random string, such as a password, that stays while the resource exists."""
 
     token = "swarm:index:RandomToken"
     description = (
@@ -166,7 +171,10 @@ class RandomToken(StateOnly):
     )
     inputs = {
         "length": kit.Property(
-            "integer", "The number of characters.", default=32, replaces=True
+            "integer",
+            "The number of characters.",
+            default=32,
+            replaces=True,
         )
     }
     outputs = {
@@ -179,27 +187,24 @@ class RandomToken(StateOnly):
     }
 
     def check(self, inputs: Plain, old_inputs: Plain) -> kit.CheckResult:
-        """Find a length so short that the token could be guessed."""
+        """Refuse a length so short that the token could be guessed."""
         checked = super().check(inputs, old_inputs)
         length = checked.inputs.get("length")
         if not isinstance(length, int) or length >= _SHORTEST_TOKEN:
             return checked
-        return checked.refuse(
-            kit.CheckFailure(
-                "length", f"'length' must be {_SHORTEST_TOKEN} or more; got {length}"
-            )
-        )
+        reason = f"'length' must be {_SHORTEST_TOKEN} or more; got {length}"
+        return checked.refuse(kit.CheckFailure("length", reason))
 
     async def create(self, context: kit.Context, inputs: Plain) -> kit.CreateResult:
         """Create the token."""
         import bcrypt
 
-        value = secrets.token_urlsafe(inputs["length"])[: inputs["length"]]
+        length = inputs["length"]
+        value = secrets.token_urlsafe(length)[:length]
         # A server checks it at every request, and nobody guesses a random text: few
         # rounds are enough.
-        hashed = bcrypt.hashpw(
-            value.encode()[:_HASHED_BYTES], bcrypt.gensalt(_ROUNDS)
-        ).decode()
+        salt = bcrypt.gensalt(_ROUNDS)
+        hashed = bcrypt.hashpw(value.encode()[:_HASHED_BYTES], salt).decode()
         return kit.CreateResult(context.name, {"value": value, "hash": hashed})
 
 

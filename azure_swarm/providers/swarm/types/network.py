@@ -28,8 +28,7 @@ _DETACH_SECONDS = 600
 _IN_USE = "in use"
 _VXLAN = "vxlanid_list"
 _MTU = "com.docker.network.driver.mtu"
-# Azure splits packets of more than 1,400 bytes, and drops parts that arrive in another
-# order:
+# Azure splits packets of more than 1,400 bytes, and drops parts that are out of order:
 # https://learn.microsoft.com/azure/virtual-network/virtual-network-tcpip-performance-tuning
 # The overlay driver subtracts its headers from this, and those of encryption: tasks get
 # 1,350 or 1,324 bytes.
@@ -43,7 +42,10 @@ class Network(kit.ResourceType):
     description = "A network of the swarm."
     inputs = {
         "name": kit.Property(
-            "string", "The network's name.", required=True, replaces=True
+            "string",
+            "The network's name.",
+            required=True,
+            replaces=True,
         ),
         "spec": kit.Property(
             "object",
@@ -70,31 +72,30 @@ class Network(kit.ResourceType):
         self._replaced: dict[str, list[str]] = {}
 
     def check(self, inputs: Plain, old_inputs: Plain) -> kit.CheckResult:
-        """Find a name that no swarm accepts, with or without a hash."""
+        """Refuse a name that no swarm accepts, with or without a hash."""
         checked = super().check(inputs, old_inputs)
-        return checked.refuse(
-            *objects.check_name("network", checked.inputs.get("name"))
-        )
+        failures = objects.check_name("network", checked.inputs.get("name"))
+        return checked.refuse(*failures)
 
     def diff(self, state: Plain, inputs: Plain) -> dict[str, kit.Change]:
         """Return the changes, which all replace the network."""
         changes = kit.changed_paths(state.get("name"), inputs.get("name"), "name")
         changes |= comparison.compare(state.get("spec"), inputs.get("spec"), "spec")
-        replaced = {
+        replacements = {
             path: kit.Change(change.kind, replace=True)
             for path, change in changes.items()
         }
+
         if "networkId" in state:
             # If an earlier run ended too soon, some services are still on the networks
             # that it was to delete.
-            leaving = [
-                *state.get("replaced", ()),
-                *([state["networkId"]] if replaced else ()),
-            ]
+            leaving = list(state.get("replaced", ()))
+            if replacements:
+                leaving.append(state["networkId"])
             self._replaced[str(inputs.get("name"))] = leaving
             application = names.get_stack(state.get("spec", {}).get("Labels"))
             self._client.replaced_networks |= dict.fromkeys(leaving, application)
-        return replaced
+        return replacements
 
     async def find_drift(
         self, context: kit.Context, resource_id: str, state: Plain, inputs: Plain
@@ -122,11 +123,9 @@ class Network(kit.ResourceType):
         client = self._client.get()
         adopted, plain = await self._find(client, inputs)
         if adopted is None:
-            name = (
-                names.add_hash(inputs["name"], inputs["spec"])
-                if plain
-                else inputs["name"]
-            )
+            name = inputs["name"]
+            if plain:
+                name = names.add_hash(name, inputs["spec"])
             body = {**add_mtu(inputs["spec"]), "Name": name, "CheckDuplicate": True}
             answer = await objects.create_or_find(
                 client, "/networks", body, lambda: self._find_adopted(client, inputs)
@@ -135,23 +134,22 @@ class Network(kit.ResourceType):
         if plain is not None and plain["Id"] != adopted["Id"]:
             client.superseded.add(f"/networks/{plain['Id']}")
             await objects.sweep(client, context.warn)
-        replaced = await self._list_replaced(client, inputs["name"], adopted["Id"])
-        return kit.CreateResult(
-            adopted["Id"], {**_make_outputs(adopted), "replaced": replaced}
-        )
 
-    async def _list_replaced(
-        self, client: SwarmClient, name: str, adopted: str
-    ) -> list[str]:
-        """List the networks that Pulumi deletes at the end of this run, or of a later one."""
-        # A change that is taken back adopts one of them.
-        self._client.replaced_networks.pop(adopted, None)
-        leaving = {*self._replaced.get(name, ())} - {adopted}
-        existing = await client.request("GET", "/networks") if leaving else ()
-        return [network["Id"] for network in existing if network["Id"] in leaving]
+        # List the networks that Pulumi deletes at the end of this run, or of a later
+        # one. A change that is taken back adopts one of them, which then stays.
+        network_id = adopted["Id"]
+        self._client.replaced_networks.pop(network_id, None)
+        leaving = set(self._replaced.get(inputs["name"], ())) - {network_id}
+        replaced = []
+        if leaving:
+            existing = await client.request("GET", "/networks")
+            replaced = [item["Id"] for item in existing if item["Id"] in leaving]
+        outputs = {**_make_outputs(adopted), "replaced": replaced}
+        return kit.CreateResult(network_id, outputs)
 
     async def _find_adopted(self, client: SwarmClient, inputs: Plain) -> Plain | None:
-        return (await self._find(client, inputs))[0]
+        adopted, _ = await self._find(client, inputs)
+        return adopted
 
     async def _find(
         self, client: SwarmClient, inputs: Plain
@@ -173,42 +171,32 @@ class Network(kit.ResourceType):
                 )
                 if adopted is None and _matches(network, spec):
                     adopted = network
+
         if adopted is None and _list_subnets(spec):
-            _refuse_overlap(name, spec, await client.request("GET", "/networks") or [])
+            all_networks = await client.request("GET", "/networks") or []
+            _refuse_overlap(name, spec, all_networks)
         return adopted, existing.get(name)
 
     async def read(
         self, context: kit.Context, resource_id: str, state: Plain
     ) -> kit.ReadResult | None:
-        """Return the network, with the parts of its spec that differ from the wanted one."""
+        """Return the network, with those parts of its spec that were changed."""
         network = await objects.read_object(
             self._client, "/networks", resource_id, state, self._find_adopted
         )
         if network is None:
             return None
+
         wanted = state.get("spec", {})
-        same_name = resource_id == state["name"] or network["Name"] == state.get(
-            "objectName", state["name"]
-        )
+        name = state["name"]
+        if resource_id != name and network["Name"] != state.get("objectName", name):
+            name = network["Name"]
         inputs = {
-            "name": state["name"] if same_name else network["Name"],
+            "name": name,
             "spec": comparison.normalize(wanted, _select(wanted, network)),
         }
         outputs = {**_make_outputs(network), "replaced": state.get("replaced", [])}
         return kit.ReadResult(network["Id"], outputs, inputs)
-
-    async def _detach_services(
-        self, context: kit.Context, resource_id: str, state: Plain
-    ) -> None:
-        application = names.get_stack(state.get("spec", {}).get("Labels"))
-        if application:
-            await networks.detach_services(
-                self._client.get(),
-                resource_id,
-                application,
-                seconds=context.timeout or _DETACH_SECONDS,
-                progress=context.progress,
-            )
 
     async def delete(
         self, context: kit.Context, resource_id: str, state: Plain
@@ -217,10 +205,9 @@ class Network(kit.ResourceType):
         client = self._client.get()
 
         async def probe(waiter: waiting.Waiter) -> bool | None:
+            path = f"/networks/{resource_id}"
             try:
-                await ignore_missing(
-                    client.request("DELETE", f"/networks/{resource_id}")
-                )
+                await ignore_missing(client.request("DELETE", path))
             except EngineError as error:
                 # A task that is shutting down uses its network for a moment.
                 if _IN_USE not in str(error):
@@ -230,7 +217,16 @@ class Network(kit.ResourceType):
             return True
 
         with objects.gone_with_swarm(client):
-            await self._detach_services(context, resource_id, state)
+            application = names.get_stack(state.get("spec", {}).get("Labels"))
+            if application:
+                await networks.detach_services(
+                    client,
+                    resource_id,
+                    application,
+                    seconds=context.timeout or _DETACH_SECONDS,
+                    progress=context.progress,
+                )
+
             context.progress("waiting for its last tasks to end")
             try:
                 await waiting.wait_for(
@@ -244,9 +240,10 @@ class Network(kit.ResourceType):
 
 
 def add_mtu(spec: Plain) -> Plain:
-    """Return the spec of a new network, whose packets Azure's network does not split unless the spec says otherwise.
+    """Return the spec of a new network with an MTU at which Azure splits no packet.
 
-    Not a part of the inputs: networks without it are older than this default, and stay.
+    An MTU in the spec wins. This default is not part of the inputs, so networks that
+    are older than it stay as they are.
     """
     if spec.get("Driver") != "overlay":
         return spec
@@ -254,7 +251,7 @@ def add_mtu(spec: Plain) -> Plain:
 
 
 def has_mtu(network: Plain) -> bool:
-    """True if a network does not have its driver's MTU."""
+    """True if a network has an MTU of its own, not its driver's default."""
     return _MTU in (network.get("Options") or {})
 
 
@@ -263,11 +260,15 @@ def _make_outputs(network: Plain) -> Plain:
 
 
 def _matches(network: Plain, spec: Plain) -> bool:
-    """True if a network has the options of a spec; the engine chooses addresses that the spec leaves open."""
+    """True if a network has the options of a spec.
+
+    The engine chooses the addresses that the spec leaves open.
+    """
     if (network.get("Labels") or {}) != (spec.get("Labels") or {}):
         return False
     if _get_options(network) not in (_get_options(spec), _get_options(add_mtu(spec))):
         return False
+
     options = {
         key: value
         for key, value in spec.items()
@@ -277,31 +278,30 @@ def _matches(network: Plain, spec: Plain) -> bool:
         key: network.get(key)
         for key in ("Driver", "Internal", "Attachable", "Ingress", "EnableIPv6")
     }
-    return not comparison.find_drift(
-        options, {**flags, **_select(options, network)}, ""
-    )
+    live = {**flags, **_select(options, network)}
+    return not comparison.find_drift(options, live, "")
 
 
 def _get_options(network: Plain) -> Plain:
     """Return the driver's options without those that the engine adds."""
-    return {
-        key: value
-        for key, value in (network.get("Options") or {}).items()
-        if not key.endswith(_VXLAN)
-    }
+    options = network.get("Options") or {}
+    return {key: value for key, value in options.items() if not key.endswith(_VXLAN)}
 
 
 def _refuse_overlap(name: str, spec: Plain, networks: list[Plain]) -> None:
-    """Raise a `ResourceError` if a subnet is taken: the engine would create the network but start no task on it."""
+    """Raise a `ResourceError` if a subnet is taken.
+
+    The engine would create the network, but start no task on it.
+    """
+    in_swarm = [network for network in networks if network.get("Scope") == "swarm"]
     for wanted in _list_subnets(spec):
-        for network in networks:
-            if network.get("Scope") == "swarm" and any(
-                _overlap(wanted, taken) for taken in _list_subnets(network)
-            ):
+        for network in in_swarm:
+            if any(_overlap(wanted, taken) for taken in _list_subnets(network)):
                 raise objects.Taken(
                     f"Network '{name}' needs the subnet {wanted}, "
-                    f"which network '{network['Name']}' uses; the new "
-                    "network is created before the old one is deleted, so choose another subnet."
+                    f"which network '{network['Name']}' uses; "
+                    "the new network is created before the old one is deleted, "
+                    "so choose another subnet."
                 )
 
 
@@ -311,25 +311,23 @@ def _list_subnets(network: Mapping[str, Any]) -> list[str]:
 
 
 def _overlap(first: str, second: str) -> bool:
-    networks = (
-        ipaddress.ip_network(first, strict=False),
-        ipaddress.ip_network(second, strict=False),
-    )
-    return networks[0].version == networks[1].version and networks[0].overlaps(
-        networks[1]
-    )
+    one = ipaddress.ip_network(first, strict=False)
+    other = ipaddress.ip_network(second, strict=False)
+    return one.version == other.version and one.overlaps(other)
 
 
 def _select(wanted: Any, live: Any) -> Any:
-    """Return the part of a live value that the wanted one specifies: the engine adds subnets, VXLAN ids and more."""
+    """Return the part of a live value that the wanted one specifies.
+
+    The engine adds subnets, VXLAN ids and more.
+    """
     if isinstance(wanted, dict) and isinstance(live, dict):
-        # A key that the engine does not report, such as CheckDuplicate, cannot have changed.
+        # A key that the engine does not report, such as CheckDuplicate, is unchanged.
         return {
             key: _select(value, live[key]) if key in live else value
             for key, value in wanted.items()
         }
     if isinstance(wanted, list) and isinstance(live, list) and len(wanted) == len(live):
         return [_select(*pair) for pair in zip(wanted, live, strict=True)]
-    return (
-        wanted if live in (None, "", [], {}) and wanted in (None, "", [], {}) else live
-    )
+    empty: tuple[Any, ...] = (None, "", [], {})
+    return wanted if live in empty and wanted in empty else live

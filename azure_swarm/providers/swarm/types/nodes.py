@@ -36,8 +36,8 @@ class LeaveQueue:
     """
 
     def __init__(self) -> None:
-        # Set when a worker has left or given up. Then there is another event, and a
-        # list from before says little.
+        # Set when a worker has left or given up, and then replaced by a new event. A
+        # list of nodes from before that moment is out of date.
         self._changed = asyncio.Event()
         self._listing: asyncio.Task[list[Node]] | None = None
         self._leaving: set[str] = set()
@@ -82,9 +82,19 @@ class LeaveQueue:
     ) -> None:
         while True:
             changed = self._changed
-            nodes = await self._list_nodes(client)
+            # Workers that need the list at the same time share it: in a large swarm,
+            # it takes a while.
+            if self._listing is None:
+                self._listing = asyncio.ensure_future(client.list_nodes())
+            listing = self._listing
+            try:
+                nodes = await asyncio.shield(listing)
+            finally:
+                if self._listing is listing:
+                    self._listing = None
             if changed.is_set():
                 continue
+
             serves = any(
                 node.node_id == node_id and node.ready and node.availability == "active"
                 for node in nodes
@@ -92,37 +102,22 @@ class LeaveQueue:
             if self._failed and serves:
                 raise kit.ResourceError(
                     f"Node '{host}' stays, since '{self._failed}' failed to leave "
-                    "before it; fix that node, "
-                    "then run again."
+                    "before it; fix that node, then run again."
                 )
-            limit = client.options.max_unavailable
-            if planner.may_start_leaving(
+
+            may_leave = planner.may_start_leaving(
                 node_id,
                 nodes,
                 leaving=self._leaving,
                 waiting=self._waiting,
-                limit=limit,
-            ):
+                limit=client.options.max_unavailable,
+            )
+            if may_leave:
                 return
             progress("waiting for other workers to leave")
             with contextlib.suppress(TimeoutError):
                 async with asyncio.timeout(_CHECK_SECONDS):
                     await changed.wait()
-
-    async def _list_nodes(self, client: SwarmClient) -> list[Node]:
-        """List the nodes.
-
-        Workers that need the list at the same time share it: in a large swarm, it takes
-        a while.
-        """
-        listing = self._listing = self._listing or asyncio.ensure_future(
-            client.list_nodes()
-        )
-        try:
-            return await asyncio.shield(listing)
-        finally:
-            if self._listing is listing:
-                self._listing = None
 
 
 class SwarmNode(kit.ResourceType):
@@ -135,7 +130,10 @@ class SwarmNode(kit.ResourceType):
     )
     inputs = {
         "host": kit.Property(
-            "string", "The host's name.", required=True, replaces=True
+            "string",
+            "The host's name.",
+            required=True,
+            replaces=True,
         ),
         "role": kit.Property(
             "string",
@@ -144,7 +142,9 @@ class SwarmNode(kit.ResourceType):
             choices=[role.value for role in Role],
         ),
         "labels": kit.Property(
-            "object", "The node's labels; default none.", default={}
+            "object",
+            "The node's labels; default none.",
+            default={},
         ),
         "availability": kit.Property(
             "string",
@@ -160,7 +160,8 @@ class SwarmNode(kit.ResourceType):
         ),
         "readySeconds": kit.Property(
             "integer",
-            "How long a host must be ready until a load balancer sends it requests; 0 without one.",
+            "How long a host must be ready until a load balancer sends it requests; "
+            "0 without one.",
             default=0,
         ),
         "timeoutSeconds": kit.Property(
@@ -183,26 +184,24 @@ class SwarmNode(kit.ResourceType):
         self._queue = LeaveQueue()
 
     def check(self, inputs: Plain, old_inputs: Plain) -> kit.CheckResult:
-        """Find labels that are not strings."""
+        """Refuse labels that are not strings."""
         checked = super().check(inputs, old_inputs)
         return checked.refuse(*objects.check_labels(checked.inputs.get("labels")))
 
     async def find_drift(
         self, context: kit.Context, resource_id: str, state: Plain, inputs: Plain
     ) -> dict[str, kit.Change]:
-        """Find out whether the host cannot return to the swarm, or is not in service as wanted.
+        """Find out whether the host cannot rejoin, or has the wrong availability.
 
         A run that failed may have drained it, and a restart may have ended its drain.
         """
         wanted = str(inputs.get("availability"))
 
         async def read(client: SwarmClient) -> bool:
-            nodes = [
-                read_node(node) for node in await client.read_shared("/nodes", math.inf)
-            ]
-            node = next(
-                (node for node in nodes if node.node_id == state.get("nodeId")), None
-            )
+            listed = await client.read_shared("/nodes", math.inf)
+            nodes = [read_node(node) for node in listed]
+            node_id = state.get("nodeId")
+            node = next((node for node in nodes if node.node_id == node_id), None)
             if node is None:
                 await _refuse_other_swarm(client, state["host"], nodes)
                 return False
@@ -250,19 +249,24 @@ class SwarmNode(kit.ResourceType):
             # Nothing has changed, and the host may be in another swarm.
             raise
         except (kit.ResourceError, asyncio.CancelledError) as error:
-            engine = await self._client.get().inspect(inputs["host"])
-            # A host that has fallen silent may have changed, too.
-            member_id = state.get("nodeId", "") if engine is None else engine.node_id
-            if not member_id and (engine is not None or not member.has_asked_to_join):
-                raise
-            reason = (
-                str(error)
-                or f"Node '{inputs['host']}' was interrupted while it changed."
-            )
+            host = inputs["host"]
+            engine = await self._client.get().inspect(host)
+            if engine is None:
+                # A host that has fallen silent may have changed, too.
+                member_id = state.get("nodeId", "")
+                if not member_id and not member.has_asked_to_join:
+                    raise
+            else:
+                member_id = engine.node_id
+                if not member_id:
+                    raise
+
+            reason = str(error) or f"Node '{host}' was interrupted while it changed."
             outputs = {"nodeId": member_id, "address": state.get("address", "")}
-            resource_id = member_id or inputs["host"]
             raise kit.InitializationFailed(
-                reason, resource_id=resource_id, outputs=outputs
+                reason,
+                resource_id=member_id or host,
+                outputs=outputs,
             ) from error
 
     async def _change(
@@ -273,8 +277,9 @@ class SwarmNode(kit.ResourceType):
         state: Plain,
         inputs: Plain,
     ) -> Plain:
-        # The state does not tell whether it has been drained: after a failure, it has
-        # what was wanted.
+        """Wait for the node's turn, change it, and return the outputs."""
+        # The state does not tell whether the node has been drained: after a failure, it
+        # holds the wanted availability.
         drains = bool(node_id) and inputs["availability"] == "drain"
         limit: contextlib.AbstractAsyncContextManager[None] = contextlib.nullcontext()
         if _is_manager(state) or _is_manager(inputs):
@@ -283,10 +288,12 @@ class SwarmNode(kit.ResourceType):
             limit = self._queue.enter(
                 self._client.get(), inputs["host"], node_id, context.progress
             )
+
         async with limit:
-            await member.perform(
-                planner.plan_join(_make_spec(inputs), await member.take_snapshot())
-            )
+            spec = _make_spec(inputs)
+            snapshot = await member.take_snapshot()
+            await member.perform(planner.plan_join(spec, snapshot))
+
         node = await member.find_node()
         if node is None:
             raise kit.ResourceError(
@@ -313,11 +320,11 @@ class SwarmNode(kit.ResourceType):
         """
         client = self._client.get()
         host = state.get("host", resource_id)
+        node_id = state.get("nodeId", "")
+        kept = {key: state[key] for key in self.inputs if key in state}
         try:
-            node = await membership.find_member(client, host, state.get("nodeId", ""))
+            node = await membership.find_member(client, host, node_id)
         except waiting.DeadlineReached as error:
-            node_id = state.get("nodeId", "")
-            kept = {key: state[key] for key in self.inputs if key in state}
             outputs = {"nodeId": node_id, "address": state.get("address", "")}
             raise kit.InitializationFailed(
                 f"Node '{host}' may still be alive: {error}",
@@ -327,26 +334,28 @@ class SwarmNode(kit.ResourceType):
             ) from error
         if node is None:
             return None
-        # An interrupted leave may have stopped the traffic only. Then the next `up` must resume it.
-        leaves = node.availability == "active" and not await traffic.gets_traffic(
-            client, host
-        )
+
+        availability = node.availability
+        # An interrupted leave may have stopped only the traffic. Then the next `up`
+        # must resume it.
+        if availability == "active" and not await traffic.gets_traffic(client, host):
+            availability = "pause"
         inputs = {
-            **{key: state[key] for key in self.inputs if key in state},
+            **kept,
             "host": host,
             "role": node.role.value,
             "labels": dict(node.labels),
-            "availability": "pause" if leaves else node.availability,
+            "availability": availability,
         }
-        return kit.ReadResult(
-            node.node_id, {"nodeId": node.node_id, "address": node.address}, inputs
-        )
+        outputs = {"nodeId": node.node_id, "address": node.address}
+        return kit.ReadResult(node.node_id, outputs, inputs)
 
     async def preview_update(
         self, context: kit.Context, state: Plain, inputs: Plain
     ) -> Plain:
         """Refuse to drain a node on which a service would leave its data behind."""
-        if inputs.get("availability") == "drain" != state.get("availability"):
+        was_drained = state.get("availability") == "drain"
+        if inputs.get("availability") == "drain" and not was_drained:
             await self._client.try_read(
                 lambda client: evacuation.refuse_lost_data(
                     client, state["nodeId"], context.warn
@@ -357,7 +366,7 @@ class SwarmNode(kit.ResourceType):
     async def update(
         self, context: kit.Context, resource_id: str, state: Plain, inputs: Plain
     ) -> Plain:
-        """Change role, labels or availability in place; a host that left joins again."""
+        """Change role, labels or availability in place; a host that left rejoins."""
         return await self._apply(context, resource_id, state, inputs)
 
     async def delete(
@@ -370,11 +379,11 @@ class SwarmNode(kit.ResourceType):
         if _is_manager(state):
             # It may be the only one that still has a part in the swarm.
             client.remember([host])
-        if not await client.exists() and not await client.await_return(
-            context.progress
-        ):
+        has_managers = await client.exists()
+        if not has_managers and not await client.await_return(context.progress):
             await self._leave_without_managers(context, state, node_id)
             return
+
         limit: contextlib.AbstractAsyncContextManager[None]
         if _is_manager(state):
             limit = self._enter_managers(context)
@@ -383,9 +392,8 @@ class SwarmNode(kit.ResourceType):
         member = self._make_membership(context, state)
         async with limit:
             snapshot = await member.take_snapshot()
-            if snapshot.engine is not None and context.is_claimed(
-                snapshot.engine.node_id
-            ):
+            engine = snapshot.engine
+            if engine is not None and context.is_claimed(engine.node_id):
                 # It has joined again since, for another resource.
                 return
             await member.perform(planner.plan_leave(host, node_id, snapshot))
@@ -395,7 +403,8 @@ class SwarmNode(kit.ResourceType):
     ) -> None:
         """Make the host leave by force if its engine still reports this node.
 
-        Raises `NoAnswer` if that could cost the swarm its quorum: Pulumi deletes the machine next.
+        Raises `NoAnswer` if that could cost the swarm its quorum: Pulumi deletes the
+        machine next.
         """
         client = self._client.get()
         host = state["host"]
@@ -411,15 +420,16 @@ class SwarmNode(kit.ResourceType):
             )
         if node_id and engine.node_id not in ("", node_id):
             return
+
         if not client.has_ended and engine.state is not LocalState.INACTIVE:
             if client.has_answered or _is_manager(state):
                 raise kit.NoAnswer(
-                    f"Node '{host}' cannot leave in order: no manager answers ({silent})."
+                    f"Node '{host}' cannot leave in order: "
+                    f"no manager answers ({silent})."
                 )
             context.warn(
                 f"No manager of the swarm answers ({silent}), "
-                f"so node '{host}' leaves by force once its traffic has "
-                "stopped."
+                f"so node '{host}' leaves by force once its traffic has stopped."
             )
             await self._make_membership(context, state).stop_serving()
         await membership.leave_swarm(client, host, by_force=True)
@@ -430,9 +440,14 @@ def _is_manager(inputs: Plain) -> bool:
 
 
 async def _refuse_other_swarm(
-    client: SwarmClient, host: str, nodes: Sequence[Node]
+    client: SwarmClient,
+    host: str,
+    nodes: Sequence[Node],
 ) -> None:
-    """Raise `Refused` if a manager runs another swarm than Pulumi knows, to which no wanted manager belongs."""
+    """Raise `Refused` if the nodes are of a second swarm, without a wanted manager.
+
+    `host` is then still a manager of the first swarm.
+    """
     names = [node.hostname for node in nodes]
     if any(host_names.matches_any(name, client.wanted_managers) for name in names):
         return
@@ -441,7 +456,8 @@ async def _refuse_other_swarm(
         raise quorum.Refused(
             f"Manager '{host}' has its swarm still, "
             "but an update that was refused has started another one on "
-            f"{', '.join(names)}. Take that update back as a whole, with its names, and run 'up'."
+            f"{', '.join(names)}. Take that update back as a whole, "
+            "with its names, and run 'up'."
         )
 
 

@@ -1,4 +1,4 @@
-"""Finds, adopts and deletes objects of the swarm, for Network, Config, Secret and Service."""
+"""Finds, adopts and deletes the swarm's networks, configs, secrets and services."""
 
 import asyncio
 import contextlib
@@ -26,12 +26,12 @@ _SWEEP_SECONDS = 30
 
 
 class Taken(kit.ResourceError):
-    """An object of others has the name or the subnet."""
+    """Somebody else's object has the name or the subnet."""
 
 
 @contextlib.contextmanager
 def gone_with_swarm(client: SwarmClient) -> Iterator[None]:
-    """Delete an object: if the swarm has ended, there is nothing left to do."""
+    """Let a deletion succeed if the swarm has ended: its objects went with it."""
     try:
         yield
     except NoManager:
@@ -44,17 +44,15 @@ async def find_by_name(client: SwarmClient, path: str, prefix: str) -> dict[str,
 
     Networks of a single host are left out.
     """
-    objects = (
-        await client.request(
-            "GET", path, query={"filters": json.dumps({"name": [prefix]})}
-        )
-        or []
-    )
-    return {
-        str(item.get("Name") or item.get("Spec", {}).get("Name")): item
-        for item in objects
-        if item.get("Scope", "swarm") == "swarm"
-    }
+    query = {"filters": json.dumps({"name": [prefix]})}
+    objects = await client.request("GET", path, query=query) or []
+    found = {}
+    for item in objects:
+        if item.get("Scope", "swarm") == "swarm":
+            # A network has its name at the top, and other objects in their spec.
+            name = item.get("Name") or item.get("Spec", {}).get("Name")
+            found[str(name)] = item
+    return found
 
 
 async def find_ids(client: SwarmClient, references: list[str]) -> dict[str, str]:
@@ -74,10 +72,12 @@ async def _find_id(client: SwarmClient, reference: str) -> str | None:
     if prefix != "net":
         existing = await find_by_name(client, f"/{names.KINDS[prefix]}s", name)
         return str(existing[name]["ID"]) if name in existing else None
+
+    # Unlike the list of networks, this also finds the engine's own `host`.
+    path = f"/networks/{urllib.parse.quote(name, safe='')}"
     try:
-        # Unlike the list of networks, this also finds the engine's own `host`.
-        path = f"/networks/{urllib.parse.quote(name, safe='')}"
-        return str((await client.request("GET", path, query={"scope": "swarm"}))["Id"])
+        network = await client.request("GET", path, query={"scope": "swarm"})
+        return str(network["Id"])
     except EngineError as error:
         if error.status != GONE:
             raise
@@ -91,13 +91,17 @@ async def create_or_find(
     find: Callable[[], Awaitable[Plain | None]],
     **options: Any,
 ) -> Plain:
-    """Create an object and return the answer with its id; if the name is taken, return the object that `find` adopts.
+    """Create an object and return the engine's answer, which has its id.
 
-    A request whose answer is lost is sent again, and then the object of the first one has the name.
+    If the name is taken, return the object that `find` adopts. That happens when an
+    answer is lost: the request is sent again, and the first one has taken the name.
     """
     try:
         answer: Plain = await client.request(
-            "POST", f"{path}/create", body=body, **options
+            "POST",
+            f"{path}/create",
+            body=body,
+            **options,
         )
     except EngineError as error:
         existing = await find() if error.status in _TAKEN else None
@@ -108,19 +112,23 @@ async def create_or_find(
 
 
 def refuse_foreign(
-    kind: str, name: str, labels: Plain | None, wanted: Plain | None
+    kind: str,
+    name: str,
+    labels: Plain | None,
+    wanted: Plain | None,
 ) -> None:
     """Raise `Taken` if an object to adopt does not belong to the same stack."""
     owner = names.get_stack(labels)
     if owner != names.get_stack(wanted):
         origin = f"belongs to stack '{owner}'" if owner else "was made by hand"
         raise Taken(
-            f"{kind} '{name}' exists already and {origin}; remove it or choose another name."
+            f"{kind} '{name}' exists already and {origin}; "
+            "remove it or choose another name."
         )
 
 
 async def sweep(client: SwarmClient, warn: Callable[[str], None]) -> None:
-    """Delete the objects that were replaced in this run and that no service uses any more.
+    """Delete the objects that this run has replaced, once no service uses them.
 
     Pulumi does not know these objects: `docker stack deploy` created them. A failure is
     only a warning, since the resource that calls this is complete.
@@ -128,15 +136,12 @@ async def sweep(client: SwarmClient, warn: Callable[[str], None]) -> None:
     if not client.superseded:
         return
     try:
-        used = json.dumps(
-            [
-                service["Spec"]
-                for service in await client.request("GET", "/services") or []
-            ]
-        )
+        services = await client.request("GET", "/services") or []
     except kit.ResourceError as error:
         _warn_of_leftovers(client.superseded, error, warn)
         return
+
+    used = json.dumps([service["Spec"] for service in services])
     free = {path for path in client.superseded if path.rsplit("/", 1)[1] not in used}
     # Several services may get here at the same time.
     client.superseded -= free
@@ -146,7 +151,9 @@ async def sweep(client: SwarmClient, warn: Callable[[str], None]) -> None:
 
 
 async def _delete_superseded(
-    client: SwarmClient, path: str, warn: Callable[[str], None]
+    client: SwarmClient,
+    path: str,
+    warn: Callable[[str], None],
 ) -> None:
     async def probe(waiter: waiting.Waiter) -> bool | None:
         try:
@@ -168,7 +175,9 @@ async def _delete_superseded(
 
 
 def _warn_of_leftovers(
-    paths: Iterable[str], error: kit.ResourceError, warn: Callable[[str], None]
+    paths: Iterable[str],
+    error: kit.ResourceError,
+    warn: Callable[[str], None],
 ) -> None:
     for path in sorted(paths):
         kind, object_id = path.removeprefix("/").split("s/", 1)
@@ -182,12 +191,16 @@ def _warn_of_leftovers(
 async def find_deletion(
     source: SwarmClientSource, context: kit.Context, path: str, object_id: str, key: str
 ) -> dict[str, kit.Change]:
-    """Return the change at `key` that creates an object again, if it did not exist when this run first looked."""
+    """Return a change at `key` that creates an object again if it has been deleted.
+
+    The list of objects is the one that this run read first.
+    """
     items = await source.try_read(lambda client: client.read_shared(path, math.inf))
-    if items is None or any(
-        object_id in (item.get("ID"), item.get("Id")) for item in items
-    ):
+    if items is None:
         return {}
+    for item in items:
+        if object_id in (item.get("ID"), item.get("Id")):
+            return {}
     context.info("This no longer exists, so it is created again.")
     return {key: kit.Change(kit.ChangeKind.UPDATE, replace=True)}
 
@@ -219,21 +232,19 @@ async def read_object(
 def check_name(kind: str, name: Any) -> list[kit.CheckFailure]:
     """Find a name for an object that the managers would refuse."""
     rule = names.find_broken_rule(kind, name) if isinstance(name, str) else ""
-    return (
-        [kit.CheckFailure("name", f"'name' must have {rule}; got {name!r}")]
-        if rule
-        else []
-    )
+    if not rule:
+        return []
+    return [kit.CheckFailure("name", f"'name' must have {rule}; got {name!r}")]
 
 
 def check_labels(labels: Any) -> list[kit.CheckFailure]:
-    """Find labels that are not strings: the engine's own error names neither key nor value."""
+    """Find labels that are not strings: the engine's error names no key or value."""
     if not isinstance(labels, dict):
         return []
-    return [
-        kit.CheckFailure(
-            kit.join_path("labels", name), f"a label must be a string; got {value!r}"
-        )
-        for name, value in labels.items()
-        if not isinstance(value, str) and value is not kit.UNKNOWN
-    ]
+    failures = []
+    for name, value in labels.items():
+        if not isinstance(value, str) and value is not kit.UNKNOWN:
+            path = kit.join_path("labels", name)
+            reason = f"a label must be a string; got {value!r}"
+            failures.append(kit.CheckFailure(path, reason))
+    return failures

@@ -1,4 +1,7 @@
-"""RegistryPassword: a password of a registry's token on Azure, for which azure-native has no resource."""
+"""RegistryPassword: a password of a token of Azure Container Registry.
+
+azure-native has no resource for it.
+"""
 
 import asyncio
 from typing import Any
@@ -33,92 +36,101 @@ class RegistryPassword(kit.ResourceType):
     )
     inputs = {
         "tokenId": kit.Property(
-            "string", "The token's id on Azure.", required=True, replaces=True
+            "string",
+            "The token's id on Azure.",
+            required=True,
+            replaces=True,
         ),
         "rotation": kit.Property("string", "Any string.", default="", replaces=True),
         "server": kit.Property(
-            "string", "The registry's server, if it has a firewall."
+            "string",
+            "The registry's server, if it has a firewall.",
         ),
         "sources": kit.Property(
-            "array", "The networks that the firewall lets in. New ones are waited for."
+            "array",
+            "The networks that the firewall lets in. New ones are waited for.",
         ),
     }
     outputs = {
         "value": kit.Property("string", "The password.", secret=True),
         "name": kit.Property("string", "password1 or password2."),
         "creationTime": kit.Property(
-            "string", "When Azure created it, which tells it from a later one."
+            "string",
+            "When Azure created it, which tells it from a later one.",
         ),
     }
 
     def __init__(self) -> None:
         self._azure = resource_manager.ResourceManager()
-        # The password in the state by token.
+        # The name of the password that the state has, by token.
         self._used: dict[str, str] = {}
 
     def diff(self, state: Plain, inputs: Plain) -> dict[str, kit.Change]:
-        """Compare the inputs, and remember which password is in use: a replacement must not take its place."""
+        """Compare the inputs, and remember which password is in use.
+
+        A replacement must not overwrite that one.
+        """
         self._used[state["tokenId"]] = state["name"]
         return super().diff(state, inputs)
 
     async def preview_create(self, context: kit.Context, inputs: Plain) -> Plain:
-        """Refuse a login that only azure-native has: the registry would be created, and then no password."""
+        """Refuse a login that only azure-native has.
+
+        Otherwise the registry would be created, but not its password.
+        """
         token_id = "" if inputs["tokenId"] is kit.UNKNOWN else inputs["tokenId"]
-        await asyncio.to_thread(
-            azure_login.require_login, resource_manager.read_subscription(token_id)
-        )
+        subscription = resource_manager.read_subscription(token_id)
+        await asyncio.to_thread(azure_login.require_login, subscription)
         return self.predict_create(inputs)
 
     async def create(self, context: kit.Context, inputs: Plain) -> kit.CreateResult:
-        """Create the password that is not in use, also if an interrupted run did: Azure does not show it again."""
+        """Create the password that is not in use.
+
+        Do so even if an interrupted run has: Azure does not show a password again.
+        """
         token_id = inputs["tokenId"]
-        times = {
-            password["name"]: password["creationTime"]
-            for password in await self._list_passwords(token_id)
-        }
-        # With `--replace`, Pulumi does not ask for the difference. Then the oldest one is in use.
-        used = self._used.get(token_id) or min(
-            times, key=times.__getitem__, default="password2"
-        )
+        passwords = await self._list_passwords(token_id)
+        times = {item["name"]: item["creationTime"] for item in passwords}
+        used = self._used.get(token_id)
+        if not used:
+            # With `--replace`, Pulumi does not call `diff`. Then the oldest is in use.
+            used = min(times, key=times.__getitem__, default="password2")
         name = _OTHER[used]
-        path = f"{token_id.partition('/tokens/')[0]}/generateCredentials"
-        answer = await self._azure.send(
-            "POST", path, {"tokenId": token_id, "name": name}
-        )
+
+        registry_id = token_id.partition("/tokens/")[0]
+        path = f"{registry_id}/generateCredentials"
+        body = {"tokenId": token_id, "name": name}
+        answer = await self._azure.send("POST", path, body)
         value = next(
-            password["value"]
-            for password in answer["passwords"]
-            if password["name"] == name
+            item["value"] for item in answer["passwords"] if item["name"] == name
         )
+        passwords = await self._list_passwords(token_id)
         created = next(
-            item["creationTime"]
-            for item in await self._list_passwords(token_id)
-            if item["name"] == name
+            item["creationTime"] for item in passwords if item["name"] == name
         )
+
         await _wait_for_firewall(context, inputs, value)
-        return kit.CreateResult(
-            f"{token_id}/{name}",
-            {"value": value, "name": name, "creationTime": created},
-        )
+        outputs = {"value": value, "name": name, "creationTime": created}
+        return kit.CreateResult(f"{token_id}/{name}", outputs)
 
     async def update(
         self, context: kit.Context, resource_id: str, state: Plain, inputs: Plain
     ) -> Plain:
-        """Keep the password, and wait until new rules of the firewall have taken effect."""
+        """Keep the password, and wait until new rules of the firewall take effect."""
         await _wait_for_firewall(context, inputs, state["value"])
         return self.predict_update(state, inputs)
 
     async def read(
         self, context: kit.Context, resource_id: str, state: Plain
     ) -> kit.ReadResult | None:
-        """Return the state, or None if the password was deleted or replaced by another one."""
-        if not state or not any(
-            _is_same(password, state) for password in await self._find_passwords(state)
-        ):
+        """Return the state, or None if the password was deleted or replaced."""
+        if not state:
             return None
-        return kit.ReadResult(
-            resource_id, state, {key: state[key] for key in self.inputs if key in state}
-        )
+        passwords = await self._find_passwords(state)
+        if not any(_is_same(password, state) for password in passwords):
+            return None
+        inputs = {key: state[key] for key in self.inputs if key in state}
+        return kit.ReadResult(resource_id, state, inputs)
 
     async def delete(
         self, context: kit.Context, resource_id: str, state: Plain
@@ -127,11 +139,8 @@ class RegistryPassword(kit.ResourceType):
         passwords = await self._find_passwords(state)
         kept = [password for password in passwords if not _is_same(password, state)]
         if len(kept) < len(passwords):
-            await self._azure.send(
-                "PATCH",
-                state["tokenId"],
-                {"properties": {"credentials": {"passwords": kept}}},
-            )
+            body = {"properties": {"credentials": {"passwords": kept}}}
+            await self._azure.send("PATCH", state["tokenId"], body)
 
     async def _find_passwords(self, state: Plain) -> list[dict[str, Any]]:
         """List the token's passwords; none if it is gone."""
@@ -145,9 +154,8 @@ class RegistryPassword(kit.ResourceType):
     async def _list_passwords(self, token_id: str) -> list[dict[str, Any]]:
         """List the token's passwords as Azure describes them, without their values."""
         token = await self._azure.send("GET", token_id)
-        return list(
-            (token["properties"].get("credentials") or {}).get("passwords") or ()
-        )
+        credentials = token["properties"].get("credentials") or {}
+        return list(credentials.get("passwords") or ())
 
 
 async def _wait_for_firewall(

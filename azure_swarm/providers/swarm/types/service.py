@@ -43,11 +43,15 @@ class Service(kit.ResourceType):
     )
     inputs = {
         "name": kit.Property(
-            "string", "The service's name.", required=True, replaces=True
+            "string",
+            "The service's name.",
+            required=True,
+            replaces=True,
         ),
         "spec": kit.Property(
             "object",
-            "Engine API ServiceSpec without Name; only another kind of mode replaces the service.",
+            "Engine API ServiceSpec without Name; "
+            "only another kind of mode replaces the service.",
             required=True,
         ),
         "registryAuth": kit.Property(
@@ -81,30 +85,39 @@ class Service(kit.ResourceType):
         self._ports: dict[str, Sequence[ports.Port]] = {}
 
     def check(self, inputs: Plain, old_inputs: Plain) -> kit.CheckResult:
-        """Find a name that no swarm accepts, and a spec that has no tasks or a name of its own."""
+        """Refuse an invalid name, and a spec with no tasks or with its own name."""
         checked = super().check(inputs, old_inputs)
+        name = checked.inputs.get("name")
         spec = checked.inputs.get("spec")
-        failures = objects.check_name("service", checked.inputs.get("name"))
-        self._ports[str(checked.inputs.get("name"))] = list(ports.read_ports(spec))
+        self._ports[str(name)] = list(ports.read_ports(spec))
+
+        failures = objects.check_name("service", name)
         if isinstance(spec, dict) and "TaskTemplate" not in spec:
-            failures.append(
-                kit.CheckFailure("spec.TaskTemplate", "'TaskTemplate' is required")
-            )
+            reason = "'TaskTemplate' is required"
+            failures.append(kit.CheckFailure("spec.TaskTemplate", reason))
         if isinstance(spec, dict) and "Name" in spec:
-            failures.append(
-                kit.CheckFailure(
-                    "spec.Name",
-                    "'Name' conflicts with the input 'name'; remove it from 'spec'",
-                )
-            )
+            reason = "'Name' conflicts with the input 'name'; remove it from 'spec'"
+            failures.append(kit.CheckFailure("spec.Name", reason))
         return checked.refuse(*failures)
 
     def diff(self, state: Plain, inputs: Plain) -> dict[str, kit.Change]:
-        """Return the changes as the engine understands them; only the name and the kind of mode replace the service."""
+        """Return the changes as the engine understands them.
+
+        Only another name or another kind of mode replaces the service.
+        """
         changed = super().diff({**state, "spec": None}, {**inputs, "spec": None})
-        changed |= _compare(state.get("spec"), inputs.get("spec"))
-        before = _get_mode(state.get("spec"))
-        after = _get_mode(inputs.get("spec"))
+
+        # A deferred sysctl is a change only if other changes restart the tasks anyway.
+        old: Any = state.get("spec")
+        new: Any = inputs.get("spec")
+        deferred = comparison.defer_keepalive(new, old)
+        in_spec = comparison.compare(old, deferred, "spec")
+        if any(path.startswith("spec.TaskTemplate") for path in in_spec):
+            in_spec = comparison.compare(old, new, "spec")
+        changed |= in_spec
+
+        before = _get_mode(old)
+        after = _get_mode(new)
         if before and after and before != after:
             changed["spec.Mode"] = kit.Change(kit.ChangeKind.UPDATE, replace=True)
         return changed
@@ -116,7 +129,7 @@ class Service(kit.ResourceType):
     async def find_drift(
         self, context: kit.Context, resource_id: str, state: Plain, inputs: Plain
     ) -> dict[str, kit.Change]:
-        """Find out whether it was deleted or its tag has moved, and what it lost to a service that replaced it.
+        """Find a deleted service, a moved tag, and ports or nodes lost to a successor.
 
         Raises a `ResourceError` if it would start without its data, in another swarm.
         """
@@ -137,17 +150,18 @@ class Service(kit.ResourceType):
         deletion = await objects.find_deletion(
             self._client, context, "/services", resource_id, "serviceId"
         )
-        return deletion or await self._client.try_read(read) or {}
+        if deletion:
+            return deletion
+        return await self._client.try_read(read) or {}
 
     async def _refuse_other_swarm(
         self, context: kit.Context, resource_id: str, state: Plain
     ) -> None:
+        """Refuse to start the service in a new swarm if the old one has its data."""
         client = self._client.find()
-        if (
-            client is None
-            or not context.former_configs
-            or _get_mode(state["spec"]).startswith("Global")
-        ):
+        if client is None or not context.former_configs:
+            return
+        if _get_mode(state["spec"]).startswith("Global"):
             return
 
         async def is_missing(client: SwarmClient) -> bool:
@@ -175,44 +189,41 @@ class Service(kit.ResourceType):
         """
 
         async def read(client: SwarmClient) -> str | None:
+            """Return the id of the service to adopt, if there is one."""
+            name = inputs["name"]
+            spec = inputs["spec"]
             ids = await self._find_ids(client, inputs)
-            existing = (
-                None
-                if kit.contains_unknown(inputs["name"])
-                else await _find_existing(client, inputs)
-            )
+            existing = None
+            if not kit.contains_unknown(name):
+                existing = await _find_existing(client, inputs)
             await self._warn_of_moves(client, context, inputs)
             if existing is None:
-                await self._images.pin(context, client, inputs, inputs["spec"])
+                await self._images.pin(context, client, inputs, spec)
                 return None
+
             live = existing["Spec"]
-            await data_loss.check_placement(client, context, existing, inputs["spec"])
-            if _get_mode(inputs["spec"]) not in ("", _get_mode(live)):
+            await data_loss.check_placement(client, context, existing, spec)
+            if _get_mode(spec) not in ("", _get_mode(live)):
                 context.warn(
-                    f"Service '{inputs['name']}' is deleted and created again, "
-                    "since swarm cannot change its mode from "
-                    f"{_get_mode(live)} to {_get_mode(inputs['spec'])}; "
-                    "it does not answer in between."
+                    f"Service '{name}' is deleted and created again, since swarm "
+                    f"cannot change its mode from {_get_mode(live)} "
+                    f"to {_get_mode(spec)}; it does not answer in between."
                 )
                 return None
-            spec = await self._images.pin(context, client, inputs, inputs["spec"], live)
-            changed = changes.list_changes(names.replace_references(spec, ids), live)
+
+            pinned = await self._images.pin(context, client, inputs, spec, live)
+            changed = changes.list_changes(names.replace_references(pinned, ids), live)
             # To Pulumi an adoption is a create without a diff, and with `--diff` it
             # only shows warnings and errors.
             show = context.warn if changed else context.info
-            show(changes.describe_adoption(inputs["name"], changed))
+            show(changes.describe_adoption(name, changed))
             return str(existing["ID"])
 
-        service_id = (
-            await self._client.try_read(read)
-            if _has_known_fields(inputs["spec"])
-            else None
-        )
-        return (
-            self.predict_create(inputs)
-            if service_id is None
-            else {"serviceId": service_id}
-        )
+        if _has_known_fields(inputs["spec"]):
+            service_id = await self._client.try_read(read)
+            if service_id is not None:
+                return {"serviceId": service_id}
+        return self.predict_create(inputs)
 
     async def preview_update(
         self, context: kit.Context, state: Plain, inputs: Plain
@@ -222,26 +233,21 @@ class Service(kit.ResourceType):
         async def read(client: SwarmClient) -> None:
             await self._find_ids(client, inputs)
             await self._warn_of_moves(client, context, inputs)
-            live = await _find_live_spec(client, state["serviceId"])
-            await data_loss.check_placement(
-                client,
-                context,
-                {"ID": state["serviceId"], "Spec": live},
-                inputs["spec"],
-            )
+            service_id = state["serviceId"]
+            live = await _find_live_spec(client, service_id)
+            existing = {"ID": service_id, "Spec": live}
+            await data_loss.check_placement(client, context, existing, inputs["spec"])
             await self._images.pin(context, client, inputs, inputs["spec"], live)
+
             before = state.get("registryAuth")
             after = inputs.get("registryAuth")
             # An unknown password is a new one.
             if after not in (before, None):
-                service, tasks, _ = await convergence.read_service(
-                    client, state["serviceId"]
-                )
+                service, tasks, _ = await convergence.read_service(client, service_id)
                 if judgement.has_moved_tasks(service, tasks):
                     context.warn(
                         f"Service '{inputs['name']}' gets another registry account, "
-                        "so its tasks that have moved from "
-                        "a drained node restart."
+                        "so its tasks that have moved from a drained node restart."
                     )
 
         if _has_known_fields(inputs["spec"]):
@@ -268,9 +274,8 @@ class Service(kit.ResourceType):
     async def _find_ids(self, client: SwarmClient, inputs: Plain) -> dict[str, str]:
         """Return the ids behind the spec's references.
 
-        Raises a `ResourceError` if an object is missing.
-
-        An object that this preview creates is not missing.
+        Raises a `ResourceError` if an object is missing, unless this preview creates
+        it.
         """
         references = names.list_references(inputs.get("spec"))
         ids = await objects.find_ids(client, references)
@@ -282,58 +287,51 @@ class Service(kit.ResourceType):
         if missing:
             raise kit.ResourceError(
                 f"Service '{inputs['name']}' needs {' and '.join(missing)}, "
-                "which the swarm does not have; "
-                "create it first."
+                "which the swarm does not have; create it first."
             )
         return ids
 
     async def create(self, context: kit.Context, inputs: Plain) -> kit.CreateResult:
-        """Create the service, or adopt the one of this stack, and wait until it is complete."""
+        """Create the service or adopt this stack's, and wait until it is complete."""
         service = await _find_existing(self._client.get(), inputs)
-        if service is not None and _get_mode(service["Spec"]) != _get_mode(
-            inputs["spec"]
-        ):
+        spec = inputs["spec"]
+        if service is not None and _get_mode(service["Spec"]) != _get_mode(spec):
             if context.is_claimed(service["ID"]):
                 raise objects.Taken(
                     f"Service '{inputs['name']}' belongs to another resource of the "
                     "program already."
                 )
+            # Swarm cannot change the mode of a service.
             await self.delete(context, service["ID"], inputs)
             service = None
+
         service_id = await self._deploy(context, inputs, service)
-        return kit.CreateResult(
-            service_id, await self._read_outputs(service_id, inputs)
-        )
+        outputs = await self._read_outputs(service_id, inputs)
+        return kit.CreateResult(service_id, outputs)
 
     async def _deploy(
-        self, context: kit.Context, inputs: Plain, service: Plain | None
+        self,
+        context: kit.Context,
+        inputs: Plain,
+        service: Plain | None,
     ) -> str:
-        """Write the spec and wait until the service is complete. Return its id.
-
-        Ports of other services come last, once this one runs.
-        """
+        """Write the spec and wait until the service is complete. Return its id."""
         client = self._client.get()
         await data_loss.check_placement(client, context, service, inputs["spec"])
-        spec = names.replace_references(
-            inputs["spec"], await self._find_ids(client, inputs)
-        )
-        spec = await self._images.pin(
-            context, client, inputs, spec, service and service["Spec"]
-        )
-        if (
-            "diskId" in inputs
-            and service
-            and service["Spec"]
-            and changes.restarts_tasks(spec, service["Spec"])
-        ):
+
+        live = service["Spec"] if service else None
+        ids = await self._find_ids(client, inputs)
+        spec = names.replace_references(inputs["spec"], ids)
+        spec = await self._images.pin(context, client, inputs, spec, live)
+        if "diskId" in inputs and live and changes.restarts_tasks(spec, live):
             await self._precaution.take(context, inputs["diskId"])
+
+        # The service takes ports from others last, once it runs without them.
         moves = await self._find_moves(client, inputs["name"], spec)
         if moves:
-            first = ports.remove_ports(spec, [move.port for move in moves])
-            service = {
-                "ID": await self._write(context, inputs, first, service),
-                "Spec": first,
-            }
+            without_ports = ports.remove_ports(spec, [move.port for move in moves])
+            service_id = await self._write(context, inputs, without_ports, service)
+            service = {"ID": service_id, "Spec": without_ports}
             await ports.release(client, moves)
         return await self._write(context, inputs, spec, service, moves)
 
@@ -345,7 +343,7 @@ class Service(kit.ResourceType):
         service: Plain | None,
         moves: Sequence[ports.Move] = (),
     ) -> str:
-        """Create or update the service, wait until it is complete, and return its id."""
+        """Create or update the service and wait until it is complete. Return its id."""
         client = self._client.get()
         if service is None:
             body = {**spec, "Name": inputs["name"]}
@@ -357,53 +355,45 @@ class Service(kit.ResourceType):
                 lambda: _find_existing(client, inputs),
                 registry_auth=auth,
             )
+        service_id = service["ID"]
+
         # Only an existing service comes with its spec, which may differ.
         baseline = judgement.Baseline()
         if "Spec" in service:
             baseline = await _update(
-                client, service["ID"], inputs, spec, self._client.replaced_networks
+                client, service_id, inputs, spec, self._client.replaced_networks
             )
-        await self._await_complete(context, service["ID"], inputs, baseline, moves)
-        return str(service["ID"])
 
-    async def _await_complete(
-        self,
-        context: kit.Context,
-        service_id: str,
-        inputs: Plain,
-        baseline: judgement.Baseline,
-        moves: Sequence[ports.Move],
-    ) -> None:
-        """Wait until the service is complete, then delete what it does not use any more."""
-        client = self._client.get()
-        seconds = context.timeout or inputs["timeoutSeconds"]
         try:
             await convergence.wait_until_complete(
                 client,
                 inputs["name"],
                 service_id,
                 baseline,
-                seconds=seconds,
+                seconds=context.timeout or inputs["timeoutSeconds"],
                 progress=context.progress,
                 on_tasks=lambda tasks: ports.free_node(client, moves, tasks),
             )
         except (kit.ResourceError, asyncio.CancelledError) as error:
             # The swarm has the spec already, so the next `up` must change the service
             # even if the edit is taken back.
-            reason = (
-                str(error)
-                or f"Service '{inputs['name']}' was interrupted before it was complete."
+            interrupted = (
+                f"Service '{inputs['name']}' was interrupted before it was complete."
             )
-            outputs = {"serviceId": service_id}
             raise kit.InitializationFailed(
-                reason, resource_id=service_id, outputs=outputs
+                str(error) or interrupted,
+                resource_id=service_id,
+                outputs={"serviceId": service_id},
             ) from error
+
+        # Delete the objects that the service no longer uses.
         await objects.sweep(client, context.warn)
+        return str(service_id)
 
     async def read(
         self, context: kit.Context, resource_id: str, state: Plain
     ) -> kit.ReadResult | None:
-        """Return the service in the notation of its state, so that only manual changes show.
+        """Return the service in the state's notation, so only manual changes show.
 
         Raises `InitializationFailed` for a failed service, or one whose create was
         interrupted, or else the next `up` would take it for complete.
@@ -413,41 +403,49 @@ class Service(kit.ResourceType):
         )
         if service is None:
             return None
-        ids = await objects.find_ids(
-            self._client.get(), names.list_references(state.get("spec"))
-        )
+
+        client = self._client.get()
+        wanted = state.get("spec")
+        ids = await objects.find_ids(client, names.list_references(wanted))
         references = {object_id: reference for reference, object_id in ids.items()}
         live = {key: value for key, value in service["Spec"].items() if key != "Name"}
-        inputs = {
-            **{key: state[key] for key in self.inputs if key in state},
-            "name": service["Spec"]["Name"],
-            "spec": comparison.normalize(
-                state.get("spec"), names.replace_references(live, references)
-            ),
-        }
+        live = names.replace_references(live, references)
+        inputs = {key: state[key] for key in self.inputs if key in state}
+        inputs["name"] = service["Spec"]["Name"]
+        inputs["spec"] = comparison.normalize(wanted, live)
+
         service_id = service["ID"]
         outputs = {"serviceId": service_id}
-        failure = await convergence.find_failure(self._client.get(), service_id)
+        failure = await convergence.find_failure(client, service_id)
         if failure is not None or resource_id != service_id:
             reason = (
                 f"Service '{inputs['name']}' is not complete: "
                 f"{failure or 'its create was interrupted'}."
             )
             raise kit.InitializationFailed(
-                reason, resource_id=service_id, outputs=outputs, inputs=inputs
+                reason,
+                resource_id=service_id,
+                outputs=outputs,
+                inputs=inputs,
             )
         return kit.ReadResult(service_id, outputs, inputs)
 
     async def update(
         self, context: kit.Context, resource_id: str, state: Plain, inputs: Plain
     ) -> Plain:
-        """Write the spec and the registry's account, and wait; a new account alone restarts no task."""
+        """Write the spec and the registry's account, and wait for the tasks.
+
+        A new account alone restarts no task.
+        """
         live = await _find_live_spec(self._client.get(), resource_id)
         await self._deploy(context, inputs, {"ID": resource_id, "Spec": live})
         return await self._read_outputs(resource_id, inputs)
 
     async def _read_outputs(self, service_id: str, inputs: Plain) -> Plain:
-        """Return the outputs, with the spec as it was applied: the next preview shows what was deferred."""
+        """Return the outputs, with the spec as it was applied.
+
+        So the next preview shows the changes that were deferred.
+        """
         service = await self._client.get().request("GET", f"/services/{service_id}")
         return {
             "serviceId": service_id,
@@ -457,44 +455,40 @@ class Service(kit.ResourceType):
     async def delete(
         self, context: kit.Context, resource_id: str, state: Plain
     ) -> None:
-        """Delete the service and wait until its tasks have ended, which frees its networks and secrets."""
+        """Delete the service, and wait until its tasks have ended.
+
+        That frees its networks and secrets.
+        """
         client = self._client.get()
         seconds = context.timeout or state.get("timeoutSeconds", _CONVERGE_SECONDS)
         with objects.gone_with_swarm(client):
             await ignore_missing(client.request("DELETE", f"/services/{resource_id}"))
             context.progress("waiting for its tasks to end")
             await convergence.wait_until_gone(
-                client, state["name"], resource_id, seconds=seconds
+                client,
+                state["name"],
+                resource_id,
+                seconds=seconds,
             )
 
 
-def _compare(old: Any, new: Any) -> dict[str, kit.Change]:
-    """Return the changes between two specs.
-
-    A deferred sysctl is one only if others restart the tasks, too.
-    """
-    changed = comparison.compare(old, comparison.defer_keepalive(new, old), "spec")
-    restarts = any(path.startswith("spec.TaskTemplate") for path in changed)
-    return comparison.compare(old, new, "spec") if restarts else changed
-
-
 async def _find_existing(client: SwarmClient, inputs: Plain) -> Plain | None:
-    """Return the service to adopt. Raises a `ResourceError` if it belongs to others."""
+    """Return the service to adopt. Raises `Taken` if it belongs to somebody else."""
     name = inputs["name"]
     service = (await objects.find_by_name(client, "/services", name)).get(name)
     if service is not None:
-        objects.refuse_foreign(
-            "Service", name, service["Spec"].get("Labels"), inputs["spec"].get("Labels")
-        )
+        labels = service["Spec"].get("Labels")
+        objects.refuse_foreign("Service", name, labels, inputs["spec"].get("Labels"))
     return service
 
 
 async def _find_live_spec(client: SwarmClient, service_id: str) -> Plain | None:
     """Return the spec of a service as it was when this run first looked."""
-    services = await client.read_shared("/services", math.inf)
-    return next(
-        (service["Spec"] for service in services if service["ID"] == service_id), None
-    )
+    for service in await client.read_shared("/services", math.inf):
+        if service["ID"] == service_id:
+            spec: Plain = service["Spec"]
+            return spec
+    return None
 
 
 async def _update(
@@ -509,35 +503,36 @@ async def _update(
     Nothing is written if nothing would change: any write makes a job run again.
     """
     live, tasks, nodes = await convergence.read_service(client, service_id)
-    wanted = {
-        **networks.keep_networks(spec, live["Spec"], replaced_networks),
-        "Name": inputs["name"],
-    }
+    wanted = networks.keep_networks(spec, live["Spec"], replaced_networks)
+    wanted["Name"] = inputs["name"]
     auth = inputs.get("registryAuth")
+
     differences = changes.list_changes(wanted, live["Spec"])
     failed = judgement.judge(live, tasks, nodes).verdict is judgement.Verdict.FAILED
-    if not (differences or failed or (auth and not _get_mode(wanted).endswith("Job"))):
+    sends_account = auth and not _get_mode(wanted).endswith("Job")
+    if not (differences or failed or sends_account):
         return judgement.Baseline(running=judgement.make_baseline(tasks).running)
 
-    def alter(live: dict[str, Any]) -> None:
+    def alter(present: dict[str, Any]) -> None:
         template = comparison.merge_template(
-            wanted["TaskTemplate"], live["TaskTemplate"]
+            wanted["TaskTemplate"], present["TaskTemplate"]
         )
-        live.clear()
-        live.update(wanted, TaskTemplate=template)
+        present.clear()
+        present.update(wanted, TaskTemplate=template)
 
     await client.change(f"/services/{service_id}", alter, registry_auth=auth)
-    return judgement.make_baseline(
-        tasks, changes_endpoint=changes.replaces_endpoints(differences)
-    )
+    changes_endpoint = changes.replaces_endpoints(differences)
+    return judgement.make_baseline(tasks, changes_endpoint=changes_endpoint)
 
 
 def _has_known_fields(spec: Any) -> bool:
-    """True if a preview knows which fields a ServiceSpec has, though not all values: an output may hold all of it."""
-    template = spec["TaskTemplate"] if isinstance(spec, dict) else kit.UNKNOWN
-    container = (
-        template.get("ContainerSpec") if isinstance(template, dict) else kit.UNKNOWN
-    )
+    """True if a preview knows the fields of a ServiceSpec, if not all their values.
+
+    The whole spec, or a whole part of it, may be an unknown output.
+    """
+    if not isinstance(spec, dict) or not isinstance(spec["TaskTemplate"], dict):
+        return False
+    container = spec["TaskTemplate"].get("ContainerSpec")
     return container is not kit.UNKNOWN and spec.get("Labels") is not kit.UNKNOWN
 
 
@@ -545,6 +540,5 @@ def _get_mode(spec: Any) -> str:
     """Return the kind of mode; empty while it is unknown."""
     if not isinstance(spec, dict) or spec.get("Mode") is kit.UNKNOWN:
         return ""
-    return next(
-        (mode for mode in _MODES if mode in (spec.get("Mode") or {})), "Replicated"
-    )
+    given = spec.get("Mode") or {}
+    return next((mode for mode in _MODES if mode in given), "Replicated")

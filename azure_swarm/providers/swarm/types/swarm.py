@@ -5,7 +5,7 @@ from collections.abc import Mapping
 from typing import Any
 
 from azure_swarm.boot import host_names
-from azure_swarm.engine_api.nodes import LocalState, Node, Role, read_node
+from azure_swarm.engine_api.nodes import LocalState, Role, read_node
 from azure_swarm.providers import kit
 from azure_swarm.providers.kit import Plain
 from azure_swarm.providers.swarm.membership import (
@@ -29,7 +29,8 @@ _REMOVAL_SECONDS = 180
 _ROTATION = dict.fromkeys(
     ("rotateWorkerToken", "rotateManagerToken", "rotateManagerUnlockKey"), "true"
 )
-# Only `swarm init` takes these (Engine API: ClusterInfo, where no pool means the default one).
+# The inputs that only `swarm init` takes, each with its field and its default (Engine
+# API: ClusterInfo, where no pool means the default one).
 _FIXED = {
     "defaultAddressPools": ("DefaultAddrPool", ["10.0.0.0/8"]),
     "subnetSize": ("SubnetSize", 24),
@@ -53,18 +54,23 @@ class Swarm(kit.ResourceType):
         ),
         "nodes": kit.Property(
             "object",
-            "By host name, the `Role` and `Labels` of all nodes (Engine API: "
-            "NodeSpec). With it, a change that "
-            "would take a service from its volumes is refused before any node changes.",
+            "By host name, the `Role` and `Labels` of all nodes "
+            "(Engine API: NodeSpec). With it, a change that would take a service "
+            "from its volumes is refused before any node changes.",
         ),
         "movingVolumes": kit.Property(
-            "array", "The volumes that an `AttachedDisk` takes along to their services."
+            "array",
+            "The volumes that an `AttachedDisk` takes along to their services.",
         ),
         "autolock": kit.Property(
-            "boolean", "Whether managers need a key to restart.", default=False
+            "boolean",
+            "Whether managers need a key to restart.",
+            default=False,
         ),
         "taskHistoryLimit": kit.Property(
-            "integer", "How many old tasks each slot keeps.", default=_HISTORY
+            "integer",
+            "How many old tasks each slot keeps.",
+            default=_HISTORY,
         ),
         "certificateHours": kit.Property(
             "integer",
@@ -81,12 +87,12 @@ class Swarm(kit.ResourceType):
             "The IPv4 networks that hold the subnets of swarm's networks. "
             "A new swarm has 10.0.0.0/8 by default. "
             "This and the next two are fixed once the swarm runs; "
-            "an adopted swarm may have any if you leave them "
-            "out.",
+            "an adopted swarm may have any if you leave them out.",
         ),
         "subnetSize": kit.Property(
             "integer",
-            "The prefix length of these subnets, at most 29. A new swarm has 24 by default.",
+            "The prefix length of these subnets, at most 29. "
+            "A new swarm has 24 by default.",
         ),
         "dataPathPort": kit.Property(
             "integer",
@@ -97,7 +103,8 @@ class Swarm(kit.ResourceType):
     outputs = {
         "swarmId": kit.Property("string", "The swarm's id."),
         "addressBook": kit.Property(
-            "array", "The wanted managers and those of the swarm."
+            "array",
+            "The wanted managers and those of the swarm.",
         ),
         "unlockKey": kit.Property(
             "string",
@@ -110,18 +117,18 @@ class Swarm(kit.ResourceType):
         self._client = client
 
     def check(self, inputs: Plain, old_inputs: Plain) -> kit.CheckResult:
-        """Find an empty list of managers."""
+        """Refuse an empty list of managers."""
         checked = super().check(inputs, old_inputs)
         if checked.inputs.get("managers") != []:
             return checked
-        return checked.refuse(
-            kit.CheckFailure(
-                "managers", "'managers' must name at least one host; got none"
-            )
-        )
+        reason = "'managers' must name at least one host; got none"
+        return checked.refuse(kit.CheckFailure("managers", reason))
 
     def diff(self, state: Plain, inputs: Plain) -> dict[str, kit.Change]:
-        """Return the changes, and remember the address book: nodes come later, and may need it to join."""
+        """Return the changes, and remember the address book.
+
+        Nodes come later in the run, and may need it to join.
+        """
         client = self._client.find()
         if client is not None:
             client.remember(state.get("addressBook", []), state.get("swarmId", ""))
@@ -130,51 +137,65 @@ class Swarm(kit.ResourceType):
     async def find_drift(
         self, context: kit.Context, resource_id: str, state: Plain, inputs: Plain
     ) -> dict[str, kit.Change]:
-        """Find what `update` repairs: locked managers, an unlock key that the state lacks, nodes without a machine.
+        """Find what `update` repairs.
 
-        It also reports a lost quorum, and checks the data on hosts that an `up` which
-        failed was to delete.
+        That is a locked manager, an unlock key that the state lacks, or a node without
+        a machine. A lost quorum is a change, too. So are hosts that a failed `up` was
+        to delete, so that their data is checked.
         """
 
-        async def read(client: SwarmClient) -> bool:
-            nodes = [
-                read_node(node) for node in await client.read_shared("/nodes", math.inf)
-            ]
+        async def needs_repair(client: SwarmClient) -> bool:
+            listed = await client.read_shared("/nodes", math.inf)
+            nodes = [read_node(node) for node in listed]
             hosts = _list_hosts(inputs)
             known = [*_list_hosts(state), *hosts]
-            if leftovers := planner.list_leftovers(
-                nodes, client.wanted_managers, known_hosts=known
-            ):
+            leftovers = planner.list_leftovers(
+                nodes,
+                client.wanted_managers,
+                known_hosts=known,
+            )
+            if leftovers:
                 names = ", ".join(node.hostname or node.node_id for node in leftovers)
                 context.info(
                     f"The swarm still lists {names}, but their machines are gone: "
                     "'up' removes them from it."
                 )
-            old = planner.list_replaced(nodes, hosts)
-            return bool(
-                leftovers or old or await _needs_key(client, nodes, state, inputs)
-            )
+            replaced = planner.list_replaced(nodes, hosts)
+            if leftovers or replaced:
+                return True
 
-        found = await self._client.try_read(read)
+            if inputs["autolock"]:
+                # Somebody may have rotated the key by hand.
+                key = await unlocking.read_key(client)
+                if key != state.get("unlockKey"):
+                    return True
+
+            if all(node.reachable for node in quorum.list_managers(nodes)):
+                return False
+            book = state.get("addressBook", [])
+            return bool(await unlocking.find_locked(client, book))
+
+        found = await self._client.try_read(needs_repair)
         client = self._client.find()
-        lost = found is None and client is not None and client.lacks_leader
-        return (
-            {"addressBook": kit.Change(kit.ChangeKind.UPDATE)} if found or lost else {}
-        )
+        lost_quorum = found is None and client is not None and client.lacks_leader
+        if found or lost_quorum:
+            return {"addressBook": kit.Change(kit.ChangeKind.UPDATE)}
+        return {}
 
     def predict_update(self, state: Plain, inputs: Plain) -> Plain:
-        """Return the same id, the old and new managers as the address book, and the key unless that changes."""
+        """Predict the same id, all old and new managers, and the key if it stays."""
         book: Any = kit.UNKNOWN
         if not kit.contains_unknown(inputs["managers"]):
             book = _merge(inputs["managers"], state.get("addressBook", []))
-        stays = all(
-            state.get(key) == inputs.get(key) for key in ("autolock", "tokenRotation")
+        key_stays = all(
+            state.get(name) == inputs.get(name)
+            for name in ("autolock", "tokenRotation")
         )
-        key = state.get("unlockKey", "") if stays else kit.UNKNOWN
+        key = state.get("unlockKey", "") if key_stays else kit.UNKNOWN
         return {"swarmId": state["swarmId"], "addressBook": book, "unlockKey": key}
 
     async def preview_create(self, context: kit.Context, inputs: Plain) -> Plain:
-        """Refuse to adopt a swarm that started with other values, and to lose its volumes."""
+        """Refuse to adopt a swarm that started with other values, or to lose data."""
 
         async def check(client: SwarmClient) -> None:
             if await client.exists():
@@ -188,12 +209,11 @@ class Swarm(kit.ResourceType):
     async def preview_update(
         self, context: kit.Context, state: Plain, inputs: Plain
     ) -> Plain:
-        """Refuse to change what is fixed since the swarm started, and to lose volumes or a locked manager."""
+        """Refuse to change a fixed value, or to lose volumes or a locked manager."""
 
         async def check(client: SwarmClient) -> None:
-            if locked := await unlocking.find_locked(
-                client, state.get("addressBook", [])
-            ):
+            locked = await unlocking.find_locked(client, state.get("addressBook", []))
+            if locked:
                 await unlocking.find_keys(client, locked, state.get("unlockKey", ""))
                 context.info(f"'up' unlocks {', '.join(locked)}.")
             await _check_change(client, context, inputs, state)
@@ -211,37 +231,34 @@ class Swarm(kit.ResourceType):
         client.expect_manager()
         await client.await_leader(known)
         engines = await client.inspect_all(known)
+
         if quorum.must_start_swarm(engines):
             await _refuse_second(client, context, inputs)
             host = managers[0]
             context.progress(f"starting a swarm on {host}")
-            engine = engines[host]
-            if engine is not None and engine.state is not LocalState.INACTIVE:
-                # The engine must leave what an interrupted join left before it can start a swarm.
+            found = engines[host]
+            if found is not None and found.state is not LocalState.INACTIVE:
+                # After an interrupted join, the engine must leave before it can start
+                # a swarm.
                 await membership.leave_swarm(client, host, by_force=True)
             address = await membership.find_address(client, host)
-            fixed = {
-                field: inputs[key]
-                for key, (field, _) in _FIXED.items()
-                if key in inputs
-            }
-            spec = {"Labels": ingress.LABELS}
             body = {
                 "ListenAddr": membership.LISTEN_ADDRESS,
                 "AdvertiseAddr": address,
-                "Spec": spec,
-                **fixed,
+                "Spec": {"Labels": ingress.LABELS},
             }
-            await (await client.hosts.engine(host)).request(
-                "POST", "/swarm/init", body=body
-            )
+            for key, (field, _) in _FIXED.items():
+                if key in inputs:
+                    body[field] = inputs[key]
+            engine = await client.hosts.engine(host)
+            await engine.request("POST", "/swarm/init", body=body)
+
         await _check_change(client, context, inputs)
         await ingress.finish(client)
         await _apply_settings(client, inputs)
         swarm_id = await client.cluster_id()
-        return kit.CreateResult(
-            swarm_id, await _read_outputs(client, swarm_id, managers)
-        )
+        outputs = await _read_outputs(client, swarm_id, managers)
+        return kit.CreateResult(swarm_id, outputs)
 
     async def read(
         self, context: kit.Context, resource_id: str, state: Plain
@@ -258,18 +275,18 @@ class Swarm(kit.ResourceType):
             if client.has_ended:
                 return None
             raise
+
         inputs = {key: state[key] for key in self.inputs if key in state}
         inputs |= _read_settings(swarm)
-        inputs |= {
-            key: value for key, value in _read_start(swarm).items() if key in state
-        }
+        fixed = _read_fixed(swarm)
+        inputs |= {key: value for key, value in fixed.items() if key in state}
         outputs = await _read_outputs(client, resource_id, inputs.get("managers", []))
         return kit.ReadResult(resource_id, outputs, inputs)
 
     async def update(
         self, context: kit.Context, resource_id: str, state: Plain, inputs: Plain
     ) -> Plain:
-        """Unlock managers, change settings, rotate tokens, and add new managers to the address book."""
+        """Unlock managers, change settings, rotate tokens, renew the address book."""
         client = self._client.get()
         book = state.get("addressBook", [])
         client.remember(book, resource_id)
@@ -284,7 +301,7 @@ class Swarm(kit.ResourceType):
 
 
 def _list_hosts(inputs: Plain) -> list[str]:
-    """List the hosts of `nodes`; none without it, or while a preview does not know them all."""
+    """List the hosts of the input `nodes`; none if it is absent or partly unknown."""
     hosts = inputs.get("nodes") or {}
     return [] if kit.contains_unknown(hosts) else [*hosts]
 
@@ -292,38 +309,57 @@ def _list_hosts(inputs: Plain) -> list[str]:
 async def _refuse_second(
     client: SwarmClient, context: kit.Context, inputs: Plain
 ) -> None:
-    """Raise `Refused` if the program has a swarm already, although no wanted manager is in it.
+    """Raise `Refused` if the program has a swarm, but no wanted manager is in it.
 
-    The managers in the state know that. If it has none, since the provider is new, the
-    other hosts do.
+    Ask the managers in the state. If it has none, since the provider is new, ask the
+    other hosts.
     """
-    former = [
-        manager
-        for config in context.former_configs
-        for manager in config.get("managers", [])
-    ]
-    others = {*(former or inputs.get("nodes") or {})} - {*client.known_managers}
+    former = []
+    for config in context.former_configs:
+        former += config.get("managers", [])
+    hosts = former or inputs.get("nodes") or {}
+    others = set(hosts) - set(client.known_managers)
     quorum.refuse_second_swarm(await client.inspect_all(others))
 
 
 async def _check_change(
-    client: SwarmClient, context: kit.Context, inputs: Plain, state: Plain | None = None
+    client: SwarmClient,
+    context: kit.Context,
+    inputs: Plain,
+    state: Plain | None = None,
 ) -> None:
-    """Raise a `ResourceError` if the swarm started with other values, or if services would lose their volumes.
+    """Raise a `ResourceError` if a fixed value changes, or if services would lose data.
 
     All nodes depend on the swarm, so none has changed yet.
     """
-    await _refuse_other_start(client, inputs, state)
+    swarm = await client.request("GET", "/swarm")
+    for key, value in _read_fixed(swarm).items():
+        if key in inputs:
+            given = inputs[key]
+        elif state and key in state:
+            # A value that was taken back stands for the default.
+            _, given = _FIXED[key]
+        else:
+            # A value that was never given may be any.
+            continue
+        if not kit.contains_unknown(given) and given != value:
+            raise kit.ResourceError(
+                f"'{key}' must stay {value!r}, since a swarm keeps what it started "
+                f"with; got {given!r}."
+            )
+
     wanted = inputs.get("nodes")
     if wanted is None or kit.contains_unknown(wanted):
         return
-    # After an election, living nodes are not ready for a moment.
+    # After an election, living nodes are not ready for a moment. This waits for them.
     await client.list_nodes()
-    services, tasks, nodes = [
-        await client.request("GET", path) or []
-        for path in ("/services", "/tasks", "/nodes")
-    ]
-    before = {} if state is None else state.get("nodes") or wanted
+    services = await client.request("GET", "/services") or []
+    tasks = await client.request("GET", "/tasks") or []
+    nodes = await client.request("GET", "/nodes") or []
+
+    before = {}
+    if state is not None:
+        before = state.get("nodes") or wanted
     moving = inputs.get("movingVolumes") or ()
     moves = []
     for service in services:
@@ -333,56 +369,23 @@ async def _check_change(
     data_loss.refuse_losses(moves, client.options.allow_data_loss, context.warn)
 
 
-async def _refuse_other_start(
-    client: SwarmClient, inputs: Plain, state: Plain | None = None
-) -> None:
-    """Raise a `ResourceError` if the swarm started with other values.
-
-    A value that is absent may be any, but one that was taken back stands for the default.
-    """
-    wanted = {
-        key: default for key, (_, default) in _FIXED.items() if key in (state or {})
-    } | inputs
-    for key, value in _read_start(await client.request("GET", "/swarm")).items():
-        if (
-            key in wanted
-            and not kit.contains_unknown(wanted[key])
-            and wanted[key] != value
-        ):
-            raise kit.ResourceError(
-                f"'{key}' must stay {value!r}, since a swarm keeps what it started "
-                f"with; got {wanted[key]!r}."
-            )
-
-
-def _read_start(swarm: Plain) -> Plain:
+def _read_fixed(swarm: Plain) -> Plain:
+    """Return the values that a swarm started with, as inputs."""
     return {
         key: swarm.get(field) or default for key, (field, default) in _FIXED.items()
     }
 
 
-async def _needs_key(
-    client: SwarmClient, nodes: list[Node], state: Plain, inputs: Plain
-) -> bool:
-    """True if a manager needs the unlock key, or if the state does: it may have been rotated by hand."""
-    if inputs["autolock"] and await unlocking.read_key(client) != state.get(
-        "unlockKey"
-    ):
-        return True
-    missing = [node for node in quorum.list_managers(nodes) if not node.reachable]
-    return bool(
-        missing and await unlocking.find_locked(client, state.get("addressBook", []))
-    )
-
-
 async def _remove_leftovers(
     client: SwarmClient, context: kit.Context, state: Plain, inputs: Plain
 ) -> None:
+    """Remove the nodes whose machines are gone."""
     nodes = await client.list_nodes()
     known = [*_list_hosts(state), *_list_hosts(inputs)]
-    for node in planner.list_leftovers(
+    leftovers = planner.list_leftovers(
         nodes, client.wanted_managers, state.get("managers", []), known
-    ):
+    )
+    for node in leftovers:
         spec = planner.NodeSpec(
             node.hostname or node.node_id, node.role, node.availability, node.labels
         )
@@ -395,61 +398,56 @@ async def _remove_leftovers(
             progress=context.progress,
             warn=context.warn,
         )
-        snapshot = planner.Snapshot(
-            "", await client.list_nodes(), None, client.wanted_managers
-        )
+        remaining = await client.list_nodes()
+        snapshot = planner.Snapshot("", remaining, None, client.wanted_managers)
         await member.perform(planner.plan_leave(spec.host, node.node_id, snapshot))
 
 
 async def _apply_settings(
-    client: SwarmClient, inputs: Plain, rotation: Mapping[str, str] | None = None
+    client: SwarmClient,
+    inputs: Plain,
+    rotation: Mapping[str, str] | None = None,
 ) -> None:
     def alter(spec: dict[str, Any]) -> None:
-        spec.setdefault("EncryptionConfig", {})["AutoLockManagers"] = inputs["autolock"]
-        spec.setdefault("Orchestration", {})["TaskHistoryRetentionLimit"] = inputs[
-            "taskHistoryLimit"
-        ]
-        spec.setdefault("CAConfig", {})["NodeCertExpiry"] = (
-            inputs["certificateHours"] * _HOUR
-        )
+        encryption = spec.setdefault("EncryptionConfig", {})
+        encryption["AutoLockManagers"] = inputs["autolock"]
+        orchestration = spec.setdefault("Orchestration", {})
+        orchestration["TaskHistoryRetentionLimit"] = inputs["taskHistoryLimit"]
+        authority = spec.setdefault("CAConfig", {})
+        authority["NodeCertExpiry"] = inputs["certificateHours"] * _HOUR
 
     live = _read_settings(await client.request("GET", "/swarm"))
     if live["autolock"] and (rotation or not inputs["autolock"]):
         await unlocking.await_managers(client)
-    if rotation or any(inputs[key] != value for key, value in live.items()):
+    differs = any(inputs[key] != value for key, value in live.items())
+    if rotation or differs:
         await client.change("/swarm", alter, query=rotation)
 
 
 def _read_settings(swarm: Plain) -> Plain:
-    encryption = swarm["Spec"].get("EncryptionConfig")
-    orchestration = swarm["Spec"].get("Orchestration")
-    expiry = (swarm["Spec"].get("CAConfig") or {}).get("NodeCertExpiry")
+    encryption = swarm["Spec"].get("EncryptionConfig") or {}
+    orchestration = swarm["Spec"].get("Orchestration") or {}
+    authority = swarm["Spec"].get("CAConfig") or {}
+    expiry = authority.get("NodeCertExpiry")
     return {
-        "autolock": (encryption or {}).get("AutoLockManagers", False),
-        "taskHistoryLimit": (orchestration or {}).get(
-            "TaskHistoryRetentionLimit", _HISTORY
-        ),
+        "autolock": encryption.get("AutoLockManagers", False),
+        "taskHistoryLimit": orchestration.get("TaskHistoryRetentionLimit", _HISTORY),
         "certificateHours": expiry // _HOUR if expiry else _CERTIFICATE_HOURS,
     }
 
 
 async def _read_outputs(
-    client: SwarmClient, swarm_id: str, managers: list[str]
+    client: SwarmClient,
+    swarm_id: str,
+    managers: list[str],
 ) -> Plain:
-    book = await _list_managers(client, managers)
+    """Return the outputs. The address book has the wanted managers, then the others."""
+    nodes = await client.list_nodes()
+    present = {node.hostname for node in nodes if node.role is Role.MANAGER}
+    others = [name for name in present if not host_names.matches_any(name, managers)]
+    book = _merge(managers, sorted(others))
     key = await unlocking.read_key(client)
     return {"swarmId": swarm_id, "addressBook": book, "unlockKey": key}
-
-
-async def _list_managers(client: SwarmClient, wanted: list[str]) -> list[str]:
-    """List the wanted managers, then the others that the swarm has."""
-    managers = {
-        node.hostname for node in await client.list_nodes() if node.role is Role.MANAGER
-    }
-    return _merge(
-        wanted,
-        sorted(name for name in managers if not host_names.matches_any(name, wanted)),
-    )
 
 
 def _merge(first: list[str], second: list[str]) -> list[str]:

@@ -182,7 +182,8 @@ class TestContent:
         inputs = {"name": "n" * 54, "data": "no base64!", "labels": {"a": 1}}
 
         assert swarm_provider.failures(kind, inputs) == {
-            "name": "'name' must have at most 53 characters (letters, digits, '-', '_' and '.', a letter or digit "
+            "name": "'name' must have at most 53 characters "
+            "(letters, digits, '-', '_' and '.', a letter or digit "
             f"first and last); got '{'n' * 54}'",
             "data": "'data' must be base64; got something else",
             "labels.a": "a label must be a string; got 1",

@@ -22,7 +22,8 @@ _AZ = """#!/bin/sh
 case "$*" in *--subscription*00000000*) ;; *) echo "another tenant" >&2; exit 1 ;; esac
 case $2 in
 show) echo '{"environmentName": "AzureUSGovernment"}' ;;
-*) echo '{"accessToken": "sandbox", "expiresOn": "2999-01-01 00:00:00.000000", "expires_on": 32472144000}' ;;
+*) echo '{"accessToken": "sandbox", "expiresOn": "2999-01-01 00:00:00.000000",\
+ "expires_on": 32472144000}' ;;
 esac
 """
 _Requests = list[tuple[str, str, str]]

@@ -122,8 +122,8 @@ def test_a_failed_service_says_why_and_stays_in_the_state():
         _create(provider, _spec(image="broken@sha256:1"))
 
     assert str(caught.value) == (
-        "Service 'shop_web' failed: no task stayed up for 120 s; 0 of 2 tasks run the wanted spec; its tasks say: "
-        "task: non-zero exit (1)."
+        "Service 'shop_web' failed: no task stayed up for 120 s; "
+        "0 of 2 tasks run the wanted spec; its tasks say: task: non-zero exit (1)."
     )
     assert caught.value.outputs == {"serviceId": caught.value.resource_id}
 
@@ -204,7 +204,8 @@ def test_a_failed_job_says_why():
         _create(provider, spec)
 
     assert str(caught.value) == (
-        "Service 'shop_web' failed: 0 of 1 tasks of the job are complete; its tasks say: task: non-zero exit (1)."
+        "Service 'shop_web' failed: 0 of 1 tasks of the job are complete; "
+        "its tasks say: task: non-zero exit (1)."
     )
 
 
@@ -416,8 +417,9 @@ def test_a_spec_without_tasks_or_with_a_name_is_refused():
 @pytest.mark.parametrize("name", ["shop_my.web", "n" * 64])
 def test_an_invalid_name_is_refused(name):
     assert swarm_provider.failures("Service", {"name": name, "spec": _spec()}) == {
-        "name": "'name' must have at most 63 characters (letters, digits, '-' and '_', a letter or digit first and "
-        f"last); got '{name}'"
+        "name": "'name' must have at most 63 characters "
+        "(letters, digits, '-' and '_', a letter or digit first and last); "
+        f"got '{name}'"
     }
 
 
