@@ -1,6 +1,6 @@
-"""The resources that a program registers, as data, and the requests that azure-native makes of them.
+"""The resources that a program registers, as data.
 
-Pure.
+This package also derives the requests that azure-native sends for them. Pure.
 """
 
 import dataclasses
@@ -71,10 +71,14 @@ def format_snapshot(resources: Iterable[Resource]) -> str:
     machines = sorted(
         entry["name"] for entry in described if entry["type"] == catalogue.MACHINE
     )
-    generations = {
-        name.rpartition("-")[0]: name.rpartition("-")[2] for name in machines
-    }
-    names = {name: f"{name.rpartition('-')[0]}-<generation>" for name in machines}
+
+    generations = {}
+    names = {}
+    for machine in machines:
+        host, _, generation = machine.rpartition("-")
+        generations[host] = generation
+        names[machine] = f"{host}-<generation>"
+
     document = {
         "generations": generations,
         "resources": _replace_names(described, names),
@@ -85,16 +89,18 @@ def format_snapshot(resources: Iterable[Resource]) -> str:
 
 
 def describe(resource: Resource) -> dict[str, Any]:
-    """Return the type, name, options and masked inputs of a resource, without options at their defaults."""
+    """Return the type, name, options and masked inputs of a resource.
+
+    Options that have their default value are left out.
+    """
     type_ = catalogue.TYPES.get(resource.token)
+    provider = "" if resource.provider.startswith("default") else resource.provider
     options = {
         "apiVersion": type_.api_version if type_ else "",
         "parent": resource.parent,
         "deletedWith": resource.deleted_with,
         "protect": resource.protect,
-        "provider": ""
-        if resource.provider.startswith("default")
-        else resource.provider,
+        "provider": provider,
         "replaceOnChanges": list(resource.replace_on_changes),
         "ignoreChanges": list(resource.ignore_changes),
         "deleteBeforeReplace": resource.delete_before_replace,
@@ -104,23 +110,23 @@ def describe(resource: Resource) -> dict[str, Any]:
         "aliases": resource.aliases,
         "dependsOn": resource.depends_on,
     }
-    changed = {key: value for key, value in options.items() if value}
-    return {
-        "type": resource.token,
-        "name": resource.name,
-        **changed,
-        "inputs": mask(resource),
-    }
+
+    description: dict[str, Any] = {"type": resource.token, "name": resource.name}
+    for key, value in options.items():
+        if value:
+            description[key] = value
+    description["inputs"] = mask(resource)
+    return description
 
 
 def rename(resource: Resource, names: Mapping[str, str]) -> Resource:
     """Replace names of resources wherever they appear in a resource."""
-    name, parent, depends_on = _replace_names(
-        [resource.name, resource.parent, resource.depends_on], names
-    )
-    inputs = _replace_names(resource.inputs, names)
     return dataclasses.replace(
-        resource, name=name, parent=parent, depends_on=depends_on, inputs=inputs
+        resource,
+        name=_replace_names(resource.name, names),
+        parent=_replace_names(resource.parent, names),
+        depends_on=_replace_names(resource.depends_on, names),
+        inputs=_replace_names(resource.inputs, names),
     )
 
 
@@ -136,17 +142,25 @@ def _replace_names(value: Any, names: Mapping[str, str]) -> Any:
 
 
 def mask(resource: Resource) -> Any:
-    """Return the inputs with every secret value masked, except the public parts of a secret object."""
+    """Return the inputs with every secret value masked.
+
+    The parts of a secret object that the catalogue calls public stay readable.
+    """
     type_ = catalogue.TYPES.get(resource.token)
     public = type_.public if type_ else frozenset()
 
     def mask_value(value: Any, path: str, hidden: bool) -> Any:
-        hidden = (hidden or path in resource.secrets) and path not in public
+        if path in public:
+            hidden = False
+        elif path in resource.secrets:
+            hidden = True
+
         if isinstance(value, Mapping):
-            return {
-                key: mask_value(value[key], f"{path}.{key}" if path else key, hidden)
-                for key in sorted(value)
-            }
+            masked = {}
+            for key in sorted(value):
+                item_path = f"{path}.{key}" if path else key
+                masked[key] = mask_value(value[key], item_path, hidden)
+            return masked
         if isinstance(value, list):
             return [
                 mask_value(item, f"{path}[{index}]", hidden)
@@ -174,38 +188,40 @@ def make_body(resource: Resource) -> dict[str, Any]:
 
     def convert(value: Any, path: str) -> Any:
         if isinstance(value, dict):
-            paths = {key: f"{path}.{key}" if path else key for key in value}
-            return {
-                type_.renamed.get(paths[key], key): convert(item, paths[key])
-                for key, item in value.items()
-            }
+            converted = {}
+            for key, item in value.items():
+                item_path = f"{path}.{key}" if path else key
+                name = type_.renamed.get(item_path, key)
+                converted[name] = convert(item, item_path)
+            return converted
         if path == "identity.userAssignedIdentities":
             # A list of ids for azure-native, and an object with these keys for Azure.
             return {id_: {} for id_ in value}
         if isinstance(value, list):
             items = [convert(item, path) for item in value]
-            return (
-                [_nest(item, frozenset({"name", "id", "zones"})) for item in items]
-                if path in type_.parts
-                else items
-            )
+            if path in type_.parts:
+                beside = frozenset({"name", "id", "zones"})
+                return [_nest(item, beside) for item in items]
+            return items
         if isinstance(value, str) and value.startswith("$self/"):
             # azure-native puts the resource's id here.
             return f"{own_id}{value.removeprefix('$self')}"
         return value
 
     in_url = {"resourceGroupName", type_.scope, *type_.name_inputs}
-    return _nest(
-        convert(
-            {key: item for key, item in resource.inputs.items() if key not in in_url},
-            "",
-        ),
-        type_.beside,
-    )
+    in_body = {key: item for key, item in resource.inputs.items() if key not in in_url}
+    return _nest(convert(in_body, ""), type_.beside)
 
 
 def _nest(values: dict[str, Any], beside: frozenset[str]) -> dict[str, Any]:
     """Move all values into `properties`, except those named in `beside`."""
-    outside = {key: value for key, value in values.items() if key in beside}
-    properties = {key: value for key, value in values.items() if key not in beside}
-    return {**outside, "properties": properties} if properties else outside
+    nested = {}
+    properties = {}
+    for key, value in values.items():
+        if key in beside:
+            nested[key] = value
+        else:
+            properties[key] = value
+    if properties:
+        nested["properties"] = properties
+    return nested

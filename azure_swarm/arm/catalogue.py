@@ -1,7 +1,10 @@
-"""The azure-native types that components use. One entry holds everything that the tools know about a type.
+"""The azure-native types that components use.
 
-azure-native flattens Azure's API: most of its inputs are in `properties` there, and so are most fields of the parts of
-a network resource. Tests compare the API versions with the SDK's, and the bodies with Microsoft's own models.
+One entry holds everything that the tools know about a type.
+
+azure-native flattens Azure's API: most of its inputs are in `properties` there, and so
+are most fields of the parts of a network resource. Tests compare the API versions with
+the SDK's, and the bodies with Microsoft's own models.
 """
 
 import dataclasses
@@ -12,14 +15,17 @@ from typing import Any
 MACHINE = "azure-native:compute:VirtualMachine"
 SUBSCRIPTION = "00000000-0000-0000-0000-000000000000"
 _Inputs = Mapping[str, Any]
+# The content of docs/prices.yaml.
+_Prices = Mapping[str, Any]
 # Each billed item with its monthly price, which is None if docs/prices.yaml has none.
 _Charges = list[tuple[str, float | None]]
 _HOURS_A_DAY = 24
 _DISKS = {"Premium": "Premium SSD", "StandardSSD": "Standard SSD"}
-# Of a disk that is kept in three zones, compared with one.
+# How much more a disk costs in three zones than in one.
 _ZONE_REDUNDANCY = 1.5
 _ID = re.compile(
-    r"/subscriptions/[^/]+/resourceGroups/[^/]+(?:/providers/(?P<provider>[^/]+)/(?P<path>.+))?"
+    r"/subscriptions/[^/]+/resourceGroups/[^/]+"
+    r"(?:/providers/(?P<provider>[^/]+)/(?P<path>.+))?"
 )
 
 
@@ -27,43 +33,57 @@ class UncoveredTypeError(Exception):
     """The catalogue has no entry for a type."""
 
     def __init__(self, token: str) -> None:
-        super().__init__(
-            f"The type must be one of {', '.join(sorted(TYPES))}; got '{token}'."
-        )
+        covered = ", ".join(sorted(TYPES))
+        super().__init__(f"The type must be one of {covered}; got '{token}'.")
 
 
 @dataclasses.dataclass(frozen=True, kw_only=True)
 class ResourceType:
-    """A resource type of azure-native, and how Azure's API, templates, roles and bills represent it."""
+    """A type of azure-native, as Azure's API, templates, roles and bills know it."""
 
     path: str
-    """The end of a resource id, with an input in place of each name; empty for a resource group."""
+    """The end of a resource id, with an input in place of each name.
+
+    Empty for a resource group.
+    """
     api_version: str
     """The version that azure-native sends."""
     scope: str = ""
-    """For an extension: the input with the id of the resource that it extends. An extension has no resource group."""
+    """For an extension: the input with the id of the resource that it extends.
+
+    An extension has no resource group.
+    """
     beside: frozenset[str] = frozenset({"location", "tags"})
-    """The inputs that are beside `properties` in the body. A type without `tags` here gets no tags."""
+    """The inputs that are beside `properties` in the body.
+
+    A type without `tags` here gets no tags.
+    """
     parts: frozenset[str] = frozenset()
     """The paths of the lists whose items have their own `properties`."""
     renamed: Mapping[str, str] = dataclasses.field(default_factory=dict)
     """Azure's names, by path, where azure-native uses others."""
     back_references: frozenset[str] = frozenset()
-    """The paths of the inputs that Azure itself fills: with the resources that refer to this one, or with versions."""
+    """The paths of the inputs that Azure itself fills.
+
+    They hold the resources that refer to this one, or versions.
+    """
     public: frozenset[str] = frozenset()
     """The paths that snapshots show although the whole input around them is secret."""
     verbs: tuple[str, ...] = ("read", "write", "delete")
     """What the operator's role may do with the resource."""
     actions: tuple[str, ...] = ()
     """Further actions in the operator's role, without the name of the provider."""
-    price: Callable[[_Inputs, Mapping[str, Any]], _Charges] = lambda inputs, prices: []
+    price: Callable[[_Inputs, _Prices], _Charges] = lambda inputs, prices: []
     """Return the monthly charges, from the inputs and docs/prices.yaml."""
     global_prefix: str = ""
-    """Set if the name must be unique in all of Azure: the prefix of the names that templates generate."""
+    """The prefix of the names that templates generate.
+
+    Only a type whose names must be unique in all of Azure has one.
+    """
     template_output: tuple[str, str] | None = None
-    """What a template returns: the suffix of the output's name, and the path of the property."""
+    """What a template returns: the suffix of the output's name, and the property's path."""
     mock_outputs: Callable[[str, _Inputs], dict[str, Any]] = lambda name, inputs: {}
-    """Return the mocked outputs that Azure computes, from the logical name and the inputs."""
+    """Return mocks of the outputs that Azure computes, from logical name and inputs."""
 
     @property
     def name_inputs(self) -> list[str]:
@@ -81,63 +101,59 @@ class ResourceType:
         return "tags" in self.beside
 
 
-def _price_hourly(item: str) -> Callable[[_Inputs, Mapping[str, Any]], _Charges]:
-    def price(inputs: _Inputs, prices: Mapping[str, Any]) -> _Charges:
+def _price_hourly(item: str) -> Callable[[_Inputs, _Prices], _Charges]:
+    def price(inputs: _Inputs, prices: _Prices) -> _Charges:
         hour = prices["perHour"].get(item)
-        return [(item, None if hour is None else hour * prices["hoursPerMonth"])]
+        month = None if hour is None else hour * prices["hoursPerMonth"]
+        return [(item, month)]
 
     return price
 
 
-def _price_disk(disk_type: str, gib: int, prices: Mapping[str, Any]) -> _Charges:
+def _price_disk(disk_type: str, gib: int, prices: _Prices) -> _Charges:
     media, _, redundancy = disk_type.partition("_")
     kind = _DISKS[media]
+    by_size = prices["perMonth"][kind]
+
     # Azure bills a disk as the next larger size.
-    billed_gib = min(
-        (size for size in prices["perMonth"][kind] if size >= gib), default=gib
-    )
-    month = prices["perMonth"][kind].get(billed_gib)
+    large_enough = [size for size in by_size if size >= gib]
+    billed_gib = min(large_enough, default=gib)
+    item = f"{kind} of {billed_gib} GiB"
+    month = by_size.get(billed_gib)
     if redundancy == "ZRS":
-        return [
-            (
-                f"{kind} of {billed_gib} GiB in three zones",
-                month and month * _ZONE_REDUNDANCY,
-            )
-        ]
-    return [(f"{kind} of {billed_gib} GiB", month)]
+        item += " in three zones"
+        if month:
+            month *= _ZONE_REDUNDANCY
+    return [(item, month)]
 
 
-def _price_machine(inputs: _Inputs, prices: Mapping[str, Any]) -> _Charges:
+def _price_machine(inputs: _Inputs, prices: _Prices) -> _Charges:
     disk = inputs["storageProfile"]["osDisk"]
-    machine = _price_hourly(inputs["hardwareProfile"]["vmSize"])(inputs, prices)
-    return [
-        *machine,
-        *_price_disk(
-            disk["managedDisk"]["storageAccountType"], disk["diskSizeGB"], prices
-        ),
-    ]
+    price_size = _price_hourly(inputs["hardwareProfile"]["vmSize"])
+    charges = price_size(inputs, prices)
+    disk_type = disk["managedDisk"]["storageAccountType"]
+    return charges + _price_disk(disk_type, disk["diskSizeGB"], prices)
 
 
-def _price_workspace(inputs: _Inputs, prices: Mapping[str, Any]) -> _Charges:
-    """Return the most that the workspace can cost: it drops what exceeds the daily cap."""
+def _price_workspace(inputs: _Inputs, prices: _Prices) -> _Charges:
+    """Return the most that a workspace can cost: it drops what exceeds the daily cap."""
     cap = inputs["workspaceCapping"]["dailyQuotaGb"]
     days = prices["hoursPerMonth"] / _HOURS_A_DAY
-    return [
-        (
-            f"Log Analytics of {cap} GB a day, its cap",
-            cap * days * prices["perGigabyte"]["Log Analytics"],
-        )
-    ]
+    month = cap * days * prices["perGigabyte"]["Log Analytics"]
+    return [(f"Log Analytics of {cap} GB a day, its cap", month)]
 
 
-def _expand_identity(identity: _Inputs) -> dict[str, Any]:
-    """Return a machine's identity as Azure answers it: the program lists ids, the answer has a value for each."""
-    return {
-        **identity,
-        "userAssignedIdentities": {
-            id_: {} for id_ in identity["userAssignedIdentities"]
-        },
-    }
+def _mock_machine(name: str, inputs: _Inputs) -> dict[str, Any]:
+    """Return a machine's identity in the form of Azure's answer.
+
+    The program lists ids; the answer has a value for each.
+    """
+    if "identity" not in inputs:
+        return {}
+    identity = dict(inputs["identity"])
+    ids = identity["userAssignedIdentities"]
+    identity["userAssignedIdentities"] = {id_: {} for id_ in ids}
+    return {"identity": identity}
 
 
 _NETWORK = "2024-05-01"
@@ -154,26 +170,22 @@ TYPES: Mapping[str, ResourceType] = {
         actions=(
             "subscriptions/read",
             "subscriptions/operationresults/read",
-            *(
-                f"subscriptions/resourceGroups/{verb}"
-                for verb in ("read", "write", "delete", "resources/read")
-            ),
+            "subscriptions/resourceGroups/read",
+            "subscriptions/resourceGroups/write",
+            "subscriptions/resourceGroups/delete",
+            "subscriptions/resourceGroups/resources/read",
             # Deploying a template.
-            *(
-                f"deployments/{verb}"
-                for verb in (
-                    "read",
-                    "write",
-                    "cancel/action",
-                    "validate/action",
-                    "whatIf/action",
-                )
-            ),
+            "deployments/read",
+            "deployments/write",
+            "deployments/cancel/action",
+            "deployments/validate/action",
+            "deployments/whatIf/action",
             "deployments/operations/read",
             "deployments/operationStatuses/read",
         ),
     ),
-    # Only `ArmTemplate` uses it, and the program does not; docs/azure-reference.md lists the additional rights.
+    # Only `ArmTemplate` uses this type, and the program does not use that component.
+    # docs/azure-reference.md lists the additional rights.
     "azure-native:resources:DeploymentStackAtResourceGroup": ResourceType(
         path="Microsoft.Resources/deploymentStacks/{deploymentStackName}",
         api_version=_GROUPS,
@@ -270,8 +282,10 @@ TYPES: Mapping[str, ResourceType] = {
         beside=frozenset({"location", "tags", "sku", "zones"}),
         actions=(
             "locations/diskOperations/read",
-            *(f"snapshots/{verb}" for verb in ("read", "write", "delete")),
-            # Azure asks for this right on the source of a copy, be that a disk or a snapshot.
+            "snapshots/read",
+            "snapshots/write",
+            "snapshots/delete",
+            # Azure asks for this right on the disk or snapshot that is copied.
             "disks/beginGetAccess/action",
         ),
         price=lambda inputs, prices: _price_disk(
@@ -297,21 +311,18 @@ TYPES: Mapping[str, ResourceType] = {
             # `make wake` and `make sleep`.
             "virtualMachines/start/action",
             "virtualMachines/deallocate/action",
-            *(f"disks/{verb}" for verb in ("read", "write", "delete")),
-            *(
-                f"{image}/read"
-                for image in ("images", "galleries/images", "galleries/images/versions")
-            ),
+            "disks/read",
+            "disks/write",
+            "disks/delete",
+            "images/read",
+            "galleries/images/read",
+            "galleries/images/versions/read",
             "locations/operations/read",
             "locations/usages/read",
             "skus/read",
         ),
         price=_price_machine,
-        mock_outputs=lambda name, inputs: (
-            {"identity": _expand_identity(inputs["identity"])}
-            if "identity" in inputs
-            else {}
-        ),
+        mock_outputs=_mock_machine,
     ),
     "azure-native:containerregistry:Registry": ResourceType(
         path="Microsoft.ContainerRegistry/registries/{registryName}",
@@ -358,14 +369,18 @@ TYPES: Mapping[str, ResourceType] = {
         },
     ),
     "azure-native:storage:BlobContainer": ResourceType(
-        path="Microsoft.Storage/storageAccounts/{accountName}/blobServices/default/containers/{containerName}",
+        path=(
+            "Microsoft.Storage/storageAccounts/{accountName}"
+            "/blobServices/default/containers/{containerName}"
+        ),
         api_version="2024-01-01",
         beside=frozenset(),
         # Roles leave out `default`, the name of the only blob service.
         verbs=(),
-        actions=tuple(
-            f"storageAccounts/blobServices/containers/{verb}"
-            for verb in ("read", "write", "delete")
+        actions=(
+            "storageAccounts/blobServices/containers/read",
+            "storageAccounts/blobServices/containers/write",
+            "storageAccounts/blobServices/containers/delete",
         ),
     ),
     "azure-native:managedidentity:UserAssignedIdentity": ResourceType(
@@ -377,7 +392,8 @@ TYPES: Mapping[str, ResourceType] = {
             "clientId": f"client-of-{name}",
         },
     ),
-    # Not in the operator's role, which assigns none: who uses a registry of blobs needs this right besides.
+    # The operator's role may not assign roles. An operator who uses a registry of blobs
+    # needs this right in addition.
     "azure-native:authorization:RoleAssignment": ResourceType(
         path="Microsoft.Authorization/roleAssignments/{roleAssignmentName}",
         api_version="2022-04-01",
@@ -440,21 +456,22 @@ def find_type(token: str) -> ResourceType:
 def make_id(
     token: str, inputs: _Inputs, subscription: str = SUBSCRIPTION
 ) -> str | None:
-    """Return the id that a resource has on Azure, or None if its type or its names are unknown."""
+    """Return a resource's id on Azure, or None if its type or its names are unknown."""
     type_ = TYPES.get(token)
-    names = [type_.scope or "resourceGroupName", *type_.name_inputs] if type_ else []
-    if type_ is None or not all(isinstance(inputs.get(name), str) for name in names):
+    if type_ is None:
         return None
-    parent = (
-        inputs[names[0]]
-        if type_.scope
-        else make_group_id(inputs["resourceGroupName"], subscription)
-    )
-    return (
-        f"{parent}/providers/{type_.path.format_map(dict(inputs))}"
-        if type_.path
-        else parent
-    )
+    parent_input = type_.scope or "resourceGroupName"
+    for name in (parent_input, *type_.name_inputs):
+        if not isinstance(inputs.get(name), str):
+            return None
+
+    parent: str = inputs[parent_input]
+    if not type_.scope:
+        parent = make_group_id(parent, subscription)
+    if not type_.path:
+        return parent
+    path = type_.path.format_map(dict(inputs))
+    return f"{parent}/providers/{path}"
 
 
 def make_group_id(name: str, subscription: str = SUBSCRIPTION) -> str:
@@ -463,29 +480,41 @@ def make_group_id(name: str, subscription: str = SUBSCRIPTION) -> str:
 
 
 def parse_id(text: str) -> tuple[str, list[str]] | None:
-    """Return the type and the names in an id, or None if the text is not the id of a resource in a group."""
+    """Return the type and the names in an id.
+
+    Return None if the text is not the id of a resource in a group.
+    """
     match = _ID.fullmatch(text)
-    if match is None or match["provider"] is None or "/providers/" in match["path"]:
+    if match is None:
         return None
-    words = match["path"].split("/")
-    return "/".join([match["provider"], *words[::2]]), words[1::2]
+    provider, path = match.groups()
+    if provider is None or "/providers/" in path:
+        return None
+
+    # Types and names alternate in the path.
+    words = path.split("/")
+    types = words[::2]
+    names = words[1::2]
+    return "/".join([provider, *types]), names
 
 
 def make_role() -> dict[str, Any]:
     """Return the custom role that an operator needs in the subscription."""
-    actions = {
-        f"{type_.arm_type}/{verb}" for type_ in TYPES.values() for verb in type_.verbs
-    }
-    actions |= {
-        f"{type_.arm_type.partition('/')[0]}/{action}"
-        for type_ in TYPES.values()
-        for action in type_.actions
-    }
+    actions: set[str] = set()
+    for type_ in TYPES.values():
+        provider, _, _ = type_.arm_type.partition("/")
+        for verb in type_.verbs:
+            actions.add(f"{type_.arm_type}/{verb}")
+        for action in type_.actions:
+            actions.add(f"{provider}/{action}")
+
     return {
         "Name": "azure-swarm operator",
         "IsCustom": True,
-        "Description": "What `pulumi up` of azure-swarm, and a deployment of its templates, do in a subscription, and "
-        "no more: it assigns no roles.",
+        "Description": (
+            "What `pulumi up` of azure-swarm, and a deployment of its templates, "
+            "do in a subscription, and no more: it assigns no roles."
+        ),
         "Actions": sorted(actions),
         "NotActions": [],
         "DataActions": [],

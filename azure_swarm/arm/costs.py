@@ -1,4 +1,7 @@
-"""The monthly costs of an idle environment. Traffic and the registry's storage cost extra."""
+"""The monthly costs of an idle environment.
+
+Traffic and the registry's storage cost extra.
+"""
 
 import dataclasses
 from collections.abc import Iterable, Mapping
@@ -24,15 +27,17 @@ def list_costs(
     """List the costs by item."""
     charges: dict[str, list[float | None]] = {}
     for resource in arm.list_azure(resources):
-        if resource.token in catalogue.TYPES:
-            for item, month in catalogue.TYPES[resource.token].price(
-                resource.inputs, prices
-            ):
-                charges.setdefault(item, []).append(month)
-    return [
-        Cost(item, len(months), None if None in months else add_up(months))
-        for item, months in sorted(charges.items())
-    ]
+        type_ = catalogue.TYPES.get(resource.token)
+        if type_ is None:
+            continue
+        for item, month in type_.price(resource.inputs, prices):
+            charges.setdefault(item, []).append(month)
+
+    costs = []
+    for item, months in sorted(charges.items()):
+        total = None if None in months else add_up(months)
+        costs.append(Cost(item, len(months), total))
+    return costs
 
 
 def add_up(months: Iterable[float | None]) -> float:
@@ -41,21 +46,40 @@ def add_up(months: Iterable[float | None]) -> float:
 
 
 def format_table(stacks: Mapping[str, Iterable[Cost]], currency: str) -> str:
-    """Return a Markdown table with a column per environment: the price a month, and the count in brackets."""
-    columns = [{cost.item: cost for cost in costs} for costs in stacks.values()]
-    rows = [[f"{currency} a month", *stacks], ["---", *("--:" for _ in stacks)]]
-    for item in sorted({item for column in columns for item in column}):
-        rows.append([item, *(_format_cost(column.get(item)) for column in columns)])
-    rows.append(["all", *(_format_sum(column.values()) for column in columns)])
-    return "".join(f"| {' | '.join(row)} |\n" for row in rows)
+    """Return a Markdown table with a column per environment.
 
+    A cell has the price a month, and the count in brackets.
+    """
+    columns = []
+    for costs in stacks.values():
+        columns.append({cost.item: cost for cost in costs})
+    items = {item for column in columns for item in column}
 
-def _format_cost(cost: Cost | None) -> str:
-    if cost is None:
-        return ""
-    return f"{'unknown' if cost.month is None else f'{cost.month:.2f}'} ({cost.count})"
+    rows = [
+        [f"{currency} a month", *stacks],
+        ["---"] + ["--:"] * len(stacks),
+    ]
+    for item in sorted(items):
+        row = [item]
+        for column in columns:
+            cost = column.get(item)
+            if cost is None:
+                row.append("")
+            elif cost.month is None:
+                row.append(f"unknown ({cost.count})")
+            else:
+                row.append(f"{cost.month:.2f} ({cost.count})")
+        rows.append(row)
 
+    totals = ["all"]
+    for column in columns:
+        months = [cost.month for cost in column.values()]
+        unknown = " + unknown" if None in months else ""
+        totals.append(f"{add_up(months):.0f}{unknown}")
+    rows.append(totals)
 
-def _format_sum(costs: Iterable[Cost]) -> str:
-    months = [cost.month for cost in costs]
-    return f"{add_up(months):.0f}{' + unknown' if None in months else ''}"
+    table = ""
+    for row in rows:
+        cells = " | ".join(row)
+        table += f"| {cells} |\n"
+    return table

@@ -1,4 +1,7 @@
-"""Images of hosts: a short name, publisher:offer:sku:version, or the id of your own image. Pure.
+"""The images that hosts boot. Pure.
+
+An image is given as a short name, as publisher:offer:sku:version, or as the id of your
+own image.
 
 The short names: https://learn.microsoft.com/azure/virtual-machines/linux/endorsed-distros,
 https://www.flatcar.org/docs/latest/installing/cloud/azure/
@@ -38,7 +41,10 @@ _FLATCAR_ARM_OFFER = "flatcar-container-linux-corevm"
 _PUBLISHERS_NAMING_ARM = ("debian", "canonical", _FLATCAR_PUBLISHER)
 _NAME = r"[A-Za-z0-9][A-Za-z0-9._-]*"
 _GALLERY_IMAGE = rf"{_NAME}/[iI]mages/{_NAME}(/[vV]ersions/{_NAME})?"
-_COMPUTE = r"/subscriptions/[0-9a-fA-F-]{36}/resourceGroups/[\w.()-]+/providers/Microsoft\.Compute"
+_COMPUTE = (
+    r"/subscriptions/[0-9a-fA-F-]{36}/resourceGroups/[\w.()-]+"
+    r"/providers/Microsoft\.Compute"
+)
 # The forms of ids, the key that holds each in an image reference, and whether Azure can
 # launch the image trusted.
 _IDS = (
@@ -86,17 +92,22 @@ class Image:
 
     @property
     def has_network_drivers(self) -> bool:
-        """True if the image is known to have the drivers for accelerated networking, as the Marketplace's Linux has."""
+        """True if the image is known to have the drivers for accelerated networking.
+
+        The Linux images of the Marketplace have them.
+        """
         return "publisher" in self.reference
 
 
 def find_image(text: str) -> Image | None:
     """Return the image that a text names, or None if the text is invalid."""
-    name, _, version = (text if ":" in text else f"{text}:latest").partition(":")
+    versioned = text if ":" in text else f"{text}:latest"
+    name, _, version = versioned.partition(":")
     if name in _SHORT_NAMES and re.fullmatch(_NAME, version):
         return _make_marketplace_image(f"{_SHORT_NAMES[name]}:{version}")
     if re.fullmatch(rf"{_NAME}(:{_NAME}){{3}}", text):
         return _make_marketplace_image(text)
+
     image_id = text.removeprefix(_FLATCAR_PREFIX)
     is_flatcar = text.startswith(_FLATCAR_PREFIX)
     user_data = boot.Format.IGNITION if is_flatcar else boot.Format.CLOUD_CONFIG
@@ -120,27 +131,32 @@ def get_image(text: str) -> Image:
 
 
 def rule(text: str) -> str | None:
-    """Return what is expected if a text is not an image that hosts can boot: one for trusted launch, or Flatcar."""
+    """Return what is expected if a text names no image that hosts can boot.
+
+    Hosts boot images that support Trusted Launch, and Flatcar.
+    """
     image = find_image(text)
     if image is None:
         return EXPECTED
-    publisher, offer, sku = (
-        image.reference.get(key, "").lower() for key in ("publisher", "offer", "sku")
-    )
+
+    publisher = image.reference.get("publisher", "").lower()
+    offer = image.reference.get("offer", "").lower()
+    sku = image.reference.get("sku", "").lower()
     if publisher.startswith(_WINDOWS):
         return "an image of Linux"
+
     old_offer = any(
         publisher == name and pattern.fullmatch(offer)
         for name, pattern in _FIRST_GENERATION
     )
-    first_generation = "gen1" in sku or (
-        old_offer and "gen2" not in sku and not image.arm
-    )
-    expected = (
-        "an image of generation 2, such as Debian:debian-13:13-gen2:latest: "
-        "Azure launches no other one trusted"
-    )
-    return expected if first_generation and image.trusted_launch else None
+    old_sku = old_offer and "gen2" not in sku and not image.arm
+    first_generation = "gen1" in sku or old_sku
+    if first_generation and image.trusted_launch:
+        return (
+            "an image of generation 2, such as Debian:debian-13:13-gen2:latest: "
+            "Azure launches no other one trusted"
+        )
+    return None
 
 
 def check_size(size: str, text: str) -> str | None:
@@ -159,9 +175,8 @@ def check_launch(size: str, text: str) -> str | None:
     if image.trusted_launch and not sizes.launches_trusted(size):
         example = "Standard_D2ps_v6" if sizes.is_arm(size) else "Standard_D2as_v5"
         return f"a size with Trusted Launch, such as {example}"
-    if "gen2" in image.reference.get("sku", "") and not sizes.boots_second_generation(
-        size
-    ):
+    second_generation = "gen2" in image.reference.get("sku", "")
+    if second_generation and not sizes.boots_second_generation(size):
         return "a size for images of generation 2, such as Standard_D2as_v5"
     return None
 
@@ -175,28 +190,32 @@ def find_platform(size: str, text: str) -> str:
 
 
 def find_engine(text: str, docker_version: str) -> int | None:
-    """Return the major version of Docker's engine on a host with this image, or None if it is unknown."""
+    """Return the major version of a host's Docker engine, or None if it is unknown."""
     if docker_version:
         return int(docker_version.partition(".")[0])
-    return _ENGINES.get(get_image(text).reference.get("offer", ""))
+    offer = get_image(text).reference.get("offer", "")
+    return _ENGINES.get(offer)
 
 
 def _make_marketplace_image(text: str) -> Image:
     publisher, offer, sku, version = text.split(":")
     reference = {"publisher": publisher, "offer": offer, "sku": sku, "version": version}
-    named_arm = (
-        _ARM.search(f"{offer}:{sku}".lower()) is not None or offer == _FLATCAR_ARM_OFFER
-    )
-    arm = (
-        named_arm if named_arm or publisher.lower() in _PUBLISHERS_NAMING_ARM else None
-    )
+
+    offer_and_sku = f"{offer}:{sku}".lower()
+    arm: bool | None
+    if _ARM.search(offer_and_sku) or offer == _FLATCAR_ARM_OFFER:
+        arm = True
+    elif publisher.lower() in _PUBLISHERS_NAMING_ARM:
+        arm = False
+    else:
+        arm = None
+
     if publisher.lower() != _FLATCAR_PUBLISHER:
         return Image(text, reference, arm=arm)
-    plan = (
-        {"name": sku, "product": offer, "publisher": publisher}
-        if offer in _OFFERS_WITH_PLAN
-        else None
-    )
+
+    plan = None
+    if offer in _OFFERS_WITH_PLAN:
+        plan = {"name": sku, "product": offer, "publisher": publisher}
     return Image(
         text, reference, boot.Format.IGNITION, trusted_launch=False, plan=plan, arm=arm
     )

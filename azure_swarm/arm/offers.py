@@ -1,4 +1,4 @@
-"""What Azure offers a subscription in a region: VM sizes with their restrictions, and quotas.
+"""The VM sizes, restrictions and quotas that a subscription has in a region.
 
 https://learn.microsoft.com/rest/api/compute/resource-skus/list,
 https://learn.microsoft.com/rest/api/compute/usage/list
@@ -8,7 +8,7 @@ import asyncio
 import dataclasses
 import json
 import subprocess
-from collections.abc import Iterable, Iterator, Mapping, Sequence
+from collections.abc import Iterator, Mapping, Sequence
 from typing import Any
 
 from azure_swarm.arm import sizes
@@ -17,8 +17,11 @@ _PROVIDER = "/subscriptions/{subscription}/providers/Microsoft.Compute"
 _USAGES = f"{_PROVIDER}/locations/{{location}}/usages?api-version=2024-11-01"
 # `az vm list-skus` asks for the sizes of all regions, which takes many seconds, and
 # leaves out the restricted ones.
-_SKUS = f"{_PROVIDER}/skus?api-version=2021-07-01&%24filter=location%20eq%20%27{{location}}%27"
-# What az takes for the subscription that it has selected.
+_SKUS = (
+    f"{_PROVIDER}/skus?api-version=2021-07-01"
+    "&%24filter=location%20eq%20%27{location}%27"
+)
+# az replaces this with the subscription that it has selected.
 _SELECTED = "{subscriptionId}"
 _ASK_SECONDS = 15
 _REGIONAL_QUOTA = "cores"
@@ -71,27 +74,34 @@ class Offers:
     quotas: Mapping[str, Quota]
 
     def list_problems(self, machines: Sequence[Machine]) -> Iterator[str]:
-        """List why Azure will refuse to create these machines, each time with what to do."""
+        """List the reasons why Azure will refuse these machines, each with a remedy."""
         lacks: dict[str, list[Machine]] = {}
         families: dict[str, list[Machine]] = {}
         for machine in machines:
             if lack := self._find_lack(machine):
                 lacks.setdefault(lack, []).append(machine)
             else:
-                families.setdefault(self.sizes[machine.size].family, []).append(machine)
+                family = self.sizes[machine.size].family
+                families.setdefault(family, []).append(machine)
+
         for lack, members in lacks.items():
-            yield f"{lack}: choose another size for {_join(members)}{self._suggest(members)}."
+            suggestion = self._suggest(members)
+            yield f"{lack}: choose another size for {_join(members)}{suggestion}."
         for family, members in families.items():
             if lack := self._find_lack_of_quota(family, members):
-                yield f"{lack}: {_REQUEST}, or choose another size{self._suggest(members)}."
+                suggestion = self._suggest(members)
+                yield f"{lack}: {_REQUEST}, or choose another size{suggestion}."
         if lack := self._find_lack_of_quota(_REGIONAL_QUOTA, machines):
             yield f"{lack}: {_REQUEST}."
 
     def _find_lack(self, machine: Machine) -> str:
-        """Return why the subscription cannot use the size of a machine, or an empty string."""
+        """Return why the subscription cannot use a machine's size, or an empty string."""
         size = self.sizes.get(machine.size)
         if size is None or not size.offered:
-            return f"Azure does not offer {machine.size} to your subscription in {self.location}"
+            return (
+                f"Azure does not offer {machine.size} to your subscription "
+                f"in {self.location}"
+            )
         if machine.zone and machine.zone not in size.zones:
             return (
                 f"Azure does not offer {machine.size} to your subscription in zone "
@@ -104,30 +114,27 @@ class Offers:
     def _find_lack_of_quota(self, quota: str, machines: Sequence[Machine]) -> str:
         """Return why a quota does not allow these machines, or an empty string."""
         found = self.quotas.get(quota)
-        needed = self._count_cpus(machines)
-        if found is None or needed <= found.free:
-            return ""
-        lack = (
-            f"{found.free} free in {self.location}, but {_join(machines)} need {needed}"
-        )
-        return f"Your quota '{found.title}' has {lack}"
-
-    def _count_cpus(self, machines: Iterable[Machine]) -> int:
-        return sum(
+        needed = sum(
             self.sizes[machine.size].cpus
             for machine in machines
             if machine.size in self.sizes
         )
+        if found is None or needed <= found.free:
+            return ""
+        return (
+            f"Your quota '{found.title}' has {found.free} free in {self.location}, "
+            f"but {_join(machines)} need {needed}"
+        )
 
     def _suggest(self, machines: Sequence[Machine]) -> str:
-        """Return the next size that all these machines could have, or an empty string."""
+        """Suggest the next size that all these machines could have, if there is one."""
         size = machines[0].size
         while alternative := sizes.find_alternative(size):
             size = alternative
-            others = [dataclasses.replace(machine, size=size) for machine in machines]
-            if not any(map(self._find_lack, others)) and not self._find_lack_of_quota(
-                self.sizes[size].family, others
-            ):
+            resized = [dataclasses.replace(machine, size=size) for machine in machines]
+            if any(self._find_lack(machine) for machine in resized):
+                continue
+            if not self._find_lack_of_quota(self.sizes[size].family, resized):
                 return f", such as {size}"
         return ""
 
@@ -137,22 +144,34 @@ def _join(machines: Sequence[Machine]) -> str:
 
 
 async def ask(location: str, subscription: str = "") -> Offers | None:
-    """Return what Azure offers, by the login of its CLI; None if that is missing, does not answer or may not ask.
+    """Ask Azure what it offers, with the login of its CLI.
 
-    Without a subscription, the answer is about the one that the CLI has selected.
+    Return None if the CLI is missing, does not answer or may not ask. Without a
+    subscription, the answer is about the one that the CLI has selected.
     """
     place = {"subscription": subscription or _SELECTED, "location": location}
-    questions = [
-        asyncio.to_thread(_ask, url.format(**place)) for url in (_SKUS, _USAGES)
-    ]
     try:
-        skus, usages = await asyncio.gather(*questions)
-        return Offers(location, _read_sizes(skus), _read_quotas(usages))
+        skus, usages = await asyncio.gather(
+            asyncio.to_thread(_fetch_list, _SKUS.format(**place)),
+            asyncio.to_thread(_fetch_list, _USAGES.format(**place)),
+        )
+        machine_sizes = {
+            sku["name"]: _read_size(sku)
+            for sku in skus
+            if sku["resourceType"] == "virtualMachines"
+        }
+        quotas = {}
+        for usage in usages:
+            name = usage["name"]["value"].lower()
+            title = usage["name"]["localizedValue"]
+            free = usage["limit"] - usage["currentValue"]
+            quotas[name] = Quota(title, free)
+        return Offers(location, machine_sizes, quotas)
     except (OSError, subprocess.SubprocessError, ValueError, KeyError, TypeError):
         return None
 
 
-def _ask(url: str) -> list[Any]:
+def _fetch_list(url: str) -> list[Any]:
     """Return the list that Azure answers with."""
     command = ["az", "rest", "--url", url, "--output", "json"]
     done = subprocess.run(
@@ -165,39 +184,27 @@ def _ask(url: str) -> list[Any]:
     return list(json.loads(done.stdout)["value"])
 
 
-def _read_sizes(skus: Iterable[Mapping[str, Any]]) -> dict[str, Size]:
-    return {
-        sku["name"]: _read_size(sku)
-        for sku in skus
-        if sku["resourceType"] == "virtualMachines"
-    }
-
-
 def _read_size(sku: Mapping[str, Any]) -> Size:
     features = {
         capability["name"]: capability["value"] for capability in sku["capabilities"]
     }
-    zones = {zone for place in sku["locationInfo"] for zone in place.get("zones") or ()}
+
+    zones: set[str] = set()
+    for place in sku["locationInfo"]:
+        zones.update(place.get("zones") or ())
     offered = True
     for restriction in sku["restrictions"]:
         if restriction["type"] == "Location":
             offered = False
         else:
             zones.difference_update(restriction["restrictionInfo"]["zones"])
+
+    untrusted = features.get("TrustedLaunchDisabled") == "True"
+    generations = features.get("HyperVGenerations", "V2")
     return Size(
         family=sku["family"].lower(),
         cpus=int(features["vCPUs"]),
         offered=offered,
         zones=frozenset(zones),
-        trusted=features.get("TrustedLaunchDisabled") != "True"
-        and "V2" in features.get("HyperVGenerations", "V2"),
+        trusted=not untrusted and "V2" in generations,
     )
-
-
-def _read_quotas(usages: Iterable[Mapping[str, Any]]) -> dict[str, Quota]:
-    return {
-        usage["name"]["value"].lower(): Quota(
-            usage["name"]["localizedValue"], usage["limit"] - usage["currentValue"]
-        )
-        for usage in usages
-    }

@@ -1,6 +1,6 @@
 """What Azure's common VM sizes offer, and what their names say.
 
-Pure; an unknown size has no capacity here.
+Pure. The capacity of other sizes is unknown.
 
 https://learn.microsoft.com/azure/virtual-machines/sizes/overview,
 https://learn.microsoft.com/azure/virtual-machines/vm-naming-conventions
@@ -10,7 +10,8 @@ import dataclasses
 import re
 
 _GIB = 2**30
-# Series whose memory grows with the processors: the form of the name, and GiB for each processor.
+# Series whose memory grows with the processors: the form of the name, and the GiB for
+# each processor.
 _SERIES = (
     (re.compile(r"Standard_B(\d+)a?ts_v2"), 0.5),
     (re.compile(r"Standard_B(\d+)a?ls_v2"), 2),
@@ -40,8 +41,8 @@ _ALTERNATIVES = (
 _ALTERNATIVE_CPUS = (2, 4, 8, 16, 32)
 # Family, processors, features: Standard_E4-2ads_v5 is of family E and has a, d and s.
 _NAME = re.compile(r"Standard_([A-Z]+)\d+(?:-\d+)?([a-z]*)(?:_.*)?")
-# In version 2, these families have it, except for sizes with one processor; since
-# version 3, all sizes have it.
+# Sizes with accelerated networking: all since version 3, and in version 2 those of
+# these families that have more than one processor.
 _ACCELERATED = re.compile(
     r"Standard_([A-Z]+\d\S*_v([3-9]|\d\d)|(B|DS?|F)(?!1_)\d+[a-z]*_v2)"
 )
@@ -51,7 +52,7 @@ _PREMIUM = "s"
 _FIRST_GENERATION = re.compile(r"Standard_(A\d.*|[DE]\d+(_v[23])?|N[CV]\d+r?|NP\d+s)")
 # https://learn.microsoft.com/azure/virtual-machines/trusted-launch#virtual-machines-sizes
 _UNTRUSTED = re.compile(r"Standard_([DE]\d+p[a-z]*_v5|[DE]C\d.*)")
-# Families in which only sizes with the letter take Premium disks. Some M sizes take
+# Families in which only sizes with the letter s take Premium disks. Some M sizes take
 # them without it.
 _FAMILIES_WITH_LETTER = ("A", "D", "E", "F", "G", "H", "NC", "NV")
 
@@ -72,17 +73,25 @@ def find_capacity(size: str) -> Capacity | None:
     for name, gib_per_cpu in _SERIES:
         match = name.fullmatch(size)
         if match and int(match[1]) <= _MOST_CPUS:
-            return Capacity(int(match[1]), int(match[1]) * gib_per_cpu * _GIB)
+            cpus = int(match[1])
+            return Capacity(cpus, cpus * gib_per_cpu * _GIB)
     return None
 
 
 def find_alternative(size: str) -> str | None:
-    """Return the next size to try, with as many processors and at least as much memory, or None."""
+    """Return the next size to try, or None.
+
+    It has as many processors, and at least as much memory.
+    """
     capacity = find_capacity(size)
     if capacity is None or capacity.cpus not in _ALTERNATIVE_CPUS:
         return None
+
     names = [name.format(capacity.cpus) for name in _ALTERNATIVES]
-    for name in names[names.index(size) + 1 if size in names else 0 :]:
+    if size in names:
+        tried = names.index(size) + 1
+        names = names[tried:]
+    for name in names:
         alternative = find_capacity(name)
         if alternative and alternative.memory >= capacity.memory:
             return name
@@ -96,7 +105,10 @@ def is_arm(size: str) -> bool:
 
 
 def has_accelerated_networking(size: str) -> bool:
-    """True if a size is known to have accelerated networking, by which packets bypass the hypervisor."""
+    """True if a size is known to have accelerated networking.
+
+    With it, packets bypass the hypervisor.
+    """
     return _ACCELERATED.fullmatch(size) is not None
 
 
@@ -113,12 +125,10 @@ def launches_trusted(size: str) -> bool:
 def check_disk(size: str, disk_type: str) -> str | None:
     """Return what is expected if a size does not take this type of disk."""
     match = _NAME.fullmatch(size)
-    if (
-        disk_type != "Premium_LRS"
-        or match is None
-        or match[1] not in _FAMILIES_WITH_LETTER
-        or _PREMIUM in match[2]
-    ):
+    if disk_type != "Premium_LRS" or match is None:
+        return None
+    family, features = match.groups()
+    if family not in _FAMILIES_WITH_LETTER or _PREMIUM in features:
         return None
     return (
         "a size that supports Premium disks (letter s), since the disk is Premium_LRS"

@@ -1,4 +1,7 @@
-"""The Azure part of an environment as an ARM template for an existing resource group, without any secret."""
+"""The Azure part of an environment as an ARM template.
+
+The template is for an existing resource group, and holds no secret.
+"""
 
 import base64
 import json
@@ -40,32 +43,44 @@ def make_template(resources: Sequence[arm.Resource]) -> dict[str, Any]:
     """
     listed = list_resources(resources)
     names = expressions.Names(listed)
-    machines = [resource for resource in listed if resource.token == catalogue.MACHINE]
-    user_data = {
-        machine.name: strip_identity(machine.inputs["osProfile"]["customData"])
-        for machine in machines
-    }
-    # Hosts of one kind share their user-data.
+
+    # Hosts of one kind share their user-data, which one variable holds.
+    variable_by_text: dict[str, str] = {}
+    variable_by_machine = {}
+    for resource in listed:
+        if resource.token == catalogue.MACHINE:
+            text = strip_identity(resource.inputs["osProfile"]["customData"])
+            if text not in variable_by_text:
+                number = len(variable_by_text) + 1
+                variable_by_text[text] = f"userData{number}"
+            variable_by_machine[resource.name] = variable_by_text[text]
     variables = {
-        text: f"userData{index}"
-        for index, text in enumerate(dict.fromkeys(user_data.values()), start=1)
+        name: expressions.escape(text) for text, name in variable_by_text.items()
     }
-    templated = [
-        _make_resource(
-            resource, listed, names, variables.get(user_data.get(resource.name, ""), "")
-        )
-        for resource in listed
-    ]
+
+    templated = []
+    for resource in listed:
+        variable = variable_by_machine.get(resource.name, "")
+        templated.append(_make_resource(resource, listed, names, variable))
     _insert_parameters(templated)
+    parameters = _declare_parameters(listed, names)
+
+    outputs = {}
+    for resource in listed:
+        output = catalogue.find_type(resource.token).template_output
+        if output is not None:
+            suffix, path = output
+            name = expressions.make_parameter_name(resource.name, suffix)
+            value = f"[{names.make_output(resource, path)}]"
+            outputs[name] = {"type": "string", "value": value}
+
     return {
         "$schema": _SCHEMA,
         "contentVersion": "1.0.0.0",
-        "parameters": _declare_parameters(listed, names),
-        "variables": {
-            name: expressions.escape(text) for text, name in variables.items()
-        },
+        "parameters": parameters,
+        "variables": variables,
         "resources": templated,
-        "outputs": _make_outputs(listed, names),
+        "outputs": outputs,
     }
 
 
@@ -75,35 +90,36 @@ def format_template(resources: Sequence[arm.Resource]) -> str:
 
 
 def make_commands(resources: Sequence[arm.Resource], file: str) -> list[str]:
-    """Return the commands that create the resource group and deploy the template to it.
+    """Return the commands that create the resource group and deploy the template.
 
     They set every parameter without a default. Secrets come from a file, since other
     users can see a command line.
     """
     group = next(resource.inputs for resource in resources if resource.token == _GROUP)
     name = group["resourceGroupName"]
-    parameters = make_template(resources)["parameters"]
-    required = {
-        key: parameter["type"]
-        for key, parameter in parameters.items()
-        if "defaultValue" not in parameter
-    }
-    secure = {
-        key: {"value": "..."} for key, type_ in required.items() if type_ == _SECURE
-    }
-    secure_file = f"{file.removesuffix('.json')}.secure.json"
-    words = [f"{key}={_SHELL_VALUES[key]}" for key in required if key not in secure]
-    words += [f"@{secure_file}"] if secure else []
-    return [
-        *(
-            [f"# Write {secure_file}, with mode 600: {json.dumps(secure)}"]
-            if secure
-            else []
-        ),
-        f"az group create --name {name} --location {group['location']}",
+    location = group["location"]
+
+    words = []
+    secure = {}
+    for key, parameter in make_template(resources)["parameters"].items():
+        if "defaultValue" in parameter:
+            continue
+        if parameter["type"] == _SECURE:
+            secure[key] = {"value": "..."}
+        else:
+            words.append(f"{key}={_SHELL_VALUES[key]}")
+
+    commands = []
+    if secure:
+        secure_file = f"{file.removesuffix('.json')}.secure.json"
+        words.append(f"@{secure_file}")
+        commands.append(f"# Write {secure_file}, with mode 600: {json.dumps(secure)}")
+    commands.append(f"az group create --name {name} --location {location}")
+    commands.append(
         f"az deployment group create --resource-group {name} --template-file {file} "
-        f"--parameters {' '.join(words)}",
-    ]
+        f"--parameters {' '.join(words)}"
+    )
+    return commands
 
 
 def list_resources(resources: Sequence[arm.Resource]) -> list[arm.Resource]:
@@ -124,9 +140,10 @@ def list_resources(resources: Sequence[arm.Resource]) -> list[arm.Resource]:
 
 
 def strip_identity(custom_data: str) -> str:
-    """Return the text of a host's user-data without its SSH identity and its name, which make it secret and unique.
+    """Return the text of a host's user-data without its SSH identity and its name.
 
-    A host without an SSH identity generates its own keys.
+    These make the user-data secret and unique. A host without an SSH identity generates
+    its own keys.
     """
     text = base64.b64decode(custom_data).decode()
     if text.startswith(_CLOUD_CONFIG):
@@ -137,6 +154,7 @@ def strip_identity(custom_data: str) -> str:
             if key not in ("ssh_keys", "ssh_deletekeys")
         }
         return _CLOUD_CONFIG + yaml.safe_dump(shared, sort_keys=True)
+
     ignition = json.loads(text)
     for user in ignition["passwd"]["users"]:
         user.pop("sshAuthorizedKeys", None)
@@ -160,57 +178,57 @@ def _declare_parameters(
             "The SSH public key of those who may log in to the hosts."
         ),
     }
+
     if _SECURITY_GROUP in tokens:
-        sentence = (
-            "The networks from which operators are let in, such as 198.51.100.7/32."
+        parameters[NETWORKS] = declare(
+            "The networks from which operators are let in, such as 198.51.100.7/32.",
+            kind="array",
         )
-        parameters[NETWORKS] = declare(sentence, kind="array")
-    if _VAULT in tokens or any(
-        "networkRuleSet" in resource.inputs for resource in resources
-    ):
-        sentence = (
-            "The networks that reach key vault and registry, which refuse private ones."
-        )
+    has_rule_set = any("networkRuleSet" in resource.inputs for resource in resources)
+    if _VAULT in tokens or has_rule_set:
         parameters[PUBLIC_NETWORKS] = declare(
-            sentence, f"[{expressions.get_parameter(NETWORKS)}]", "array"
+            "The networks that reach key vault and registry, which refuse private ones.",
+            default=f"[{expressions.get_parameter(NETWORKS)}]",
+            kind="array",
         )
     if _BUDGET in tokens:
-        sentence = (
+        parameters[BUDGET_START] = declare(
             "The first day of the budget's first month. "
-            "Give the one that the budget has when you deploy again in "
-            "another month: Azure refuses to change it."
+            "Give the one that the budget has when you deploy again in another month: "
+            "Azure refuses to change it.",
+            # Azure refuses a new budget that begins before this month.
+            default="[utcNow('yyyy-MM-01')]",
         )
-        # Azure refuses a new budget that begins before this month.
-        parameters[BUDGET_START] = declare(sentence, "[utcNow('yyyy-MM-01')]")
+
     for resource in resources:
         type_ = catalogue.find_type(resource.token)
-        unique = (
-            f"[format('{type_.global_prefix}{{0}}', uniqueString(resourceGroup().id, "
-            f"'{resource.name}'))]"
-        )
-        default = (
-            unique if type_.global_prefix else resource.inputs[type_.name_inputs[-1]]
-        )
-        parameters[names.get_parameter(resource)] = declare(
-            f"The name of a {type_.arm_type}.", default
-        )
-    for name in sorted(
+        if type_.global_prefix:
+            unique = f"uniqueString(resourceGroup().id, '{resource.name}')"
+            default = f"[format('{type_.global_prefix}{{0}}', {unique})]"
+        else:
+            default = resource.inputs[type_.name_inputs[-1]]
+        key = names.get_parameter(resource)
+        parameters[key] = declare(f"The name of a {type_.arm_type}.", default)
+
+    machines = [
         resource.name for resource in resources if resource.token == catalogue.MACHINE
-    ):
-        sentence = (
-            f"User-data of {name} in base64, with a host key that you know; "
-            "when empty, the host makes its own keys."
+    ]
+    for machine in sorted(machines):
+        key = expressions.make_parameter_name(machine, "UserData")
+        parameters[key] = declare(
+            f"User-data of {machine} in base64, with a host key that you know; "
+            "when empty, the host makes its own keys.",
+            default="",
+            kind=_SECURE,
         )
-        parameters[expressions.make_parameter_name(name, "UserData")] = declare(
-            sentence, "", _SECURE
-        )
-    for secret in (
-        resource for resource in resources if resource.token == _VAULT_SECRET
-    ):
-        sentence = f"What the key vault keeps as {secret.inputs['secretName']}."
-        parameters[expressions.make_parameter_name(secret.name, "Value")] = declare(
-            sentence, kind=_SECURE
-        )
+
+    for resource in resources:
+        if resource.token == _VAULT_SECRET:
+            key = expressions.make_parameter_name(resource.name, "Value")
+            parameters[key] = declare(
+                f"What the key vault keeps as {resource.inputs['secretName']}.",
+                kind=_SECURE,
+            )
     return parameters
 
 
@@ -220,9 +238,9 @@ def _make_resource(
     names: expressions.Names,
     user_data: str,
 ) -> dict[str, Any]:
-    """Return the resource in the template.
+    """Return a resource in the form that it has in the template.
 
-    `user_data` names the variable for a machine whose parameter is empty.
+    `user_data` names the variable that a machine uses if its own parameter is empty.
     """
     type_ = catalogue.find_type(resource.token)
     dependencies = [
@@ -233,39 +251,46 @@ def _make_resource(
     references = sorted(
         f"[{names.make_own_reference(dependency)}]" for dependency in dependencies
     )
-    scope = names.make_reference(resource.inputs.get(type_.scope, ""))
-    own_user_data = expressions.get_parameter(
-        expressions.make_parameter_name(resource.name, "UserData")
-    )
+    scope_id = resource.inputs.get(type_.scope, "")
+    scope = names.make_reference(scope_id)
+
+    user_data_parameter = expressions.make_parameter_name(resource.name, "UserData")
+    own_user_data = expressions.get_parameter(user_data_parameter)
+    shared_user_data = f"base64(variables('{user_data}'))"
+    custom_data = f"if(empty({own_user_data}), {shared_user_data}, {own_user_data})"
     replacements = {
         "location": expressions.get_parameter(LOCATION),
         "keyData": expressions.get_parameter(OPERATOR_KEY),
         "computerName": expressions.get_parameter(names.get_parameter(resource)),
-        "customData": (
-            f"if(empty({own_user_data}), base64(variables('{user_data}')), "
-            f"{own_user_data})"
-        ),
+        "customData": custom_data,
         "tenantId": "subscription().tenantId",
     }
     if resource.inputs.get("location") == "global":
         # Resources such as alerts and DNS zones are in no region.
         del replacements["location"]
     if resource.token == _VAULT_SECRET:
-        replacements["value"] = expressions.get_parameter(
-            expressions.make_parameter_name(resource.name, "Value")
-        )
-    return {
+        value_parameter = expressions.make_parameter_name(resource.name, "Value")
+        replacements["value"] = expressions.get_parameter(value_parameter)
+
+    templated: dict[str, Any] = {
         "type": type_.arm_type,
         "apiVersion": type_.api_version,
         "name": f"[{names.make_own_name(resource)}]",
-        **({"scope": f"[{scope}]"} if scope else {}),
-        **({"dependsOn": references} if references else {}),
-        **expressions.convert(arm.make_body(resource), names, replacements),
     }
+    if scope:
+        templated["scope"] = f"[{scope}]"
+    if references:
+        templated["dependsOn"] = references
+    body = arm.make_body(resource)
+    templated.update(expressions.convert(body, names, replacements))
+    return templated
 
 
 def _insert_parameters(resources: Sequence[dict[str, Any]]) -> None:
-    """Replace the networks and the budget's month, which belong to whoever exported the template, with parameters."""
+    """Replace the networks and the budget's month with parameters.
+
+    Their values belong to whoever exported the template.
+    """
 
     def list_properties(token: str) -> list[dict[str, Any]]:
         type_ = catalogue.TYPES[token].arm_type
@@ -275,53 +300,36 @@ def _insert_parameters(resources: Sequence[dict[str, Any]]) -> None:
             if resource["type"] == type_
         ]
 
-    rules = [
-        rule
-        for group in list_properties(_SECURITY_GROUP)
-        for rule in group["securityRules"]
-    ]
-    for rule in rules:
-        # By HTTPS, operators connect to Azure Bastion.
-        if rule["name"] in ("operator-ssh", "operator-https"):
-            rule["properties"].pop("sourceAddressPrefix", None)
-            rule["properties"].pop("sourceAddressPrefixes", None)
-            rule["properties"]["sourceAddressPrefixes"] = (
-                f"[{expressions.get_parameter(NETWORKS)}]"
-            )
+    networks = expressions.get_parameter(NETWORKS)
+    public_networks = expressions.get_parameter(PUBLIC_NETWORKS)
+    budget_start = expressions.get_parameter(BUDGET_START)
+
+    for group in list_properties(_SECURITY_GROUP):
+        for rule in group["securityRules"]:
+            # Operators connect to Azure Bastion by HTTPS.
+            if rule["name"] in ("operator-ssh", "operator-https"):
+                properties = rule["properties"]
+                properties.pop("sourceAddressPrefix", None)
+                properties.pop("sourceAddressPrefixes", None)
+                properties["sourceAddressPrefixes"] = f"[{networks}]"
+
     for vault in list_properties(_VAULT):
         entry = "lambda('one', createObject('value', lambdaVariables('one')))"
-        vault["networkAcls"]["ipRules"] = (
-            f"[map({expressions.get_parameter(PUBLIC_NETWORKS)}, {entry})]"
-        )
+        vault["networkAcls"]["ipRules"] = f"[map({public_networks}, {entry})]"
+
     for registry in list_properties(_REGISTRY):
-        if "networkRuleSet" in registry:
-            # The last rule lets the hosts in.
-            way_out = registry["networkRuleSet"]["ipRules"][-1]["value"].strip("[]")
-            entry = (
-                "lambda('one', createObject('action', 'Allow', 'value', "
-                "lambdaVariables('one')))"
-            )
-            sources = (
-                f"concat({expressions.get_parameter(PUBLIC_NETWORKS)}, "
-                f"createArray({way_out}))"
-            )
-            registry["networkRuleSet"]["ipRules"] = f"[map({sources}, {entry})]"
+        if "networkRuleSet" not in registry:
+            continue
+        rule_set = registry["networkRuleSet"]
+        # The last rule lets the hosts in.
+        last_rule = rule_set["ipRules"][-1]
+        hosts_address = last_rule["value"].strip("[]")
+        sources = f"concat({public_networks}, createArray({hosts_address}))"
+        entry = (
+            "lambda('one', "
+            "createObject('action', 'Allow', 'value', lambdaVariables('one')))"
+        )
+        rule_set["ipRules"] = f"[map({sources}, {entry})]"
+
     for budget in list_properties(_BUDGET):
-        budget["timePeriod"] = {
-            "startDate": f"[{expressions.get_parameter(BUDGET_START)}]"
-        }
-
-
-def _make_outputs(
-    resources: Sequence[arm.Resource], names: expressions.Names
-) -> dict[str, Any]:
-    outputs = {}
-    for resource in resources:
-        output = catalogue.find_type(resource.token).template_output
-        if output is not None:
-            value = f"[{names.make_output(resource, output[1])}]"
-            outputs[expressions.make_parameter_name(resource.name, output[0])] = {
-                "type": "string",
-                "value": value,
-            }
-    return outputs
+        budget["timePeriod"] = {"startDate": f"[{budget_start}]"}

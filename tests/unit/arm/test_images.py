@@ -5,7 +5,10 @@ import pytest
 from azure_swarm import boot
 from azure_swarm.arm import images
 
-_COMPUTE = "/subscriptions/00000000-0000-0000-0000-000000000000/resourceGroups/images/providers/Microsoft.Compute"
+_COMPUTE = (
+    "/subscriptions/00000000-0000-0000-0000-000000000000/resourceGroups/images"
+    "/providers/Microsoft.Compute"
+)
 _DEFINITION = f"{_COMPUTE}/galleries/ours/images/host"
 _MANAGED = f"{_COMPUTE}/images/host"
 _KINVOLK = {"publisher": "kinvolk", "sku": "stable-gen2", "version": "latest"}

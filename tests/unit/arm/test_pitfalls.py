@@ -52,7 +52,10 @@ _FIXED: Mapping[str, tuple[str, ...]] = {
     ),
     _REGISTRY: ("location", "zoneRedundancy"),
 }
-_SUBNET_ID = f"{catalogue.make_group_id('shared')}/providers/Microsoft.Network/virtualNetworks/corp/subnets/swarm"
+_SUBNET_ID = (
+    f"{catalogue.make_group_id('shared')}"
+    "/providers/Microsoft.Network/virtualNetworks/corp/subnets/swarm"
+)
 # Changes of where hosts are, and what Azure then refuses to change in the resources
 # that stay. docs/azure-reference.md lists them.
 _PLACES: list[tuple[dict[str, Any], set[str]]] = [

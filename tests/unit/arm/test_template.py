@@ -132,11 +132,12 @@ def _find_references(resource, ids):
     A subnet is a resource, not a part.
     """
     body = {key: value for key, value in resource.items() if key != "dependsOn"}
-    owners = (
-        [id_ for id_ in ids if f"{text}/".startswith(f"{id_}/")]
-        for text in json.dumps(body).split('"')
-    )
-    return {max(matches, key=len) for matches in owners if matches}
+    references = set()
+    for text in json.dumps(body).split('"'):
+        owners = [id_ for id_ in ids if f"{text}/".startswith(f"{id_}/")]
+        if owners:
+            references.add(max(owners, key=len))
+    return references
 
 
 def _make_id(stack, resource):
@@ -145,7 +146,8 @@ def _make_id(stack, resource):
         f"{type_}/{name}"
         for type_, name in zip(types, resource["name"].split("/"), strict=True)
     )
-    return f"{resource.get('scope') or catalogue.make_group_id(_get_group(stack))}/providers/{provider}/{parts}"
+    parent = resource.get("scope") or catalogue.make_group_id(_get_group(stack))
+    return f"{parent}/providers/{provider}/{parts}"
 
 
 def test_a_lock_comes_after_the_settings_that_it_would_block():
@@ -212,8 +214,8 @@ def test_a_changed_name_reaches_every_reference():
 
 def test_a_resource_in_another_group_keeps_its_id():
     subnet = (
-        "/subscriptions/aaaaaaaa-0000-0000-0000-000000000000/resourceGroups/shared/providers/Microsoft.Network/"
-        "virtualNetworks/corp/subnets/swarm"
+        "/subscriptions/aaaaaaaa-0000-0000-0000-000000000000/resourceGroups/shared"
+        "/providers/Microsoft.Network/virtualNetworks/corp/subnets/swarm"
     )
     deployment = environments.deploy_changed("dev", subnetId=subnet, applications=[])
     resources = evaluator.evaluate(
