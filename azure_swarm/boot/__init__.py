@@ -1,4 +1,7 @@
-"""User-data that configures hosts at first boot, for cloud-init (https://cloudinit.readthedocs.io) or Ignition."""
+"""User-data that configures hosts at first boot.
+
+It is for cloud-init (https://cloudinit.readthedocs.io) or for Ignition.
+"""
 
 import enum
 from typing import Any

@@ -32,7 +32,8 @@ LimitNOFILE=8192
 MemoryMax=128M
 """
 
-# The minimal images have no locales package, and cloud-init reports an error without the first.
+# The minimal images have no locales package, so cloud-init reports an error unless
+# `locale` is off.
 _COMMON = {"locale": False, "ssh_deletekeys": True}
 # cloud-init writes all commands into one shell script. Without this, only the last
 # command's status would count.
@@ -41,21 +42,25 @@ _STOP_AT_ERROR = ["set", "-e"]
 # 22 end at the subnet: the first rule leaves out the default route, and the second
 # refuses the rest. networkd removes rules that are not the kernel's.
 _SSH_IN_SUBNET = [
-    f"ip rule add priority {priority} protocol kernel ipproto tcp dport 22 {action}"
-    for priority, action in (
-        (100, "lookup main suppress_prefixlength 0"),
-        (101, "prohibit"),
-    )
+    "ip rule add priority 100 protocol kernel ipproto tcp dport 22 "
+    "lookup main suppress_prefixlength 0",
+    "ip rule add priority 101 protocol kernel ipproto tcp dport 22 prohibit",
 ]
 
 
 def make_container_host(keys: HostKeys, user: str, wanted: Software = PLAIN) -> str:
-    """Return the user-data of a host that runs Docker; `user` is the admin user that Azure's agent creates."""
+    """Return the user-data of a host that runs Docker.
+
+    `user` is the admin user that Azure's agent creates.
+    """
     return _render(keys, container_host_facts(user, wanted))
 
 
 def make_jump_host(keys: HostKeys, user: str, wanted: Software = PLAIN) -> str:
-    """Return the user-data of a host that only forwards SSH; `user` is the admin user, who may not use sudo there."""
+    """Return the user-data of a host that only forwards SSH.
+
+    `user` is the admin user, who may not use sudo there.
+    """
     return _render(keys, jump_host_facts(user, wanted))
 
 
@@ -65,18 +70,15 @@ def list_files(wanted: Software) -> dict[str, str]:
         **wanted.make_host_files(),
         **wanted.make_upgrade_files(),
         **wanted.make_engine_files(),
-    }
-    return files | {
         **software.MODULES,
         f"/etc/systemd/system/{software.FIREWALL}": wanted.make_firewall_unit(),
         "/etc/systemd/system/swarm-ready.socket": _SOCKET,
         "/etc/systemd/system/swarm-ready.service": _SERVICE,
         "/usr/local/lib/azure-swarm/readiness.py": software.read_file("readiness.py"),
-        **{
-            f"/etc/systemd/system/{unit}": text
-            for unit, text in wanted.make_metrics_units().items()
-        },
     }
+    for unit, text in wanted.make_metrics_units().items():
+        files[f"/etc/systemd/system/{unit}"] = text
+    return files
 
 
 def container_host_facts(user: str, wanted: Software = PLAIN) -> dict[str, Any]:
@@ -107,9 +109,8 @@ def _render(keys: HostKeys, facts: Mapping[str, Any]) -> str:
         "ed25519_public": keys.public,
         "ed25519_certificate": keys.certificate,
     }
-    return "#cloud-config\n" + yaml.safe_dump(
-        {**facts, "ssh_keys": identity}, sort_keys=True
-    )
+    document = {**facts, "ssh_keys": identity}
+    return "#cloud-config\n" + yaml.safe_dump(document, sort_keys=True)
 
 
 def _write_files(texts: Mapping[str, str]) -> list[dict[str, str]]:

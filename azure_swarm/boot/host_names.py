@@ -10,13 +10,14 @@ _GENERATION = re.compile(rf"-[0-9a-f]{{{_DIGITS}}}$")
 
 
 def add_generation(name: str, facts: Mapping[str, object]) -> str:
-    """Append the generation: a short hash of the facts that cannot change on a running host.
+    """Append the generation: a short hash of the facts that a host cannot change.
 
     The facts must be plain values, since a preview has to know the names of a host's
     resources. Two generations of one host collide with a chance of one in 16 million.
     """
     text = json.dumps(facts, sort_keys=True, separators=(",", ":"))
-    return f"{name}-{hashlib.sha256(text.encode()).hexdigest()[:_DIGITS]}"
+    digest = hashlib.sha256(text.encode()).hexdigest()
+    return f"{name}-{digest[:_DIGITS]}"
 
 
 def strip_generation(host: str) -> str:
@@ -27,12 +28,13 @@ def strip_generation(host: str) -> str:
 def matches(hostname: str, host: str) -> bool:
     """True if a Docker hostname belongs to a host.
 
-    Either may lack the domain: `m2` matches `m2.example.org`.
-
-    Docker reports the machine's own hostname, which mostly has no domain.
+    Either may lack the domain: `m2` matches `m2.example.org`. Docker reports the
+    machine's own hostname, which mostly has no domain.
     """
-    labels = zip(hostname.lower().split("."), host.lower().split("."), strict=False)
-    return all(first == second for first, second in labels)
+    reported = hostname.lower().split(".")
+    expected = host.lower().split(".")
+    shared = min(len(reported), len(expected))
+    return reported[:shared] == expected[:shared]
 
 
 def matches_any(hostname: str, hosts: Iterable[str]) -> bool:

@@ -19,7 +19,9 @@ _HOST_KEY = "/etc/ssh/ssh_host_ed25519_key"
 # since it reads them as it boots.
 _OTHER_PATHS = {
     "/etc/ssh/sshd_config.d/50-azure-swarm.conf": "/etc/ssh/sshd_config",
-    "/usr/local/lib/azure-swarm/sysctl-kernel.conf": "/etc/sysctl.d/61-azure-swarm-kernel.conf",
+    "/usr/local/lib/azure-swarm/sysctl-kernel.conf": (
+        "/etc/sysctl.d/61-azure-swarm-kernel.conf"
+    ),
 }
 _OMITTED = ("/usr/local/lib/azure-swarm/harden.sh",)
 READINESS = "/opt/azure-swarm/readiness.sh"
@@ -63,7 +65,10 @@ MemoryMax=32M
 
 
 def list_files(wanted: Software) -> dict[str, str]:
-    """Return the files of a container host by path, without its units and what answers the load balancer."""
+    """Return the files of a container host by path.
+
+    Its units, and the script that answers the load balancer, are not among them.
+    """
     files = {
         _OTHER_PATHS.get(path, path): text
         for path, text in wanted.make_host_files().items()
@@ -84,44 +89,45 @@ def list_units(wanted: Software) -> dict[str, str]:
 
 def container_host_facts(user: str, wanted: Software = PLAIN) -> dict[str, Any]:
     """Return the part of the config that all container hosts share."""
+    files = [
+        _make_file(path, text, software.get_permissions(path))
+        for path, text in list_files(wanted).items()
+    ]
+    sudo_rule = f"{user} ALL=(ALL) NOPASSWD: ALL\n"
+    files.append(_make_file(f"/etc/sudoers.d/{user}", sudo_rule, "0440"))
+    files.append(_make_file(READINESS, software.read_file("readiness.sh"), "0755"))
+    for path, text in software.MODULES.items():
+        files.append(_make_file(path, text))
+
+    # Unless it is enabled, Docker starts only when a client connects, and tasks would
+    # stay down after a restart.
+    units = [{"name": "docker.service", "enabled": True}]
+    for name, text in list_units(wanted).items():
+        unit: dict[str, object] = {"name": name, "contents": text}
+        # A template is not enabled: its socket starts it.
+        if "@" not in name:
+            unit["enabled"] = True
+        units.append(unit)
+    # An upgrade takes effect at the next restart. Flatcar must not restart by itself,
+    # without a drain.
+    units += [
+        {"name": "update-engine.service", "mask": not wanted.unattended_upgrades},
+        {"name": "locksmithd.service", "mask": True},
+    ]
+
     return {
         "ignition": {"version": _VERSION},
         "passwd": {"users": [{"name": user, "groups": ["docker", "sudo"]}]},
-        "storage": {
-            "files": [
-                *(
-                    _make_file(path, text, software.get_permissions(path))
-                    for path, text in list_files(wanted).items()
-                ),
-                _make_file(
-                    f"/etc/sudoers.d/{user}",
-                    f"{user} ALL=(ALL) NOPASSWD: ALL\n",
-                    "0440",
-                ),
-                _make_file(READINESS, software.read_file("readiness.sh"), "0755"),
-                *(_make_file(path, text) for path, text in software.MODULES.items()),
-            ]
-        },
-        "systemd": {
-            "units": [
-                # Otherwise Docker starts only when a client connects, and tasks would
-                # stay down after a restart.
-                {"name": "docker.service", "enabled": True},
-                *(_make_unit(name, text) for name, text in list_units(wanted).items()),
-                # An upgrade takes effect at the next restart. Flatcar must not restart
-                # by itself, without a drain.
-                {
-                    "name": "update-engine.service",
-                    "mask": not wanted.unattended_upgrades,
-                },
-                {"name": "locksmithd.service", "mask": True},
-            ]
-        },
+        "storage": {"files": files},
+        "systemd": {"units": units},
     }
 
 
 def make_container_host(keys: HostKeys, user: str, wanted: Software = PLAIN) -> str:
-    """Return the config of a host that runs Docker; `user` logs in with the operator's key, and may use sudo."""
+    """Return the config of a host that runs Docker.
+
+    `user` logs in with the operator's key, and may use sudo.
+    """
     facts = container_host_facts(user, wanted)
     (account,) = facts["passwd"]["users"]
     account["sshAuthorizedKeys"] = [keys.operator]
@@ -134,21 +140,12 @@ def make_container_host(keys: HostKeys, user: str, wanted: Software = PLAIN) -> 
     return json.dumps(facts, sort_keys=True)
 
 
-def _make_unit(name: str, text: str) -> dict[str, Any]:
-    # The socket starts the template.
-    return {
-        "name": name,
-        "contents": text,
-        **({} if "@" in name else {"enabled": True}),
-    }
-
-
 def _make_file(path: str, content: str, permissions: str = "0644") -> dict[str, Any]:
-    # Without `overwrite`, a file that is already in the image would stop the boot.
     source = f"data:,{urllib.parse.quote(content)}"
     return {
         "path": path,
         "mode": int(permissions, 8),
+        # Without this, a file that is already in the image would stop the boot.
         "overwrite": True,
         "contents": {"source": source},
     }

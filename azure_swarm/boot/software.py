@@ -1,9 +1,11 @@
-"""The SSH identity, the software and the hardening of hosts, for cloud-init and for Ignition. Pure.
+"""The SSH identity, the software and the hardening of hosts. Pure.
+
+Both cloud-init and Ignition get them from here.
 
 The engine comes from the distribution, or in a pinned version from Docker's own
 repository. Unattended upgrades come from the distribution's security archive. They
-leave out the engine, whose upgrade restarts every container, and restarts of the
-machine, which `make reboot` takes one at a time (docs/adr/0014).
+leave out the engine, since its upgrade restarts every container. They never restart the
+machine: `make reboot` restarts hosts one at a time (docs/adr/0014).
 
 Each hardening rule has its number in the CIS Docker Benchmark 1.6, if there is one.
 docs/hardening.md has the table, and `make audit` checks a running stack. Left out:
@@ -60,7 +62,7 @@ _DAEMON = {
     "userland-proxy": False,
 }
 _METRICS_FOLDER = "/var/lib/azure-swarm/metrics"
-# Only programs of the host can ask.
+# Only programs on the host can reach this address.
 _METRICS_SETTING = {"metrics-addr": "127.0.0.1:9323"}
 _METRICS_UNIT = f"""\
 [Unit]
@@ -78,10 +80,10 @@ WantedBy=multi-user.target
 
 @dataclasses.dataclass(frozen=True)
 class HostKeys:
-    """A host's name and SSH identity, and the public key of the operator, who may log in.
+    """A host's name and SSH identity, and the key of the operator, who may log in.
 
     The identity is an ed25519 key pair in OpenSSH form and the certificate of the
-    cluster's authority.
+    cluster's authority. `operator` is a public key.
     """
 
     name: str
@@ -93,35 +95,43 @@ class HostKeys:
 
 @dataclasses.dataclass(frozen=True)
 class Software:
-    """The engine's version, empty for the distribution's, and what else operators choose for all hosts."""
+    """What operators choose for the software of all hosts."""
 
     docker_version: str = ""
+    """The engine's version; empty for the distribution's."""
     unattended_upgrades: bool = False
     metadata_for_containers: bool = False
     monitoring: bool = False
 
     def make_host_files(self) -> dict[str, str]:
-        """Return the files of a container host by path, without those that install the engine."""
-        daemon = {**_DAEMON, **(_METRICS_SETTING if self.monitoring else {})}
-        return {
+        """Return the files of a container host by path, without the engine's installers."""
+        daemon = dict(_DAEMON)
+        if self.monitoring:
+            daemon.update(_METRICS_SETTING)
+        audit_rules = read_file("hardening/audit.rules")
+
+        files = {
             **_make_common_files("sshd-host.conf"),
             "/etc/docker/daemon.json": json.dumps(daemon, indent=2) + "\n",
-            "/etc/audit/rules.d/50-azure-swarm.rules": read_file(
-                "hardening/audit.rules"
-            ),
+            "/etc/audit/rules.d/50-azure-swarm.rules": audit_rules,
             _FIREWALL_SCRIPT: read_file("hardening/container-firewall.sh"),
-            # On all hosts, since the exporter may start before this host knows that
-            # there is monitoring.
+            # Every host needs this file: the exporter may start before the host knows
+            # that monitoring is on.
             f"{_METRICS_FOLDER}/azure-swarm.prom": "",
-            **({_METRICS_SCRIPT: read_file("metrics.sh")} if self.monitoring else {}),
         }
+        if self.monitoring:
+            files[_METRICS_SCRIPT] = read_file("metrics.sh")
+        return files
 
     def make_metrics_units(self) -> dict[str, str]:
-        """Return the unit that writes metrics for the exporter, by name, if there is monitoring."""
+        """Return the unit that writes the exporter's metrics, if monitoring is on."""
         return {METRICS: _METRICS_UNIT} if self.monitoring else {}
 
     def make_firewall_unit(self) -> str:
-        """Return the unit that closes the hosts to containers whenever Docker starts, and before it does."""
+        """Return the unit that closes the hosts to containers.
+
+        It runs before every start of Docker.
+        """
         metadata = "RETURN" if self.metadata_for_containers else "REJECT"
         return f"""\
 [Unit]
@@ -150,31 +160,36 @@ WantedBy=docker.service
 
     def make_upgrade_files(self) -> dict[str, str]:
         """Return the files that turn on unattended upgrades, by path."""
-        return (
-            {"/etc/apt/apt.conf.d/52-azure-swarm": read_file("upgrades.conf")}
-            if self.unattended_upgrades
-            else {}
-        )
+        if not self.unattended_upgrades:
+            return {}
+        return {"/etc/apt/apt.conf.d/52-azure-swarm": read_file("upgrades.conf")}
 
     def make_engine_files(self) -> dict[str, str]:
         """Return the files that install the engine, by path."""
-        pinned = (
-            {_INSTALL_PINNED: read_file("install-pinned-docker.sh")}
-            if self.docker_version
-            else {}
-        )
-        return {_INSTALL_DOCKER: read_file("install-docker.sh"), **pinned}
+        files = {_INSTALL_DOCKER: read_file("install-docker.sh")}
+        if self.docker_version:
+            files[_INSTALL_PINNED] = read_file("install-pinned-docker.sh")
+        return files
 
     def list_host_commands(self, user: str) -> list[list[str]]:
-        """List the commands that install the engine, let the user use it, and harden a container host."""
-        pinned = [[_INSTALL_PINNED, self.docker_version]] if self.docker_version else []
-        metrics = [
-            ["systemctl", "enable", "--now", unit] for unit in self.make_metrics_units()
-        ]
-        return [*pinned, [_INSTALL_DOCKER, user], self.make_harden_command(), *metrics]
+        """List the commands that set up a container host.
+
+        They install the engine, let the user use it, and harden the host.
+        """
+        commands = []
+        if self.docker_version:
+            commands.append([_INSTALL_PINNED, self.docker_version])
+        commands.append([_INSTALL_DOCKER, user])
+        commands.append(self.make_harden_command())
+        for unit in self.make_metrics_units():
+            commands.append(["systemctl", "enable", "--now", unit])
+        return commands
 
     def make_harden_command(self) -> list[str]:
-        """Return the command that applies the files of a container host which their readers have missed."""
+        """Return the command that hardens a container host.
+
+        It applies the files that were written after their readers had started.
+        """
         return [_HARDEN, *_HOST_PACKAGES, *self._list_packages()]
 
     def list_jump_commands(self) -> list[list[str]]:
@@ -192,11 +207,8 @@ ONLY_AT_BOOT = (_INSTALL_DOCKER, _INSTALL_PINNED, f"{_METRICS_FOLDER}/azure-swar
 
 def read_file(name: str) -> str:
     """Return the text of a file that hosts get."""
-    return (
-        importlib.resources.files("azure_swarm.boot")
-        .joinpath("files", name)
-        .read_text(encoding="utf-8")
-    )
+    file = importlib.resources.files("azure_swarm.boot").joinpath("files", name)
+    return file.read_text(encoding="utf-8")
 
 
 def get_permissions(path: str) -> str:
@@ -205,16 +217,20 @@ def get_permissions(path: str) -> str:
 
 
 def _make_common_files(forwarding: str) -> dict[str, str]:
+    """Return the files that container hosts and jump hosts both have, by path.
+
+    `forwarding` names the file with the rules for sshd in which they differ.
+    """
+    sshd = read_file("hardening/sshd.conf") + read_file(f"hardening/{forwarding}")
+    network = read_file("hardening/sysctl-network.conf")
+    kernel = read_file("hardening/sysctl-kernel.conf")
+    journald = read_file("hardening/journald.conf")
     return {
-        "/etc/ssh/sshd_config.d/50-azure-swarm.conf": read_file("hardening/sshd.conf")
-        + read_file(f"hardening/{forwarding}"),
-        "/etc/sysctl.d/60-azure-swarm.conf": read_file("hardening/sysctl-network.conf"),
-        # Not in sysctl.d: a container must not set them, since it shares its machine's kernel.
-        "/usr/local/lib/azure-swarm/sysctl-kernel.conf": read_file(
-            "hardening/sysctl-kernel.conf"
-        ),
-        "/etc/systemd/journald.conf.d/50-azure-swarm.conf": read_file(
-            "hardening/journald.conf"
-        ),
+        "/etc/ssh/sshd_config.d/50-azure-swarm.conf": sshd,
+        "/etc/sysctl.d/60-azure-swarm.conf": network,
+        # Not in sysctl.d: a container must not set these, since it shares the kernel of
+        # its machine.
+        "/usr/local/lib/azure-swarm/sysctl-kernel.conf": kernel,
+        "/etc/systemd/journald.conf.d/50-azure-swarm.conf": journald,
         _HARDEN: read_file("hardening/harden.sh"),
     }

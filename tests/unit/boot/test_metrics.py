@@ -16,7 +16,8 @@ PROGRAMS = {
     "docker": """
         case "$1 $2" in
             "node ls") echo 'azure_swarm_node{host="manager-0"} 1' ;;
-            "service ls") printf '%s\n' 'shop_web 1/2' 'shop_edge 3/3 (max 1 per node)' 'job 0/1 (1/1 completed)' ;;
+            "service ls") printf '%s\n' 'shop_web 1/2' \\
+                'shop_edge 3/3 (max 1 per node)' 'job 0/1 (1/1 completed)' ;;
             "service ps") cat "$(dirname "$0")/tasks" ;;
         esac""",
 }
