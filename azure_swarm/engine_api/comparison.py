@@ -1,4 +1,7 @@
-"""Compares specs by their meaning to the engine: some lists have no order, and absent fields have defaults."""
+"""Compares specs by their meaning to the engine.
+
+Some lists have no order, and absent fields have defaults.
+"""
 
 import copy
 import hashlib
@@ -7,6 +10,8 @@ from collections.abc import Callable, Iterator, Mapping
 from typing import Any
 
 from azure_swarm import values
+
+_Changes = dict[str, values.Change]
 
 _SECOND = 1_000_000_000
 _ROLLING = {
@@ -40,22 +45,30 @@ _ADDED = {
     "TaskTemplate": ("RestartPolicy",),
     "": ("UpdateConfig", "RollbackConfig", "EndpointSpec"),
 }
-# The defaults that are not merely empty, by the key alone. Those of a job depend on each other.
-_FILLED: dict[str, tuple[Any, ...]] = {"MaxConcurrent": (1,), "TotalCompletions": (1,)}
+# The defaults that are not merely empty, by the key alone. A job's two defaults depend
+# on each other.
+_FILLED: dict[str, tuple[Any, ...]] = {
+    "MaxConcurrent": (1,),
+    "TotalCompletions": (1,),
+}
 for _defaults in DEFAULTS.values():
-    _FILLED |= {
-        key: (*_FILLED.get(key, ()), value) for key, value in _defaults.items() if value
-    }
-# If the spec has the object around them, the absence of these does not mean the default.
+    for _key, _value in _defaults.items():
+        if _value:
+            _FILLED[_key] = (*_FILLED.get(_key, ()), _value)
+# If a spec has the object around one of these but omits the field, it does not get the
+# default.
 _AMBIGUOUS = ("Delay", "Order", "FailureAction", "Monitor", "Parallelism")
 # `docker service update --force` raises ForceUpdate to get new tasks; the engine adds
 # Platforms by itself.
 _IGNORED = ("ForceUpdate", "Platforms")
-# Maps whose keys people choose: an entry with an empty value is not the same as none.
+# Maps whose keys people choose: an entry with an empty value differs from no entry.
 _FREE_KEYS = ("Labels", "Options", "Sysctls")
 
 KEEPALIVE: Mapping[str, str] = {"net.ipv4.tcp_keepalive_time": "600"}
-"""The sysctl that keeps idle connections to virtual addresses: IPVS forgets them after 900 seconds."""
+"""The sysctl that keeps idle connections to virtual addresses alive.
+
+IPVS forgets them after 900 seconds.
+"""
 
 # These hold free text, and often passwords.
 _FREE_TEXT = re.compile(r"(^|\.)(Env|Args|Command|Test|Labels|Options)\b")
@@ -67,7 +80,15 @@ def _get(item: Any, key: str) -> Any:
 
 def _get_file_name(item: Any) -> str:
     # A config without a file is for the runtime, such as a credential spec.
-    return str(_get(_get(item, "File") or {"Name": "runtime"}, "Name"))
+    file = _get(item, "File") or {"Name": "runtime"}
+    return str(_get(file, "Name"))
+
+
+def _identify_port(item: Any) -> str:
+    published = _get(item, "PublishedPort") or 0
+    target = _get(item, "TargetPort")
+    protocol = _get(item, "Protocol") or "tcp"
+    return f"{published}:{target}/{protocol}"
 
 
 KEYED: Mapping[str, Callable[[Any], str]] = {
@@ -76,9 +97,7 @@ KEYED: Mapping[str, Callable[[Any], str]] = {
     "Networks": lambda item: str(_get(item, "Target")),
     "Secrets": _get_file_name,
     "Configs": _get_file_name,
-    "Ports": lambda item: (
-        f"{_get(item, 'PublishedPort') or 0}:{_get(item, 'TargetPort')}/{_get(item, 'Protocol') or 'tcp'}"
-    ),
+    "Ports": _identify_port,
     "Ulimits": lambda item: str(_get(item, "Name")),
     "Constraints": str,
     "CapabilityAdd": str,
@@ -90,72 +109,64 @@ KEYED: Mapping[str, Callable[[Any], str]] = {
 """The lists whose order is irrelevant, and what identifies an item in each."""
 
 
-def compare(old: Any, new: Any, path: str, key: str = "") -> dict[str, values.Change]:
-    """Return the changes from one spec to another by path; `key` is the field that holds them."""
+def compare(old: Any, new: Any, path: str, key: str = "") -> _Changes:
+    """Return the changes from one spec to another by path.
+
+    `key` is the field that holds the two values. In an unordered list, a path has the
+    index in the new list, or for a removed item the index in the old one.
+    """
+    changes: _Changes = {}
     if isinstance(old, Mapping) and isinstance(new, Mapping):
-        changes: dict[str, values.Change] = {}
         for name in sorted(old.keys() | new.keys()):
-            if key in _FREE_KEYS or not _only_states_default(
-                name, old.get(name), new.get(name)
-            ):
-                changes |= compare(
-                    old.get(name), new.get(name), values.join_path(path, name), name
-                )
+            before = old.get(name)
+            after = new.get(name)
+            if key in _FREE_KEYS or not _only_states_default(name, before, after):
+                place = values.join_path(path, name)
+                changes |= compare(before, after, place, name)
         return changes
-    if (
-        isinstance(old, list)
-        and isinstance(new, list)
-        and key in KEYED
-        and not values.contains_unknown(new)
-    ):
-        return _compare_keyed(old, new, path, KEYED[key])
+
+    unordered = isinstance(old, list) and isinstance(new, list) and key in KEYED
+    if unordered and not values.contains_unknown(new):
+        # Compare the items that have the same identity.
+        identify = KEYED[key]
+        old_items = {identify(item): item for item in old}
+        new_identities = {identify(item) for item in new}
+        for index, item in enumerate(new):
+            before = old_items.get(identify(item))
+            place = values.join_path(path, index)
+            changes |= compare(before, item, place)
+        for index, item in enumerate(old):
+            if identify(item) in new_identities:
+                continue
+            place = values.join_path(path, index)
+            if place in changes:
+                # An item was added at the same index, and replaces the removed one.
+                changes[place] = values.Change(values.ChangeKind.UPDATE)
+            else:
+                changes[place] = values.Change(values.ChangeKind.DELETE)
+        return changes
+
     if is_empty(old) and is_empty(new):
         return {}
-    return values.changed_paths(
-        None if is_empty(old) else old, None if is_empty(new) else new, path
-    )
+    before = None if is_empty(old) else old
+    after = None if is_empty(new) else new
+    return values.changed_paths(before, after, path)
 
 
 def _only_states_default(key: str, old: Any, new: Any) -> bool:
     """True if one side is absent and the other states the engine's default."""
+    one_is_absent = (old is None) != (new is None)
+    if not one_is_absent or key in _AMBIGUOUS:
+        return False
     stated = new if old is None else old
-    absent = old is None or new is None
-    return (
-        absent
-        and stated is not None
-        and key not in _AMBIGUOUS
-        and stated in _FILLED.get(key, ())
-    )
-
-
-def _compare_keyed(
-    old: list[Any], new: list[Any], path: str, identify: Callable[[Any], str]
-) -> dict[str, values.Change]:
-    """Compare the items with the same identity.
-
-    Paths have the index in the new list, or for a removed item the index in the old one.
-    """
-    before = {identify(item): item for item in old}
-    after = {identify(item) for item in new}
-    changes: dict[str, values.Change] = {}
-    for index, item in enumerate(new):
-        changes |= compare(
-            before.get(identify(item)), item, values.join_path(path, index)
-        )
-    for index, item in enumerate(old):
-        if identify(item) not in after:
-            place = values.join_path(path, index)
-            # Where an item was added at the same index, it replaces the removed one.
-            changes[place] = values.Change(
-                values.ChangeKind.UPDATE
-                if place in changes
-                else values.ChangeKind.DELETE
-            )
-    return changes
+    return stated in _FILLED.get(key, ())
 
 
 def is_empty(value: Any) -> bool:
-    """True if the engine reads a value as "not given": None and empty containers, but not 0 and False."""
+    """True if the engine reads a value as "not given".
+
+    That holds for None and empty containers, but not for 0 and False.
+    """
     return value is None or value == {} or value == []
 
 
@@ -166,90 +177,102 @@ def flatten(value: Any, path: str = "", key: str = "") -> Iterator[tuple[str, An
     """
     if isinstance(value, Mapping) and value:
         for name, item in value.items():
-            yield from flatten(item, f"{path}.{name}" if path else name, name)
+            item_path = f"{path}.{name}" if path else name
+            yield from flatten(item, item_path, name)
     elif isinstance(value, list) and key in KEYED:
+        identify = KEYED[key]
         for item in value:
-            yield from flatten(item, f"{path}[{KEYED[key](item)}]")
+            yield from flatten(item, f"{path}[{identify(item)}]")
     else:
         yield path, value
 
 
 def hide(path: str, value: Any) -> Any:
-    """Return a value for people to read: of free text, such as a variable or a label, only a short hash."""
+    """Return a value for people to read.
+
+    Free text, such as a variable or a label, is reduced to a short hash.
+    """
     if value is None or not _FREE_TEXT.search(path):
         return value
-    return f"#{hashlib.sha256(repr(value).encode()).hexdigest()[:8]}"
+    digest = hashlib.sha256(repr(value).encode()).hexdigest()
+    return f"#{digest[:8]}"
 
 
 def fill_defaults(value: Any, key: str = "") -> Any:
-    """Return a ServiceSpec, or its part in the field `key`, with the engine's defaults."""
+    """Add the engine's defaults to a copy of a ServiceSpec, or of its field `key`."""
     if isinstance(value, list):
         return [fill_defaults(item, key) for item in value]
     if not isinstance(value, Mapping):
         return value
-    added: dict[str, Any] = {
-        name: {} for name in _ADDED.get(key, ()) if name not in value
-    }
-    return {
-        **DEFAULTS.get(key, {}),
-        **{
-            name: fill_defaults(item, name) for name, item in {**added, **value}.items()
-        },
-    }
+
+    filled = dict(DEFAULTS.get(key, {}))
+    for name in _ADDED.get(key, ()):
+        if name not in value:
+            filled[name] = fill_defaults({}, name)
+    for name, item in value.items():
+        filled[name] = fill_defaults(item, name)
+    return filled
 
 
-def find_drift(wanted: Any, live: Any, base: str) -> dict[str, values.Change]:
+def find_drift(wanted: Any, live: Any, base: str) -> _Changes:
     """Return, by path, where a live spec differs in meaning from the wanted one."""
     return compare(normalize(wanted, live), wanted, base)
 
 
 def merge_template(
-    wanted: Mapping[str, Any], live: Mapping[str, Any]
+    wanted: Mapping[str, Any],
+    live: Mapping[str, Any],
 ) -> dict[str, Any]:
-    """Return the TaskTemplate to write over a live one, so that tasks restart only if the meaning changes.
+    """Return the TaskTemplate to write over a live one.
 
-    Swarm compares templates literally: a different order of configs would restart every
-    task. So this returns the live template if the meaning is the same, and an image
-    without a digest keeps the digest of the live one.
+    Tasks must restart only if the meaning changes. But swarm compares templates
+    literally: a different order of configs would restart every task. So this returns
+    the live template if the meaning is the same, and an image without a digest keeps
+    the digest of the live one.
     """
     forced = live.get("ForceUpdate", 0)
-    if (
-        not find_drift(defer_keepalive(wanted, live), live, "")
-        and wanted.get("ForceUpdate", forced) == forced
-    ):
+    drift = find_drift(defer_keepalive(wanted, live), live, "")
+    if not drift and wanted.get("ForceUpdate", forced) == forced:
         return copy.deepcopy(dict(live))
+
     merged = copy.deepcopy(dict(wanted))
-    image = (live.get("ContainerSpec") or {}).get("Image")
-    if is_pinned(merged["ContainerSpec"].get("Image"), image):
-        merged["ContainerSpec"]["Image"] = image
+    container = merged["ContainerSpec"]
+    live_container = live.get("ContainerSpec") or {}
+    live_image = live_container.get("Image")
+    if is_pinned(container.get("Image"), live_image):
+        container["Image"] = live_image
     merged.setdefault("ForceUpdate", forced)
     return merged
 
 
 def defer_keepalive(wanted: Any, live: Any) -> Any:
-    """Return a wanted ServiceSpec or TaskTemplate without `KEEPALIVE` if the live one has no such sysctl.
+    """Return the wanted spec without `KEEPALIVE` if the live one lacks that sysctl.
 
-    It is not worth a restart: a service gets it with the next change that restarts its tasks.
+    Both are ServiceSpecs or TaskTemplates. The sysctl is not worth a restart: a service
+    gets it with the next change that restarts its tasks.
     """
     if not isinstance(wanted, Mapping) or not isinstance(live, Mapping):
         return wanted
-    inner = {
-        key: defer_keepalive(wanted[key], live.get(key))
-        for key in ("TaskTemplate", "ContainerSpec")
-        if key in wanted
-    }
+
+    deferred = dict(wanted)
+    for key in ("TaskTemplate", "ContainerSpec"):
+        if key in wanted:
+            deferred[key] = defer_keepalive(wanted[key], live.get(key))
+
+    sysctls = wanted.get("Sysctls")
     present = live.get("Sysctls") or {}
-    if wanted.get("Sysctls") and not KEEPALIVE.keys() & present.keys():
-        inner["Sysctls"] = {
-            key: value
-            for key, value in wanted["Sysctls"].items()
-            if KEEPALIVE.get(key) != value
+    if sysctls and KEEPALIVE.keys().isdisjoint(present.keys()):
+        deferred["Sysctls"] = {
+            key: value for key, value in sysctls.items() if KEEPALIVE.get(key) != value
         }
-    return {**wanted, **inner}
+    return deferred
 
 
 def is_pinned(wanted: Any, live: Any) -> bool:
-    """True if the live image is the wanted one with the digest that `docker stack deploy` adds."""
+    """True if the live image is the wanted one plus a digest.
+
+    `docker stack deploy` adds that digest.
+    """
     return (
         isinstance(wanted, str)
         and isinstance(live, str)
@@ -259,47 +282,60 @@ def is_pinned(wanted: Any, live: Any) -> bool:
 
 
 def normalize(wanted: Any, live: Any, key: str = "") -> Any:
-    """Return a live spec in the notation of the wanted one, so that the two differ only where their meaning does."""
+    """Return a live spec in the notation of the wanted one.
+
+    The two then differ only where their meaning does.
+    """
     if key in _FREE_KEYS:
         return live if live or wanted else wanted
     if isinstance(live, Mapping) and (isinstance(wanted, Mapping) or wanted is None):
         return _normalize_map(wanted, live)
-    if isinstance(live, list) and isinstance(wanted, list) and key in KEYED:
+
+    both_lists = isinstance(live, list) and isinstance(wanted, list)
+    if both_lists and key in KEYED:
+        # First the wanted items in their order, then those that only the live list has.
         identify = KEYED[key]
-        items = {identify(item): item for item in live}
-        common = [
-            normalize(item, items.pop(identify(item)))
-            for item in wanted
-            if identify(item) in items
-        ]
-        return [*common, *items.values()]
-    if isinstance(live, list) and isinstance(wanted, list) and len(live) == len(wanted):
+        remaining = {identify(item): item for item in live}
+        common = []
+        for item in wanted:
+            identity = identify(item)
+            if identity in remaining:
+                common.append(normalize(item, remaining.pop(identity)))
+        return [*common, *remaining.values()]
+    if both_lists and len(live) == len(wanted):
         return [normalize(*pair) for pair in zip(wanted, live, strict=True)]
-    if (
-        _is_blank(live)
-        and _is_blank(wanted)
-        and (wanted is not None or _is_filled(key, live))
-    ):
+
+    both_blank = _is_blank(live) and _is_blank(wanted)
+    if both_blank and (wanted is not None or _is_filled(key, live)):
         return wanted
-    return wanted if key == "Image" and is_pinned(wanted, live) else live
+    if key == "Image" and is_pinned(wanted, live):
+        return wanted
+    return live
 
 
 def _normalize_map(
-    wanted: Mapping[str, Any] | None, live: Mapping[str, Any]
+    wanted: Mapping[str, Any] | None,
+    live: Mapping[str, Any],
 ) -> dict[str, Any] | None:
+    stated = wanted or {}
+    only_live = [key for key in live if key not in stated]
+
     normalized: dict[str, Any] = {}
-    known = wanted or {}
-    for key in [*known, *(key for key in live if key not in known)]:
-        if key not in known and key not in _IGNORED and _is_filled(key, live.get(key)):
+    for key in [*stated, *only_live]:
+        wanted_value = stated.get(key)
+        live_value = live.get(key)
+        if key in _IGNORED:
+            value = wanted_value
+        elif key not in stated and _is_filled(key, live_value):
             continue
-        value = (
-            known.get(key)
-            if key in _IGNORED
-            else normalize(known.get(key), live.get(key), key)
-        )
+        else:
+            value = normalize(wanted_value, live_value, key)
         if value is not None:
             normalized[key] = value
-    return None if wanted is None and not normalized else normalized
+
+    if wanted is None and not normalized:
+        return None
+    return normalized
 
 
 def _is_filled(key: str, value: Any) -> bool:
@@ -308,8 +344,12 @@ def _is_filled(key: str, value: Any) -> bool:
     It does not add 0 where the default is another number.
     """
     defaults = _FILLED.get(key, ())
+    if value in defaults:
+        return True
     numeric = any(isinstance(default, int) for default in defaults)
-    return value in defaults or (_is_blank(value) and not (value == 0 and numeric))
+    if numeric and value == 0:
+        return False
+    return _is_blank(value)
 
 
 def _is_blank(value: Any) -> bool:

@@ -1,13 +1,13 @@
-"""The disk that outlives its host: which services can keep their volumes there, and how their specs say so.
+"""The disk that outlives its host. Pure.
 
-Pure.
+This module knows which services can keep their volumes there, and how their specs say so.
 """
 
 import re
 from collections.abc import Mapping, Sequence
 from typing import Any
 
-from azure_swarm.engine_api import constraints
+from azure_swarm.engine_api import ApiObject, constraints
 
 LABEL = "azure-swarm.volumes"
 """The label of the node that has the disk. Only `AttachedDisk` sets it."""
@@ -19,127 +19,145 @@ _PAUSE = f"node.labels.{LABEL}==moving"
 _PLAIN_NAME = re.compile(r"[\w.-]+", re.ASCII)
 
 
-def list_volumes(spec: Mapping[str, Any]) -> list[str]:
-    """List the volumes of a service that the local driver keeps in a folder of its own, or on the disk."""
-    mounts = (spec["TaskTemplate"].get("ContainerSpec") or {}).get("Mounts") or []
-    return list(dict.fromkeys(mount["Source"] for mount in mounts if _is_plain(mount)))
+def list_volumes(spec: ApiObject) -> list[str]:
+    """List the volumes of a service that are on the disk, or could move there.
+
+    The local driver keeps the latter in a folder of its own.
+    """
+    container = spec["TaskTemplate"].get("ContainerSpec") or {}
+    mounts = container.get("Mounts") or []
+    volumes = [mount["Source"] for mount in mounts if _is_plain(mount)]
+    return list(dict.fromkeys(volumes))
 
 
 def collect_volumes(services: Mapping[str, Sequence[str]]) -> set[str]:
-    """Return all volumes of a map that has them by service."""
+    """Return all volumes, given the volumes of each service."""
     return {volume for volumes in services.values() for volume in volumes}
 
 
-def _is_plain(mount: Mapping[str, Any]) -> bool:
+def _is_plain(mount: ApiObject) -> bool:
+    """True for a named volume of the local driver, without options or with the disk's."""
     name = str(mount.get("Source") or "")
-    driver = (mount.get("VolumeOptions") or {}).get("DriverConfig") or {}
-    is_local = driver.get("Name", "local") == "local" and driver.get("Options") in (
-        None,
-        {},
-        _make_options(name),
-    )
+    volume_options = mount.get("VolumeOptions") or {}
+    driver = volume_options.get("DriverConfig") or {}
     return (
-        mount.get("Type") == "volume"
-        and is_local
+        driver.get("Name", "local") == "local"
+        and driver.get("Options") in (None, {}, _make_options(name))
+        and mount.get("Type") == "volume"
         and _PLAIN_NAME.fullmatch(name) is not None
     )
 
 
 def _make_options(volume: str) -> dict[str, str]:
-    """Return the options by which the local driver takes a folder of the disk.
+    """Return the options that make the local driver use a folder of the disk.
 
     Without the disk, no task starts.
     """
     return {"type": "none", "o": "bind", "device": f"{FOLDER}/{volume}"}
 
 
-def find_obstacle(spec: Mapping[str, Any]) -> str:
+def find_obstacle(spec: ApiObject) -> str:
     """Return why the volumes of a service cannot be on the disk, or an empty string.
 
     The disk is on one host at a time, and nothing may write there while it moves.
     """
     mode = spec.get("Mode") or {}
-    if not set(mode) <= {"Replicated"}:
-        return "it runs on every node" if "Global" in mode else "it is a job"
-    replicas = (mode.get("Replicated") or {}).get("Replicas", 1)
+    if "Global" in mode:
+        return "it runs on every node"
+    if any(kind != "Replicated" for kind in mode):
+        return "it is a job"
+
+    replicated = mode.get("Replicated") or {}
+    replicas = replicated.get("Replicas", 1)
     if replicas > 1:
         return f"it has {replicas} tasks"
-    if any(
-        (spec.get(config) or {}).get("Order") == "start-first"
-        for config in ("UpdateConfig", "RollbackConfig")
-    ):
-        return "its updates start a second task before the first one ends"
-    if (spec["TaskTemplate"].get("RestartPolicy") or {}).get("Condition") == "none":
+
+    for field in ("UpdateConfig", "RollbackConfig"):
+        config = spec.get(field) or {}
+        if config.get("Order") == "start-first":
+            return "its updates start a second task before the first one ends"
+
+    restart_policy = spec["TaskTemplate"].get("RestartPolicy") or {}
+    if restart_policy.get("Condition") == "none":
         return "nothing starts it again when its disk has moved"
     return ""
 
 
-def explain_absence(spec: Mapping[str, Any]) -> str:
+def explain_absence(spec: ApiObject) -> str:
     """Return why a service with volumes does not follow the disk."""
+    if obstacle := find_obstacle(spec):
+        return obstacle
     return (
-        find_obstacle(spec)
-        or "it, or a service with the same volume, cannot run or does not fit where the disk is"
+        "it, or a service with the same volume, "
+        "cannot run or does not fit where the disk is"
     )
 
 
 def follow(spec: dict[str, Any]) -> None:
-    """Put the volumes of a service on the disk, and the service where that is."""
-    for mount in spec["TaskTemplate"]["ContainerSpec"]["Mounts"]:
+    """Put the volumes of a service on the disk, and the service on the disk's node."""
+    container = spec["TaskTemplate"]["ContainerSpec"]
+    for mount in container["Mounts"]:
         if _is_plain(mount):
             driver = {"Name": "local", "Options": _make_options(mount["Source"])}
-            mount["VolumeOptions"] = {
-                **(mount.get("VolumeOptions") or {}),
-                "DriverConfig": driver,
-            }
+            options = mount.get("VolumeOptions") or {}
+            mount["VolumeOptions"] = {**options, "DriverConfig": driver}
     constraints.replace_constraints(spec, (_CONSTRAINT, _PAUSE), [_CONSTRAINT])
 
 
 def pause(spec: dict[str, Any]) -> None:
     """Put the volumes of a service on the disk, but let no node run it.
 
-    One that is new to the disk gets one task that stops first: swarm would keep others
-    running until a new one does.
+    A service that is new to the disk is also reduced to one task, which stops before
+    its successor starts. Otherwise swarm would keep old tasks until a new one runs.
     """
     follow(spec)
     constraints.replace_constraints(spec, (), [_PAUSE])
-    if ((spec["Mode"].get("Replicated") or {}).get("Replicas") or 0) > 1:
-        spec["Mode"]["Replicated"]["Replicas"] = 1
-    if (spec.get("UpdateConfig") or {}).get("Order") == "start-first":
-        spec["UpdateConfig"]["Order"] = "stop-first"
+
+    replicated = spec["Mode"].get("Replicated") or {}
+    if (replicated.get("Replicas") or 0) > 1:
+        replicated["Replicas"] = 1
+    update = spec.get("UpdateConfig") or {}
+    if update.get("Order") == "start-first":
+        update["Order"] = "stop-first"
 
 
-def follows(spec: Mapping[str, Any]) -> bool:
+def follows(spec: ApiObject) -> bool:
     """True if a service runs where the disk is."""
     return _CONSTRAINT in constraints.list_constraints(spec)
 
 
-def is_paused(spec: Mapping[str, Any]) -> bool:
+def is_paused(spec: ApiObject) -> bool:
     """True if a service waits for its disk, also after an interrupted run."""
     return _PAUSE in constraints.list_constraints(spec)
 
 
-def is_on(node: Mapping[str, Any]) -> bool:
+def is_on(node: ApiObject) -> bool:
     """True if a node has the disk."""
-    return LABEL in (node["Spec"].get("Labels") or {})
+    labels = node["Spec"].get("Labels") or {}
+    return LABEL in labels
 
 
 def set_label(spec: dict[str, Any], *, wanted: bool) -> None:
     """Say in a NodeSpec whether the node has the disk."""
-    spec["Labels"] = drop_label(spec.get("Labels")) | (
-        {LABEL: "true"} if wanted else {}
-    )
+    labels = drop_label(spec.get("Labels"))
+    if wanted:
+        labels[LABEL] = "true"
+    spec["Labels"] = labels
 
 
 def drop_label(labels: Mapping[str, str] | None) -> dict[str, str]:
     """Return the labels of a node without the disk's own."""
-    return {key: value for key, value in (labels or {}).items() if key != LABEL}
+    others = dict(labels or {})
+    others.pop(LABEL, None)
+    return others
 
 
 def keep_label(
-    present: Mapping[str, str] | None, wanted: Mapping[str, str]
+    present: Mapping[str, str] | None,
+    wanted: Mapping[str, str],
 ) -> dict[str, str]:
-    """Return the labels that a node is to have, with the disk's own as it is."""
-    return {
-        **wanted,
-        **{key: value for key, value in (present or {}).items() if key == LABEL},
-    }
+    """Return the wanted labels of a node, plus the disk's own if the node has it."""
+    labels = dict(wanted)
+    if present and LABEL in present:
+        labels[LABEL] = present[LABEL]
+    return labels

@@ -1,4 +1,4 @@
-"""Names on a swarm: which ones it accepts, which stack an object belongs to, and how specs refer to objects.
+"""Names on a swarm: valid names, the stack of an object, and references in specs.
 
 A spec refers to an object by id, or by name as `net:x`, `config:x` or `secret:x` until
 the id is known.
@@ -15,13 +15,20 @@ STACK_LABEL = "com.docker.stack.namespace"
 """The label by which `docker stack` finds the objects of a stack."""
 
 PROGRAM_LABEL = "azure-swarm.program"
-"""The label that names the Pulumi project and stack of a service: applications can be renamed, these cannot."""
+"""The label that names the Pulumi project and stack of a service.
 
-KINDS: Mapping[str, str] = {"net": "network", "config": "config", "secret": "secret"}
+Applications can be renamed; project and stack cannot.
+"""
+
+KINDS: Mapping[str, str] = {
+    "net": "network",
+    "config": "config",
+    "secret": "secret",
+}
 """The kinds of objects that a reference can name, by its prefix."""
 
 DOCKER_HUB = "docker.io"
-"""The registry of images whose name begins with none."""
+"""The registry of an image whose name does not begin with a registry."""
 
 _HASH_DIGITS = 10
 _HASH_LENGTH = 1 + _HASH_DIGITS
@@ -32,9 +39,13 @@ LONGEST: Mapping[str, int] = {
     "config": 64 - _HASH_LENGTH,
     "secret": 64 - _HASH_LENGTH,
 }
-"""The most characters in a name, by kind of object; all but services need room for the hash of a successor."""
+"""The most characters in a name, by kind of object.
 
-# swarmkit, manager/controlapi/common.go: validateAnnotations and validateConfigOrSecretAnnotations.
+All kinds but services need room for the hash of a successor.
+"""
+
+# swarmkit, manager/controlapi/common.go: validateAnnotations and
+# validateConfigOrSecretAnnotations.
 _NAME = re.compile(r"[A-Za-z0-9]([A-Za-z0-9_-]*[A-Za-z0-9])?")
 _NAME_OF_CONTENT = re.compile(r"[A-Za-z0-9]([A-Za-z0-9_.-]*[A-Za-z0-9])?")
 
@@ -45,34 +56,34 @@ def get_stack(labels: Mapping[str, str] | None) -> str | None:
 
 
 def find_broken_rule(kind: str, name: str) -> str:
-    """Return what a swarm expects of the name of an object, or nothing if it accepts the name."""
-    has_content = kind in ("config", "secret")
-    if len(name) <= LONGEST[kind] and (
-        _NAME_OF_CONTENT if has_content else _NAME
-    ).fullmatch(name):
+    """Return what a swarm expects of an object's name; empty if it accepts the name."""
+    if kind in ("config", "secret"):
+        pattern = _NAME_OF_CONTENT
+        characters = "letters, digits, '-', '_' and '.'"
+    else:
+        pattern = _NAME
+        characters = "letters, digits, '-' and '_'"
+
+    if len(name) <= LONGEST[kind] and pattern.fullmatch(name):
         return ""
-    characters = (
-        "letters, digits, '-', '_' and '.'"
-        if has_content
-        else "letters, digits, '-' and '_'"
+    return (
+        f"at most {LONGEST[kind]} characters "
+        f"({characters}, a letter or digit first and last)"
     )
-    return f"at most {LONGEST[kind]} characters ({characters}, a letter or digit first and last)"
 
 
 def add_hash(name: str, content: Any) -> str:
-    """Return `<name>-<10 hex of sha256>`, the name of an object that cannot change in place."""
-    digest = hashlib.sha256(json.dumps(content, sort_keys=True).encode()).hexdigest()
+    """Return `<name>-<10 hex of sha256>`, for an object that cannot change in place."""
+    text = json.dumps(content, sort_keys=True)
+    digest = hashlib.sha256(text.encode()).hexdigest()
     return f"{name}-{digest[:_HASH_DIGITS]}"
 
 
 def get_registry(image: str) -> str:
     """Return the server of the registry that an image comes from."""
     first, slash, _ = image.partition("/")
-    return (
-        first
-        if slash and ("." in first or ":" in first or first == "localhost")
-        else DOCKER_HUB
-    )
+    is_server = "." in first or ":" in first or first == "localhost"
+    return first if slash and is_server else DOCKER_HUB
 
 
 def split_reference(image: str) -> tuple[str, str, str]:
@@ -88,14 +99,15 @@ def split_reference(image: str) -> tuple[str, str, str]:
 
 def list_references(spec: Any) -> list[str]:
     """List the references by name in a ServiceSpec, sorted and without duplicates."""
-    values = {
-        holder[key]
-        for holder, key in _list_places(spec)
-        if isinstance(holder[key], str)
-    }
-    return sorted(
-        value for value in values if value.partition(":")[0] in KINDS and ":" in value
-    )
+    references = set()
+    for holder, key in _list_places(spec):
+        value = holder[key]
+        if not isinstance(value, str):
+            continue
+        prefix, colon, _ = value.partition(":")
+        if colon and prefix in KINDS:
+            references.add(value)
+    return sorted(references)
 
 
 def describe_reference(reference: str) -> str:
@@ -105,20 +117,24 @@ def describe_reference(reference: str) -> str:
 
 
 def replace_references(
-    spec: Any, ids: Mapping[str, Any], object_names: Mapping[str, Any] | None = None
+    spec: Any,
+    ids: Mapping[str, Any],
+    object_names: Mapping[str, Any] | None = None,
 ) -> Any:
-    """Return a copy of a ServiceSpec with its references replaced by `ids`; a reference without an id stays.
+    """Return a copy of a ServiceSpec with its references replaced by `ids`.
 
-    `object_names` holds, by reference, the new names of configs and secrets, which
-    specs have beside the ids.
+    A reference without an id stays. `object_names` holds, by reference, the new names
+    of configs and secrets, which specs have beside the ids.
     """
     replaced = copy.deepcopy(spec)
     for holder, key in _list_places(replaced):
         reference = holder[key]
-        if isinstance(reference, str) and reference in ids:
-            holder[key] = ids[reference]
-            if object_names and reference in object_names and key.endswith("ID"):
-                holder[key.removesuffix("ID") + "Name"] = object_names[reference]
+        if not isinstance(reference, str) or reference not in ids:
+            continue
+        holder[key] = ids[reference]
+        if object_names and reference in object_names and key.endswith("ID"):
+            name_key = key.removesuffix("ID") + "Name"
+            holder[name_key] = object_names[reference]
     return replaced
 
 
@@ -134,19 +150,25 @@ def _list_places(spec: Any) -> list[tuple[dict[str, Any], str]]:
         (container, "Configs", "ConfigID"),
         (container, "Secrets", "SecretID"),
     ]
+
     places = []
     for holder, key, field in lists:
         items = holder.get(key)
-        if isinstance(items, list):
-            places += [
-                (item, field)
-                for item in items
-                if isinstance(item, dict) and field in item
-            ]
-    credential = _get_map(_get_map(container, "Privileges"), "CredentialSpec")
-    return [*places, (credential, "Config")] if "Config" in credential else places
+        if not isinstance(items, list):
+            continue
+        for item in items:
+            if isinstance(item, dict) and field in item:
+                places.append((item, field))
+
+    privileges = _get_map(container, "Privileges")
+    credential = _get_map(privileges, "CredentialSpec")
+    if "Config" in credential:
+        places.append((credential, "Config"))
+    return places
 
 
 def _get_map(value: Any, key: str) -> dict[str, Any]:
-    item = value.get(key) if isinstance(value, dict) else None
+    if not isinstance(value, dict):
+        return {}
+    item = value.get(key)
     return item if isinstance(item, dict) else {}

@@ -1,11 +1,14 @@
-"""Nodes: as the managers list them (Engine API: Node), and as each engine sees itself (Engine API: Info.Swarm)."""
+"""Nodes, as the managers list them and as each engine sees itself.
+
+The Engine API calls these views Node and Info.Swarm.
+"""
 
 import dataclasses
 import enum
 from collections.abc import Mapping, Sequence
 from typing import Any
 
-from azure_swarm.engine_api import disk
+from azure_swarm.engine_api import ApiObject, disk
 
 
 class LocalState(enum.Enum):
@@ -27,9 +30,10 @@ class Role(enum.Enum):
 
 @dataclasses.dataclass(frozen=True)
 class Node:
-    """A node as the managers list it; `reachable` and `leader` are about managers only.
+    """A node as the managers list it.
 
-    After an election, a node is `unheard` until the new leader hears from it or lists it as down.
+    `reachable` and `leader` are about managers only. After an election, a node is
+    `unheard` until the new leader hears from it or lists it as down.
     """
 
     node_id: str
@@ -48,10 +52,11 @@ class Node:
 
 @dataclasses.dataclass(frozen=True)
 class EngineInfo:
-    """An engine's own membership: only managers know the cluster's id, every member knows managers' addresses.
+    """An engine's own membership.
 
-    An engine whose certificate has `expired` while it was stopped is in error, and
-    cannot return by itself.
+    Only managers know the cluster's id; every member knows the managers' addresses. An
+    engine whose certificate has `expired` while it was stopped is in error, and cannot
+    return by itself.
     """
 
     state: LocalState
@@ -66,12 +71,13 @@ class EngineInfo:
         return "certificate expired" if self.expired else self.state.value
 
 
-def read_hostname(node: Mapping[str, Any]) -> str:
+def read_hostname(node: ApiObject) -> str:
     """Return the hostname of a node (Engine API: Node); empty while it is joining."""
-    return str((node.get("Description") or {}).get("Hostname", ""))
+    description = node.get("Description") or {}
+    return str(description.get("Hostname", ""))
 
 
-def read_node(node: Mapping[str, Any]) -> Node:
+def read_node(node: ApiObject) -> Node:
     """Read a Node of the Engine API."""
     spec = node["Spec"]
     manager = node.get("ManagerStatus") or {}
@@ -94,21 +100,23 @@ def read_node(node: Mapping[str, Any]) -> Node:
 
 
 def has_expired(info: Mapping[str, Any]) -> bool:
-    """True if an engine cannot return to its swarm, since its certificate expired while it was stopped."""
-    # swarmkit, ca/certificates.go
-    return info.get("LocalNodeState") == "error" and "not valid after" in info.get(
-        "Error", ""
-    )
+    """True if an engine's certificate expired while the engine was stopped.
+
+    Such an engine cannot return to its swarm.
+    """
+    in_error = info.get("LocalNodeState") == "error"
+    # The words are from swarmkit, ca/certificates.go.
+    return in_error and "not valid after" in info.get("Error", "")
 
 
 def read_info(info: Mapping[str, Any]) -> EngineInfo:
     """Read an Info.Swarm of the Engine API."""
+    cluster = info.get("Cluster") or {}
+    managers = info.get("RemoteManagers") or ()
     return EngineInfo(
         state=LocalState(info["LocalNodeState"] or "inactive"),
         node_id=info["NodeID"],
-        cluster_id=(info.get("Cluster") or {}).get("ID", ""),
-        remote_managers=tuple(
-            remote["Addr"] for remote in info.get("RemoteManagers") or ()
-        ),
+        cluster_id=cluster.get("ID", ""),
+        remote_managers=tuple(manager["Addr"] for manager in managers),
         expired=has_expired(info),
     )
