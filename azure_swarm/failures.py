@@ -19,22 +19,32 @@ __all__ = [
 ]
 
 _EXPLAINED = 32
-"""The exit code by which the language host knows that the user has read why, and adds nothing of its own."""
-_KEPT = "Nothing is deleted until every resource succeeds: fix the errors above, then run again."
+"""The exit code that tells the language host that the user has read the reason.
+
+The language host then adds no message of its own.
+"""
+_KEPT = (
+    "Nothing is deleted until every resource succeeds: "
+    "fix the errors above, then run again."
+)
 PREVENTED = "_prevents_deletes"
-"""The attribute that the parent of resources has if their failures prevent deletes; True is for the whole program."""
+"""The attribute that marks a parent whose resources prevent deletes when they fail.
+
+The value True marks the whole program.
+"""
 
 
 def print_alone() -> None:
-    """If an error ends the program, change nothing, and print the text of a `RunError` alone.
+    """If an error ends the program, change nothing, and print only a `RunError`'s text.
 
     Pulumi would deploy what was declared before the error, and add that an unhandled
     error occurred.
     """
     root = pulumi.runtime.get_root_resource()
-    if not isinstance(root, pulumi.runtime.stack.Stack) or "register_outputs" in vars(
-        root
-    ):
+    if not isinstance(root, pulumi.runtime.stack.Stack):
+        return
+    if "register_outputs" in vars(root):
+        # An earlier call has replaced the method already.
         return
     register = root.register_outputs
 
@@ -53,7 +63,7 @@ def print_alone() -> None:
 
 
 def _forget_declared() -> None:
-    """Forget what the program has declared, which Pulumi deploys only when the program ends."""
+    """Forget what the program has declared: Pulumi deploys it only at the end."""
     settings = pulumi.runtime.settings.SETTINGS
     if settings.rpc_manager.rpcs:
         # Pulumi is at work already: the program is asynchronous.
@@ -77,10 +87,10 @@ def explain(sentence: str) -> NoReturn:
 def prevent_deletes() -> None:
     """Let `pulumi up --continue-on-error` delete nothing once a resource has failed.
 
-    Call this before declaring any.
+    Call this before declaring any resource.
 
     Pulumi would go on to delete what is no longer declared, such as a host whose
-    replacement has just failed. If the program itself fails, it deletes nothing.
+    replacement has just failed. If the program itself fails, Pulumi deletes nothing.
     """
     declared = transformations.collect_resources()
     root = pulumi.runtime.get_root_resource()
@@ -98,17 +108,17 @@ def prevent_deletes() -> None:
 
 
 def prevent_later_deletes(parent: pulumi.Resource | None) -> None:
-    """Do the same for the resources that are declared from now on, unless somebody has called either function before.
+    """Like `prevent_deletes`, for the resources that are declared from now on.
 
-    This is for components, which have a parent or none: `pulumi.run`, which a program
-    may call once, is left to the program.
+    This does nothing if either function has been called before. It is for components,
+    which pass their parent if they have one. It does not use `pulumi.run`: a program
+    may call that only once, and may need it itself.
     """
     root = pulumi.runtime.get_root_resource()
-    if (
-        root is None
-        or vars(root).get(PREVENTED) is True
-        or PREVENTED in vars(parent or root)
-    ):
+    if root is None or vars(root).get(PREVENTED) is True:
+        return
+    owner = parent or root
+    if PREVENTED in vars(owner):
         return
     declared = transformations.collect_resources(parent)
 
@@ -117,22 +127,23 @@ def prevent_later_deletes(parent: pulumi.Resource | None) -> None:
             explain(_KEPT)
 
     # Pulumi waits for every output.
-    vars(parent or root)[PREVENTED] = pulumi.Output.from_input(fail_with_them())
+    vars(owner)[PREVENTED] = pulumi.Output.from_input(fail_with_them())
 
 
 async def _has_failure(declared: Sequence[pulumi.Resource]) -> bool:
-    return not pulumi.runtime.is_dry_run() and any(
-        [await _has_failed(resource) for resource in declared]
-    )
+    """Wait for all resources. True if Pulumi could not create or update one of them."""
+    if pulumi.runtime.is_dry_run():
+        return False
 
-
-async def _has_failed(resource: pulumi.Resource) -> bool:
-    """True if Pulumi could not create or update a resource: then it knows none of the properties."""
-    properties = [
-        value
-        for key, value in vars(resource).items()
-        if isinstance(value, pulumi.Output) and key not in ("id", "urn")
-    ]
-    return bool(properties) and not any(
-        [await value.is_known() for value in properties]
-    )
+    failed = False
+    for resource in declared:
+        properties = [
+            value
+            for key, value in vars(resource).items()
+            if isinstance(value, pulumi.Output) and key not in ("id", "urn")
+        ]
+        known = [await value.is_known() for value in properties]
+        # Pulumi knows none of the properties of a resource that has failed.
+        if properties and not any(known):
+            failed = True
+    return failed

@@ -1,4 +1,4 @@
-"""Lets Pulumi find the swarm provider, and starts plugins while the program is still being loaded.
+"""Lets Pulumi find the swarm provider, and starts plugins while the program loads.
 
 `python -m azure_swarm.plugins` is for a machine that only refreshes or destroys, and so
 never runs a program.
@@ -21,11 +21,13 @@ _PACKAGE = pathlib.Path(__file__).parent
 # Resources ask for no version, so every program uses this one folder and brings the
 # provider that it was written for.
 _PLUGIN = "plugins/resource-swarm-v0.0.0/pulumi-resource-swarm"
-_SCRIPT = """#!/bin/sh
-# The swarm provider of the program that ran last. azure-swarm writes this file, since Pulumi does not look for plugins
-# in virtual environments.
-PATH={folder}:$PATH exec {python} -P -m azure_swarm.providers.swarm.plugin "$@"
-"""
+_SCRIPT = (
+    "#!/bin/sh\n"
+    "# The swarm provider of the program that ran last. azure-swarm writes this file, "
+    "since Pulumi does not look for plugins\n"
+    "# in virtual environments.\n"
+    'PATH={folder}:$PATH exec {python} -P -m azure_swarm.providers.swarm.plugin "$@"\n'
+)
 
 
 def is_run_by_pulumi() -> bool:
@@ -37,7 +39,8 @@ def is_run_by_pulumi() -> bool:
 def provide() -> None:
     """Install the swarm provider if Pulumi runs this program.
 
-    Not from a checkout, where the components are a link: its Pulumi.yaml has the provider's path.
+    A checkout, where the components are a link, installs nothing: its Pulumi.yaml has
+    the provider's path.
     """
     is_checkout = (_PACKAGE / "components").is_symlink()
     if not is_checkout and is_run_by_pulumi():
@@ -45,41 +48,49 @@ def provide() -> None:
 
 
 def install() -> None:
-    """Write a script that starts the provider with this Python to where Pulumi looks for plugins."""
-    path = (
-        pathlib.Path(os.environ.get("PULUMI_HOME") or _find_home() / ".pulumi")
-        / _PLUGIN
-    )
+    """Write the provider's script to where Pulumi looks for plugins.
+
+    The script starts the provider with this Python.
+    """
+    path = _find_pulumi_home() / _PLUGIN
     folder = pathlib.Path(sys.executable).parent
     script = _SCRIPT.format(
-        folder=shlex.quote(str(folder)), python=shlex.quote(sys.executable)
+        folder=shlex.quote(str(folder)),
+        python=shlex.quote(sys.executable),
     )
     if path.exists() and path.read_text(encoding="utf-8") == script:
         return
+
     path.parent.mkdir(parents=True, exist_ok=True)
-    # In one step, since Pulumi may be starting it for another program.
+    # Replace it in one step, since Pulumi may be starting it for another program.
     temporary = path.with_suffix(f".{os.getpid()}")
     temporary.write_text(script, encoding="utf-8")
     temporary.chmod(0o755)
     temporary.replace(path)
 
 
-def _find_home() -> pathlib.Path:
-    """Return the home that Pulumi uses: the one in the list of users, and not HOME (sdk/go/common/util/pulumihome)."""
+def _find_pulumi_home() -> pathlib.Path:
+    """Return Pulumi's own folder, as sdk/go/common/util/pulumihome finds it."""
+    if chosen := os.environ.get("PULUMI_HOME"):
+        return pathlib.Path(chosen)
+
+    # Pulumi takes the user's home from the list of users, and not from HOME.
     try:
         import pwd
 
-        return pathlib.Path(pwd.getpwuid(os.getuid()).pw_dir)
+        user = pwd.getpwuid(os.getuid())
+        home = pathlib.Path(user.pw_dir)
     except (ImportError, KeyError):
-        # Windows, or a user whom the list does not have.
-        return pathlib.Path.home()
+        # This is Windows, or the user is not in the list.
+        home = pathlib.Path.home()
+    return home / ".pulumi"
 
 
 def start(**versions: str) -> None:
-    """Start the default providers of some packages, by the versions of their SDKs, in the background.
+    """Start the default providers of some packages in the background.
 
-    Otherwise Pulumi starts them one after the other when it meets their first
-    resources, and does nothing meanwhile.
+    Pass the version of each package's SDK. Otherwise Pulumi starts the providers one
+    after the other when it meets their first resources, and does nothing meanwhile.
     """
     monitor = settings.get_monitor()
     assert monitor is not None
@@ -91,11 +102,10 @@ def start(**versions: str) -> None:
             # Whatever else fails here fails again, with its message, at the first
             # resource.
             with contextlib.suppress(Exception):
-                monitor.Invoke(
-                    resource_pb2.ResourceInvokeRequest(
-                        tok=f"{name}:index:none", version=version
-                    )
+                request = resource_pb2.ResourceInvokeRequest(
+                    tok=f"{name}:index:none", version=version
                 )
+                monitor.Invoke(request)
 
     threading.Thread(target=ask, daemon=True).start()
 

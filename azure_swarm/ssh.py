@@ -18,7 +18,10 @@ Text = TypeVar("Text")
 
 @dataclasses.dataclass(frozen=True, kw_only=True)
 class SshAccess(Generic[Text]):
-    """The settings of a connection: strings, or in a Pulumi program also outputs (`SshAccess[pulumi.Input[str]]`)."""
+    """The settings of a connection.
+
+    They are strings, or in a Pulumi program also outputs: `SshAccess[pulumi.Input[str]]`.
+    """
 
     ca_public_key: Text
     """The authority that signed the hosts' certificates."""
@@ -36,19 +39,24 @@ class SshAccess(Generic[Text]):
     jump_name: Text | None = None
     """The principal in the jump host's certificate; the address if absent."""
     proxy_command: Text | None = None
-    """A command whose input and output are a connection to a host's SSH, in place of a
-    jump host. %h and %p in it stand for the host's name and port, as in OpenSSH.
+    """A command that connects to a host's SSH, in place of a jump host.
+
+    Its input and output are the connection. %h and %p in it stand for the host's name
+    and port, as in OpenSSH.
     """
     addresses: Mapping[str, Text] | None = None
-    """The hosts' private addresses by name, for a way that may not resolve names.
+    """The hosts' private addresses by name, for a route that may not resolve names.
 
-    `SwarmCluster` adds those of its hosts, unless this is None: then their names lead
-    to them.
+    `SwarmCluster` adds the addresses of its hosts. If this is None, it adds none, and
+    hosts are reached by name.
     """
 
 
 def read_access(config: Mapping[str, Any]) -> SshAccess[str]:
-    """Return the access that the provider's configuration holds; its keys are the fields in camelCase."""
+    """Return the access that the provider's configuration holds.
+
+    The keys of the configuration are the fields in camelCase.
+    """
     return SshAccess(
         ca_public_key=config["caPublicKey"],
         operator_private_key=config["operatorPrivateKey"],
@@ -62,37 +70,51 @@ def read_access(config: Mapping[str, Any]) -> SshAccess[str]:
 
 
 def find_target(access: SshAccess[str], host: str) -> str:
-    """Return what a connection to a host is opened to: its address, or its name for a proxy command.
+    """Return where to connect: a host's address, or its name for a proxy command.
 
-    A jump host may know no names: Azure's DNS has them under a domain that Debian's
-    image does not search.
+    A jump host may be unable to resolve names: Azure's DNS has them under a domain that
+    Debian's image does not search.
     """
     if access.proxy_command:
         return host
-    return (access.addresses or {}).get(host, host)
+    addresses = access.addresses or {}
+    return addresses.get(host, host)
 
 
 def make_config(
-    access: SshAccess[str], domain: str, hosts: Sequence[str], folder: pathlib.Path
+    access: SshAccess[str],
+    domain: str,
+    hosts: Sequence[str],
+    folder: pathlib.Path,
 ) -> str:
-    """Return a configuration for OpenSSH that calls the hosts manager-0.DOMAIN and so on.
+    """Return an OpenSSH configuration that calls the hosts manager-0.DOMAIN and so on.
 
     Names without the generation still fit when a host has been replaced. The folder
     holds the files `known_hosts` and `key`.
     """
-    aliases = [
-        f"Host {host_names.strip_generation(host)}.{domain} {host}.{domain}\n"
-        f"    HostName {find_target(access, host)}\n    HostKeyAlias {host}\n"
-        for host in hosts
-    ]
-    proxy = f"    ProxyCommand {access.proxy_command}\n" if access.proxy_command else ""
+    aliases = []
+    for host in hosts:
+        logical_name = host_names.strip_generation(host)
+        aliases.append(
+            f"Host {logical_name}.{domain} {host}.{domain}\n"
+            f"    HostName {find_target(access, host)}\n"
+            f"    HostKeyAlias {host}\n"
+        )
+
     if access.jump_host:
         aliases.append(
-            f"Host jump.{domain}\n    HostName {access.jump_host}\n"
+            f"Host jump.{domain}\n"
+            f"    HostName {access.jump_host}\n"
             f"    Port {access.jump_port or PORT}\n"
-            f"    HostKeyAlias {access.jump_name or access.jump_host}\n    ProxyJump none\n"
+            f"    HostKeyAlias {access.jump_name or access.jump_host}\n"
+            "    ProxyJump none\n"
         )
         proxy = f"    ProxyJump jump.{domain}\n"
+    elif access.proxy_command:
+        proxy = f"    ProxyCommand {access.proxy_command}\n"
+    else:
+        proxy = ""
+
     files = str(folder).replace("%", "%%")
     return f"""\
 {"".join(aliases)}Host *.{domain}
@@ -108,5 +130,6 @@ def make_config(
 
 
 def make_known_hosts(ca_public_key: str) -> str:
-    """Return the line of a known_hosts file that trusts the host certificates of an authority."""
-    return f"@cert-authority * {' '.join(ca_public_key.split()[:2])}"
+    """Return the line of known_hosts that trusts an authority's host certificates."""
+    key_without_comment = " ".join(ca_public_key.split()[:2])
+    return f"@cert-authority * {key_without_comment}"

@@ -1,9 +1,11 @@
 """Runs a program against mocks: no Pulumi engine, no Azure, no Docker.
 
-`deploy` returns what the program registered. A test of a program in the folder of a project:
+`deploy` returns what the program registered. Here is a test of the program in the folder
+of a project:
 
     def test_the_cluster_has_three_managers():
-        deployed = testing.deploy(pathlib.Path(__file__).parent, settings={"managers": "3"})
+        folder = pathlib.Path(__file__).parent
+        deployed = testing.deploy(folder, settings={"managers": "3"})
 
         assert len(deployed.all("azure-swarm:components:ContainerHost")) == 3
 
@@ -20,7 +22,6 @@ import json
 import pathlib
 import runpy
 import sys
-import types
 from collections.abc import Callable, Collection, Iterator, Mapping
 from typing import Any
 
@@ -41,7 +42,7 @@ DIGEST = "sha256:" + "d" * 64
 
 @dataclasses.dataclass
 class Deployment:
-    """The resources that a program registered, its outputs, and the names of the secret outputs.
+    """The resources that a program registered, and its outputs.
 
     Resources are registered in parallel, so their order says nothing; `depends_on` does.
     """
@@ -96,7 +97,7 @@ def deploy(
     name, beside those that the mocks compute, and the results of functions by token.
     """
     deployment = Deployment()
-    defaults = dict[str, str]()
+    defaults: dict[str, str] = {}
     modules: contextlib.AbstractContextManager[None] = contextlib.nullcontext()
     if isinstance(program, pathlib.Path):
         folder = program.resolve()
@@ -105,19 +106,21 @@ def deploy(
         program = functools.partial(runpy.run_path, str(folder), run_name="__main__")
     else:
         folder = pathlib.Path.cwd()
-    named = {
-        key if ":" in key else f"{project}:{key}": value
-        for key, value in (defaults | dict(settings or {})).items()
-    }
+
+    configuration = {}
+    for key, value in {**defaults, **(settings or {})}.items():
+        full_key = key if ":" in key else f"{project}:{key}"
+        configuration[full_key] = value
 
     def run() -> None:
         try:
             asyncio.get_event_loop()
         except RuntimeError:
-            # A test that called `asyncio.run` has removed the loop, which Pulumi expects.
+            # Pulumi expects a loop, and a test that called `asyncio.run` has removed it.
             asyncio.set_event_loop(asyncio.new_event_loop())
+
         monitor = _Monitor(Mocks(preview, answers), deployment.resources, failing)
-        config.set_all_config(named)
+        config.set_all_config(configuration)
         mocks.set_mocks(
             monitor.mocks,
             project=project,
@@ -126,64 +129,64 @@ def deploy(
             monitor=monitor,
             organization=organization,
         )
-        mocks.test(lambda: _run_and_read_outputs(program, deployment))()  # type: ignore[no-untyped-call]
+        test = functools.partial(_run_and_read_outputs, program, deployment)
+        mocks.test(test)()  # type: ignore[no-untyped-call]
 
     with contextlib.chdir(folder), modules:
-        # In its own context, mocks, settings and the root resource do not leak into the next run.
+        # A context of its own keeps the mocks, the settings and the root resource from
+        # leaking into the next run.
         contextvars.Context().run(run)
     return deployment
 
 
 @contextlib.contextmanager
 def _import_anew(folder: pathlib.Path) -> Iterator[None]:
-    """Forget the modules that a program imports from its folder, so that they declare their resources in each run."""
+    """Forget, at the end, the modules that a program has imported from its folder.
+
+    The next run imports them again, so they declare their resources in each run.
+    """
     known = set(sys.modules)
     try:
         yield
     finally:
         for name in sys.modules.keys() - known:
+            module = sys.modules[name]
+            # A package may have no file.
+            file = getattr(module, "__file__", None) or "/"
+            places = [file, *getattr(module, "__path__", [])]
+            # A virtual environment in the folder does not count.
+            in_folder = any(
+                pathlib.Path(place).is_relative_to(folder)
+                and "site-packages" not in place
+                for place in places
+            )
+            if not in_folder or name.startswith(f"{__package__}."):
+                continue
+
+            del sys.modules[name]
             package, _, short_name = name.rpartition(".")
-            if _lies_in(folder, sys.modules[name]) and not name.startswith(
-                f"{__package__}."
-            ):
-                del sys.modules[name]
-                if package in sys.modules:
-                    # `from package import module` looks there first.
-                    vars(sys.modules[package]).pop(short_name, None)
-
-
-def _lies_in(folder: pathlib.Path, module: types.ModuleType) -> bool:
-    """True if a module is in a folder, and not in a virtual environment there.
-
-    A package may have no file.
-    """
-    places = [
-        getattr(module, "__file__", None) or "/",
-        *getattr(module, "__path__", []),
-    ]
-    return any(
-        pathlib.Path(place).is_relative_to(folder) and "site-packages" not in place
-        for place in places
-    )
+            if package in sys.modules:
+                # `from package import module` looks there first.
+                vars(sys.modules[package]).pop(short_name, None)
 
 
 def _read_project(folder: pathlib.Path) -> tuple[str, dict[str, str]]:
     """Return the name of a project and the defaults of its settings."""
-    project = yaml.safe_load((folder / "Pulumi.yaml").read_text(encoding="utf-8"))
-    entries = {
-        # Settings of the project have a default, those of others a value.
-        key: entry.get("value", entry.get("default"))
-        if isinstance(entry, dict)
-        else entry
-        for key, entry in (project.get("config") or {}).items()
-    }
-    texts = {
-        key: value if isinstance(value, str) else json.dumps(value)
-        for key, value in entries.items()
-    }
-    return project["name"], {
-        key: texts[key] for key, value in entries.items() if value is not None
-    }
+    text = (folder / "Pulumi.yaml").read_text(encoding="utf-8")
+    project = yaml.safe_load(text)
+    entries = project.get("config") or {}
+
+    defaults = {}
+    for key, entry in entries.items():
+        value = entry
+        if isinstance(entry, dict):
+            # The project's own settings have a default; other settings have a value.
+            value = entry.get("value", entry.get("default"))
+        if isinstance(value, str):
+            defaults[key] = value
+        elif value is not None:
+            defaults[key] = json.dumps(value)
+    return project["name"], defaults
 
 
 def _run_and_read_outputs(
@@ -206,27 +209,28 @@ def _run_and_read_outputs(
     outputs = {
         name: pulumi.Output.from_input(value) for name, value in root.outputs.items()
     }
-    reads: list[pulumi.Output[None]] = [
-        pulumi.Output.from_input(read(*output)) for output in outputs.items()
-    ]
+    reads: list[pulumi.Output[None]] = []
+    for name, output in outputs.items():
+        reads.append(pulumi.Output.from_input(read(name, output)))
     return pulumi.Output.all(*reads)
 
 
 def _run_hooks(args: pulumi.ResourceTransformationArgs) -> None:
-    """Run the hooks of a component that the engine runs, also in previews, before it creates one."""
+    """Run a component's `before_create` hooks, if the engine runs them in previews too."""
     if isinstance(args.resource, pulumi.CustomResource) or args.opts.hooks is None:
         return
     for hook in args.opts.hooks.before_create or []:
-        if (
-            isinstance(hook, pulumi.ResourceHook)
-            and hook.opts is not None
-            and hook.opts.on_dry_run
-        ):
-            hook(
-                pulumi.ResourceHookArgs(
-                    "", "", args.name, args.type_, new_inputs=args.props
-                )
+        if not isinstance(hook, pulumi.ResourceHook):
+            continue
+        if hook.opts is not None and hook.opts.on_dry_run:
+            hook_args = pulumi.ResourceHookArgs(
+                urn="",
+                id="",
+                name=args.name,
+                type=args.type_,
+                new_inputs=args.props,
             )
+            hook(hook_args)
 
 
 class _Monitor(mocks.MockMonitor):
@@ -243,39 +247,47 @@ class _Monitor(mocks.MockMonitor):
         self._failed = set(failing)
 
     def RegisterResource(self, request: Any) -> Any:
-        if self._failed.intersection(
-            [request.name, *map(_get_name, request.dependencies)]
-        ):
+        dependencies = [_get_name(urn) for urn in request.dependencies]
+        if self._failed.intersection([request.name, *dependencies]):
             # Pulumi skips what depends on a failed resource.
             self._failed.add(request.name)
             urn = self.make_urn(request.parent, request.type, request.name)
             return resource_pb2.RegisterResourceResponse(
                 urn=urn, result=resource_pb2.Result.FAIL
             )
+
         response = super().RegisterResource(request)  # type: ignore[no-untyped-call]
         if request.type != "pulumi:pulumi:Stack":
             state = self.resources[response.urn]
-            self._kept.append(_read_resource(request, state.id or "", state.state))
+            resource = _read_resource(request, state.id or "", state.state)
+            self._kept.append(resource)
+
         for name in set(request.additionalSecretOutputs) & set(response.object):
             # A copy, since the update clears the value first.
             value = copy.deepcopy(response.object[name])
-            response.object.update(
-                {name: {rpc._special_sig_key: rpc._special_secret_sig, "value": value}}
-            )
+            secret = {rpc._special_sig_key: rpc._special_secret_sig, "value": value}
+            response.object.update({name: secret})
         return response
 
 
 def _read_resource(request: Any, id_: str, outputs: dict[str, Any]) -> arm.Resource:
     inputs = rpc.deserialize_properties(request.object)
-    aliases = (
-        alias.urn
-        or ", ".join(
-            f"{field.name}: {value}"
-            for field, value in alias.spec.ListFields()
-            if value
-        )
-        for alias in request.aliases
-    )
+
+    aliases = []
+    for alias in request.aliases:
+        if alias.urn:
+            aliases.append(alias.urn)
+        else:
+            fields = alias.spec.ListFields()
+            parts = [f"{field.name}: {value}" for field, value in fields if value]
+            aliases.append(", ".join(parts))
+
+    delete_before_replace = None
+    if request.deleteBeforeReplaceDefined:
+        delete_before_replace = request.deleteBeforeReplace
+
+    provider_urn, _, _ = request.provider.rpartition("::")
+    timeouts = request.customTimeouts.ListFields()
     return arm.Resource(
         token=request.type,
         name=request.name,
@@ -289,17 +301,12 @@ def _read_resource(request: Any, id_: str, outputs: dict[str, Any]) -> arm.Resou
         depends_on=sorted(_get_name(urn) for urn in request.dependencies),
         deleted_with=_get_name(request.deletedWith),
         protect=request.protect,
-        provider=_get_name(request.provider.rpartition("::")[0]),
+        provider=_get_name(provider_urn),
         replace_on_changes=tuple(request.replaceOnChanges),
         ignore_changes=tuple(request.ignoreChanges),
-        delete_before_replace=request.deleteBeforeReplace
-        if request.deleteBeforeReplaceDefined
-        else None,
+        delete_before_replace=delete_before_replace,
         retain_on_delete=request.retainOnDelete,
-        custom_timeouts={
-            field.name: str(value)
-            for field, value in request.customTimeouts.ListFields()
-        },
+        custom_timeouts={field.name: str(value) for field, value in timeouts},
         import_id=request.importId,
         aliases=sorted(aliases),
     )
@@ -314,21 +321,27 @@ def _list_secret_paths(value: Any, path: str) -> Iterator[str]:
         yield path
     elif isinstance(value, Mapping):
         for key, item in value.items():
-            yield from _list_secret_paths(item, f"{path}.{key}" if path else key)
+            item_path = f"{path}.{key}" if path else key
+            yield from _list_secret_paths(item, item_path)
     elif isinstance(value, list):
         for index, item in enumerate(value):
             yield from _list_secret_paths(item, f"{path}[{index}]")
 
 
 def unwrap(value: Any) -> Any:
-    """Return a value without the wrapping of secrets, and with integers, which the wire has as floats."""
+    """Return a value without the wrapping of secrets.
+
+    Whole numbers, which are floats on the wire, become integers again.
+    """
     if rpc.is_rpc_secret(value):
         return unwrap(rpc.unwrap_rpc_secret(value))
     if isinstance(value, Mapping):
         return {key: unwrap(item) for key, item in value.items()}
     if isinstance(value, list):
         return [unwrap(item) for item in value]
-    return int(value) if isinstance(value, float) and value.is_integer() else value
+    if isinstance(value, float) and value.is_integer():
+        return int(value)
+    return value
 
 
 class Mocks(mocks.Mocks):
@@ -338,7 +351,9 @@ class Mocks(mocks.Mocks):
     """
 
     def __init__(
-        self, preview: bool, answers: Mapping[str, Mapping[str, Any]] | None = None
+        self,
+        preview: bool,
+        answers: Mapping[str, Mapping[str, Any]] | None = None,
     ) -> None:
         self._preview = preview
         self._answers = answers or {}
@@ -351,23 +366,27 @@ class Mocks(mocks.Mocks):
         chosen = self._answers.get(args.name, {})
         if self._preview:
             # The answer about a machine's identity has another form than the request.
-            return None, {
-                key: value for key, value in inputs.items() if key != "identity"
-            } | dict(chosen)
-        type_ = catalogue.TYPES.get(args.typ)
-        compute = (
-            type_.mock_outputs
-            if type_
-            else _OUTPUTS.get(args.typ, lambda name, inputs: {})
-        )
-        computed = {**_name_outputs(args.typ, args.name), **compute(args.name, inputs)}
-        name = inputs.get(type_.name_inputs[-1], args.name) if type_ else args.name
-        return catalogue.make_id(args.typ, inputs) or args.name, {
-            "name": name,
-            **inputs,
-            **computed,
-            **chosen,
-        }
+            known = {key: value for key, value in inputs.items() if key != "identity"}
+            return None, {**known, **chosen}
+
+        computed: dict[str, Any] = {}
+        if args.typ.startswith("swarm:"):
+            # Each output of the swarm provider gets a value such as nodeId-of-worker-0.
+            _, _, class_name = args.typ.rpartition(":")
+            for output in getattr(sdk, class_name).__annotations__:
+                wire_name = base.make_wire_name(output)
+                computed[wire_name] = f"{wire_name}-of-{args.name}"
+
+        name = args.name
+        if type_ := catalogue.TYPES.get(args.typ):
+            computed.update(type_.mock_outputs(args.name, inputs))
+            name = inputs.get(type_.name_inputs[-1], args.name)
+        elif args.typ in _OUTPUTS:
+            compute = _OUTPUTS[args.typ]
+            computed.update(compute(args.name, inputs))
+
+        id_ = catalogue.make_id(args.typ, inputs) or args.name
+        return id_, {"name": name, **inputs, **computed, **chosen}
 
     def call(
         self, args: mocks.MockCallArgs
@@ -376,26 +395,17 @@ class Mocks(mocks.Mocks):
         if args.token in self._answers:
             return dict(self._answers[args.token]), []
         if args.token == "azure-native:authorization:getClientConfig":
-            return dict.fromkeys(
-                ("tenantId", "subscriptionId", "clientId", "objectId"),
-                catalogue.SUBSCRIPTION,
-            ), []
+            keys = ("tenantId", "subscriptionId", "clientId", "objectId")
+            return dict.fromkeys(keys, catalogue.SUBSCRIPTION), []
         raise AssertionError(
             f"The mocks have no answer to {args.token}: pass one in `answers`."
         )
 
 
-def _name_outputs(token: str, resource: str) -> dict[str, str]:
-    """Return a value for each output of a type of the swarm provider, such as nodeId-of-worker-0."""
-    kind = (
-        getattr(sdk, token.rpartition(":")[2]) if token.startswith("swarm:") else None
-    )
-    names = [base.make_wire_name(name) for name in kind.__annotations__] if kind else []
-    return {name: f"{name}-of-{resource}" for name in names}
-
-
-# Values that tests recognize better, and Docker's. `arm.catalogue` has Azure's part.
-_OUTPUTS: dict[str, Callable[[str, dict[str, Any]], dict[str, Any]]] = {
+_Compute = Callable[[str, dict[str, Any]], dict[str, Any]]
+# Outputs of the swarm provider that tests recognize better than the generic values, and
+# outputs of the Docker provider. `arm.catalogue` has those of Azure.
+_OUTPUTS: dict[str, _Compute] = {
     "swarm:index:SshAuthority": lambda name, inputs: {
         "caPublicKey": "ssh-ed25519 CA comment",
         "caPrivateKey": "ca-private",

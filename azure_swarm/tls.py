@@ -8,7 +8,7 @@ from cryptography.hazmat.primitives import hashes, serialization
 from cryptography.hazmat.primitives.asymmetric import ec
 from cryptography.x509.oid import NameOID
 
-# Other certificates, and nothing else.
+# The authority's key signs certificates, and nothing else.
 _SIGNS = x509.KeyUsage(
     digital_signature=False,
     content_commitment=False,
@@ -23,7 +23,10 @@ _SIGNS = x509.KeyUsage(
 
 
 class Authority:
-    """Signs certificates that are valid until a given moment. All texts are in PEM form."""
+    """Signs certificates that are valid until a given moment.
+
+    It returns keys and certificates in PEM form.
+    """
 
     def __init__(
         self, name: str, key: ec.EllipticCurvePrivateKey, until: datetime.datetime
@@ -34,16 +37,14 @@ class Authority:
 
     def certify_itself(self) -> bytes:
         """Return the authority's own certificate, which clients trust."""
-        return self._certify(
-            self._name, self._key, x509.BasicConstraints(True, 0), _SIGNS
-        )
+        constraints = x509.BasicConstraints(ca=True, path_length=0)
+        return self._certify(self._name, self._key, constraints, _SIGNS)
 
     def certify_server(self, address: str) -> tuple[bytes, bytes]:
         """Return a new key and its certificate for a server at an IP address."""
         key = create_key()
-        names = x509.SubjectAlternativeName(
-            [x509.IPAddress(ipaddress.ip_address(address))]
-        )
+        ip_address = x509.IPAddress(ipaddress.ip_address(address))
+        names = x509.SubjectAlternativeName([ip_address])
         return export_key(key), self._certify(address, key, names)
 
     def _certify(
@@ -53,27 +54,30 @@ class Authority:
         *extensions: x509.ExtensionType,
     ) -> bytes:
         # Python 3.13 refuses certificates that do not name their keys.
-        keys = (
+        identifiers = (
             x509.SubjectKeyIdentifier.from_public_key(key.public_key()),
             x509.AuthorityKeyIdentifier.from_issuer_public_key(self._key.public_key()),
         )
-        subject, issuer = (
-            x509.Name([x509.NameAttribute(NameOID.COMMON_NAME, text)])
-            for text in (name, self._name)
-        )
+        subject = x509.Name([x509.NameAttribute(NameOID.COMMON_NAME, name)])
+        issuer = x509.Name([x509.NameAttribute(NameOID.COMMON_NAME, self._name)])
+        now = datetime.datetime.now(datetime.UTC)
         # A client's clock may be a little slow.
-        start = datetime.datetime.now(datetime.UTC) - datetime.timedelta(hours=1)
-        number = x509.random_serial_number()
+        start = now - datetime.timedelta(hours=1)
+
         builder = x509.CertificateBuilder(
-            issuer, subject, key.public_key(), number, start, self._until
+            issuer_name=issuer,
+            subject_name=subject,
+            public_key=key.public_key(),
+            serial_number=x509.random_serial_number(),
+            not_valid_before=start,
+            not_valid_after=self._until,
         )
-        for extension in (*extensions, *keys):
-            builder = builder.add_extension(
-                extension, critical=isinstance(extension, x509.BasicConstraints)
-            )
-        return builder.sign(self._key, hashes.SHA256()).public_bytes(
-            serialization.Encoding.PEM
-        )
+        for extension in (*extensions, *identifiers):
+            critical = isinstance(extension, x509.BasicConstraints)
+            builder = builder.add_extension(extension, critical=critical)
+
+        certificate = builder.sign(self._key, hashes.SHA256())
+        return certificate.public_bytes(serialization.Encoding.PEM)
 
 
 def create_key() -> ec.EllipticCurvePrivateKey:

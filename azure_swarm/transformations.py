@@ -1,4 +1,4 @@
-"""Changes to every resource that a program declares: Pulumi's stack transformations."""
+"""Pulumi's stack transformations: changes to every resource that a program declares."""
 
 from collections.abc import Mapping
 from typing import Any
@@ -17,61 +17,66 @@ __all__ = [
 
 
 def add_tags(own: Mapping[str, str]) -> None:
-    """Tag every resource that the program declares from now on, if its type takes tags.
+    """Tag every resource that is declared from now on, if its type takes tags.
 
-    The tags are `project` and `environment`, the program's own, and the resource's. The
-    latter take precedence.
+    The tags are `project` and `environment`, the program's own, and the resource's.
+    Later ones take precedence.
     """
-    tags = _merge_tags(
-        {"project": pulumi.get_project(), "environment": pulumi.get_stack()}, own
-    )
+    standard = {"project": pulumi.get_project(), "environment": pulumi.get_stack()}
+    tags = _merge_tags(standard, own)
 
     def transform(
         args: pulumi.ResourceTransformationArgs,
     ) -> pulumi.ResourceTransformationResult | None:
         if not _takes_tags(args):
             return None
-        given: Any = args.props.get("tags")
+        props = dict(args.props)
+        given: Any = props.get("tags")
         if given is None:
-            return pulumi.ResourceTransformationResult(
-                {**args.props, "tags": tags}, args.opts
-            )
-        merged = pulumi.Output.from_input(given).apply(
-            lambda more: _merge_tags(tags, more)
-        )
-        return pulumi.ResourceTransformationResult(
-            {**args.props, "tags": merged}, args.opts
-        )
+            props["tags"] = tags
+        else:
+            given_tags = pulumi.Output.from_input(given)
+            props["tags"] = given_tags.apply(lambda more: _merge_tags(tags, more))
+        return pulumi.ResourceTransformationResult(props, args.opts)
 
     pulumi.runtime.register_stack_transformation(transform)
 
 
 def _takes_tags(args: pulumi.ResourceTransformationArgs) -> bool:
-    """True if a type takes tags: by the catalogue or, if that lacks the type, by azure-native's own class."""
+    """True if a type takes tags.
+
+    The catalogue decides. If it lacks the type, azure-native's own class does.
+    """
     known = catalogue.TYPES.get(args.type_)
     if known is not None:
         return known.takes_tags
+
+    if not args.type_.startswith(arm.AZURE):
+        return False
     declared = getattr(type(args.resource), "tags", None)
-    if not args.type_.startswith(arm.AZURE) or not isinstance(declared, property):
+    if not isinstance(declared, property):
         return False
     # Some types have a list under this name.
-    return "Mapping[str, str]" in str(getattr(declared.fget, "__annotations__", ""))
+    annotations = getattr(declared.fget, "__annotations__", "")
+    return "Mapping[str, str]" in str(annotations)
 
 
 def _merge_tags(tags: Mapping[str, str], more: Mapping[str, str]) -> dict[str, str]:
-    """Return tags with more of them. Azure ignores the case of a tag's name."""
-    names = {name.lower() for name in more}
-    return {
-        **{name: value for name, value in tags.items() if name.lower() not in names},
-        **more,
-    }
+    """Return both sets of tags; `more` wins. Azure ignores the case of a tag's name."""
+    overridden = {name.lower() for name in more}
+    merged = {}
+    for name, value in tags.items():
+        if name.lower() not in overridden:
+            merged[name] = value
+    merged.update(more)
+    return merged
 
 
 def collect_resources(parent: pulumi.Resource | None = None) -> list[pulumi.Resource]:
-    """Return a list that gets every resource that the program declares from now on, except for components.
+    """Return a list that collects the resources that are declared from now on.
 
-    Pulumi applies the transformations that a parent had when it was declared. So name
-    the one that exists already.
+    Components are left out. A resource gets the transformations that its parent had
+    when the parent was declared. So if the parent exists already, pass it.
     """
     declared: list[pulumi.Resource] = []
 
@@ -86,12 +91,12 @@ def collect_resources(parent: pulumi.Resource | None = None) -> list[pulumi.Reso
 
 
 def drop_version_aliases() -> None:
-    """Drop the aliases that azure-native adds for each API version, from every resource declared from now on.
+    """Drop azure-native's aliases from every resource that is declared from now on.
 
-    They find resources in the state of a program that once named an API version in a
-    type, which no program here did. The SDK creates a dozen tasks for each alias, and
-    an interface has sixty: a preview of a hundred hosts takes a third of the time
-    without them.
+    azure-native adds an alias for each API version. They find resources in the state of
+    a program that once named an API version in a type, which no program here did. The
+    SDK creates a dozen tasks for each alias, and an interface has sixty: a preview of a
+    hundred hosts takes a third of the time without them.
     """
     pulumi.runtime.register_stack_transformation(without_version_aliases)
 
@@ -101,15 +106,14 @@ def without_version_aliases(
 ) -> pulumi.ResourceTransformationResult | None:
     """Return a resource's options without these aliases, or None if it has none."""
     aliases = args.opts.aliases or []
-    others = [
-        alias
-        for alias in aliases
-        if not (
-            isinstance(alias, pulumi.Alias) and str(alias.type_).startswith(arm.AZURE)
-        )
-    ]
+    others = []
+    for alias in aliases:
+        if isinstance(alias, pulumi.Alias) and str(alias.type_).startswith(arm.AZURE):
+            continue
+        others.append(alias)
     if len(others) == len(aliases):
         return None
+
     options = pulumi.ResourceOptions.merge(args.opts, None)
     options.aliases = others
     return pulumi.ResourceTransformationResult(args.props, options)

@@ -1,6 +1,7 @@
-"""Reads files that a user names, which may be anything: a pipe that nobody writes to, a device without an end.
+"""Reads and changes the files of a user.
 
-Changes files of a user, which other programs read and write as well.
+A file that a user names may be anything: a pipe that nobody writes to, or a device
+without an end. And other programs may read and write it at the same time.
 """
 
 import contextlib
@@ -18,7 +19,7 @@ _PASSED = pathlib.Path("/dev/fd")
 
 
 def is_file(path: pathlib.Path) -> bool:
-    """True if a file exists. A text that cannot be a path is not one."""
+    """True if a file exists; False also for a text that cannot be a path."""
     try:
         return path.is_file()
     except (OSError, ValueError):
@@ -30,13 +31,10 @@ def read(file: pathlib.Path, most: int = _MOST_BYTES) -> bytes:
 
     Raise an `OSError` if it has more bytes than `most`, or is a pipe or a device.
     """
-    if (
-        file.exists()
-        and not file.is_file()
-        and not file.is_dir()
-        and file.parent != _PASSED
-    ):
+    is_special = file.exists() and not file.is_file() and not file.is_dir()
+    if is_special and file.parent != _PASSED:
         raise OSError(errno.EINVAL, "Is a pipe or a device")
+
     with file.open("rb") as opened:
         data = opened.read(most + 1)
     if len(data) > most:
@@ -45,9 +43,10 @@ def read(file: pathlib.Path, most: int = _MOST_BYTES) -> bytes:
 
 
 def edit(file: pathlib.Path, change: Callable[[bytes], bytes]) -> None:
-    """Replace the content of a file as a whole, and start again if somebody has changed it meanwhile.
+    """Replace the content of a file as a whole.
 
-    A missing file is an empty one, and an empty one is deleted. Owner, permissions and links stay.
+    Start again if somebody has changed the file meanwhile. A missing file counts as
+    empty, and a file that becomes empty is deleted. Owner, permissions and links stay.
     """
     # It may be a link into a repository of such files.
     target = file.resolve()
@@ -55,20 +54,24 @@ def edit(file: pathlib.Path, change: Callable[[bytes], bytes]) -> None:
     after = change(before)
     if after == before:
         return
+
     temporary = target.with_name(f".{target.name}.{os.getpid()}")
     try:
-        with open(
-            os.open(temporary, os.O_WRONLY | os.O_CREAT | os.O_TRUNC, 0o600), "wb"
-        ) as written:
+        flags = os.O_WRONLY | os.O_CREAT | os.O_TRUNC
+        descriptor = os.open(temporary, flags, 0o600)
+        with open(descriptor, "wb") as written:
             if target.exists():
                 status = target.stat()
-                # Only root may give a file to a colleague, but the colleague's group keeps it.
+                # Only root may give the file back to a colleague. Set the group first,
+                # so that the colleague's group keeps the file in any case.
                 with contextlib.suppress(PermissionError):
-                    os.fchown(written.fileno(), -1, status.st_gid)
-                    os.fchown(written.fileno(), status.st_uid, -1)
-                os.fchmod(written.fileno(), stat.S_IMODE(status.st_mode))
+                    os.fchown(descriptor, -1, status.st_gid)
+                    os.fchown(descriptor, status.st_uid, -1)
+                os.fchmod(descriptor, stat.S_IMODE(status.st_mode))
             written.write(after)
-        if (read(target) if target.exists() else b"") != before:
+
+        current = read(target) if target.exists() else b""
+        if current != before:
             edit(file, change)
         elif after:
             temporary.replace(target)

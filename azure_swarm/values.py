@@ -1,7 +1,11 @@
-"""Plain values, as JSON has them, and `UNKNOWN` for what a preview cannot know yet; how they compare, path by path."""
+"""Plain values, as JSON has them, and how they compare path by path.
+
+`UNKNOWN` stands for a value that a preview cannot know yet.
+"""
 
 import dataclasses
 import enum
+import itertools
 import re
 from typing import Any, Final
 
@@ -51,7 +55,10 @@ class Change:
 
 
 def join_path(base: str, key: str | int) -> str:
-    """Extend a Pulumi property path by a map key or a list index: `spec.Labels["a.b"]`, `ports[0]`."""
+    """Extend a Pulumi property path by a map key or a list index.
+
+    Paths look like `spec.Labels["a.b"]` or `ports[0]`.
+    """
     if isinstance(key, int):
         return f"{base}[{key}]"
     if not _BARE_KEY.fullmatch(key):
@@ -61,27 +68,30 @@ def join_path(base: str, key: str | int) -> str:
 
 
 def changed_paths(old: Any, new: Any, base: str = "") -> dict[str, Change]:
-    """Return the changes from `old` to `new` by path, as deep as both have the same shape.
+    """Return the changes from `old` to `new` by path.
 
-    An absent key equals None, since Pulumi drops null properties. An unknown value
-    counts as changed.
+    The paths go as deep as both values have the same shape. An absent key equals None,
+    since Pulumi drops null properties. An unknown value counts as changed.
     """
     changes: dict[str, Change] = {}
     if isinstance(old, dict) and isinstance(new, dict):
         for key in sorted(old.keys() | new.keys()):
-            changes |= changed_paths(old.get(key), new.get(key), join_path(base, key))
+            before = old.get(key)
+            after = new.get(key)
+            changes |= changed_paths(before, after, join_path(base, key))
     elif isinstance(old, list) and isinstance(new, list):
-        for index in range(max(len(old), len(new))):
-            before = old[index] if index < len(old) else None
-            after = new[index] if index < len(new) else None
+        pairs = itertools.zip_longest(old, new)
+        for index, (before, after) in enumerate(pairs):
             changes |= changed_paths(before, after, join_path(base, index))
-    elif new is UNKNOWN or old != new or isinstance(old, bool) != isinstance(new, bool):
-        kind = (
-            ChangeKind.ADD
-            if old is None
-            else ChangeKind.DELETE
-            if new is None
-            else ChangeKind.UPDATE
-        )
-        changes[base] = Change(kind)
+    else:
+        # In Python, True equals 1.
+        same_kind = isinstance(old, bool) == isinstance(new, bool)
+        if new is not UNKNOWN and same_kind and old == new:
+            return {}
+        if old is None:
+            changes[base] = Change(ChangeKind.ADD)
+        elif new is None:
+            changes[base] = Change(ChangeKind.DELETE)
+        else:
+            changes[base] = Change(ChangeKind.UPDATE)
     return changes

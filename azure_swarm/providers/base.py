@@ -1,4 +1,4 @@
-"""What the classes of an SDK have in common. The SDK is the side of a provider that programs use.
+"""The base classes of an SDK, which is the side of a provider that programs use.
 
 Property names are snake_case there and camelCase on the wire. The keys of nested values
 (`spec`, `labels`) belong to the engine or to the user and stay as they are. Options
@@ -22,11 +22,14 @@ def make_wire_name(name: str) -> str:
 
 def make_inputs(args: Mapping[str, Any], secrets: Sequence[str]) -> dict[str, Any]:
     """Return the arguments by wire name; those in `secrets` become secret."""
-    return {
-        make_wire_name(name): pulumi.Output.secret(value) if name in secrets else value
-        for name, value in args.items()
-        if value is not None
-    }
+    inputs = {}
+    for name, value in args.items():
+        if value is None:
+            continue
+        if name in secrets:
+            value = pulumi.Output.secret(value)
+        inputs[make_wire_name(name)] = value
+    return inputs
 
 
 class Resource(pulumi.CustomResource):
@@ -37,45 +40,47 @@ class Resource(pulumi.CustomResource):
     secret_outputs: ClassVar[Sequence[str]] = ()
 
     def __init__(
-        self, name: str, args: Mapping[str, Any], opts: pulumi.ResourceOptions | None
+        self,
+        name: str,
+        args: Mapping[str, Any],
+        opts: pulumi.ResourceOptions | None,
     ) -> None:
         plugins.provide()
-        outputs = {
-            output: make_wire_name(output) for output in type(self).__annotations__
-        }
-        secrets = pulumi.ResourceOptions(
-            additional_secret_outputs=[
-                outputs[output] for output in self.secret_outputs
-            ]
-        )
-        super().__init__(
-            self.token,
-            name,
-            # Pulumi resolves only the outputs that are declared among the inputs.
-            {
-                **make_inputs(args, self.secret_inputs),
-                **dict.fromkeys(outputs.values()),
-            },
-            pulumi.ResourceOptions.merge(opts, secrets),
-        )
-        for output, wire_name in outputs.items():
+        annotations = type(self).__annotations__
+        wire_names = {output: make_wire_name(output) for output in annotations}
+        secrets = [wire_names[output] for output in self.secret_outputs]
+        secret_options = pulumi.ResourceOptions(additional_secret_outputs=secrets)
+
+        inputs = make_inputs(args, self.secret_inputs)
+        # Pulumi resolves only the outputs that are declared among the inputs.
+        inputs.update(dict.fromkeys(wire_names.values()))
+        options = pulumi.ResourceOptions.merge(opts, secret_options)
+        super().__init__(self.token, name, inputs, options)
+
+        for output, wire_name in wire_names.items():
             value = self.__dict__[wire_name]
-            # On the wire, every number is a float.
-            whole = type(self).__annotations__[output] == pulumi.Output[int]
-            setattr(self, output, value.apply(int) if whole else value)
+            if annotations[output] == pulumi.Output[int]:
+                # On the wire, every number is a float.
+                value = value.apply(int)
+            setattr(self, output, value)
 
 
 class Provider(pulumi.ProviderResource):
-    """The configuration of a provider. A change updates it in place and affects no resource.
+    """The configuration of a provider.
 
-    It has no version: the plugin is that of the program's own azure-swarm.
+    A change updates it in place and affects no resource. It has no version: the plugin
+    is that of the program's own azure-swarm.
     """
 
     token: ClassVar[str]
     secret_inputs: ClassVar[Sequence[str]] = ()
 
     def __init__(
-        self, name: str, args: Mapping[str, Any], opts: pulumi.ResourceOptions | None
+        self,
+        name: str,
+        args: Mapping[str, Any],
+        opts: pulumi.ResourceOptions | None,
     ) -> None:
         plugins.provide()
-        super().__init__(self.token, name, make_inputs(args, self.secret_inputs), opts)
+        inputs = make_inputs(args, self.secret_inputs)
+        super().__init__(self.token, name, inputs, opts)
