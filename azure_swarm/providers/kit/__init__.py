@@ -1,9 +1,9 @@
-"""A small kit for Pulumi providers in Python: resource types that work on plain values, served over gRPC.
+"""A small kit for Pulumi providers in Python: resource types served over gRPC.
 
-A provider is a `provider.Plugin` with `ResourceType`s, for `server.serve`. A type never
-sees protobuf, wrapped secrets or URNs. The kit also makes up for what Pulumi's own
-`pulumi.provider.experimental` lacks: unknown values, whole numbers, errors without a
-traceback, partial failures, progress and cancellation.
+A provider is a `provider.Plugin` with `ResourceType`s; `server.serve` runs it. A type
+works on plain values, and never sees protobuf, wrapped secrets or URNs. The kit also
+makes up for what Pulumi's own `pulumi.provider.experimental` lacks: unknown values,
+whole numbers, errors without a traceback, partial failures, progress and cancellation.
 
 Import `provider` and `server` yourself: they load Pulumi, which the tools that use the
 rest do not need.

@@ -1,9 +1,9 @@
-"""What the resources of a program still have when a run ends.
+"""Claims: the real objects that a program's resources still own when a run ends.
 
-If a component gets another name or parent, its new resources take over what the old
-ones have, and Pulumi deletes the old ones last. Then what they had must stay. Pulumi
-starts a process for each provider resource, and any of them may have taken something
-over, so they share their claims: each claim is an empty file.
+If a component gets another name or parent, its new resources adopt the objects of the
+old ones, and Pulumi deletes the old resources last. That must not delete the objects.
+Pulumi starts a process for each provider resource, and any of them may have adopted
+something, so they share their claims: each claim is an empty file.
 """
 
 import hashlib
@@ -16,27 +16,28 @@ class Claims:
     """The claims of all provider processes that serve the same run of the engine."""
 
     def __init__(self, engine_address: str) -> None:
-        home = pathlib.Path(
-            os.environ.get("PULUMI_HOME") or pathlib.Path.home() / ".pulumi"
-        )
-        self._folder = home / "azure-swarm/claims"
+        home = os.environ.get("PULUMI_HOME") or pathlib.Path.home() / ".pulumi"
+        self._folder = pathlib.Path(home) / "azure-swarm/claims"
         self.connect(engine_address)
 
     def connect(self, engine_address: str) -> None:
         """Share the claims of another run from now on."""
         # A later run may get the same address, but not the same parent process as well.
-        self._run = f"{os.getppid()}-{engine_address.rpartition(':')[2]}"
+        port = engine_address.rpartition(":")[2]
+        self._run = f"{os.getppid()}-{port}"
 
     def add(self, token: str, resource_id: str) -> None:
-        """Note that a resource of the program has this when the run ends."""
+        """Note that a resource of the program owns this object when the run ends."""
         self._folder.mkdir(parents=True, exist_ok=True)
-        (
-            self._folder / f"{self._run}.{os.getpid()}.{_hash(token, resource_id)}"
-        ).touch()
+        claim = _hash(token, resource_id)
+        file = self._folder / f"{self._run}.{os.getpid()}.{claim}"
+        file.touch()
 
     def has(self, token: str, resource_id: str) -> bool:
-        """True if any process has noted it."""
-        return any(self._folder.glob(f"{self._run}.*.{_hash(token, resource_id)}"))
+        """True if any process has claimed this object."""
+        claim = _hash(token, resource_id)
+        files = self._folder.glob(f"{self._run}.*.{claim}")
+        return any(files)
 
     def close(self) -> None:
         """Delete the claims of this process."""
@@ -45,4 +46,5 @@ class Claims:
 
 
 def _hash(token: str, resource_id: str) -> str:
-    return hashlib.sha256(json.dumps([token, resource_id]).encode()).hexdigest()
+    text = json.dumps([token, resource_id])
+    return hashlib.sha256(text.encode()).hexdigest()

@@ -45,16 +45,19 @@ class EngineLog:
 
     def progress(self, urn: str, message: str) -> None:
         """Show a line beside the resource while its operation runs."""
-        if urn not in self._steps or self._steps[urn].text != message:
-            self._finish_step(urn)
-            self._steps[urn] = _Step(message, asyncio.get_running_loop().time())
-            self._send(urn, message, engine_pb2.INFO, ephemeral=True)
+        step = self._steps.get(urn)
+        if step is not None and step.text == message:
+            return
+        self._finish_step(urn)
+        now = asyncio.get_running_loop().time()
+        self._steps[urn] = _Step(message, since=now)
+        self._send(urn, message, engine_pb2.INFO, ephemeral=True)
 
     @contextlib.asynccontextmanager
     async def follow(self, urn: str) -> AsyncIterator[None]:
-        """While an operation runs, show every ten seconds what it waits for, and since when.
+        """While an operation runs, show what it waits for, and since when.
 
-        Wait for the last line.
+        The line is repeated every ten seconds. At the end, wait for the last line.
         """
         repeating = asyncio.ensure_future(self._repeat(urn))
         try:
@@ -68,23 +71,22 @@ class EngineLog:
     async def _repeat(self, urn: str) -> None:
         while True:
             await asyncio.sleep(_REPEAT_SECONDS)
-            if step := self._steps.get(urn):
-                age = asyncio.get_running_loop().time() - step.since
-                longest = self._longest.get(step.text)
-                others = (
-                    "" if longest is None else f", others took up to {longest:.0f} s"
-                )
-                self._send(
-                    urn,
-                    f"{step.text}, {age:.0f} s{others}",
-                    engine_pb2.INFO,
-                    ephemeral=True,
-                )
+            step = self._steps.get(urn)
+            if step is None:
+                continue
+
+            age = asyncio.get_running_loop().time() - step.since
+            line = f"{step.text}, {age:.0f} s"
+            longest = self._longest.get(step.text)
+            if longest is not None:
+                line += f", others took up to {longest:.0f} s"
+            self._send(urn, line, engine_pb2.INFO, ephemeral=True)
 
     def _finish_step(self, urn: str) -> None:
         if step := self._steps.pop(urn, None):
             age = asyncio.get_running_loop().time() - step.since
-            self._longest[step.text] = max(age, self._longest.get(step.text, 0))
+            longest = self._longest.get(step.text, 0)
+            self._longest[step.text] = max(age, longest)
 
     def info(self, urn: str, message: str) -> None:
         """Leave a line in the output."""
@@ -94,6 +96,11 @@ class EngineLog:
         """Leave a warning in the output."""
         self._send(urn, message, engine_pb2.WARNING, ephemeral=False)
 
+    async def flush(self) -> None:
+        """Wait briefly until all lines are shown: the engine may end right afterwards."""
+        if self._last is not None:
+            await asyncio.wait([self._last], timeout=_FLUSH_SECONDS)
+
     def _send(self, urn: str, message: str, severity: Any, *, ephemeral: bool) -> None:
         if not self._address:
             return
@@ -102,18 +109,12 @@ class EngineLog:
         )
         self._last = asyncio.ensure_future(self._deliver(request, self._last))
 
-    async def flush(self) -> None:
-        """Wait briefly until all lines are shown: the engine may end right after the operation."""
-        if self._last is not None:
-            await asyncio.wait([self._last], timeout=_FLUSH_SECONDS)
-
     async def _deliver(self, request: Any, previous: asyncio.Task[None] | None) -> None:
         if previous is not None:
             await asyncio.wait([previous])
         if self._stub is None:
-            self._stub = engine_pb2_grpc.EngineStub(
-                grpc.aio.insecure_channel(self._address)
-            )
+            channel = grpc.aio.insecure_channel(self._address)
+            self._stub = engine_pb2_grpc.EngineStub(channel)
         try:
             await self._stub.Log(request)
         except grpc.aio.AioRpcError:

@@ -39,55 +39,44 @@ class HttpClient:
         body: Any = None,
         content: bytes = b"",
     ) -> tuple[int, bytes]:
-        """Send a request, with `body` as JSON or `content` as it is; return the status and the bytes of the answer."""
+        """Send a request, and return the status and the bytes of the answer.
+
+        `body` is sent as JSON, `content` as it is.
+        """
+        headers = headers or {}
         if body is not None:
-            headers = {**(headers or {}), "Content-Type": "application/json"}
+            headers = {**headers, "Content-Type": "application/json"}
             content = json.dumps(body).encode()
-        request = (
-            _make_head(method, path, query or {}, headers or {}, len(content)) + content
-        )
+
+        # What the caller has quoted stays as it is.
+        target = urllib.parse.quote(path, safe="/:@%")
+        if query:
+            target += f"?{urllib.parse.urlencode(query)}"
+        fields = {
+            "Host": "docker",
+            "Connection": "close",
+            "Content-Length": str(len(content)),
+            **headers,
+        }
+        head = f"{method} {target} HTTP/1.1\r\n"
+        for name, value in fields.items():
+            head += f"{name}: {value}\r\n"
+        head += "\r\n"
+        request = head.encode("ascii") + content
+
         async with asyncio.timeout(self._seconds):
             reader, writer = await self._connect()
             try:
                 writer.write(request)
-                return _read_answer(method, await _receive(reader))
+                # An engine may answer before it has read the whole request, such as the
+                # padding of an archive. Then the connection ends with a reset.
+                data = bytearray()
+                with contextlib.suppress(ConnectionResetError):
+                    while received := await reader.read(_MOST_BYTES):
+                        data += received
+                return _read_answer(method, bytes(data))
             finally:
                 writer.close()
-
-
-async def _receive(reader: Any) -> bytes:
-    """Return all that arrives until the connection ends.
-
-    An engine may answer before it has read the whole request, such as the padding of an
-    archive. Then the connection ends with a reset.
-    """
-    data = bytearray()
-    with contextlib.suppress(ConnectionResetError):
-        while received := await reader.read(_MOST_BYTES):
-            data += received
-    return bytes(data)
-
-
-def _make_head(
-    method: str,
-    path: str,
-    query: Mapping[str, str],
-    headers: Mapping[str, str],
-    length: int,
-) -> bytes:
-    # What the caller has quoted stays as it is.
-    target = urllib.parse.quote(path, safe="/:@%") + (
-        f"?{urllib.parse.urlencode(query)}" if query else ""
-    )
-    fields = {
-        "Host": "docker",
-        "Connection": "close",
-        "Content-Length": str(length),
-        **headers,
-    }
-    return "\r\n".join(
-        [f"{method} {target} HTTP/1.1", *map(": ".join, fields.items()), "", ""]
-    ).encode("ascii")
 
 
 class _Received:
@@ -110,7 +99,7 @@ def _read_answer(method: str, data: bytes) -> tuple[int, bytes]:
 
 
 def read_message(content: bytes) -> str:
-    """Return the text of an engine's error answer, which is plain or JSON with a `message`."""
+    """Return the text of an engine's error: plain text, or JSON with a `message`."""
     try:
         return str(json.loads(content)["message"])
     except (ValueError, KeyError, TypeError):

@@ -1,8 +1,9 @@
-"""A provider: a table of resource types, its schema, and the dispatch of Pulumi's requests to the types."""
+"""A provider: its resource types, its schema, and the dispatch of Pulumi's requests."""
 
 import dataclasses
 import json
 import os
+import re
 from collections.abc import Awaitable, Callable, Mapping, Sequence
 from typing import Any
 
@@ -51,13 +52,17 @@ async def _nothing_to_close() -> None:
 class Plugin:
     """A provider: its name, version, resource types and configuration.
 
-    `configure` gets the configuration once for each provider instance. It must not
-    connect yet, since the engine also configures a default instance, with nothing.
-    `complete` returns the wanted configuration with what it keeps of the present one.
-    `remember` gets the configurations of other instances that resources of this one
-    come from. `invoke` holds the functions by token. `close` runs when the engine ends
-    the plugin. `uncovered` returns the error for an unknown token. If a create `adopts`
-    what exists already, a delete leaves alone what another resource has adopted.
+    - `configure` gets the configuration once for each provider instance. It must not
+      connect yet, since the engine also configures a default instance, with nothing.
+    - `complete` gets the present and the wanted configuration, and returns the wanted
+      one with whatever must be kept of the present one.
+    - `remember` gets the configuration of each other instance that a resource moves
+      here from.
+    - `invoke` holds the functions by token.
+    - `close` runs when the engine ends the plugin.
+    - `uncovered` returns the error for an unknown token.
+    - `adopts` says that a create adopts an object that exists already. A delete then
+      leaves an object alone if another resource has adopted it.
     """
 
     name: str
@@ -78,22 +83,20 @@ class Plugin:
 
     def schema(self) -> dict[str, Any]:
         """Return the package schema (https://www.pulumi.com/docs/iac/build-with-pulumi/schema/)."""
+        resources = {}
+        for type_ in self.types:
+            table = {**type_.inputs, **type_.outputs}
+            resources[type_.token] = {
+                "description": type_.description,
+                **_describe_inputs(type_.inputs),
+                "properties": {key: _describe(prop) for key, prop in table.items()},
+                "required": sorted(type_.outputs),
+            }
         return {
             "name": self.name,
             "version": self.version,
             "provider": _describe_inputs(self.config),
-            "resources": {
-                type_.token: {
-                    "description": type_.description,
-                    **_describe_inputs(type_.inputs),
-                    "properties": {
-                        key: _describe(prop)
-                        for key, prop in {**type_.inputs, **type_.outputs}.items()
-                    },
-                    "required": sorted(type_.outputs),
-                }
-                for type_ in self.types
-            },
+            "resources": resources,
         }
 
 
@@ -153,9 +156,7 @@ class Provider(experimental.Provider):
             progress=lambda message: self._log.progress(request.urn, message),
             warn=lambda message: self._log.warn(request.urn, message),
             info=lambda message: self._log.info(request.urn, message),
-            is_claimed=lambda resource_id: self._claims.has(
-                _read_token(request), resource_id
-            ),
+            is_claimed=lambda id_: self._claims.has(_read_token(request), id_),
             former_configs=self._former_configs,
         )
 
@@ -164,46 +165,48 @@ class Provider(experimental.Provider):
             self._claims.add(_read_token(request), resource_id)
 
     async def get_schema(self, request: Any) -> Any:
-        return experimental.GetSchemaResponse(schema=json.dumps(self._plugin.schema()))
+        schema = json.dumps(self._plugin.schema())
+        return experimental.GetSchemaResponse(schema=schema)
 
     async def check_config(self, request: Any) -> Any:
-        """Return the new configuration, or the present one while a preview does not know all of the new one.
+        """Check the new configuration, and return the one to use.
 
-        With unknown values, the engine would not ask the provider at all, and show
-        every resource as updated. Maps may lack what is unknown.
+        That is the present one while a preview does not know all of the new one: with
+        unknown values, the engine would not ask the provider at all, and show every
+        resource as updated. A map is used without its unknown entries.
         """
         present = wire.to_plain_map(request.old_inputs)
         wanted = wire.to_plain_map(request.new_inputs)
         self._wanted_config = self._plugin.complete(present, wanted)
         self._is_compared = not request.old_inputs
-        failures = self._check_config(request.urn, present)
-        used = {key: _drop_unknown(value) for key, value in self._wanted_config.items()}
+
+        table = self._plugin.config
+        failures = []
+        # The engine's default instance has no configuration.
+        if self._wanted_config.keys() & table:
+            known = check_table(table, present).failures if present else ()
+            for failure in check_table(table, self._wanted_config).failures:
+                if failure in known:
+                    # The program has worked in spite of it, so only warn.
+                    self._log.warn(request.urn, failure.reason)
+                elif failure.path != _VERSION:
+                    refusal = experimental.CheckFailure(failure.path, failure.reason)
+                    failures.append(refusal)
+
+        used = dict(self._wanted_config)
+        for key, value in self._wanted_config.items():
+            if isinstance(value, dict):
+                used[key] = {
+                    name: item for name, item in value.items() if item is not UNKNOWN
+                }
         if request.old_inputs and contains_unknown(used):
             return experimental.CheckResponse(request.old_inputs, failures)
+
         changed = {
             key: value for key, value in used.items() if value != wanted.get(key)
         }
-        return experimental.CheckResponse(
-            {**request.new_inputs, **wire.to_wire_map(changed)}, failures
-        )
-
-    def _check_config(self, urn: str, present: Plain) -> list[Any]:
-        """Find what is wrong with the wanted configuration.
-
-        If it was so before, the program works: only warn of it.
-        """
-        table = self._plugin.config
-        if not self._wanted_config.keys() & table:
-            # The engine's default instance has no configuration.
-            return []
-        known = check_table(table, present).failures if present else ()
-        refused = []
-        for failure in check_table(table, self._wanted_config).failures:
-            if failure in known:
-                self._log.warn(urn, failure.reason)
-            elif failure.path != _VERSION:
-                refused.append(experimental.CheckFailure(failure.path, failure.reason))
-        return refused
+        inputs = {**request.new_inputs, **wire.to_wire_map(changed)}
+        return experimental.CheckResponse(inputs, failures)
 
     async def configure(self, request: Any) -> Any:
         self._plugin.configure(wire.to_plain_map(request.args))
@@ -217,7 +220,8 @@ class Provider(experimental.Provider):
     async def invoke(self, request: Any) -> Any:
         if request.tok not in self._plugin.invoke:
             raise ResourceError(f"The provider has no function '{request.tok}'.")
-        answer = await self._plugin.invoke[request.tok](wire.to_plain_map(request.args))
+        function = self._plugin.invoke[request.tok]
+        answer = await function(wire.to_plain_map(request.args))
         return experimental.InvokeResponse(return_value=wire.to_wire_map(answer))
 
     async def check(self, request: Any) -> Any:
@@ -237,34 +241,35 @@ class Provider(experimental.Provider):
         state = wire.to_plain_map(request.old_state)
         inputs = wire.to_plain_map(request.new_inputs)
         if _read_token(request) == f"pulumi:providers:{self._plugin.name}":
-            # First with its own state, if it has one. Then for each resource that comes
-            # from another provider.
+            # The engine first compares a provider with its own state, if it has one, and
+            # then with the former provider of each resource that moves here.
             if self._is_compared:
                 self._former_configs.append(state)
                 self._plugin.remember(state)
             self._is_compared = True
             changes = changed_paths(state, self._wanted_config or inputs)
             return _make_diff(changes, request.ignore_changes, deletes_first=False)
+
         type_ = self._find_type(request)
-        # An output may have the name of an input, and another value.
+        # An output may have the name of an input, and another value. Compare with the
+        # old input, unless the output says what was applied.
         old_inputs = wire.get_old_inputs(request.old_state)
+        applied = state.keys() & type_.applied
         state |= {
-            key: old_inputs.get(key)
-            for key in type_.inputs
-            if key not in state.keys() & type_.applied
+            key: old_inputs.get(key) for key in type_.inputs if key not in applied
         }
         changes = type_.diff(state, inputs)
-        drift = await type_.find_drift(
-            self._make_context(request), request.resource_id, state, inputs
-        )
-        # What is gone need not be deleted first.
-        deletes_first = type_.deletes_first(state, inputs) and not any(
-            change.replace for change in drift.values()
-        )
+        context = self._make_context(request)
+        drift = await type_.find_drift(context, request.resource_id, state, inputs)
+
+        deletes_first = type_.deletes_first(state, inputs)
+        if any(change.replace for change in drift.values()):
+            # A resource that is gone need not be deleted first.
+            deletes_first = False
         answer = _make_diff(
             changes | drift, request.ignore_changes, deletes_first=deletes_first
         )
-        # A refresh compares as well, and also what the program does not declare any more.
+        # A refresh also compares resources that the program no longer declares.
         if request.urn in self._declared and not answer.replaces:
             self._claim(request, request.resource_id)
         return answer
@@ -276,10 +281,9 @@ class Provider(experimental.Provider):
         if request.preview:
             outputs = await type_.preview_create(self._make_context(request), inputs)
         else:
+            context = self._make_context(request, request.timeout)
             try:
-                created = await type_.create(
-                    self._make_context(request, request.timeout), inputs
-                )
+                created = await type_.create(context, inputs)
             except InitializationFailed as error:
                 self._claim(request, error.resource_id)
                 raise _add_state(error, type_, inputs) from error
@@ -313,9 +317,8 @@ class Provider(experimental.Provider):
         state = wire.to_plain_map(request.olds)
         inputs = wire.to_plain_map(request.news)
         if request.preview:
-            outputs = await type_.preview_update(
-                self._make_context(request), state, inputs
-            )
+            context = self._make_context(request)
+            outputs = await type_.preview_update(context, state, inputs)
         else:
             context = self._make_context(request, request.timeout)
             try:
@@ -324,12 +327,11 @@ class Provider(experimental.Provider):
                 )
             except InitializationFailed as error:
                 raise _add_state(error, type_, inputs) from error
-        return experimental.UpdateResponse(
-            properties=_wire_state(type_, inputs | outputs)
-        )
+        properties = _wire_state(type_, inputs | outputs)
+        return experimental.UpdateResponse(properties=properties)
 
     async def delete(self, request: Any) -> None:
-        """Delete a resource, unless another one of the program has taken over what it had."""
+        """Delete a resource, unless another one of the program has adopted its object."""
         type_ = self._find_type(request)
         state = wire.to_plain_map(request.properties)
         context = self._make_context(request, request.timeout)
@@ -338,7 +340,10 @@ class Provider(experimental.Provider):
 
 
 async def _read(
-    type_: ResourceType, context: Context, resource_id: str, state: Plain
+    type_: ResourceType,
+    context: Context,
+    resource_id: str,
+    state: Plain,
 ) -> ReadResult | None:
     """Read a resource.
 
@@ -354,18 +359,11 @@ async def _read(
                 return None
             reason += f" If it is gone for good, refresh with {FORCE}=1."
         if type_.outputs and not state.keys() & type_.outputs:
-            # An import, or an interrupted create. The state has no id that could be kept.
+            # An import, or an interrupted create: the state has no id to keep.
             raise ResourceError(reason) from error
         raise InitializationFailed(
             reason, resource_id=resource_id, outputs=state, inputs=context.inputs
         ) from error
-
-
-def _drop_unknown(value: Any) -> Any:
-    """Return a map without its unknown entries, and any other value as it is."""
-    if not isinstance(value, dict):
-        return value
-    return {key: item for key, item in value.items() if item is not UNKNOWN}
 
 
 def _read_token(request: Any) -> str:
@@ -374,7 +372,12 @@ def _read_token(request: Any) -> str:
 
 
 def _list_secrets(*tables: Mapping[str, Property]) -> list[str]:
-    return [key for table in tables for key, prop in table.items() if prop.secret]
+    secrets = []
+    for table in tables:
+        for key, prop in table.items():
+            if prop.secret:
+                secrets.append(key)
+    return secrets
 
 
 def _wire_state(type_: ResourceType, state: Plain) -> dict[str, Any]:
@@ -382,7 +385,9 @@ def _wire_state(type_: ResourceType, state: Plain) -> dict[str, Any]:
 
 
 def _add_state(
-    error: InitializationFailed, type_: ResourceType, inputs: Plain
+    error: InitializationFailed,
+    type_: ResourceType,
+    inputs: Plain,
 ) -> InitializationFailed:
     """Return the error with the whole state, which the engine keeps."""
     return InitializationFailed(
@@ -395,24 +400,28 @@ def _add_state(
 
 
 def _make_diff(
-    changes: Mapping[str, Change], ignored: Sequence[str], *, deletes_first: bool
+    changes: Mapping[str, Change],
+    ignored: Sequence[str],
+    *,
+    deletes_first: bool,
 ) -> Any:
-    beneath = tuple(f"{path}{separator}" for path in ignored for separator in ".[")
-    kept = {
-        path: change
-        for path, change in changes.items()
-        if path not in ignored and not path.startswith(beneath)
-    }
-    replaces = sorted(path for path, change in kept.items() if change.replace)
+    below_ignored = tuple(f"{path}{mark}" for path in ignored for mark in ".[")
+    details = {}
+    top_keys = set()
+    replaces = []
+    for path, change in changes.items():
+        if path in ignored or path.startswith(below_ignored):
+            continue
+        kind = _KINDS[change.kind, change.replace]
+        details[path] = experimental.PropertyDiff(kind=kind, input_diff=False)
+        top_keys.add(re.split(r"[.\[]", path)[0])
+        if change.replace:
+            replaces.append(path)
+
     return experimental.DiffResponse(
-        changes=bool(kept),
-        replaces=replaces,
+        changes=bool(details),
+        replaces=sorted(replaces),
         delete_before_replace=bool(replaces) and deletes_first,
-        diffs=sorted({path.split(".", 1)[0].split("[", 1)[0] for path in kept}),
-        detailed_diff={
-            path: experimental.PropertyDiff(
-                kind=_KINDS[change.kind, change.replace], input_diff=False
-            )
-            for path, change in kept.items()
-        },
+        diffs=sorted(top_keys),
+        detailed_diff=details,
     )

@@ -7,7 +7,8 @@ as last applied or, after a read, as found.
 KitError
 ├── ResourceError          the operation failed, and the state stays as it was
 │   └── NoAnswer           nobody answers who could say whether the resource exists
-└── InitializationFailed   the resource exists but is incomplete; its state is kept, and the next `up` continues
+└── InitializationFailed   the resource exists but is incomplete; its state is kept,
+                           and the next `up` continues
 """
 
 import abc
@@ -33,7 +34,7 @@ _PYTHON_TYPES: Mapping[str, tuple[type, ...]] = {
 
 
 class KitError(Exception):
-    """Base of the errors that reach the user without a traceback; the text is a complete sentence."""
+    """An error that reaches the user without a traceback, as a complete sentence."""
 
 
 class ResourceError(KitError):
@@ -41,7 +42,7 @@ class ResourceError(KitError):
 
 
 class NoAnswer(ResourceError):
-    """Nobody answers who could say whether a resource exists, so it stays in the state."""
+    """Nobody can say whether a resource exists, so it stays in the state."""
 
     may_be_gone = True
     """Whether it may be gone for good, which only the user knows."""
@@ -74,10 +75,11 @@ class InitializationFailed(KitError):
 
 @dataclasses.dataclass(frozen=True)
 class Property:
-    """An input or output of a resource type; schema, checks and the default diff derive from it.
+    """An input or output of a resource type.
 
-    `kind` is a JSON type name ("string", "integer", "number", "boolean", "object",
-    "array") or "any". `choices` are all values that a string may have.
+    The schema, the checks and the default diff derive from it. `kind` is a JSON type
+    name ("string", "integer", "number", "boolean", "object", "array") or "any".
+    `choices` are all values that a string may have.
     """
 
     kind: str
@@ -119,7 +121,7 @@ class CreateResult:
 
 @dataclasses.dataclass(frozen=True)
 class ReadResult:
-    """The result of a read: the present outputs, and the inputs that describe the resource as it is."""
+    """The result of a read: the outputs and inputs of the resource as it is now."""
 
     id: str
     state: Plain = dataclasses.field(repr=False)
@@ -130,12 +132,14 @@ class ReadResult:
 class Context:
     """The resource's identity, the timeout and the log of an operation.
 
-    `progress` shows a line beside the resource while the operation runs. `warn` leaves
-    a warning in the output, `info` a plain line. `timeout` is the user's customTimeouts
-    in seconds, 0 if there is none. `inputs` are those in the state; only a read has
-    them. `is_claimed` returns whether a resource of this type keeps an id: what it
-    names must not be deleted. `former_configs` has the configurations of other
-    providers that resources of this one come from.
+    - `timeout` is the user's customTimeouts in seconds, 0 if there is none.
+    - `progress` shows a line beside the resource while the operation runs.
+    - `warn` leaves a warning in the output, `info` a plain line.
+    - `inputs` are those in the state; only a read has them.
+    - `is_claimed` returns whether a resource of this type keeps an id. Then the object
+      with that id must not be deleted.
+    - `former_configs` are the configurations of the providers that resources move here
+      from.
     """
 
     name: str
@@ -150,45 +154,54 @@ class Context:
 
 
 class ResourceType(abc.ABC):
-    """A resource type. Operations are idempotent: after an interruption, each can run again."""
+    """A resource type. After an interruption, each operation can run again."""
 
     token: ClassVar[str]
     description: ClassVar[str]
     inputs: ClassVar[Mapping[str, Property]]
     outputs: ClassVar[Mapping[str, Property]] = {}
     applied: ClassVar[Sequence[str]] = ()
-    """The inputs whose outputs of the same name say what was applied of them. `diff` gets these."""
+    """Inputs with an output of the same name that holds the value really applied.
+
+    For these, the state that `diff` gets has the output, not the old input.
+    """
 
     def check(self, inputs: Plain, old_inputs: Plain) -> CheckResult:
-        """Fill in defaults and find invalid inputs, without any request. Unknown values stay."""
+        """Fill in defaults and find invalid inputs.
+
+        It sends no request, and leaves unknown values alone.
+        """
         return check_table(self.inputs, inputs)
 
     def diff(self, state: Plain, inputs: Plain) -> dict[str, Change]:
         """Return the changes from the state to the wanted inputs, by property path."""
         changes: dict[str, Change] = {}
         for key, prop in self.inputs.items():
-            for path, change in changed_paths(
-                state.get(key), inputs.get(key), key
-            ).items():
+            found = changed_paths(state.get(key), inputs.get(key), key)
+            for path, change in found.items():
                 changes[path] = dataclasses.replace(change, replace=prop.replaces)
         return changes
 
     def deletes_first(self, state: Plain, inputs: Plain) -> bool:
-        """True if the old resource must be deleted before its replacement is created, since both have the same name."""
+        """True if the old resource must go before its replacement of the same name."""
         return False
 
     async def find_drift(
-        self, context: Context, resource_id: str, state: Plain, inputs: Plain
+        self,
+        context: Context,
+        resource_id: str,
+        state: Plain,
+        inputs: Plain,
     ) -> dict[str, Change]:
-        """Return what the next `up` must repair although the program has not changed, by property path.
+        """Return what the next `up` must repair although the program has not changed.
 
-        Every preview and `up` calls this for every resource, so it must be fast. It is
-        no error if nobody answers.
+        The keys are property paths. Every preview and `up` calls this for every
+        resource, so it must be fast. It is no error if nobody answers.
         """
         return {}
 
     def predict_create(self, inputs: Plain) -> Plain:
-        """Return the outputs of a create that follow from the inputs; the others are unknown."""
+        """Return the outputs of a create; unknown unless they follow from the inputs."""
         return dict.fromkeys(self.outputs, UNKNOWN)
 
     def predict_update(self, state: Plain, inputs: Plain) -> Plain:
@@ -198,14 +211,16 @@ class ResourceType(abc.ABC):
     async def preview_create(self, context: Context, inputs: Plain) -> Plain:
         """Return, in a preview, the outputs of a create.
 
-        May send requests that change nothing, and raise `KitError`s.
-
-        It must not wait, and it is no error if nobody answers.
+        May send requests that change nothing, and raise `KitError`s. It must not wait,
+        and it is no error if nobody answers.
         """
         return self.predict_create(inputs)
 
     async def preview_update(
-        self, context: Context, state: Plain, inputs: Plain
+        self,
+        context: Context,
+        state: Plain,
+        inputs: Plain,
     ) -> Plain:
         """Return, in a preview, the outputs of an update; see `preview_create`."""
         return self.predict_update(state, inputs)
@@ -219,19 +234,27 @@ class ResourceType(abc.ABC):
 
     @abc.abstractmethod
     async def read(
-        self, context: Context, resource_id: str, state: Plain
+        self,
+        context: Context,
+        resource_id: str,
+        state: Plain,
     ) -> ReadResult | None:
         """Return the resource as it is, or None if it is certainly gone.
 
-        `state` is empty in an import.
-
-        Raises `NoAnswer` if nobody answers.
+        `state` is empty in an import. Raises `NoAnswer` if nobody answers.
         """
 
     async def update(
-        self, context: Context, resource_id: str, state: Plain, inputs: Plain
+        self,
+        context: Context,
+        resource_id: str,
+        state: Plain,
+        inputs: Plain,
     ) -> Plain:
-        """Change the resource in place and return its outputs; by default, only its inputs in the state change."""
+        """Change the resource in place and return its outputs.
+
+        By default, only its inputs in the state change.
+        """
         return self.predict_update(state, inputs)
 
     async def delete(self, context: Context, resource_id: str, state: Plain) -> None:  # noqa: B027
@@ -242,48 +265,44 @@ class ResourceType(abc.ABC):
 
 
 def check_table(table: Mapping[str, Property], inputs: Plain) -> CheckResult:
-    """Fill in the defaults of a table of properties, and find unknown keys, missing ones and wrong values."""
-    defaults = {
-        key: prop.default for key, prop in table.items() if prop.default is not None
-    }
-    filled = defaults | {
-        key: value for key, value in inputs.items() if value is not None
-    }
-    unknown = [
-        CheckFailure(key, f"expected one of {', '.join(table)}; got '{key}'")
-        for key in filled
-        if key not in table
-    ]
-    missing = [
-        CheckFailure(key, f"'{key}' is required")
-        for key, prop in table.items()
-        if prop.required and key not in filled
-    ]
-    wrong = [
-        _find_wrong_value(key, table[key], value)
-        for key, value in filled.items()
-        if key in table
-    ]
-    return CheckResult(filled, (*unknown, *missing, *filter(None, wrong)))
+    """Fill in the defaults, and find unknown keys, missing keys and wrong values."""
+    filled = {}
+    for key, prop in table.items():
+        if prop.default is not None:
+            filled[key] = prop.default
+    for key, value in inputs.items():
+        if value is not None:
+            filled[key] = value
 
+    failures = []
+    for key in filled:
+        if key not in table:
+            reason = f"expected one of {', '.join(table)}; got '{key}'"
+            failures.append(CheckFailure(key, reason))
 
-def _find_wrong_value(key: str, prop: Property, value: Any) -> CheckFailure | None:
-    if not _has_type(prop.kind, value):
-        shown = "a secret of another type" if prop.secret else repr(value)
-        return CheckFailure(key, f"'{key}' must be of type {prop.kind}; got {shown}")
-    if prop.choices and value is not UNKNOWN and value not in prop.choices:
-        return CheckFailure(
-            key, f"'{key}' must be one of {', '.join(prop.choices)}; got {value!r}"
-        )
-    return None
+    for key, prop in table.items():
+        if prop.required and key not in filled:
+            failures.append(CheckFailure(key, f"'{key}' is required"))
 
+    for key, value in filled.items():
+        if key not in table or value is UNKNOWN:
+            continue
+        prop = table[key]
+        if prop.kind == "any":
+            has_type = True
+        elif isinstance(value, bool):
+            # To Python, a bool is an int.
+            has_type = prop.kind == "boolean"
+        else:
+            has_type = isinstance(value, _PYTHON_TYPES[prop.kind])
 
-def _has_type(kind: str, value: Any) -> bool:
-    if value is UNKNOWN or kind == "any":
-        return True
-    # To Python, a bool is an int.
-    return (
-        kind == "boolean"
-        if isinstance(value, bool)
-        else isinstance(value, _PYTHON_TYPES[kind])
-    )
+        if not has_type:
+            shown = "a secret of another type" if prop.secret else repr(value)
+            reason = f"'{key}' must be of type {prop.kind}; got {shown}"
+            failures.append(CheckFailure(key, reason))
+        elif prop.choices and value not in prop.choices:
+            choices = ", ".join(prop.choices)
+            reason = f"'{key}' must be one of {choices}; got {value!r}"
+            failures.append(CheckFailure(key, reason))
+
+    return CheckResult(filled, tuple(failures))

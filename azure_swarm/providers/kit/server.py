@@ -46,16 +46,15 @@ class _Servicer(experimental_server.ProviderServicer):
         self._log = EngineLog(engine_address)
         self._claims = Claims(engine_address)
         self._plugin = plugin
-        super().__init__(
-            [],
-            plugin.version,
-            Provider(plugin, self._log, self._claims),
-            engine_address,
-        )
+        provider = Provider(plugin, self._log, self._claims)
+        super().__init__([], plugin.version, provider, engine_address)
         self._running: set[asyncio.Task[Any]] = set()
 
     async def Attach(self, request: Any, context: Any) -> Any:
-        """Switch to the engine that attaches to a provider started by hand (PULUMI_DEBUG_PROVIDERS)."""
+        """Switch to the engine that attaches, with `PULUMI_DEBUG_PROVIDERS`.
+
+        Such a provider was started by hand.
+        """
         self._engine_address = request.address
         self._log.connect(request.address)
         self._claims.connect(request.address)
@@ -67,30 +66,35 @@ class _Servicer(experimental_server.ProviderServicer):
             task.cancel()
         return empty_pb2.Empty()
 
+    async def Diff(self, request: Any, context: Any) -> Any:
+        """Add the old inputs to the old state, since Pulumi's module drops them."""
+        field = request.olds.fields[wire.OLD_INPUTS]
+        field.struct_value.CopyFrom(request.old_inputs)
+        return await super().Diff(request, context)
+
     async def close(self) -> None:
         """Leave nothing behind."""
         self._claims.close()
         await self._plugin.close()
 
-    async def _run(
-        self, call: Callable[[Any, Any], Awaitable[Any]], request: Any, context: Any
-    ) -> Any:
-        """Run a call so that it can be cancelled, and show its lines before it ends."""
-        task = asyncio.ensure_future(call(request, context))
-        self._running.add(task)
-        try:
-            # The call of a function has no resource.
-            async with self._log.follow(getattr(request, "urn", "")):
-                return await task
-        finally:
-            self._running.discard(task)
 
-    async def _guard(
-        self, call: Callable[[Any, Any], Awaitable[Any]], request: Any, context: Any
-    ) -> Any:
-        """Run a call and answer with its errors as the engine expects them."""
+def _make_guarded(call: Callable[[_Servicer, Any, Any], Awaitable[Any]]) -> Any:
+    """Wrap a method of the servicer.
+
+    The call can be cancelled, its lines are shown before it ends, and its errors are
+    answered as the engine expects them.
+    """
+
+    async def method(self: _Servicer, request: Any, context: Any) -> Any:
         try:
-            return await self._run(call, request, context)
+            task = asyncio.ensure_future(call(self, request, context))
+            self._running.add(task)
+            try:
+                # The call of a function has no resource.
+                async with self._log.follow(getattr(request, "urn", "")):
+                    return await task
+            finally:
+                self._running.discard(task)
         except asyncio.CancelledError:
             return await context.abort(
                 grpc.StatusCode.CANCELLED, "The operation was interrupted."
@@ -105,49 +109,29 @@ class _Servicer(experimental_server.ProviderServicer):
                 context.set_trailing_metadata(_make_metadata(cause))
             return await context.abort(grpc.StatusCode.UNKNOWN, str(cause))
 
-
-async def _diff(servicer: _Servicer, request: Any, context: Any) -> Any:
-    """Answer Diff. Pulumi's module drops the old inputs, so they are added to the old state."""
-    request.olds.fields[wire.OLD_INPUTS].struct_value.CopyFrom(request.old_inputs)
-    return await experimental_server.ProviderServicer.Diff(servicer, request, context)
-
-
-def _make_guarded(name: str) -> Any:
-    inherited = (
-        _diff if name == "Diff" else getattr(experimental_server.ProviderServicer, name)
-    )
-
-    async def method(self: _Servicer, request: Any, context: Any) -> Any:
-        return await self._guard(
-            lambda req, ctx: inherited(self, req, ctx), request, context
-        )
-
     return method
 
 
 for _name in _GUARDED:
-    setattr(_Servicer, _name, _make_guarded(_name))
+    setattr(_Servicer, _name, _make_guarded(getattr(_Servicer, _name)))
 # The pinned release's own DiffConfig turns "changed" into DIFF_NONE and crashes on a
 # detailed diff. Its Diff does neither, and `Provider.diff` recognizes a provider by its
 # type.
-_Servicer.DiffConfig = _make_guarded("Diff")  # type: ignore[method-assign]
+_Servicer.DiffConfig = _Servicer.Diff  # type: ignore[method-assign]
 
 
 def _make_metadata(error: InitializationFailed) -> tuple[tuple[str, bytes], ...]:
-    """Pack the detail that makes the engine keep a half-initialized resource (provider.proto)."""
+    """Pack the detail that makes the engine keep an incomplete resource (provider.proto)."""
+    outputs = wire.to_wire_map(error.outputs, error.secret_keys)
+    inputs = wire.to_wire_map(error.inputs or {}, error.secret_keys)
     detail = proto.ErrorResourceInitFailed(
         id=error.resource_id,
-        properties=wire.PropertyValue.marshal_map(
-            wire.to_wire_map(error.outputs, error.secret_keys)
-        ),
-        inputs=wire.PropertyValue.marshal_map(
-            wire.to_wire_map(error.inputs or {}, error.secret_keys)
-        ),
+        properties=wire.PropertyValue.marshal_map(outputs),
+        inputs=wire.PropertyValue.marshal_map(inputs),
         reasons=[str(error)],
     )
-    status = status_pb2.Status(
-        code=grpc.StatusCode.UNKNOWN.value[0], message=str(error)
-    )
+    code = grpc.StatusCode.UNKNOWN.value[0]
+    status = status_pb2.Status(code=code, message=str(error))
     status.details.add().Pack(detail)
     return (("grpc-status-details-bin", status.SerializeToString()),)
 
@@ -156,12 +140,14 @@ async def _serve(plugin: Plugin, engine_address: str) -> None:
     # Read this before the engine learns the port: if it were killed after that, the
     # parent would be another process.
     engine = os.getppid()
+
     server = grpc.aio.server(options=_GRPC_CHANNEL_OPTIONS)
     servicer = _Servicer(plugin, engine_address)
     provider_pb2_grpc.add_ResourceProviderServicer_to_server(servicer, server)
     port = server.add_insecure_port(address="127.0.0.1:0")
     await server.start()
     print(port, flush=True)
+
     orphaned = asyncio.ensure_future(_until_orphaned(engine))
     orphaned.add_done_callback(lambda _task: asyncio.ensure_future(server.stop(None)))
     try:
@@ -169,15 +155,15 @@ async def _serve(plugin: Plugin, engine_address: str) -> None:
     finally:
         orphaned.cancel()
         await servicer.close()
-        # A normal exit would wait for threads. One that repeats a request after the
-        # engine was killed would send it in the middle of the next run. gRPC would need
-        # a fifth of a second more, and the engine waits for each plugin.
+        # A normal exit would wait for threads, and a thread that repeats a request after
+        # the engine was killed would send it in the middle of the next run. gRPC would
+        # also need a fifth of a second more, and the engine waits for each plugin.
         sys.stdout.flush()
         os._exit(0)
 
 
 async def _until_orphaned(parent: int) -> None:
-    """Return when the parent process is gone: an engine that is killed does not end its plugins."""
+    """Return when the parent is gone: a killed engine does not end its plugins."""
     try:
         descriptor = os.pidfd_open(parent)
     except ProcessLookupError:
@@ -187,6 +173,7 @@ async def _until_orphaned(parent: int) -> None:
         while os.getppid() == parent:  # noqa: ASYNC110  # no event reports it here
             await asyncio.sleep(1)
         return
+
     loop = asyncio.get_running_loop()
     ended = asyncio.Event()
     loop.add_reader(descriptor, ended.set)
@@ -201,12 +188,14 @@ async def _until_orphaned(parent: int) -> None:
 
 
 def serve(plugin: Plugin, arguments: Sequence[str]) -> None:
-    """Serve `plugin` until the engine ends it; `arguments` are those of the process, the engine's address first.
+    """Serve `plugin` until the engine ends it.
 
-    With `--schema`, print the schema and return.
+    `arguments` are those of the process, the engine's address first. With `--schema`,
+    print the schema and return.
     """
     if "--schema" in arguments:
         json.dump(plugin.schema(), sys.stdout, indent=2)
         return
     addresses = [argument for argument in arguments if not argument.startswith("-")]
-    asyncio.run(_serve(plugin, addresses[0] if addresses else ""))
+    engine_address = addresses[0] if addresses else ""
+    asyncio.run(_serve(plugin, engine_address))

@@ -27,13 +27,15 @@ _UNKNOWNS: Final = frozenset(
         "dd056dcd-154b-4c76-9bd3-c8f88648b5ff",
     }
 )
-# Where a state has the inputs of its resource on the way to `Provider.diff`.
+# The key under which the server adds the old inputs to a state, for `Provider.diff`.
 OLD_INPUTS: Final = "__inputs"
 
 
 def get_old_inputs(state: Mapping[str, Any]) -> dict[str, Any]:
     """Return the inputs that the server added to a state, as a plain dict."""
-    return to_plain_map(state[OLD_INPUTS].value) if OLD_INPUTS in state else {}
+    if OLD_INPUTS not in state:
+        return {}
+    return to_plain_map(state[OLD_INPUTS].value)
 
 
 def to_plain(value: Any) -> Any:
@@ -47,24 +49,28 @@ def to_plain(value: Any) -> Any:
         return {key: to_plain(item) for key, item in inner.items()}
     if isinstance(inner, tuple):
         return [to_plain(item) for item in inner]
-    return UNKNOWN if value.type is property_value.PropertyValueType.COMPUTED else inner
+    if value.type is property_value.PropertyValueType.COMPUTED:
+        return UNKNOWN
+    return inner
 
 
 def to_plain_map(values: Mapping[str, Any] | None) -> dict[str, Any]:
-    """Return a map of `PropertyValue`s as a plain dict, without nulls and the engine's own `__` keys."""
-    plain = {
-        key: to_plain(value)
-        for key, value in (values or {}).items()
-        if not key.startswith("__")
-    }
-    return {key: value for key, value in plain.items() if value is not None}
+    """Return `PropertyValue`s as a plain dict, without nulls or the engine's `__` keys."""
+    plain = {}
+    for key, wired in (values or {}).items():
+        if key.startswith("__"):
+            continue
+        value = to_plain(wired)
+        if value is not None:
+            plain[key] = value
+    return plain
 
 
 def to_wire(value: Any) -> Any:
     """Return a plain value as a `PropertyValue`."""
     if value is UNKNOWN:
         return PropertyValue(UNKNOWN_STRING)
-    if isinstance(value, bool) or value is None or isinstance(value, str):
+    if value is None or isinstance(value, (bool, str)):
         return PropertyValue(value)
     if isinstance(value, (int, float)):
         return PropertyValue(float(value))
@@ -76,10 +82,12 @@ def to_wire(value: Any) -> Any:
 def to_wire_map(
     values: Mapping[str, Any], secret_keys: Iterable[str] = ()
 ) -> dict[str, Any]:
-    """Return a plain dict as `PropertyValue`s, with those under `secret_keys` marked secret."""
+    """Return a plain dict as `PropertyValue`s; those under `secret_keys` are secret."""
     secrets = frozenset(secret_keys)
-    wired = {key: to_wire(value) for key, value in values.items() if value is not None}
-    return {
-        key: value.with_secret(True) if key in secrets else value
-        for key, value in wired.items()
-    }
+    wired = {}
+    for key, value in values.items():
+        if value is None:
+            continue
+        item = to_wire(value)
+        wired[key] = item.with_secret(True) if key in secrets else item
+    return wired
