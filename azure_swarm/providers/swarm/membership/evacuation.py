@@ -46,7 +46,7 @@ class Presence:
     """What a service has on a node before it moves."""
 
     serves: bool
-    """Whether a task has been up for long enough. One that keeps restarting does not serve."""
+    """Whether a task has been up for long enough, so that it is not in a restart loop."""
     is_only: bool
     """Whether no task runs on another node."""
 
@@ -71,42 +71,44 @@ def find_presence(
         if task["Status"]["State"] == task["DesiredState"] == "running"
     ]
     here = [task for task in running if task.get("NodeID") == node_id]
-    ages = [
-        (
-            host_time - successors.read_time(str(task["Status"]["Timestamp"]))
-        ).total_seconds()
-        for task in here
-    ]
+
+    ages = []
+    for task in here:
+        start = successors.read_time(str(task["Status"]["Timestamp"]))
+        ages.append((host_time - start).total_seconds())
     return Presence(
-        any(age >= judgement.get_monitor_seconds(service) for age in ages),
-        len(here) == len(running),
+        serves=any(age >= judgement.get_monitor_seconds(service) for age in ages),
+        is_only=len(here) == len(running),
     )
 
 
 async def refuse_lost_data(
-    client: SwarmClient, node_id: str, warn: Callable[[str], None]
+    client: SwarmClient,
+    node_id: str,
+    warn: Callable[[str], None],
 ) -> None:
-    """Raise `Refused` if services would leave data behind on a node that is drained for long.
+    """Raise `Refused` if a lasting drain would make services leave their data behind.
 
-    When a node leaves, the swarm's own resource has checked that for all nodes
-    together, before any of them changes.
+    For a node that leaves, the swarm's own resource has checked this already: for all
+    nodes together, before any of them changes.
     """
-    services, tasks, nodes = [
-        await client.request("GET", path) or []
-        for path in ("/services", "/tasks", "/nodes")
-    ]
+    services = await client.request("GET", "/services") or []
+    tasks = await client.request("GET", "/tasks") or []
+    nodes = await client.request("GET", "/nodes") or []
     here = [node for node in nodes if node["ID"] == node_id]
     others = [
         node
         for node in nodes
         if node["ID"] != node_id and constraints.takes_tasks(node)
     ]
+
     losses: list[data_loss.Move] = []
     for service in services:
         placement = service["Spec"]["TaskTemplate"].get("Placement")
         left = data_loss.list_moves(service, placement, tasks, [*here, *others], others)
-        # What cannot start elsewhere finds its data again.
+        # A service that cannot start elsewhere finds its data again.
         losses += [move for move in left if move.place]
+
     try:
         data_loss.refuse_losses(losses, client.options.allow_data_loss, warn)
     except kit.ResourceError as error:
@@ -123,35 +125,43 @@ async def evacuate(
     progress: Callable[[str], None],
     warn: Callable[[str], None],
 ) -> None:
-    """Move the tasks of all replicated services away from a node, and wait until the new ones run.
+    """Move all replicated services off a node, and wait until their new tasks run.
 
     A service that cannot run elsewhere (placement) stays until the drain: a move would
     only stop it earlier. So does one with its data here if the node `returns`. Raises a
     `ResourceError` if a drain would stop a healthy service.
     """
     services = await _list_services_on(client, node_id, "Replicated")
-    staying = await _list_staying(client, services, node_id, returns=returns)
+    staying = await _find_and_hold_staying(client, services, node_id, returns=returns)
     for service in staying:
-        progress(
-            f"{service['Spec']['Name']} cannot run elsewhere, so it stays until the drain"
-        )
-    names = {
+        name = service["Spec"]["Name"]
+        progress(f"{name} cannot run elsewhere, so it stays until the drain")
+    moving = {
         str(service["Spec"]["Name"]): service
         for service in services
         if service not in staying
     }
-    progress(f"moving {', '.join(names) or 'nothing'}")
-    host_time = await _read_time(client, host)
-    results = await asyncio.gather(
-        *(
-            _move(client, service, node_id, host_time, seconds)
-            for service in names.values()
-        ),
-        return_exceptions=True,
-    )
+    progress(f"moving {', '.join(moving) or 'nothing'}")
+
+    # The times of the tasks are by the clock of their host. If the host does not answer,
+    # a manager's clock must do.
+    try:
+        engine = await client.hosts.engine(host)
+        info = await engine.request("GET", "/info")
+    except HostUnreachable:
+        info = await client.request("GET", "/info")
+    host_time = successors.read_time(info["SystemTime"])
+
+    # Raise an error only after every move has ended, so that none continues during the
+    # next step.
+    attempts = [
+        _move(client, service, node_id, host_time, seconds)
+        for service in moving.values()
+    ]
+    results = await asyncio.gather(*attempts, return_exceptions=True)
+
     losses = []
-    # Raise an error only after every move has ended, so that none continues during the next step.
-    for name, result in zip(names, results, strict=True):
+    for name, result in zip(moving, results, strict=True):
         if isinstance(result, BaseException):
             raise result
         presence, move = result
@@ -169,20 +179,26 @@ async def evacuate(
     if losses:
         raise kit.ResourceError(
             f"Node '{host}' is not drained, since that would stop healthy tasks "
-            "without a replacement: service "
-            f"{', '.join(losses)}; fix that, then run again."
+            f"without a replacement: service {', '.join(losses)}; "
+            "fix that, then run again."
         )
 
 
-async def _list_staying(
-    client: SwarmClient, services: Sequence[ApiObject], node_id: str, *, returns: bool
+async def _find_and_hold_staying(
+    client: SwarmClient,
+    services: Sequence[ApiObject],
+    node_id: str,
+    *,
+    returns: bool,
 ) -> list[ApiObject]:
     """List the services that stay until the drain.
 
-    If the node `returns`, hold those here that have their data here.
+    If the node `returns`, the services with their data on it stay too, and are held there.
     """
     nodes = await client.request("GET", "/nodes")
     tasks = await convergence.list_tasks(client, {"desired-state": ["running"]})
+    hold = functools.partial(constraints.hold_on_node, node_id=node_id)
+
     staying = []
     for service in services:
         # An interrupted run may have excluded the node or held the service here.
@@ -191,26 +207,15 @@ async def _list_staying(
         used = {
             task.get("NodeID") for task in tasks if task["ServiceID"] == service["ID"]
         }
-        if set(judgement.list_eligible({"Spec": spec}, nodes)) <= {node_id}:
+        eligible = set(judgement.list_eligible({"Spec": spec}, nodes))
+
+        if eligible <= {node_id}:
             staying.append(service)
         elif returns and used == {node_id} and constraints.list_local_volumes(spec):
             path = f"/services/{service['ID']}"
-            await ignore_missing(
-                client.change(
-                    path, functools.partial(constraints.hold_on_node, node_id=node_id)
-                )
-            )
+            await ignore_missing(client.change(path, hold))
             staying.append(service)
     return staying
-
-
-async def _read_time(client: SwarmClient, host: str) -> datetime.datetime:
-    """Return the time by the clock of a host, which its tasks go by; if it does not answer, by that of a manager."""
-    try:
-        info = await (await client.hosts.engine(host)).request("GET", "/info")
-    except HostUnreachable:
-        info = await client.request("GET", "/info")
-    return successors.read_time(info["SystemTime"])
 
 
 async def _move(
@@ -220,18 +225,19 @@ async def _move(
     host_time: datetime.datetime,
     seconds: float,
 ) -> tuple[Presence, moves.Move]:
-    path = f"/services/{service['ID']}"
+    """Move one service off a node; return what it had there, and how the move ended."""
+    service_id = service["ID"]
+    exclude = functools.partial(constraints.exclude_node, node_id=node_id)
     presence = Presence(serves=False, is_only=False)
     try:
-        tasks = await convergence.list_tasks(client, {"service": [service["ID"]]})
+        tasks = await convergence.list_tasks(client, {"service": [service_id]})
         presence = find_presence(service, tasks, node_id, host_time)
-        await client.change(
-            path, functools.partial(constraints.exclude_node, node_id=node_id)
-        )
+        await client.change(f"/services/{service_id}", exclude)
         baseline = judgement.make_baseline(tasks)
-        return presence, await moves.wait_until_moved(
-            client, service["ID"], node_id, baseline, seconds=seconds
+        move = await moves.wait_until_moved(
+            client, service_id, node_id, baseline, seconds=seconds
         )
+        return presence, move
     except EngineError as error:
         if error.status != GONE:
             raise
@@ -239,25 +245,23 @@ async def _move(
 
 
 async def take_back(client: SwarmClient, node_id: str, seconds: float) -> None:
-    """Let the services return to a node that is not drained after all, and wait until those that had stopped run."""
+    """Let the services return to a node that is not drained after all.
+
+    Wait until those that had stopped run again.
+    """
     tasks = await convergence.list_tasks(client, {})
     alive = {
         task["ServiceID"]
         for task in tasks
         if task["Status"]["State"] == task["DesiredState"] == "running"
     }
+    hold = functools.partial(constraints.hold_on_node, node_id=node_id)
     for service in await client.request("GET", "/services") or []:
-        if (
-            node_id in constraints.list_excluded_nodes(service["Spec"])
-            and service["ID"] not in alive
-        ):
+        is_excluded = node_id in constraints.list_excluded_nodes(service["Spec"])
+        if is_excluded and service["ID"] not in alive:
             # Elsewhere it would fail again.
             path = f"/services/{service['ID']}"
-            await ignore_missing(
-                client.change(
-                    path, functools.partial(constraints.hold_on_node, node_id=node_id)
-                )
-            )
+            await ignore_missing(client.change(path, hold))
     await release(client, node_id, seconds)
 
 
@@ -270,21 +274,14 @@ async def evacuate_global(
 ) -> None:
     """Stop the tasks of global services on one node, and wait until they have ended."""
     services = await _list_services_on(client, node_id, "Global")
+    exclude = functools.partial(constraints.exclude_node, node_id=node_id)
     for service in services:
         progress(f"{service['Spec']['Name']} leaves")
         path = f"/services/{service['ID']}"
-        await ignore_missing(
-            client.change(
-                path, functools.partial(constraints.exclude_node, node_id=node_id)
-            )
-        )
-    await await_end(
-        client,
-        node_id,
-        [service["ID"] for service in services],
-        "tasks of global services",
-        seconds,
-    )
+        await ignore_missing(client.change(path, exclude))
+
+    ids = [service["ID"] for service in services]
+    await await_end(client, node_id, ids, "tasks of global services", seconds)
 
 
 async def await_end(
@@ -302,18 +299,17 @@ async def await_end(
     async def list_running() -> list[Any]:
         tasks = await convergence.list_tasks(client, {"node": [node_id]})
         running = [task for task in tasks if task["Status"]["State"] == "running"]
-        return [
-            task
-            for task in running
-            if services is None or task["ServiceID"] in services
-        ]
+        if services is None:
+            return running
+        return [task for task in running if task["ServiceID"] in services]
 
     async def probe(waiter: waiting.Waiter) -> bool | None:
         left = len(await list_running())
         waiter.last_seen = f"{left} running tasks"
         return None if left else True
 
-    grace = judgement.find_grace_seconds(await list_running()) + _MARGIN_SECONDS
+    running = await list_running()
+    grace = judgement.find_grace_seconds(running) + _MARGIN_SECONDS
     await waiting.wait_for(f"{what} to end", probe, seconds=max(seconds, grace))
 
 
@@ -328,29 +324,27 @@ async def release(client: SwarmClient, node_id: str, seconds: float) -> None:
     takes_tasks = any(
         node["ID"] == node_id and constraints.takes_tasks(node) for node in nodes
     )
+    free = functools.partial(constraints.free_from_node, node_id=node_id)
+
     for service in await client.request("GET", "/services") or []:
         is_held = constraints.is_held(service["Spec"], node_id)
-        if (
-            is_held
-            and takes_tasks
-            and not await _is_soon_complete(client, service["ID"], seconds)
-        ):
+        must_run_first = is_held and takes_tasks
+        if must_run_first and not await _await_complete(client, service["ID"], seconds):
             continue
         if is_held or node_id in constraints.list_excluded_nodes(service["Spec"]):
-            free = functools.partial(constraints.free_from_node, node_id=node_id)
-            await ignore_missing(client.change(f"/services/{service['ID']}", free))
+            path = f"/services/{service['ID']}"
+            await ignore_missing(client.change(path, free))
 
 
-async def _is_soon_complete(
-    client: SwarmClient, service_id: str, seconds: float
-) -> bool:
+async def _await_complete(client: SwarmClient, service_id: str, seconds: float) -> bool:
     """Wait until all tasks of a service run, and return whether they do in time.
 
-    One that was deleted is complete.
+    A service that was deleted counts as complete.
     """
 
     async def probe(_waiter: waiting.Waiter) -> bool | None:
-        result = judgement.judge(*await convergence.read_service(client, service_id))
+        service, tasks, nodes = await convergence.read_service(client, service_id)
+        result = judgement.judge(service, tasks, nodes)
         return True if result.verdict is judgement.Verdict.DONE else None
 
     try:
@@ -364,9 +358,9 @@ async def _is_soon_complete(
 
 
 async def _list_services_on(client: SwarmClient, node_id: str, mode: str) -> list[Any]:
-    tasks = await convergence.list_tasks(
-        client, {"node": [node_id], "desired-state": ["running"]}
-    )
+    """List the services of a mode, "Replicated" or "Global", with tasks on a node."""
+    filters = {"node": [node_id], "desired-state": ["running"]}
+    tasks = await convergence.list_tasks(client, filters)
     ids = {task["ServiceID"] for task in tasks}
     services = await client.request("GET", "/services") or []
     return [

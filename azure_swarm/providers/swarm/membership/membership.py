@@ -1,14 +1,13 @@
-"""The membership of one host: takes snapshots for `planner`, and performs the actions that it plans."""
+"""The membership of one host: takes snapshots for `planner`, and performs its plans."""
 
 import contextlib
-import functools
 import math
-from collections.abc import Awaitable, Callable, Mapping, Sequence
-from typing import Any
+from collections.abc import Callable, Sequence
+from typing import Any, assert_never
 
 from azure_swarm.boot import host_names
 from azure_swarm.engine_api import disk
-from azure_swarm.engine_api.nodes import EngineInfo, LocalState, Node, Role
+from azure_swarm.engine_api.nodes import LocalState, Node, Role
 from azure_swarm.providers import kit
 from azure_swarm.providers.swarm.membership import (
     evacuation,
@@ -84,65 +83,17 @@ class Membership:
         self._progress = progress
         self._warn = warn or progress
         self.has_asked_to_join = False
-        self._steps = self._make_steps()
-
-    def _make_steps(self) -> Mapping[Verb, Callable[[str], Awaitable[None]]]:
-        client = self._client
-        seconds = self._seconds
-        progress = self._progress
-        return {
-            Verb.JOIN: self._join,
-            Verb.LEAVE: self._leave,
-            Verb.LEAVE_BY_FORCE: lambda _: leave_swarm(
-                client, self._host, by_force=True
-            ),
-            Verb.AWAIT_QUORUM: lambda _: self._await_managers(quorum.has_quorum),
-            Verb.AWAIT_MANAGERS: lambda _: self._await_managers(quorum.is_complete),
-            Verb.AWAIT_MEMBER: self._await_member,
-            Verb.AWAIT_GONE: self._await_gone,
-            Verb.LABEL: lambda _: self._change_own(Labels=dict(self._wanted.labels)),
-            Verb.PROMOTE: lambda _: self._change_own(Role=Role.MANAGER.value),
-            Verb.DEMOTE: self._demote,
-            Verb.SET_AVAILABILITY: lambda availability: self._change_own(
-                Availability=availability
-            ),
-            Verb.CHECK_DATA: lambda node_id: evacuation.refuse_lost_data(
-                client, node_id, self._warn
-            ),
-            Verb.AWAIT_OTHERS: self._await_services,
-            Verb.AWAIT_SERVING: self._await_services,
-            Verb.AWAIT_PROBES: lambda _: self._traffic.await_probes(),
-            Verb.STOP_TRAFFIC: lambda _: self._traffic.stop(),
-            Verb.KEEP_TRAFFIC_AWAY: lambda _: self._traffic.keep_away(),
-            Verb.AWAIT_REQUESTS: lambda _: self._traffic.await_end(),
-            Verb.RESUME_TRAFFIC: self._resume_traffic,
-            Verb.END_RESTART: lambda _: self._traffic.end_restart(),
-            Verb.EVACUATE: functools.partial(self._evacuate, returns=False),
-            Verb.EVACUATE_FOR_NOW: functools.partial(self._evacuate, returns=True),
-            Verb.EVACUATE_GLOBAL: lambda node_id: evacuation.evacuate_global(
-                client, node_id, seconds=seconds, progress=progress
-            ),
-            Verb.RELEASE: lambda node_id: evacuation.release(client, node_id, seconds),
-            Verb.AWAIT_DRAINED: lambda node_id: evacuation.await_end(
-                client, node_id, None, f"the tasks of node '{self._host}'", seconds
-            ),
-            Verb.REMOVE: self._remove,
-        }
 
     async def take_snapshot(self) -> Snapshot:
-        """Read the present state from the host and the managers, once both agree on it or have had time to."""
+        """Read the present state, once host and managers agree or have had time to."""
         last: Snapshot | None = None
 
         async def probe(_waiter: waiting.Waiter) -> Snapshot | None:
             nonlocal last
             engine = await self._client.inspect(self._host)
             nodes = await self._client.list_nodes()
-            last = Snapshot(
-                await self._client.cluster_id(),
-                nodes,
-                engine,
-                self._client.wanted_managers,
-            )
+            cluster_id = await self._client.cluster_id()
+            last = Snapshot(cluster_id, nodes, engine, self._client.wanted_managers)
             return last if planner.is_settled(self._wanted, last) else None
 
         try:
@@ -155,70 +106,133 @@ class Membership:
             if last.engine is None:
                 self._warn(
                     f"Host '{self._host}' does not answer over SSH, "
-                    "although the managers hear from it. If it cannot "
-                    "be repaired or emptied, stop its machine, then run again."
+                    "although the managers hear from it. "
+                    "If it cannot be repaired or emptied, "
+                    "stop its machine, then run again."
                 )
             return last
 
     async def perform(self, actions: Sequence[Action]) -> None:
         """Perform actions in order; after an interruption, each can run again."""
+        client = self._client
+        seconds = self._seconds
         for action in actions:
             self._progress(_WAITS.get(action.verb) or str(action))
-            await self._steps[action.verb](action.argument)
+            argument = action.argument
+            match action.verb:
+                # The node in the swarm.
+                case Verb.JOIN:
+                    await self._join()
+                case Verb.AWAIT_MEMBER:
+                    await self._await_member()
+                case Verb.LABEL:
+                    await self._change_own(Labels=dict(self._wanted.labels))
+                case Verb.SET_AVAILABILITY:
+                    await self._change_own(Availability=argument)
+                case Verb.LEAVE:
+                    await self._leave()
+                case Verb.LEAVE_BY_FORCE:
+                    await leave_swarm(client, self._host, by_force=True)
+                case Verb.AWAIT_GONE:
+                    await self._await_gone(argument)
+                case Verb.REMOVE:
+                    # By force, since the managers list a node that has just left as
+                    # ready until they miss its heartbeats.
+                    path = f"/nodes/{argument}"
+                    removal = client.request("DELETE", path, query={"force": "true"})
+                    await ignore_missing(removal)
+
+                # The managers.
+                case Verb.PROMOTE:
+                    await self._change_own(Role=Role.MANAGER.value)
+                case Verb.DEMOTE:
+                    await self._demote(argument)
+                case Verb.AWAIT_QUORUM:
+                    await self._await_managers(quorum.has_quorum)
+                case Verb.AWAIT_MANAGERS:
+                    await self._await_managers(quorum.is_complete)
+
+                # The traffic.
+                case Verb.AWAIT_OTHERS | Verb.AWAIT_SERVING:
+                    await self._await_services(leaving=argument)
+                case Verb.AWAIT_PROBES:
+                    await self._traffic.await_probes()
+                case Verb.STOP_TRAFFIC:
+                    await self._traffic.stop()
+                case Verb.KEEP_TRAFFIC_AWAY:
+                    await self._traffic.keep_away()
+                case Verb.AWAIT_REQUESTS:
+                    await self._traffic.await_end()
+                case Verb.RESUME_TRAFFIC:
+                    await self._resume_traffic()
+                case Verb.END_RESTART:
+                    await self._traffic.end_restart()
+
+                # The tasks.
+                case Verb.CHECK_DATA:
+                    await evacuation.refuse_lost_data(client, argument, self._warn)
+                case Verb.EVACUATE:
+                    await self._evacuate(argument, returns=False)
+                case Verb.EVACUATE_FOR_NOW:
+                    await self._evacuate(argument, returns=True)
+                case Verb.EVACUATE_GLOBAL:
+                    await evacuation.evacuate_global(
+                        client, argument, seconds=seconds, progress=self._progress
+                    )
+                case Verb.RELEASE:
+                    await evacuation.release(client, argument, seconds)
+                case Verb.AWAIT_DRAINED:
+                    what = f"the tasks of node '{self._host}'"
+                    await evacuation.await_end(client, argument, None, what, seconds)
+
+                case _:
+                    assert_never(action.verb)
 
     async def find_node(self) -> Node | None:
-        """Return the managers' entry for the host, by the node id that its own engine reports."""
+        """Return the managers' entry for the node id that the host's engine reports."""
         engine = await self._client.inspect(self._host)
-        return (
-            await self._find(engine.node_id)
-            if engine is not None and engine.node_id
-            else None
-        )
+        if engine is None or not engine.node_id:
+            return None
+        return await self._find(engine.node_id)
 
     async def _find(self, node_id: str) -> Node | None:
-        return next(
-            (
-                node
-                for node in await self._client.list_nodes()
-                if node.node_id == node_id
-            ),
-            None,
-        )
+        for node in await self._client.list_nodes():
+            if node.node_id == node_id:
+                return node
+        return None
 
     async def _change(self, node_id: str, **fields: Any) -> None:
         def alter(spec: dict[str, Any]) -> None:
             present = spec.get("Labels") or {}
-            spec.update(
-                fields, Labels=disk.keep_label(present, fields.get("Labels", present))
-            )
+            wanted = fields.get("Labels", present)
+            spec.update(fields, Labels=disk.keep_label(present, wanted))
 
         await self._client.change(f"/nodes/{node_id}", alter)
 
     async def _change_own(self, **fields: Any) -> None:
         engine = await self._client.inspect(self._host)
-        # The managers can empty a host that does not answer over SSH.
-        node_id = (
-            _find_id(await self._client.list_nodes(), self._host)
-            if engine is None
-            else engine.node_id
-        )
+        if engine is None:
+            # The managers can empty a host that does not answer over SSH.
+            nodes = await self._client.list_nodes()
+            node_id = _find_id(nodes, self._host)
+        else:
+            node_id = engine.node_id
         if not node_id:
             raise kit.ResourceError(f"The managers no longer list node '{self._host}'.")
         await self._change(node_id, **fields)
 
-    async def _join(self, _argument: str) -> None:
+    async def _join(self) -> None:
         swarm = await self._client.request("GET", "/swarm")
+        address = await find_address(self._client, self._host)
+        nodes = await self._client.list_nodes()
         body = {
             "ListenAddr": LISTEN_ADDRESS,
-            "AdvertiseAddr": await find_address(self._client, self._host),
-            "RemoteAddrs": [
-                node.manager_address
-                for node in await self._client.list_nodes()
-                if node.reachable
-            ],
+            "AdvertiseAddr": address,
+            "RemoteAddrs": [node.manager_address for node in nodes if node.reachable],
             "JoinToken": swarm["JoinTokens"]["Worker"],
             "Availability": "drain",
         }
+
         engine = await self._client.hosts.engine(self._host)
         self.has_asked_to_join = True
         try:
@@ -228,7 +242,7 @@ class Membership:
             if _JOIN_CONTINUES not in str(error):
                 raise
 
-    async def _leave(self, _argument: str) -> None:
+    async def _leave(self) -> None:
         async def probe(waiter: waiting.Waiter) -> bool | None:
             try:
                 await leave_swarm(self._client, self._host, by_force=False)
@@ -247,30 +261,32 @@ class Membership:
     async def _await_managers(self, is_safe: Callable[[Sequence[Node]], bool]) -> None:
         async def probe(waiter: waiting.Waiter) -> bool | None:
             nodes = await self._client.list_nodes()
-            waiter.last_seen = ", ".join(
-                f"{node.hostname} "
-                f"{'leader' if node.leader else 'reachable' if node.reachable else 'unreachable'}"
-                for node in nodes
-                if node.role is Role.MANAGER
-            )
+            states = []
+            for node in nodes:
+                if node.role is not Role.MANAGER:
+                    continue
+                if node.leader:
+                    states.append(f"{node.hostname} leader")
+                elif node.reachable:
+                    states.append(f"{node.hostname} reachable")
+                else:
+                    states.append(f"{node.hostname} unreachable")
+            waiter.last_seen = ", ".join(states)
             return is_safe(nodes) or None
 
         await waiting.wait_for(
             "an elected leader and reachable managers", probe, seconds=self._seconds
         )
 
-    async def _await_member(self, _argument: str) -> None:
+    async def _await_member(self) -> None:
         async def probe(waiter: waiting.Waiter) -> bool | None:
             node = await self.find_node()
-            waiter.last_seen = (
-                "not listed" if node is None else "ready" if node.ready else "not ready"
-            )
+            if node is None:
+                waiter.last_seen = "not listed"
+                return None
+            waiter.last_seen = "ready" if node.ready else "not ready"
             # A manager must also be back in the consensus before another one may be missing.
-            is_back = (
-                node is not None
-                and node.ready
-                and (node.role is Role.WORKER or node.reachable)
-            )
+            is_back = node.ready and (node.role is Role.WORKER or node.reachable)
             return is_back or None
 
         await waiting.wait_for(
@@ -280,29 +296,27 @@ class Membership:
     async def _await_gone(self, node_id: str) -> None:
         """Wait until a node is down.
 
-        Raise a `ResourceError` if it is alive, which another machine's node may be.
+        Raises a `ResourceError` if it stays alive: it may belong to another machine.
         """
 
         async def probe(waiter: waiting.Waiter) -> bool | None:
             node = await self._find(node_id)
-            waiter.last_seen = "ready" if node is not None and node.ready else "down"
-            return True if node is None or not node.ready else None
+            is_alive = node is not None and node.ready
+            waiter.last_seen = "ready" if is_alive else "down"
+            return None if is_alive else True
 
         # The managers notice that a machine has died once it misses a few heartbeats.
+        what = f"node '{self._host}' to be listed as down"
         try:
-            await waiting.wait_for(
-                f"node '{self._host}' to be listed as down",
-                probe,
-                seconds=_GONE_SECONDS,
-            )
+            await waiting.wait_for(what, probe, seconds=_GONE_SECONDS)
         except waiting.DeadlineReached as error:
             node = await self._find(node_id)
             if node is None:
                 return
             raise kit.ResourceError(
                 f"Node '{node.hostname}' at {node.address} is alive and is not "
-                "removed; if it is another machine than "
-                f"host '{self._host}', give one of them another hostname."
+                f"removed; if it is another machine than host '{self._host}', "
+                "give one of them another hostname."
             ) from error
 
     async def _demote(self, node_id: str) -> None:
@@ -319,33 +333,40 @@ class Membership:
         )
 
     async def _await_services(self, leaving: str) -> None:
+        """Wait until the other nodes serve in place of `leaving`; all, if it is empty."""
+        client = self._client
+
         async def probe(waiter: waiting.Waiter) -> bool | None:
-            managers_now = successors.read_time(
-                (await self._client.request("GET", "/info"))["SystemTime"]
-            )
+            info = await client.request("GET", "/info")
+            managers_now = successors.read_time(info["SystemTime"])
+            services = await client.request("GET", "/services") or []
+            tasks = await client.request("GET", "/tasks") or []
+            nodes = await client.request("GET", "/nodes")
+
+            # Nothing may be awaited from here on: another node could retire between our
+            # look at `retired` and our own entry in it.
+            ages = successors.Ages(client.first_seen, waiting.get_time(), managers_now)
             missing = successors.list_missing(
-                await self._client.request("GET", "/services") or [],
-                await self._client.request("GET", "/tasks") or [],
-                await self._client.request("GET", "/nodes"),
+                services,
+                tasks,
+                nodes,
                 leaving=leaving,
-                ages=successors.Ages(
-                    self._client.first_seen, waiting.get_time(), managers_now
-                ),
+                ages=ages,
                 ready_seconds=self._ready_seconds,
-                # The last argument, so that no request comes between it and the decision below.
-                retired=self._client.retired.values(),
+                retired=client.retired.values(),
             )
             waiter.last_seen = f"not yet: {', '.join(missing)}"
             if missing:
                 return None
             if leaving:
                 # Two nodes that leave must not rely on each other.
-                self._client.retired[self._host] = leaving
+                client.retired[self._host] = leaving
             return True
 
-        what = f"every node to serve after '{self._host}' came back"
         if leaving:
             what = f"the other nodes to serve before '{self._host}' leaves"
+        else:
+            what = f"every node to serve after '{self._host}' came back"
         await waiting.wait_for(what, probe, seconds=self._seconds)
 
     async def stop_serving(self) -> None:
@@ -358,7 +379,7 @@ class Membership:
                 f"Node '{self._host}' leaves although requests may still arrive: {error}"
             )
 
-    async def _resume_traffic(self, _argument: str) -> None:
+    async def _resume_traffic(self) -> None:
         self._client.retired.pop(self._host, None)
         await self._traffic.resume()
 
@@ -367,34 +388,24 @@ class Membership:
 
         If one of them cannot move, return the node to service, which restores that one.
         """
-        client = self._client
-        seconds = self._seconds
-        progress = self._progress
         try:
             await evacuation.evacuate(
-                client,
+                self._client,
                 self._host,
                 node_id,
                 returns=returns,
-                seconds=seconds,
-                progress=progress,
+                seconds=self._seconds,
+                progress=self._progress,
                 warn=self._warn,
             )
         except kit.ResourceError:
-            progress("the node returns to service")
+            self._progress("the node returns to service")
             # The next run finds what this leaves undone.
             with contextlib.suppress(kit.ResourceError):
                 await self._change_own(Availability="active")
-                await evacuation.take_back(client, node_id, seconds)
-                await self._resume_traffic("")
+                await evacuation.take_back(self._client, node_id, self._seconds)
+                await self._resume_traffic()
             raise
-
-    async def _remove(self, node_id: str) -> None:
-        # By force, since the managers list a node that has just left as ready until
-        # they miss its heartbeats.
-        await ignore_missing(
-            self._client.request("DELETE", f"/nodes/{node_id}", query={"force": "true"})
-        )
 
 
 async def find_member(client: SwarmClient, host: str, node_id: str) -> Node | None:
@@ -405,68 +416,73 @@ async def find_member(client: SwarmClient, host: str, node_id: str) -> Node | No
     """
     down_since = math.inf
 
+    # The answer is in a tuple, since a bare None would mean to look again.
     async def probe(waiter: waiting.Waiter) -> tuple[Node | None] | None:
         nonlocal down_since
         engine = await client.inspect(host)
-        if engine is not None and _has_left(engine, node_id):
-            return (None,)
+        if engine is not None:
+            is_another_node = node_id != "" and engine.node_id not in ("", node_id)
+            if engine.state is LocalState.INACTIVE or is_another_node:
+                return (None,)
+
         nodes = await client.list_nodes()
-        known = node_id or (
-            engine.node_id if engine is not None else _find_id(nodes, host)
-        )
-        node = next((node for node in nodes if node.node_id == known), None)
-        answer = "unreachable" if engine is None else engine.state.value
-        waiter.last_seen = (
-            f"the host is {answer}, its node "
-            f"{'ready' if node and node.ready else 'not ready'}"
-        )
+        if node_id:
+            known_id = node_id
+        elif engine is not None:
+            known_id = engine.node_id
+        else:
+            known_id = _find_id(nodes, host)
+        node = next((node for node in nodes if node.node_id == known_id), None)
+
+        host_state = "unreachable" if engine is None else engine.state.value
+        node_state = "ready" if node and node.ready else "not ready"
+        waiter.last_seen = f"the host is {host_state}, its node {node_state}"
+
         if node is None:
+            if engine is None or engine.state is LocalState.ACTIVE:
+                return (None,)
             # The engine continues an interrupted join by itself.
-            return (
-                (None,) if engine is None or engine.state is LocalState.ACTIVE else None
-            )
+            return None
         if engine is not None:
             return (node,) if node.ready else None
-        # It may be restarting, so it has not left.
-        down_since = math.inf if node.ready else min(down_since, waiting.get_time())
+
+        # The host does not answer. It may be restarting, so it has not left.
+        if node.ready:
+            down_since = math.inf
+        elif down_since == math.inf:
+            down_since = waiting.get_time()
         if waiting.get_time() - down_since >= _DOWN_SECONDS:
             raise waiting.DeadlineReached(f"{waiter.last_seen}.")
         return None
 
-    return (
-        await waiting.wait_for(
-            f"node '{host}' to answer or to be gone", probe, seconds=_CERTAIN_SECONDS
-        )
-    )[0]
-
-
-def _has_left(engine: EngineInfo, node_id: str) -> bool:
-    return engine.state is LocalState.INACTIVE or (
-        node_id != "" and engine.node_id not in ("", node_id)
-    )
+    what = f"node '{host}' to answer or to be gone"
+    (member,) = await waiting.wait_for(what, probe, seconds=_CERTAIN_SECONDS)
+    return member
 
 
 def _find_id(nodes: Sequence[Node], host: str) -> str:
-    """Return the id of a host's node; if dead machines had the same name, that of the ready one."""
+    """Return the id of a host's node. Among nodes of the same name, prefer a ready one."""
     namesakes = [node for node in nodes if host_names.matches(node.hostname, host)]
-    return max(namesakes, key=lambda node: node.ready).node_id if namesakes else ""
+    if not namesakes:
+        return ""
+    return max(namesakes, key=lambda node: node.ready).node_id
 
 
 async def leave_swarm(client: SwarmClient, host: str, *, by_force: bool) -> None:
-    """Make a host leave its swarm; it is no error if it has left already, in an earlier run."""
+    """Make a host leave its swarm; it is no error if it has left in an earlier run."""
     engine = await client.hosts.engine(host)
+    query = {"force": "true"} if by_force else {}
     try:
-        await engine.request(
-            "POST", "/swarm/leave", query={"force": "true"} if by_force else {}
-        )
+        await engine.request("POST", "/swarm/leave", query=query)
     except EngineError as error:
         if _NO_MEMBER not in str(error):
             raise
 
 
 async def find_address(client: SwarmClient, host: str) -> str:
-    """Return a host's address on its subnet: that of the server's end of the SSH connection."""
-    words = (await client.hosts.run(host, 'echo "$SSH_CONNECTION"')).split()
+    """Return a host's address on its subnet: its own end of the SSH connection."""
+    output = await client.hosts.run(host, 'echo "$SSH_CONNECTION"')
+    words = output.split()
     if len(words) != 4:
         raise kit.ResourceError(
             f"Host '{host}' does not report the address of its SSH connection."

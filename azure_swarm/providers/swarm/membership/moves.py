@@ -37,11 +37,13 @@ class Move:
 
 @dataclasses.dataclass(frozen=True)
 class Progress:
-    """A service during its move: how many tasks are left on the node, and the move if it has ended."""
+    """A service during its move."""
 
     left: int
+    """How many tasks are still on the node."""
     text: str
     move: Move | None
+    """The result, once the move has ended."""
 
 
 def judge_move(
@@ -55,14 +57,11 @@ def judge_move(
     result = judgement.judge(service, tasks, nodes, baseline)
     alive = judgement.list_alive(tasks, nodes)
     left = [task for task in alive if task.get("NodeID") == node_id]
+
     move = None
     if judgement.finds_no_node(alive):
-        error = next(
-            str(task["Status"]["Err"])
-            for task in alive
-            if judgement.finds_no_node([task])
-        )
-        move = Move(Outcome.NOWHERE, error)
+        homeless = next(task for task in alive if judgement.finds_no_node([task]))
+        move = Move(Outcome.NOWHERE, str(homeless["Status"]["Err"]))
     elif result.verdict is judgement.Verdict.FAILED:
         move = Move(Outcome.FAILED, result.text)
     elif result.verdict is judgement.Verdict.DONE and not left:
@@ -78,16 +77,18 @@ async def wait_until_moved(
     *,
     seconds: float,
 ) -> Move:
-    """Wait until all tasks of a service run on other nodes, or until it is clear that they will not.
+    """Wait until all tasks of a service run on other nodes, or clearly will not.
 
-    Each task that ends on the node extends the deadline by `seconds` and a step of the update.
+    Each task that ends on the node extends the deadline by `seconds` and one step of the
+    update.
     """
     deadline = waiting.get_time() + seconds
-    fewest = math.inf
-    enough = waiting.get_time()
+    fewest_left = math.inf
+    # When there was last room for the tasks, or one of them left the node.
+    had_room = waiting.get_time()
 
     async def probe(_waiter: waiting.Waiter) -> Move | None:
-        nonlocal deadline, fewest, enough
+        nonlocal deadline, fewest_left, had_room
         move = None
         try:
             service, tasks, nodes = await convergence.read_service(client, service_id)
@@ -98,19 +99,22 @@ async def wait_until_moved(
             text = progress.text
             move = progress.move
             now = waiting.get_time()
+            has_advanced = progress.left < fewest_left
+
             lacks_room = move is not None and move.outcome is Outcome.NOWHERE
-            if not lacks_room or progress.left < fewest:
-                enough = now
-            if (
-                lacks_room
-                and now - enough < _SHORTAGE_SECONDS
-                and judgement.list_eligible(service, nodes)
-            ):
+            if not lacks_room or has_advanced:
+                had_room = now
+            shortage_may_pass = lacks_room and now - had_room < _SHORTAGE_SECONDS
+            if shortage_may_pass and judgement.list_eligible(service, nodes):
                 move = None
-            if progress.left < fewest:
-                fewest = progress.left
+
+            if has_advanced:
+                fewest_left = progress.left
                 deadline = now + seconds + judgement.get_step_seconds(service)
-        late = waiting.get_time() >= deadline
-        return move or (Move(Outcome.TOO_SLOW, text) if late else None)
+
+        is_late = waiting.get_time() >= deadline
+        if move is None and is_late:
+            return Move(Outcome.TOO_SLOW, text)
+        return move
 
     return await waiting.wait_for("tasks to move", probe, seconds=math.inf)

@@ -1,4 +1,4 @@
-"""The rules of membership as pure functions, which plan the actions from the present state to the wanted one.
+"""The rules of membership: pure functions that plan the way to the wanted state.
 
 `membership.py` takes the snapshots and performs the actions.
 Every rule has a case in tests/unit/providers/membership/planner/.
@@ -62,11 +62,12 @@ class Action:
 
 @dataclasses.dataclass(frozen=True)
 class Snapshot:
-    """The present state: the swarm's id and nodes, and the host's own engine (None: it cannot be reached)."""
+    """The present state: the swarm's id and nodes, and the host's own engine."""
 
     cluster_id: str
     nodes: Sequence[Node]
     engine: EngineInfo | None
+    """None if the host cannot be reached."""
     wanted_managers: Sequence[str] = ()
 
 
@@ -81,7 +82,10 @@ class NodeSpec:
 
 
 def is_settled(wanted: NodeSpec, snapshot: Snapshot) -> bool:
-    """True unless the state is about to change by itself: the host or a manager restarts, joins, or has just died."""
+    """True unless the state is about to change by itself.
+
+    It does so if the host or a manager restarts, joins, or has just died.
+    """
     engine = snapshot.engine
     if wanted.role is Role.MANAGER and quorum.is_changing(snapshot.nodes):
         return False
@@ -105,80 +109,85 @@ def plan_join(wanted: NodeSpec, snapshot: Snapshot) -> list[Action]:
         raise Refused(f"Host '{wanted.host}' cannot join: it cannot be reached.")
     if engine.state is LocalState.LOCKED:
         raise Refused(
-            f"Host '{wanted.host}' is locked; unlock it with 'docker swarm unlock' on "
-            "the host, then run again."
+            f"Host '{wanted.host}' is locked; "
+            "unlock it with 'docker swarm unlock' on the host, then run again."
         )
     if engine.state is LocalState.ACTIVE and not _is_in_swarm(engine, snapshot):
         raise Refused(
             f"Host '{wanted.host}' is a member of another swarm; "
             "run 'docker swarm leave' on the host, then run again."
         )
+
     node = _find_by_id(engine.node_id, snapshot.nodes)
     # An engine that has restarted is pending until it hears from a manager; the
     # managers still list it as ready.
     returns = engine.state is LocalState.PENDING and node is not None and node.ready
     if node is not None and (engine.state is LocalState.ACTIVE or returns):
         return _plan_change(wanted, node, snapshot)
-    # First end an interrupted join, or a membership that the managers no longer list.
-    leave = [] if engine.state is LocalState.INACTIVE else [Action(Verb.LEAVE_BY_FORCE)]
+
+    actions = []
+    if engine.state is not LocalState.INACTIVE:
+        # End an interrupted join, or a membership that the managers no longer list.
+        actions.append(Action(Verb.LEAVE_BY_FORCE))
+
+    # Remove the entries of dead machines: those of the same name and, before a manager
+    # joins, unwanted managers. Such a manager goes if it has a successor, or if the quorum
+    # would otherwise depend on the new manager.
+    managers = snapshot.wanted_managers
+    quorum_is_tight = not quorum.allows_change(snapshot.nodes)
+    for other in snapshot.nodes:
+        is_namesake = host_names.matches(other.hostname, wanted.host)
+        is_obsolete = wanted.role is Role.MANAGER and _is_obsolete(other, managers)
+        must_go = is_obsolete and (quorum_is_tight or _has_successor(other, managers))
+        if is_namesake or must_go:
+            actions += _remove_dead(other, snapshot)
+
     drains = wanted.availability == "drain"
-    return [
-        *leave,
-        *_remove_stale(wanted, snapshot),
-        # Before every node forwards the published ports.
-        *([Action(Verb.KEEP_TRAFFIC_AWAY)] if drains else []),
-        # A node joins drained, so that no task starts before the node has its labels.
-        Action(Verb.JOIN),
-        Action(Verb.AWAIT_MEMBER),
-        # A manager joins as a worker, too: if it dies meanwhile, it does not count in the quorum.
-        *(_with_quorum(Action(Verb.PROMOTE)) if wanted.role is Role.MANAGER else []),
-        *([] if drains else [Action(Verb.RESUME_TRAFFIC)]),
-        *([Action(Verb.LABEL)] if wanted.labels else []),
-        *([] if drains else [Action(Verb.SET_AVAILABILITY, wanted.availability)]),
-    ]
+    if drains:
+        # This comes before the join, since every node forwards the published ports.
+        actions.append(Action(Verb.KEEP_TRAFFIC_AWAY))
+    # A node joins drained, so that no task starts before the node has its labels.
+    actions += [Action(Verb.JOIN), Action(Verb.AWAIT_MEMBER)]
+    if wanted.role is Role.MANAGER:
+        # It has joined as a worker: if it dies meanwhile, it does not count in the quorum.
+        actions += _with_quorum(Action(Verb.PROMOTE))
+    if not drains:
+        actions.append(Action(Verb.RESUME_TRAFFIC))
+    if wanted.labels:
+        actions.append(Action(Verb.LABEL))
+    if not drains:
+        actions.append(Action(Verb.SET_AVAILABILITY, wanted.availability))
+    return actions
 
 
 def _is_in_swarm(engine: EngineInfo, snapshot: Snapshot) -> bool:
     if engine.cluster_id:
         return engine.cluster_id == snapshot.cluster_id
+    if _find_by_id(engine.node_id, snapshot.nodes) is not None:
+        return True
     managers = {node.manager_address for node in quorum.list_managers(snapshot.nodes)}
-    return _find_by_id(engine.node_id, snapshot.nodes) is not None or bool(
-        managers.intersection(engine.remote_managers)
-    )
+    return not managers.isdisjoint(engine.remote_managers)
 
 
 def _find_by_id(node_id: str, nodes: Sequence[Node]) -> Node | None:
-    return next((node for node in nodes if node.node_id == node_id), None)
-
-
-def _remove_stale(wanted: NodeSpec, snapshot: Snapshot) -> list[Action]:
-    """Remove the entries of dead machines: those of the same name and, before a manager joins, unwanted managers."""
-    managers = snapshot.wanted_managers
-    # Then the quorum would depend on the new manager.
-    must_remove = not quorum.allows_change(snapshot.nodes)
-    actions: list[Action] = []
-    for node in snapshot.nodes:
-        same_name = host_names.matches(node.hostname, wanted.host)
-        obsolete = _is_obsolete(node, managers) and (
-            must_remove or _has_successor(node, managers)
-        )
-        if same_name or (wanted.role is Role.MANAGER and obsolete):
-            actions += _remove_dead(node, snapshot)
-    return actions
+    for node in nodes:
+        if node.node_id == node_id:
+            return node
+    return None
 
 
 def _is_obsolete(node: Node, wanted_managers: Sequence[str]) -> bool:
-    """True for a dead manager that is not wanted. Until removed, it counts in every quorum."""
-    is_dead = node.role is Role.MANAGER and not node.ready and not node.reachable
-    return is_dead and not host_names.matches_any(node.hostname, wanted_managers)
+    """True for a dead, unwanted manager. Until it is removed, it counts in every quorum."""
+    if node.role is not Role.MANAGER or node.ready or node.reachable:
+        return False
+    return not host_names.matches_any(node.hostname, wanted_managers)
 
 
 def _has_successor(node: Node, wanted: Sequence[str]) -> bool:
-    """True if another generation of a host is wanted, or the same one."""
+    """True if any generation of the node's host is wanted, its own included."""
     successors = [host_names.strip_generation(name) for name in wanted]
-    return host_names.matches_any(
-        host_names.strip_generation(node.hostname), successors
-    )
+    host = host_names.strip_generation(node.hostname)
+    return host_names.matches_any(host, successors)
 
 
 def list_leftovers(
@@ -187,11 +196,12 @@ def list_leftovers(
     former_managers: Sequence[str] = (),
     known_hosts: Sequence[str] = (),
 ) -> list[Node]:
-    """List dead nodes that the program does not want any more, and nodes that never finished joining.
+    """List dead nodes that are no longer wanted, and nodes that never finished joining.
 
-    The latter have no hostname. A manager that somebody else has added may only be
-    restarting. The known hosts, wanted ones and those of the state, leave by
-    themselves; a worker that is none of them joined in an interrupted `up`.
+    The latter have no hostname. A manager that somebody else has added is not listed: it
+    may only be restarting. Nor are the known hosts (wanted ones, and those in the state),
+    which leave by themselves. A worker that is another generation of a known host has
+    joined in an interrupted `up`.
     """
 
     def is_leftover(node: Node) -> bool:
@@ -200,73 +210,77 @@ def list_leftovers(
         if node.role is Role.WORKER:
             is_known = host_names.matches_any(node.hostname, known_hosts)
             return not node.ready and not is_known and _has_successor(node, known_hosts)
-        was_ours = _has_successor(node, wanted_managers) or host_names.matches_any(
-            node.hostname, former_managers
-        )
+        is_former = host_names.matches_any(node.hostname, former_managers)
+        was_ours = is_former or _has_successor(node, wanted_managers)
         return was_ours and _is_obsolete(node, wanted_managers)
 
     return [node for node in nodes if is_leftover(node)]
 
 
 def list_replaced(nodes: Sequence[Node], hosts: Iterable[str]) -> list[Node]:
-    """List living nodes whose later generations are among these hosts: an `up` that failed has not deleted them yet."""
+    """List living nodes whose later generations are among these hosts.
+
+    An `up` that failed has not deleted them yet.
+    """
     names = list(hosts)
-    replaced = [node for node in nodes if node.ready and _has_successor(node, names)]
     return [
-        node for node in replaced if not host_names.matches_any(node.hostname, names)
+        node
+        for node in nodes
+        if node.ready
+        and _has_successor(node, names)
+        and not host_names.matches_any(node.hostname, names)
     ]
 
 
 def _remove_dead(node: Node, snapshot: Snapshot) -> list[Action]:
-    """Plan the removal of a dead node, but only once it is down: a running machine must leave by itself."""
-    demote: list[Action] = []
+    """Plan the removal of a node once it is down: a running machine must leave by itself."""
+    actions = [Action(Verb.AWAIT_GONE, node.node_id)]
     if node.role is Role.MANAGER and not quorum.is_left_out(node):
         quorum.refuse_lost_quorum(node, snapshot.nodes)
-        demote = [Action(Verb.DEMOTE, node.node_id)]
+        actions.append(Action(Verb.DEMOTE, node.node_id))
     # It may have died while it was emptied, which leaves constraints.
-    end = [Action(Verb.RELEASE, node.node_id), Action(Verb.REMOVE, node.node_id)]
-    return [Action(Verb.AWAIT_GONE, node.node_id), *demote, *end]
+    actions.append(Action(Verb.RELEASE, node.node_id))
+    actions.append(Action(Verb.REMOVE, node.node_id))
+    return actions
 
 
 def _plan_change(wanted: NodeSpec, node: Node, snapshot: Snapshot) -> list[Action]:
-    """Plan the changes to a node that is a member already; this also undoes an interrupted leave or restart."""
-    actions: list[Action] = [] if node.ready else [Action(Verb.AWAIT_MEMBER)]
+    """Plan the changes to a member; they also undo an interrupted leave or restart."""
+    actions = []
+    differs = node.availability != wanted.availability
+    if differs and wanted.availability == "drain":
+        actions.append(Action(Verb.CHECK_DATA, node.node_id))
+    if not node.ready:
+        actions.append(Action(Verb.AWAIT_MEMBER))
     if dict(node.labels) != dict(wanted.labels):
         actions.append(Action(Verb.LABEL))
+
     if node.role is not wanted.role:
-        actions += _change_role(wanted.role, node, snapshot)
-    differs = node.availability != wanted.availability
+        if wanted.role is Role.MANAGER:
+            actions += _with_quorum(Action(Verb.PROMOTE))
+        elif quorum.is_last_manager(node, snapshot.nodes):
+            raise Refused(
+                f"Manager '{node.hostname}' must not become a worker: "
+                "it is the last manager."
+            )
+        else:
+            actions += _remove_obstacles(node, snapshot)
+            actions += _with_quorum(Action(Verb.DEMOTE, node.node_id))
+
     if wanted.availability == "drain":
         # Drain it like a node that leaves. It gets no traffic until it is active again.
-        check = [Action(Verb.CHECK_DATA, node.node_id)] if differs else []
-        return [
-            *check,
-            *actions,
-            *(_drain(node) if differs else []),
-            Action(Verb.KEEP_TRAFFIC_AWAY),
-        ]
-    change = [Action(Verb.SET_AVAILABILITY, wanted.availability)] if differs else []
-    if wanted.availability != "active":
-        return [*actions, *change]
-    release = (
-        [Action(Verb.RELEASE, node.node_id), Action(Verb.END_RESTART)]
-        if differs
-        else []
-    )
-    return [*actions, Action(Verb.RESUME_TRAFFIC), *change, *release]
-
-
-def _change_role(role: Role, node: Node, snapshot: Snapshot) -> list[Action]:
-    if role is Role.MANAGER:
-        return _with_quorum(Action(Verb.PROMOTE))
-    if quorum.is_last_manager(node, snapshot.nodes):
-        raise Refused(
-            f"Manager '{node.hostname}' must not become a worker: it is the last manager."
-        )
-    return [
-        *_remove_obstacles(node, snapshot),
-        *_with_quorum(Action(Verb.DEMOTE, node.node_id)),
-    ]
+        if differs:
+            actions += _drain(node)
+        actions.append(Action(Verb.KEEP_TRAFFIC_AWAY))
+    elif wanted.availability == "active":
+        actions.append(Action(Verb.RESUME_TRAFFIC))
+        if differs:
+            actions.append(Action(Verb.SET_AVAILABILITY, wanted.availability))
+            actions.append(Action(Verb.RELEASE, node.node_id))
+            actions.append(Action(Verb.END_RESTART))
+    elif differs:
+        actions.append(Action(Verb.SET_AVAILABILITY, wanted.availability))
+    return actions
 
 
 def _remove_obstacles(leaving: Node, snapshot: Snapshot) -> list[Action]:
@@ -276,18 +290,19 @@ def _remove_obstacles(leaving: Node, snapshot: Snapshot) -> list[Action]:
     """
     if quorum.allows_change(snapshot.nodes):
         return []
+
     # A wanted manager leaves only if the whole swarm ends.
-    ends = host_names.matches_any(leaving.hostname, snapshot.wanted_managers)
-    wanted = [] if ends else snapshot.wanted_managers
-    obstacles = [
-        node
-        for node in quorum.list_managers(snapshot.nodes)
-        if _is_obsolete(node, wanted)
-    ]
-    quorum.refuse_lost_quorum(
-        leaving, [node for node in snapshot.nodes if node not in obstacles]
-    )
-    return [action for node in obstacles for action in _remove_dead(node, snapshot)]
+    swarm_ends = host_names.matches_any(leaving.hostname, snapshot.wanted_managers)
+    wanted = [] if swarm_ends else snapshot.wanted_managers
+    managers = quorum.list_managers(snapshot.nodes)
+    obstacles = [node for node in managers if _is_obsolete(node, wanted)]
+    remaining = [node for node in snapshot.nodes if node not in obstacles]
+    quorum.refuse_lost_quorum(leaving, remaining)
+
+    actions = []
+    for node in obstacles:
+        actions += _remove_dead(node, snapshot)
+    return actions
 
 
 def _with_quorum(action: Action) -> list[Action]:
@@ -318,7 +333,10 @@ def _end_traffic(node: Node) -> list[Action]:
 
 
 def plan_leave(host: str, node_id: str, snapshot: Snapshot) -> list[Action]:
-    """Plan how a node leaves without losing a request or the quorum; the managers remove one that is dead."""
+    """Plan how a node leaves without losing a request or the quorum.
+
+    If the node is dead, the managers remove it.
+    """
     nodes = snapshot.nodes
     engine = snapshot.engine
     by_name = (node for node in nodes if host_names.matches(node.hostname, host))
@@ -328,10 +346,10 @@ def plan_leave(host: str, node_id: str, snapshot: Snapshot) -> list[Action]:
         # leaves by force.
         if engine is None or engine.state is LocalState.INACTIVE:
             return []
-        foreign = engine.state is LocalState.ACTIVE and not _is_in_swarm(
-            engine, snapshot
-        )
-        return [] if foreign else [Action(Verb.LEAVE_BY_FORCE)]
+        if engine.state is LocalState.ACTIVE and not _is_in_swarm(engine, snapshot):
+            return []
+        return [Action(Verb.LEAVE_BY_FORCE)]
+
     if quorum.is_last_manager(node, nodes):
         others = sorted(
             other.hostname
@@ -340,11 +358,11 @@ def plan_leave(host: str, node_id: str, snapshot: Snapshot) -> list[Action]:
         )
         if others:
             raise Refused(
-                f"Manager '{node.hostname}' must not leave: "
-                f"it is the last manager and {', '.join(others)} would be "
-                "left without one; remove those first."
+                f"Manager '{node.hostname}' must not leave: it is the last manager and "
+                f"{', '.join(others)} would be left without one; remove those first."
             )
         return [Action(Verb.LEAVE_BY_FORCE)] if engine is not None else []
+
     # The entry may be that of an old machine with the same name.
     is_member = (
         engine is not None
@@ -355,34 +373,33 @@ def plan_leave(host: str, node_id: str, snapshot: Snapshot) -> list[Action]:
         # Its engine may run on without the managers.
         leave = [Action(Verb.LEAVE_BY_FORCE)] if is_member else []
         return [*leave, *_remove_dead(node, snapshot)]
-    # Without SSH, the managers can still empty the node, but only if it is certain to be this one.
+    # Without SSH, the managers can still empty the node, but only if its id is certain.
     is_silent = engine is None and node.node_id == node_id
     if not is_member and not is_silent:
         return _remove_dead(node, snapshot)
-    obstacles = list[Action]()
-    demote = list[Action]()
-    if node.role is Role.MANAGER:
-        obstacles = _remove_obstacles(node, snapshot)
-        demote = _with_quorum(Action(Verb.DEMOTE, node.node_id))
-    # The managers take over from the last worker, and the load balancer may have got to
-    # know them only now.
-    probes = [Action(Verb.AWAIT_PROBES)] if _is_last_worker(node, nodes) else []
-    # Its own engine confirms that it left, so there is no need to wait until the
-    # managers miss its heartbeats.
-    end = [Action(Verb.LEAVE), Action(Verb.REMOVE, node.node_id)]
-    steps = [*obstacles, *probes, *_drain(node), *demote, *end]
-    return [step for step in steps if engine is not None or step.verb not in _ON_HOST]
 
-
-def _is_last_worker(node: Node, nodes: Sequence[Node]) -> bool:
-    staying = (
+    actions = []
+    staying = [
         other
         for other in nodes
         if other.ready and other.availability == "active" and other is not node
-    )
-    return node.role is Role.WORKER and all(
-        other.role is Role.MANAGER for other in staying
-    )
+    ]
+    if node.role is Role.MANAGER:
+        actions += _remove_obstacles(node, snapshot)
+    elif all(other.role is Role.MANAGER for other in staying):
+        # The managers take over from the last worker, and the load balancer may have got
+        # to know them only now.
+        actions.append(Action(Verb.AWAIT_PROBES))
+    actions += _drain(node)
+    if node.role is Role.MANAGER:
+        actions += _with_quorum(Action(Verb.DEMOTE, node.node_id))
+    # Its own engine confirms that it left, so there is no need to wait until the
+    # managers miss its heartbeats.
+    actions += [Action(Verb.LEAVE), Action(Verb.REMOVE, node.node_id)]
+
+    if engine is None:
+        return [action for action in actions if action.verb not in _ON_HOST]
+    return actions
 
 
 def may_start_leaving(
@@ -393,11 +410,11 @@ def may_start_leaving(
     waiting: Set[str],
     limit: int,
 ) -> bool:
-    """True if a worker may start to leave while others are `leaving` and `waiting`: at most `limit` leave at once.
+    """True if a worker may start to leave while others are `leaving` and `waiting`.
 
-    Each needs an active worker that takes over its tasks; if there is none, one may
-    leave alone. A worker that is no longer active may leave at once: an interrupted run
-    has started to drain it, or it does not serve.
+    At most `limit` leave at once, and each needs an active worker that takes over its
+    tasks; if there is none, one may leave alone. A worker that is no longer active need
+    not wait: an interrupted run has started to drain it, or it does not serve.
     """
     ready = {node.node_id for node in nodes if node.role is Role.WORKER and node.ready}
     inactive = {
@@ -405,20 +422,27 @@ def may_start_leaving(
         for node in nodes
         if node.node_id in ready and node.availability != "active"
     }
-    if node_id not in ready - inactive:
+    active = ready - inactive
+    if node_id not in active:
         return True
+
     busy = ready & (leaving | (waiting & inactive))
-    staying = ready - inactive - busy - {node_id}
-    return len(busy) < max(1, min(limit, len(staying)))
+    staying = active - busy - {node_id}
+    allowed = min(limit, len(staying))
+    return len(busy) < max(1, allowed)
 
 
 def order_restarts(hosts: Sequence[str], nodes: Sequence[Node]) -> list[str]:
-    """Order hosts for their restarts: workers, managers, and the leader last, so that there is one election at most."""
+    """Order hosts for their restarts: workers, then managers, and the leader last.
+
+    That way there is one election at most.
+    """
 
     def rank(host: str) -> tuple[bool, bool, str]:
         entries = [node for node in nodes if host_names.matches(node.hostname, host)]
-        manager = any(node.role is Role.MANAGER for node in entries)
-        return manager, any(node.leader for node in entries), host
+        is_manager = any(node.role is Role.MANAGER for node in entries)
+        is_leader = any(node.leader for node in entries)
+        return is_manager, is_leader, host
 
     return sorted(hosts, key=rank)
 
@@ -426,46 +450,43 @@ def order_restarts(hosts: Sequence[str], nodes: Sequence[Node]) -> list[str]:
 def plan_restart(host: str, snapshot: Snapshot) -> list[Action]:
     """Plan the actions before a restart of a host.
 
-    After an interruption, they can be planned again.
-
     Services that can run on other nodes leave first. A service with its data here stops
-    last, since it is down until the host is back.
+    last, since it is down until the host is back. After an interruption, the actions can
+    be planned again.
     """
     node = _require_member(host, snapshot)
-    if node.role is Role.MANAGER:
-        missing = sorted(
-            other.hostname
-            for other in quorum.list_managers(snapshot.nodes)
-            if not other.reachable
+    if node.role is Role.MANAGER and not quorum.is_complete(snapshot.nodes):
+        managers = quorum.list_managers(snapshot.nodes)
+        missing = sorted(other.hostname for other in managers if not other.reachable)
+        raise Refused(
+            f"Manager '{node.hostname}' must not be restarted: "
+            f"{', '.join(missing) or 'a leader'} is missing; bring it back first."
         )
-        if not quorum.is_complete(snapshot.nodes):
-            raise Refused(
-                f"Manager '{node.hostname}' must not be restarted: "
-                f"{', '.join(missing) or 'a leader'} is missing; "
-                "bring it back first."
-            )
-    return [
+
+    actions = [
         *_end_traffic(node),
         Action(Verb.EVACUATE_FOR_NOW, node.node_id),
         Action(Verb.EVACUATE_GLOBAL, node.node_id),
         Action(Verb.SET_AVAILABILITY, "drain"),
         Action(Verb.AWAIT_DRAINED, node.node_id),
-        # All this takes minutes, in which another manager may have died.
-        *([Action(Verb.AWAIT_MANAGERS)] if node.role is Role.MANAGER else []),
     ]
+    if node.role is Role.MANAGER:
+        # All this takes minutes, in which another manager may have died.
+        actions.append(Action(Verb.AWAIT_MANAGERS))
+    return actions
 
 
 def plan_return(wanted: NodeSpec, snapshot: Snapshot) -> list[Action]:
     """Plan the actions after a restart, until the node serves again."""
     node = _require_member(wanted.host, snapshot)
-    traffic = {
-        "drain": [Action(Verb.KEEP_TRAFFIC_AWAY)],
-        "active": [Action(Verb.RESUME_TRAFFIC)],
-    }
+    # It serves again whatever has become of the other managers meanwhile.
+    actions = [Action(Verb.AWAIT_MEMBER)]
+    if wanted.availability == "drain":
+        actions.append(Action(Verb.KEEP_TRAFFIC_AWAY))
+    elif wanted.availability == "active":
+        actions.append(Action(Verb.RESUME_TRAFFIC))
     return [
-        # It serves again whatever has become of the other managers meanwhile.
-        Action(Verb.AWAIT_MEMBER),
-        *traffic.get(wanted.availability, []),
+        *actions,
         Action(Verb.SET_AVAILABILITY, wanted.availability),
         Action(Verb.RELEASE, node.node_id),
         Action(Verb.AWAIT_SERVING),
@@ -474,10 +495,14 @@ def plan_return(wanted: NodeSpec, snapshot: Snapshot) -> list[Action]:
 
 def _require_member(host: str, snapshot: Snapshot) -> Node:
     engine = snapshot.engine
-    node = _find_by_id(engine.node_id, snapshot.nodes) if engine is not None else None
-    if engine is None or node is None or engine.state is not LocalState.ACTIVE:
-        state = "cannot be reached" if engine is None else f"is {engine.state.value}"
-        raise Refused(
-            f"Host '{host}' must be a member of the swarm to be restarted in order; it {state}."
-        )
-    return node
+    if engine is None:
+        state = "cannot be reached"
+    else:
+        node = _find_by_id(engine.node_id, snapshot.nodes)
+        if node is not None and engine.state is LocalState.ACTIVE:
+            return node
+        state = f"is {engine.state.value}"
+    raise Refused(
+        f"Host '{host}' must be a member of the swarm to be restarted in order; "
+        f"it {state}."
+    )

@@ -43,33 +43,40 @@ def is_left_out(node: Node) -> bool:
 
 def is_last_manager(manager: Node, nodes: Sequence[Node]) -> bool:
     """True if a node is the only manager."""
-    return [node.node_id for node in list_managers(nodes)] == [manager.node_id]
+    manager_ids = [node.node_id for node in list_managers(nodes)]
+    return manager_ids == [manager.node_id]
 
 
 def has_quorum(nodes: Sequence[Node]) -> bool:
-    """True if one manager can join or leave now: there is a leader, and the quorum does not depend on that manager."""
+    """True if one manager can join or leave now.
+
+    That needs a leader, and a quorum that does not depend on this manager.
+    """
     managers = list_managers(nodes)
     has_leader = sum(node.leader for node in managers) == 1
     return has_leader and not is_changing(nodes) and allows_change(nodes)
 
 
 def is_changing(nodes: Sequence[Node]) -> bool:
-    """True if a manager has just joined the consensus or left it: its machine lives, or the others think so."""
+    """True if a manager has just joined the consensus or left it.
+
+    It is not reachable then, although its machine lives or the others think so.
+    """
     return any(node.ready and not node.reachable for node in list_managers(nodes))
 
 
 def is_complete(nodes: Sequence[Node]) -> bool:
     """True if there is a leader and no manager is missing, so that one may restart."""
     managers = list_managers(nodes)
-    return sum(node.leader for node in managers) == 1 and all(
-        node.reachable for node in managers
-    )
+    has_leader = sum(node.leader for node in managers) == 1
+    return has_leader and all(node.reachable for node in managers)
 
 
 def allows_change(nodes: Sequence[Node]) -> bool:
-    """True if no manager is missing, or if the others have a majority without the one that joins or leaves.
+    """True if enough managers are reachable for one to join or leave.
 
-    So a dead manager does not block the one before it, although its own successor comes later.
+    Either none is missing, or the others have a majority without that one. So a dead
+    manager, whose own successor comes later, does not block the change of another one.
     """
     managers = list_managers(nodes)
     reachable = sum(node.reachable for node in managers)
@@ -87,7 +94,8 @@ def refuse_lost_quorum(leaving: Node, nodes: Sequence[Node]) -> None:
         raise Refused(
             f"Manager '{leaving.hostname}' must not leave: "
             f"of the {len(others)} managers that would remain "
-            f"{reachable} can be reached and quorum needs {needed}; bring the others back first."
+            f"{reachable} can be reached and quorum needs {needed}; "
+            "bring the others back first."
         )
 
 
@@ -117,6 +125,7 @@ def must_start_swarm(engines: Mapping[str, EngineInfo | None]) -> bool:
             f"Host '{min(active)}' is a worker of a swarm whose managers are unknown; "
             "run 'docker swarm leave' on the host, then run again."
         )
+
     unreachable = sorted(host for host, engine in engines.items() if engine is None)
     if unreachable:
         raise Refused(
@@ -124,6 +133,7 @@ def must_start_swarm(engines: Mapping[str, EngineInfo | None]) -> bool:
             "reached: a swarm may still run there; "
             "bring it back, or remove it from the state with 'pulumi state delete'."
         )
+
     known = {
         host: engine for host, engine in sorted(engines.items()) if engine is not None
     }
@@ -131,18 +141,21 @@ def must_start_swarm(engines: Mapping[str, EngineInfo | None]) -> bool:
         if engine.state is LocalState.LOCKED:
             raise Locked(host)
     for host, engine in known.items():
-        if _remembers_swarm(engine):
+        # An engine in error reports no id (moby, daemon/cluster/noderunner.go), so it may
+        # have belonged to a swarm. A pending one without an id never did: its join was
+        # interrupted before the managers assigned one.
+        is_returning = engine.state is LocalState.PENDING and engine.node_id != ""
+        if engine.state is LocalState.ERROR or is_returning:
             raise Refused(
                 f"No new swarm is started while the engine of {host} may still belong "
-                f"to one ({engine.state.value}): "
-                "restore that swarm, or run 'docker swarm leave --force' on the host, "
-                "then run again."
+                f"to one ({engine.state.value}): restore that swarm, "
+                "or run 'docker swarm leave --force' on the host, then run again."
             )
     return True
 
 
 def refuse_second_swarm(others: Mapping[str, EngineInfo | None]) -> None:
-    """Raise `Refused` if hosts that are no managers of a new swarm are in one already."""
+    """Raise `Refused` if hosts other than a new swarm's managers are in one already."""
     members = sorted(
         host
         for host, engine in others.items()
@@ -151,19 +164,6 @@ def refuse_second_swarm(others: Mapping[str, EngineInfo | None]) -> None:
     if members:
         raise Refused(
             f"No second swarm is started, since {', '.join(members)} has one without "
-            "any wanted manager; keep "
-            "one of its managers until the next update, "
+            "any wanted manager; keep one of its managers until the next update, "
             "or run 'docker swarm leave --force' on these hosts."
         )
-
-
-def _remembers_swarm(engine: EngineInfo) -> bool:
-    """True if an engine is about to return to a swarm, or has failed to.
-
-    A join that was interrupted before the managers assigned an id is pending too, but
-    never belonged to a swarm. An engine in error reports no id (moby,
-    daemon/cluster/noderunner.go), so it may have belonged to one.
-    """
-    return engine.state is LocalState.ERROR or (
-        engine.state is LocalState.PENDING and engine.node_id != ""
-    )

@@ -1,6 +1,6 @@
-"""Who must serve before a node leaves, and since when: the load balancer sends a new host nothing at first.
+"""Which nodes must serve before another one leaves, as pure functions.
 
-Pure.
+It also matters since when they serve: the load balancer sends a new host nothing at first.
 """
 
 import dataclasses
@@ -22,17 +22,18 @@ _TIME = re.compile(r"(\d{4}-\d\d-\d\dT\d\d:\d\d:\d\d)(?:\.(\d{1,6})\d*)?Z")
 class Ages:
     """How long nodes have served.
 
-    Their clocks may differ by minutes, so our own measures what is recent.
+    Their clocks may differ by minutes, so a short age is measured with our own clock.
     """
 
     first_seen: dict[tuple[str, str], float]
-    """When this run first saw a node serve, by the node and the time since when it says that it does."""
+    """When this run first saw a node serve, by its id and the start that it reports."""
     now: float
     managers_now: datetime.datetime
 
     def measure(self, node_id: str, since: str) -> float:
         """Return for how many seconds a node has served at least."""
-        observed = self.now - self.first_seen.setdefault((node_id, since), self.now)
+        first_seen = self.first_seen.setdefault((node_id, since), self.now)
+        observed = self.now - first_seen
         claimed = (self.managers_now - read_time(since)).total_seconds()
         return claimed if claimed > _LONGEST_DIFFERENCE else observed
 
@@ -50,24 +51,23 @@ def list_missing(
     """List, as "<service> on <node>", what must serve before the node `leaving` may go.
 
     A service that does not serve there needs no successor. Without a `leaving` node,
-    global services must run on all of their nodes, unless they run on none of several.
-    With published ports, a node must have served for `ready_seconds`, since the load
-    balancer sends it nothing before. `retired` nodes get no more requests.
+    global services must run on all of their nodes; one that has several nodes and runs
+    on none is ignored. With published ports, a node must have served for `ready_seconds`,
+    since the load balancer sends it nothing before. `retired` nodes get no more requests.
     """
     names = {node["ID"]: read_hostname(node) or node["ID"] for node in nodes}
     staying = [
         node for node in nodes if node["ID"] != leaving and node["ID"] not in retired
     ]
+
     missing: list[str] = []
     for service in services:
         seconds = ready_seconds if _list_published(service) else 0.0
-        for node_id, since in _list_successors(
-            service, tasks, staying, leaving
-        ).items():
+        successors = _list_successors(service, tasks, staying, leaving)
+        for node_id, since in successors.items():
             if not since or ages.measure(node_id, since) < seconds:
-                missing.append(
-                    f"{service['Spec']['Name']} on {names.get(node_id, 'another node')}"
-                )
+                place = names.get(node_id, "another node")
+                missing.append(f"{service['Spec']['Name']} on {place}")
     return missing
 
 
@@ -77,9 +77,9 @@ def _list_successors(
     staying: Sequence[ApiObject],
     leaving: str,
 ) -> dict[str, str]:
-    """Return the nodes that must serve, and since when each does: "" is not yet.
+    """Return the ids of the nodes that must serve, with the time since when they do.
 
-    Any node will do for the id "".
+    An empty time means that a node does not serve yet. An empty id stands for any node.
     """
     wanted = [
         task
@@ -92,15 +92,14 @@ def _list_successors(
         if task["Status"]["State"] == "running"
     }
     eligible = judgement.list_eligible(service, staying)
+
     if "Global" in service["Spec"]["Mode"]:
-        is_needed = (
-            leaving in running if leaving else bool(running) or len(eligible) == 1
-        )
-        return (
-            {node_id: running.get(node_id, "") for node_id in eligible}
-            if is_needed
-            else {}
-        )
+        if leaving and leaving not in running:
+            return {}
+        if not leaving and not running and len(eligible) != 1:
+            return {}
+        return {node_id: running.get(node_id, "") for node_id in eligible}
+
     modes = _list_published(service)
     if not leaving or not running or not modes:
         return {}
@@ -111,19 +110,22 @@ def _list_successors(
             for node in staying
             if constraints.takes_tasks(node)
         }
+
     # A task that waits for room has no node.
     others = {task.get("NodeID") or leaving for task in wanted} - {leaving}
     if leaving not in running or not others or not eligible:
         return {}
-    # If all others are leaving too, one of them must have moved first.
-    return {
+    successors = {
         node_id: running.get(node_id, "") for node_id in eligible if node_id in others
-    } or {"": ""}
+    }
+    # If all others are leaving too, one of them must have moved first.
+    return successors or {"": ""}
 
 
 def _list_published(service: ApiObject) -> set[str]:
     """Return the modes in which a service publishes ports."""
-    ports = (service["Spec"].get("EndpointSpec") or {}).get("Ports") or []
+    endpoint = service["Spec"].get("EndpointSpec") or {}
+    ports = endpoint.get("Ports") or []
     return {str(port.get("PublishMode", "ingress")) for port in ports}
 
 

@@ -1,4 +1,4 @@
-"""The requests that a load balancer sends to a host: they stop before the host's tasks do.
+"""Stops the requests that a load balancer sends to a host, before its tasks stop.
 
 While a file exists on the host, azure_swarm/boot/files/readiness.py answers that the
 host is not ready.
@@ -44,17 +44,16 @@ class Traffic:
             f"sudo mkdir -p {folder} && (test -e {_LEAVING} || sudo touch {_LEAVING}) "
             f"&& stat -c %Y {_LEAVING}"
         )
-        self._since = float(await self._client.hosts.run(self._host, command))
+        timestamp = await self._client.hosts.run(self._host, command)
+        self._since = float(timestamp)
 
     async def keep_away(self) -> None:
         """Stop the traffic to a host that stays a member, also after restarts."""
         await self.stop()
         line = f"f %t/{_LEAVING.removeprefix('/run/')}"
         # An existing host may have another init than systemd.
-        command = (
-            f"test ! -d {_LASTING.rpartition('/')[0]} || sudo sh -c \"echo '{line}' > "
-            f'{_LASTING}"'
-        )
+        folder = _LASTING.rpartition("/")[0]
+        command = f"test ! -d {folder} || sudo sh -c \"echo '{line}' > {_LASTING}\""
         await self._client.hosts.run(self._host, command)
 
     async def await_end(self) -> None:
@@ -67,41 +66,37 @@ class Traffic:
 
         async def probe(waiter: waiting.Waiter) -> bool | None:
             # The file's time is by the host's clock, so compare with that.
-            age = (
-                float(await self._client.hosts.run(self._host, "date +%s"))
-                - self._since
-            )
+            now = float(await self._client.hosts.run(self._host, "date +%s"))
+            age = now - self._since
             waiter.last_seen = f"{age:.0f} s"
             return True if age > self._drain_seconds else None
 
         if self._drain_seconds:
             what = "the load balancer to stop sending requests"
-            await waiting.wait_for(
-                what, probe, seconds=self._drain_seconds + _MARGIN_SECONDS
-            )
+            seconds = self._drain_seconds + _MARGIN_SECONDS
+            await waiting.wait_for(what, probe, seconds=seconds)
 
     async def await_probes(self) -> None:
         """Wait until the load balancer has found the hosts that take over."""
-        # Nobody but the load balancer knows when it begins to use a host, only how long that takes.
+        # We cannot see when it begins to use a host; we only know how long that takes.
         if await self._gets_requests():
             await asyncio.sleep(self._ready_seconds)
 
     async def _gets_requests(self) -> bool:
-        return bool(
-            self._drain_seconds and await self._client.request("GET", "/services")
-        )
+        if not self._drain_seconds:
+            return False
+        return bool(await self._client.request("GET", "/services"))
 
     async def resume(self) -> None:
         """Make the host report again whether it is ready."""
-        # First, or the traffic would stop again at some later restart.
+        # This file goes first, or the traffic would stop again at some later restart.
         await self._client.hosts.run(self._host, f"sudo rm -f {_LASTING}")
         await self._client.hosts.run(self._host, f"sudo rm -f {_LEAVING}")
 
     async def end_restart(self) -> None:
         """Forget an interrupted `make reboot`: the host serves again."""
-        await self._client.hosts.run(
-            self._host, f"test ! -e {_RESTARTING} || sudo unlink {_RESTARTING}"
-        )
+        command = f"test ! -e {_RESTARTING} || sudo unlink {_RESTARTING}"
+        await self._client.hosts.run(self._host, command)
 
 
 async def gets_traffic(client: SwarmClient, host: str) -> bool:
@@ -110,11 +105,11 @@ async def gets_traffic(client: SwarmClient, host: str) -> bool:
 
 
 async def must_repair(client: SwarmClient, host: str, availability: str) -> bool:
-    """True if a node that takes no tasks is not as wanted, which is active or drained.
+    """True if a node that takes no tasks needs a repair to reach `availability`.
 
-    If it should be active, one of our runs was interrupted; what somebody has drained
-    by hand stays so. If it should be drained, a restart may have brought back its
-    traffic.
+    If it should be active, a mark shows that one of our runs was interrupted; a node that
+    somebody has drained by hand has none, and stays so. If it should be drained, a
+    restart may have brought back its traffic.
     """
     marks = await _list_marks(client, host)
     return bool(marks) if availability == "active" else "leaving" not in marks
@@ -122,7 +117,6 @@ async def must_repair(client: SwarmClient, host: str, availability: str) -> bool
 
 async def _list_marks(client: SwarmClient, host: str) -> set[str]:
     """Return the names of the files by which our runs mark a host."""
-    paths = await client.hosts.run(
-        host, f"ls {_LEAVING} {_RESTARTING} 2>/dev/null || true"
-    )
+    command = f"ls {_LEAVING} {_RESTARTING} 2>/dev/null || true"
+    paths = await client.hosts.run(host, command)
     return {path.rpartition("/")[2] for path in paths.split()}

@@ -25,7 +25,7 @@ async def read_key(client: SwarmClient) -> str:
 
 
 async def find_locked(client: SwarmClient, hosts: Iterable[str]) -> list[str]:
-    """Return the locked ones of these hosts."""
+    """Return those of the hosts that are locked."""
     engines = await client.inspect_all(hosts)
     return [
         host
@@ -35,11 +35,13 @@ async def find_locked(client: SwarmClient, hosts: Iterable[str]) -> list[str]:
 
 
 async def find_keys(
-    client: SwarmClient, locked: Sequence[str], recorded: str
+    client: SwarmClient,
+    locked: Sequence[str],
+    recorded: str,
 ) -> list[str]:
     """Return the keys that may fit: that of the other managers, and the recorded one.
 
-    Raises `Locked` without any.
+    Raises `Locked` if there is neither.
     """
     present = ""
     with contextlib.suppress(NoManager, QuorumLost):
@@ -66,9 +68,11 @@ async def unlock(client: SwarmClient, host: str, keys: Iterable[str]) -> None:
 
 
 async def unlock_all(
-    client: SwarmClient, hosts: Iterable[str], recorded: str
+    client: SwarmClient,
+    hosts: Iterable[str],
+    recorded: str,
 ) -> list[str]:
-    """Unlock the locked ones of these hosts, and return them. Raises `Locked` if no key fits."""
+    """Unlock the hosts that are locked, and return them. Raises `Locked` if no key fits."""
     locked = await find_locked(client, hosts)
     if locked:
         keys = await find_keys(client, locked, recorded)
@@ -79,26 +83,29 @@ async def unlock_all(
 
 
 async def await_managers(client: SwarmClient) -> None:
-    """Wait for missing managers before the key changes: after a restart, they would need the old one.
+    """Wait for missing managers before the unlock key changes.
 
-    A new machine does not need it, and joins in place of the dead manager only after the change.
+    After a restart, they would need the old key. A new machine does not need it, and
+    joins in place of the dead manager only after the change.
     """
 
     async def probe(waiter: waiting.Waiter) -> bool | None:
         managers = quorum.list_managers(await client.list_nodes())
         missing = [node.hostname for node in managers if not node.reachable]
         engines = await client.inspect_all(client.known_managers if missing else [])
-        new = [
+        new_hosts = [
             host
             for host, engine in engines.items()
             if engine and engine.state is LocalState.INACTIVE
         ]
-        missing = [name for name in missing if not host_names.matches_any(name, new)]
+        missing = [
+            name for name in missing if not host_names.matches_any(name, new_hosts)
+        ]
         waiter.last_seen = f"without {', '.join(missing)}"
         return None if missing else True
 
     what = (
-        "all managers to be reachable, since one that misses a change of the unlock "
-        "key stays locked"
+        "all managers to be reachable, "
+        "since one that misses a change of the unlock key stays locked"
     )
     await waiting.wait_for(what, probe, seconds=_RETURN_SECONDS)
