@@ -1,4 +1,4 @@
-"""The swarm provider: its configuration, its resource types, and the process that serves them."""
+"""The swarm provider: its configuration, its resource types, and its process."""
 
 import sys
 from typing import TYPE_CHECKING
@@ -49,13 +49,12 @@ CONFIG = {
     "addresses": kit.Property(
         "object",
         "The hosts' private addresses by name. A host without one is reached by its "
-        "name, and so are all hosts by a "
-        "proxy command.",
+        "name, and so are all hosts by a proxy command.",
     ),
     "user": kit.Property(
         "string",
-        "The user on the jump host and the hosts. On hosts, "
-        "it must be in the group docker and may use sudo.",
+        "The user on the jump host and the hosts. "
+        "On hosts, it must be in the group docker and may use sudo.",
         required=True,
     ),
     "operatorPrivateKey": kit.Property(
@@ -85,7 +84,7 @@ _REQUIRED = [key for key, prop in CONFIG.items() if prop.required]
 
 
 class Connections:
-    """The connections of the configured provider instance, which close when the plugin ends."""
+    """The connections of the configured instance, which close when the plugin ends."""
 
     def __init__(self, source: SwarmClientSource) -> None:
         self._source = source
@@ -98,8 +97,11 @@ class Connections:
         The default instance has no configuration, and a first preview has unknown
         values.
         """
-        if kit.contains_unknown(config) or any(key not in config for key in _REQUIRED):
+        if kit.contains_unknown(config):
             return
+        if any(key not in config for key in _REQUIRED):
+            return
+
         # Imported here because asyncssh takes a third of a plugin's start, and the
         # default instance does not connect.
         from azure_swarm.providers.swarm.transport import forwards, ssh_hosts
@@ -110,7 +112,7 @@ class Connections:
         self._forwards = forwards.Forwards(self._hosts, config.get("forwards") or {})
 
     def remember(self, config: Plain) -> None:
-        """Add the addresses of another configuration, whose hosts may still be members of the swarm."""
+        """Add the addresses of another configuration: its hosts may still be members."""
         if self._hosts is not None:
             self._hosts.add_addresses(config.get("addresses") or {})
 
@@ -123,15 +125,16 @@ class Connections:
 
 
 def keep_addresses(present: Plain, wanted: Plain) -> Plain:
-    """Return the wanted configuration with the present addresses of hosts that it does not name.
+    """Return the wanted configuration, plus the addresses of hosts that it has dropped.
 
-    They still have to leave the swarm, perhaps not before the next run. The address of
-    a host that is gone stays until another host gets it. A preview does not know the
-    address of an interface that changes, so it keeps the present one.
+    These hosts still have to leave the swarm, perhaps not before the next run. The
+    address of a host that is gone stays until another host gets it. A preview does not
+    know the address of an interface that changes, so it keeps the present one.
     """
     named = wanted.get("addresses") or {}
     if not isinstance(named, dict):
         return wanted
+
     taken = {address for address in named.values() if address is not kit.UNKNOWN}
     known = present.get("addresses") or {}
     kept = {host: address for host, address in known.items() if address not in taken}

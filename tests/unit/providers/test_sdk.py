@@ -40,7 +40,9 @@ def _rows(names):
         for line in _ARCHITECTURE.read_text(encoding="utf-8").splitlines()
         if line.startswith("| `")
     ]
-    cells = [[cell.strip() for cell in line.strip("|").split(" | ")] for line in lines]
+    cells = []
+    for line in lines:
+        cells.append([cell.strip() for cell in line.strip("|").split(" | ")])
     return [
         [row[0].strip("`"), *row[1:]] for row in cells if row[0].strip("`") in names
     ]

@@ -1,8 +1,8 @@
-"""The login to Azure and its cloud, found in the environment as azure-native finds its own.
+"""Finds the login to Azure and its cloud in the environment, as azure-native does.
 
 The order and the variables are those of provider/pkg/provider/auth_azidentity.go in
 pulumi/pulumi-azure-native. That provider also reads its settings in Pulumi's config,
-which Pulumi shows to no other one.
+which Pulumi shows to no other provider.
 """
 
 import enum
@@ -30,11 +30,13 @@ __all__ = [
 
 # The clouds by the names that azure-native accepts, and by those of `az`.
 _HOSTS = {
-    **dict.fromkeys(("public", "azurecloud"), "management.azure.com"),
-    **dict.fromkeys(
-        ("usgovernment", "usgov", "azureusgovernment"), "management.usgovcloudapi.net"
-    ),
-    **dict.fromkeys(("china", "azurechinacloud"), "management.chinacloudapi.cn"),
+    "public": "management.azure.com",
+    "azurecloud": "management.azure.com",
+    "usgovernment": "management.usgovcloudapi.net",
+    "usgov": "management.usgovcloudapi.net",
+    "azureusgovernment": "management.usgovcloudapi.net",
+    "china": "management.chinacloudapi.cn",
+    "azurechinacloud": "management.chinacloudapi.cn",
 }
 _CLI_SECONDS = 30
 
@@ -60,15 +62,17 @@ def find_login() -> Login:
     """Return the way to log in."""
     for login in Login:
         value = os.environ.get(login, "")
-        if value == "true" or (value and login in (Login.CERTIFICATE, Login.SECRET)):
+        # These two variables hold a path or a secret; the others are switches.
+        takes_any_value = login in (Login.CERTIFICATE, Login.SECRET)
+        if value == "true" or (value and takes_any_value):
             return login
     return Login.CLI
 
 
 def require_login(subscription: str) -> None:
-    """Raise a `ResourceError` if the login is that of `az`, which has none.
+    """Raise a `ResourceError` if the login must come from `az`, and `az` has none.
 
-    It needs no connection to find out.
+    This check needs no connection.
     """
     login = find_login()
     if login is Login.CLI and _read_account(subscription) is None:
@@ -79,21 +83,19 @@ def require_login(subscription: str) -> None:
 
 
 def explain(login: Login) -> str:
-    """Say for an error which login it was, and why azure-native may have another one."""
-    used = (
-        f"the login of {login}"
-        if login
-        else "the login of 'az', since no ARM_ variable asks for another"
-    )
+    """Say, for an error, which login was used and why azure-native's may differ."""
+    used = "the login of 'az', since no ARM_ variable asks for another"
+    if login is not Login.CLI:
+        used = f"the login of {login}"
     return (
         f"This was {used}. Settings such as azure-native:clientId and "
-        "azure-native:environment count for azure-native "
-        "alone: set ARM_CLIENT_ID, ARM_ENVIRONMENT and the like instead."
+        "azure-native:environment count for azure-native alone: "
+        "set ARM_CLIENT_ID, ARM_ENVIRONMENT and the like instead."
     )
 
 
 def find_host(login: Login, subscription: str) -> str:
-    """Return the address that describes the cloud: where to log in, and where the resource manager is."""
+    """Return the address that tells where to log in and where the resource manager is."""
     host = os.environ.get("ARM_METADATA_HOSTNAME")
     if not host:
         name = os.environ.get("ARM_ENVIRONMENT") or os.environ.get("AZURE_ENVIRONMENT")
@@ -102,18 +104,19 @@ def find_host(login: Login, subscription: str) -> str:
             # Without an account, the login fails with its reason.
             name = (account or {}).get("environmentName", "public")
         if name.lower() not in _HOSTS:
-            expected = "public, usgovernment or china"
             raise kit.ResourceError(
-                f"The environment variable ARM_ENVIRONMENT must be {expected}; got '{name}'."
+                "The environment variable ARM_ENVIRONMENT must be "
+                f"public, usgovernment or china; got '{name}'."
             )
         host = _HOSTS[name.lower()]
     return host if "://" in host else f"https://{host}"
 
 
 def _read_account(subscription: str) -> dict[str, str] | None:
-    """Return the account of `az` for a subscription, or the selected one; None if it has none."""
-    chosen = ["--subscription", subscription] if subscription else []
-    command = ["az", "account", "show", "--output", "json", *chosen]
+    """Return the account of `az` for a subscription, or its selected one, or None."""
+    command = ["az", "account", "show", "--output", "json"]
+    if subscription:
+        command += ["--subscription", subscription]
     try:
         done = subprocess.run(
             command, capture_output=True, timeout=_CLI_SECONDS, check=True
@@ -125,9 +128,12 @@ def _read_account(subscription: str) -> dict[str, str] | None:
 
 
 def make_credential(
-    login: Login, authority: str, subscription: str, fetch: Fetch
+    login: Login,
+    authority: str,
+    subscription: str,
+    fetch: Fetch,
 ) -> "TokenCredential":
-    """Return the credential of a login. That of `az` is for the tenant of the subscription."""
+    """Return the credential of a login; with `az`, for the subscription's tenant."""
     from azure import identity
 
     read = os.environ.get
@@ -137,16 +143,15 @@ def make_credential(
         "authority": authority,
         "disable_instance_discovery": read("ARM_DISABLE_INSTANCE_DISCOVERY") == "true",
     }
+
     if login is Login.DEFAULT:
-        # azure-native's SDK has no such logins.
-        missing = dict.fromkeys(
-            ("shared_token_cache", "visual_studio_code", "broker"), True
-        )
-        excluded = {
-            f"exclude_{name}_credential": value for name, value in missing.items()
-        }
         return identity.DefaultAzureCredential(
-            process_timeout=_CLI_SECONDS, **excluded, **options
+            process_timeout=_CLI_SECONDS,
+            # azure-native's SDK has no such logins.
+            exclude_shared_token_cache_credential=True,
+            exclude_visual_studio_code_credential=True,
+            exclude_broker_credential=True,
+            **options,
         )
     if login is Login.CERTIFICATE:
         password = read("ARM_CLIENT_CERTIFICATE_PASSWORD")
@@ -174,20 +179,15 @@ def _read_assertion(fetch: Fetch) -> str:
         return token
     if path := os.environ.get("ARM_OIDC_TOKEN_FILE_PATH"):
         return pathlib.Path(path).read_text(encoding="utf-8")
-    url, bearer = (
-        os.environ.get(f"ACTIONS_ID_TOKEN_REQUEST_{what}") for what in ("URL", "TOKEN")
-    )
+
+    url = os.environ.get("ACTIONS_ID_TOKEN_REQUEST_URL")
+    bearer = os.environ.get("ACTIONS_ID_TOKEN_REQUEST_TOKEN")
     if not url or not bearer:
-        expected = (
-            "ARM_OIDC_TOKEN, ARM_OIDC_TOKEN_FILE_PATH or a job on GitHub with the "
-            "permission id-token"
-        )
         raise kit.ResourceError(
-            f"The environment variable ARM_USE_OIDC needs {expected}."
+            "The environment variable ARM_USE_OIDC needs ARM_OIDC_TOKEN, "
+            "ARM_OIDC_TOKEN_FILE_PATH or a job on GitHub with the permission id-token."
         )
     audience = os.environ.get("ARM_OIDC_AUDIENCE") or "api://AzureADTokenExchange"
-    return str(
-        fetch(f"{url}&{urllib.parse.urlencode({'audience': audience})}", bearer)[
-            "value"
-        ]
-    )
+    query = urllib.parse.urlencode({"audience": audience})
+    answer = fetch(f"{url}&{query}", bearer)
+    return str(answer["value"])

@@ -18,29 +18,37 @@ from azure_swarm.providers.swarm.transport.ssh_hosts import SshHosts
 PATIENCE_SECONDS = 15.0
 _BLOCK = 2**18
 
+_Streams = tuple[asyncssh.SSHReader[bytes], asyncssh.SSHWriter[bytes]]
+
 
 class Forwards:
-    """Listens as long as the plugin runs. A host is reached when the first client connects."""
+    """Listens while the plugin runs, and reaches a host once a client connects."""
 
     def __init__(self, hosts: SshHosts, ends: Mapping[str, str]) -> None:
         self._hosts = hosts
-        # The sockets listen from here on, so a client that connects before the tasks run waits.
-        self._tasks = [
-            asyncio.ensure_future(self._serve(_listen(address), end))
-            for address, end in ends.items()
-        ]
+        self._tasks: list[asyncio.Task[None]] = []
+        for address, end in ends.items():
+            ip, _, port = address.rpartition(":")
+            # The socket listens from here on, so a client that connects before the task
+            # runs waits. It is shared, since the provider of a replaced host listens
+            # here, too, until the host is deleted.
+            try:
+                listener = socket.create_server((ip, int(port)), reuse_port=True)
+            except OSError as error:
+                raise kit.ResourceError(
+                    f"The address {address} on this machine cannot be used: "
+                    f"{error.strerror}."
+                ) from error
+            task = asyncio.ensure_future(self._serve(listener, end))
+            self._tasks.append(task)
 
     def close(self) -> None:
         """Stop listening."""
         for task in self._tasks:
             task.cancel()
 
-    async def _open(
-        self, host: str, port: int
-    ) -> tuple[asyncssh.SSHReader[bytes], asyncssh.SSHWriter[bytes]]:
-        async def probe(
-            waiter: waiting.Waiter,
-        ) -> tuple[asyncssh.SSHReader[bytes], asyncssh.SSHWriter[bytes]] | None:
+    async def _open(self, host: str, port: int) -> _Streams:
+        async def probe(waiter: waiting.Waiter) -> _Streams | None:
             try:
                 return await self._hosts.open(host, port)
             except HostUnreachable as error:
@@ -48,9 +56,8 @@ class Forwards:
                 return None
 
         # A server that has just started does not listen yet.
-        return await waiting.wait_for(
-            f"port {port} of host '{host}'", probe, seconds=PATIENCE_SECONDS
-        )
+        what = f"port {port} of host '{host}'"
+        return await waiting.wait_for(what, probe, seconds=PATIENCE_SECONDS)
 
     async def _serve(self, listener: socket.socket, end: str) -> None:
         host, _, port = end.partition(":")
@@ -68,22 +75,9 @@ class Forwards:
                         _copy(reader, far_writer), _copy(far_reader, writer)
                     )
 
-        async with await asyncio.start_server(
-            forward, sock=listener, limit=_BLOCK
-        ) as server:
+        server = await asyncio.start_server(forward, sock=listener, limit=_BLOCK)
+        async with server:
             await server.serve_forever()
-
-
-def _listen(address: str) -> socket.socket:
-    host, _, port = address.rpartition(":")
-    try:
-        # Shared, since the provider of a replaced host listens here, too, until the
-        # host is deleted.
-        return socket.create_server((host, int(port)), reuse_port=True)
-    except OSError as error:
-        raise kit.ResourceError(
-            f"The address {address} on this machine cannot be used: {error.strerror}."
-        ) from error
 
 
 async def _copy(

@@ -39,7 +39,7 @@ _FINAL = (GONE, 409)
 
 
 class EngineError(kit.ResourceError):
-    """The engine refused a request; `status` is the HTTP status, the text the engine's own message."""
+    """The engine refused a request, with this HTTP `status` and its own message."""
 
     def __init__(self, status: int, message: str) -> None:
         super().__init__(message)
@@ -48,9 +48,9 @@ class EngineError(kit.ResourceError):
     @property
     def is_transient(self) -> bool:
         """True if the managers will answer otherwise in a few seconds."""
-        return self.status not in _FINAL and any(
-            text in str(self) for text in _TRANSIENT
-        )
+        if self.status in _FINAL:
+            return False
+        return any(text in str(self) for text in _TRANSIENT)
 
 
 class HostUnreachable(kit.NoAnswer):
@@ -83,7 +83,7 @@ class Engine(Protocol):
 
 
 class Hosts(Protocol):
-    """The hosts of a cluster by name. All resources of a run share one connection to each."""
+    """The hosts by name. All resources of a run share one connection to each."""
 
     async def engine(self, host: str) -> Engine:
         """Return the engine of a host. Raises `HostUnreachable`."""

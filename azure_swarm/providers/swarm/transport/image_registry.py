@@ -1,6 +1,7 @@
-"""Requests to registries of images, as the OCI Distribution Specification has them, and copies between registries.
+"""Requests to image registries, and copies of images between them.
 
-A request that the registry was too busy for is repeated, and what has arrived is not sent again.
+The requests follow the OCI Distribution Specification. One that the registry was too
+busy for is repeated, and what has arrived is not sent again.
 """
 
 import base64
@@ -49,7 +50,10 @@ class RegistryError(kit.ResourceError):
     """A registry refused a request; `status` is the HTTP status, 0 if there was no answer."""
 
     def __init__(
-        self, sentence: str, status: int, seconds: float | None = None
+        self,
+        sentence: str,
+        status: int,
+        seconds: float | None = None,
     ) -> None:
         super().__init__(sentence)
         self.status = status
@@ -66,7 +70,7 @@ class Missing(RegistryError):
 
 
 class Untrusted(RegistryError):
-    """The registry has no certificate that this machine trusts, for example since it has expired."""
+    """This machine does not trust the registry's certificate; it may have expired."""
 
     @property
     def is_passing(self) -> bool:
@@ -76,14 +80,14 @@ class Untrusted(RegistryError):
 
 @dataclasses.dataclass(frozen=True)
 class Manifest:
-    """What an image consists of, or which images an index has: for several architectures, there is one for each."""
+    """The parts of an image, or the images of an index: one for each architecture."""
 
     kind: str
     content: bytes
 
     @property
     def digest(self) -> str:
-        """The digest, by which nobody can exchange the image."""
+        """The digest. Unlike a tag, it can never name another image."""
         return f"sha256:{hashlib.sha256(self.content).hexdigest()}"
 
     @property
@@ -94,11 +98,11 @@ class Manifest:
     @property
     def blobs(self) -> dict[str, int]:
         """The sizes of the configuration and the layers, by digest."""
-        config = [self._fields["config"]] if "config" in self._fields else []
-        return {
-            blob["digest"]: blob["size"]
-            for blob in [*config, *self._fields.get("layers", ())]
-        }
+        blobs = []
+        if "config" in self._fields:
+            blobs.append(self._fields["config"])
+        blobs += self._fields.get("layers", ())
+        return {blob["digest"]: blob["size"] for blob in blobs}
 
     @functools.cached_property
     def _fields(self) -> dict[str, Any]:
@@ -107,7 +111,7 @@ class Manifest:
 
 
 class Repository:
-    """The images of one name in a registry. Its methods block, and raise a `RegistryError`."""
+    """The images of one name in a registry. Methods block, and raise `RegistryError`."""
 
     def __init__(
         self,
@@ -120,37 +124,36 @@ class Repository:
         self.server = server
         self.name = name
         self._seconds = seconds or _SECONDS
-        self._login = f"{login['username']}:{login['password']}" if login else ""
+        self._login = ""
+        if login:
+            self._login = f"{login['username']}:{login['password']}"
         self._authorization = ""
+
         context = ssl.create_default_context()
         for authority in authorities:
             context.load_verify_locations(cadata=authority)
-        self._opener = urllib.request.build_opener(
-            urllib.request.HTTPSHandler(context=context)
-        )
-        # Docker's engine does without TLS on the machine itself, too. The sandbox's
-        # registries, on port 443, have it.
-        scheme = (
-            "http"
-            if server.startswith(("127.", "localhost:")) and ":" in server
-            else "https"
-        )
-        self._root = (
-            f"{scheme}://{_DOCKER_HUB if server == names.DOCKER_HUB else server}"
-        )
+        handler = urllib.request.HTTPSHandler(context=context)
+        self._opener = urllib.request.build_opener(handler)
+
+        # Like Docker's engine, use no TLS on this machine itself. The sandbox's
+        # registries, on port 443, do have it.
+        is_plain = server.startswith(("127.", "localhost:")) and ":" in server
+        scheme = "http" if is_plain else "https"
+        host = _DOCKER_HUB if server == names.DOCKER_HUB else server
+        self._root = f"{scheme}://{host}"
 
     def find_manifest(self, reference: str) -> Manifest | None:
         """Return the manifest with this tag or digest, or None if there is none."""
+        headers = {"Accept": ", ".join(_KINDS)}
         try:
-            with self._send(
-                "GET", f"manifests/{reference}", {"Accept": ", ".join(_KINDS)}
-            ) as answer:
+            with self._send("GET", f"manifests/{reference}", headers) as answer:
                 manifest = Manifest(answer.headers.get_content_type(), answer.read())
         except Missing:
             return None
         if ":" in reference and manifest.digest != reference:
             raise RegistryError(
-                f"Registry {self.server} has another image in place of {self.name}@{reference}.",
+                f"Registry {self.server} has another image in place of "
+                f"{self.name}@{reference}.",
                 404,
             )
         return manifest
@@ -158,12 +161,11 @@ class Repository:
     def find_digest(self, reference: str) -> str:
         """Return the digest that a tag means now, or nothing if there is none.
 
-        Limits of pulls do not count this.
+        This request does not count towards a registry's limit of pulls.
         """
+        headers = {"Accept": ", ".join(_KINDS)}
         try:
-            with self._send(
-                "HEAD", f"manifests/{reference}", {"Accept": ", ".join(_KINDS)}
-            ) as answer:
+            with self._send("HEAD", f"manifests/{reference}", headers) as answer:
                 return str(answer.headers.get("Docker-Content-Digest", ""))
         except Missing:
             return ""
@@ -174,51 +176,52 @@ class Repository:
         Registries may delete images without a tag.
         """
         headers = {"Content-Type": manifest.kind}
-        self._send(
-            "PUT", f"manifests/{tag or manifest.digest}", headers, manifest.content
-        ).close()
+        path = f"manifests/{tag or manifest.digest}"
+        self._send("PUT", path, headers, manifest.content).close()
 
     def list_repositories(self) -> list[str]:
         """List the names of all repositories in the registry."""
         return list(self._read_pages("/v2/_catalog", "repositories"))
 
     def list_images(self) -> list[str]:
-        """List the digests of all images on Azure, and the tags elsewhere: only Azure lists images without a tag."""
-        for path, key in (
-            (f"/acr/v1/{self.name}/_manifests", "manifests"),
-            ("tags/list", "tags"),
-        ):
-            with contextlib.suppress(Missing):
-                return [
-                    item["digest"] if key == "manifests" else item
-                    for item in self._read_pages(path, key)
-                ]
+        """List all images: on Azure their digests, elsewhere their tags.
+
+        Only Azure lists images without a tag.
+        """
+        with contextlib.suppress(Missing):
+            manifests = self._read_pages(f"/acr/v1/{self.name}/_manifests", "manifests")
+            return [manifest["digest"] for manifest in manifests]
+        with contextlib.suppress(Missing):
+            return list(self._read_pages("tags/list", "tags"))
         return []
 
     def find_creation(self, manifest: Manifest) -> datetime.datetime:
-        """Return when an image was built, or the first of several architectures; long ago if it does not say."""
-        for image in manifest.images[:1]:
-            part = self.find_manifest(image)
-            return self.find_creation(part) if part else _LONG_AGO
-        with self.open_blob(next(iter(manifest.blobs))) as content:
-            fields = json.load(content)
-        return (
-            datetime.datetime.fromisoformat(fields["created"])
-            if fields.get("created")
-            else _LONG_AGO
-        )
+        """Return when an image was built; long ago if it does not say.
+
+        For an index, the image of the first architecture counts.
+        """
+        if manifest.images:
+            first = self.find_manifest(manifest.images[0])
+            return self.find_creation(first) if first else _LONG_AGO
+
+        config_digest = next(iter(manifest.blobs))
+        with self.open_blob(config_digest) as content:
+            config = json.load(content)
+        if not config.get("created"):
+            return _LONG_AGO
+        return datetime.datetime.fromisoformat(config["created"])
 
     def _read_pages(self, path: str, key: str) -> Iterator[Any]:
         while path:
             with self._send("GET", path) as answer:
                 yield from json.load(answer).get(key) or ()
                 following = _NEXT_PAGE.match(answer.headers.get("Link", ""))
-                path = (
-                    urllib.parse.urljoin(answer.url, following[1]) if following else ""
-                )
+                if following is None:
+                    return
+                path = urllib.parse.urljoin(answer.url, following[1])
 
     def delete_image(self, digest: str) -> None:
-        """Delete an image with its tags, unless it is gone. The registry frees the space later."""
+        """Delete an image with its tags, if it exists. Its space is freed later."""
         with contextlib.suppress(Missing):
             self._send("DELETE", f"manifests/{digest}").close()
 
@@ -235,24 +238,31 @@ class Repository:
         return self._send("GET", f"blobs/{digest}")
 
     def begin_upload(self, digest: str, other: str = "") -> str:
-        """Return where to send a blob, or nothing if the registry has taken it from another repository of its own."""
-        query = (
-            f"?{urllib.parse.urlencode({'mount': digest, 'from': other})}"
-            if other
-            else ""
-        )
-        with self._send("POST", f"blobs/uploads/{query}") as answer:
+        """Return where to send a blob.
+
+        Return nothing if the registry has taken the blob from its repository `other`.
+        """
+        path = "blobs/uploads/"
+        if other:
+            query = urllib.parse.urlencode({"mount": digest, "from": other})
+            path += f"?{query}"
+        with self._send("POST", path) as answer:
             if answer.status == http.HTTPStatus.CREATED:
                 return ""
-            return urllib.parse.urljoin(
-                answer.geturl(), str(answer.headers["Location"])
-            )
+            location = str(answer.headers["Location"])
+            return urllib.parse.urljoin(answer.geturl(), location)
 
     def end_upload(
-        self, place: str, digest: str, size: int, content: Iterable[bytes]
+        self,
+        place: str,
+        digest: str,
+        size: int,
+        content: Iterable[bytes],
     ) -> None:
         """Send a blob. The registry refuses it if it has another digest."""
-        url = f"{place}{'&' if '?' in place else '?'}{urllib.parse.urlencode({'digest': digest})}"
+        separator = "&" if "?" in place else "?"
+        query = urllib.parse.urlencode({"digest": digest})
+        url = place + separator + query
         headers = {
             "Content-Type": "application/octet-stream",
             "Content-Length": str(size),
@@ -286,7 +296,8 @@ class Repository:
             reason = getattr(error, "reason", error)
             if isinstance(reason, ssl.SSLCertVerificationError):
                 raise Untrusted(
-                    f"Registry {self.server} has no valid certificate: {reason.verify_message}.",
+                    f"Registry {self.server} has no valid certificate: "
+                    f"{reason.verify_message}.",
                     0,
                 ) from error
             raise RegistryError(
@@ -294,7 +305,11 @@ class Repository:
             ) from error
 
     def _open(
-        self, method: str, url: str, headers: Mapping[str, str], content: Any
+        self,
+        method: str,
+        url: str,
+        headers: Mapping[str, str],
+        content: Any,
     ) -> http.client.HTTPResponse:
         request = urllib.request.Request(url, content, dict(headers), method=method)
         if self._authorization:
@@ -311,37 +326,35 @@ class Repository:
         kind, _, text = (challenge or "").partition(" ")
         if kind.lower() == "bearer":
             asked = dict(_CHALLENGE.findall(text))
-            request = urllib.request.Request(
-                f"{asked.pop('realm')}?{urllib.parse.urlencode(asked)}"
-            )
+            realm = asked.pop("realm")
+            query = urllib.parse.urlencode(asked)
+            request = urllib.request.Request(f"{realm}?{query}")
             if self._login:
                 request.add_unredirected_header("Authorization", f"Basic {basic}")
             with self._opener.open(request, timeout=self._seconds) as answer:
                 fields = json.load(answer)
-            self._authorization = (
-                f"Bearer {fields.get('token') or fields['access_token']}"
-            )
+            token = fields.get("token") or fields["access_token"]
+            self._authorization = f"Bearer {token}"
         elif self._login:
             self._authorization = f"Basic {basic}"
 
     def _explain(self, error: urllib.error.HTTPError) -> RegistryError:
-        """Return an error of one sentence with the registry's own words, if there are any."""
+        """Return an error of one sentence, with the registry's own words if it has any."""
         try:
             said = json.load(error)["errors"][0]["message"]
         except (ValueError, LookupError, TypeError, OSError):
             said = error.reason
+        said = " ".join(str(said).split()).rstrip(".")
+
+        what = f"answers {error.code} about"
+        if error.code in (401, 403):
+            what = "refuses the login for"
+        sentence = f"Registry {self.server} {what} {self.name}: {said}."
+
         wait = error.headers.get("Retry-After", "")
-        what = (
-            "refuses the login for"
-            if error.code in (401, 403)
-            else f"answers {error.code} about"
-        )
-        sentence = (
-            f"Registry {self.server} {what} {self.name}: "
-            f"{' '.join(str(said).split()).rstrip('.')}."
-        )
+        seconds = float(wait) if wait.isdecimal() else None
         kind = Missing if error.code == http.HTTPStatus.NOT_FOUND else RegistryError
-        return kind(sentence, error.code, float(wait) if wait.isdecimal() else None)
+        return kind(sentence, error.code, seconds)
 
 
 class Copier:
@@ -355,38 +368,50 @@ class Copier:
         self._locks: dict[tuple[str, str], threading.Lock] = {}
 
     def copy(self, source: Repository, reference: str, target: Repository) -> str:
-        """Copy an image with all its architectures, unless it is there, and return its digest.
+        """Copy an image with all its architectures, and return its digest.
 
-        It gets a tag, since some registries delete images without one.
+        An image that the target has already is not sent again. It gets a tag, since some
+        registries delete images without one.
         """
         if ":" in reference and repeat(lambda: target.find_manifest(reference)):
             return reference
         manifest = self._copy_parts(source, reference, target)
-        tag = manifest.digest.partition(":")[2][:_TAG_DIGITS]
+        digits = manifest.digest.partition(":")[2]
+        tag = digits[:_TAG_DIGITS]
         repeat(lambda: target.put_manifest(manifest, tag))
         return manifest.digest
 
     def _copy_parts(
-        self, source: Repository, reference: str, target: Repository
+        self,
+        source: Repository,
+        reference: str,
+        target: Repository,
     ) -> Manifest:
         manifest = repeat(lambda: source.find_manifest(reference))
         if manifest is None:
-            name = f"{source.name}{'@' if ':' in reference else ':'}{reference}"
+            separator = "@" if ":" in reference else ":"
+            name = f"{source.name}{separator}{reference}"
             raise RegistryError(f"Registry {source.server} has no image {name}.", 404)
+
         for image in manifest.images:
             part = self._copy_parts(source, image, target)
             repeat(functools.partial(target.put_manifest, part))
+
         with futures.ThreadPoolExecutor(_LAYERS) as pool:
             copies = [
-                pool.submit(self._copy_blob, source, target, *blob)
-                for blob in manifest.blobs.items()
+                pool.submit(self._copy_blob, source, target, digest, size)
+                for digest, size in manifest.blobs.items()
             ]
         for copy in copies:
             copy.result()
         return manifest
 
     def _copy_blob(
-        self, source: Repository, target: Repository, digest: str, size: int
+        self,
+        source: Repository,
+        target: Repository,
+        digest: str,
+        size: int,
     ) -> None:
         place = (target.server, digest)
         # If several images have a new layer, the first sends it, and the others wait.
@@ -395,20 +420,23 @@ class Copier:
             self._places[place] = target.name
 
     def _send_blob(
-        self, source: Repository, target: Repository, digest: str, size: int
+        self,
+        source: Repository,
+        target: Repository,
+        digest: str,
+        size: int,
     ) -> None:
         if target.has_blob(digest):
             return
-        known = (
-            source.name
-            if source.server == target.server
-            else self._places.get((target.server, digest), "")
-        )
-        if place := target.begin_upload(digest, known):
+
+        # The registry may take the blob from another repository of its own.
+        other = source.name
+        if source.server != target.server:
+            other = self._places.get((target.server, digest), "")
+        if place := target.begin_upload(digest, other):
             with source.open_blob(digest) as content:
-                target.end_upload(
-                    place, digest, size, iter(lambda: content.read(_BLOCK), b"")
-                )
+                blocks = iter(lambda: content.read(_BLOCK), b"")
+                target.end_upload(place, digest, size, blocks)
 
 
 def repeat(action: Callable[[], _T]) -> _T:

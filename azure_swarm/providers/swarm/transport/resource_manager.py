@@ -1,4 +1,4 @@
-"""Requests to Azure Resource Manager, with the login and the cloud that azure-native finds in the environment.
+"""Requests to Azure Resource Manager, with the same login and cloud as azure-native.
 
 azure-identity is imported with the first request, since most runs send none.
 """
@@ -51,15 +51,16 @@ class ResourceManager:
     ) -> kit.Plain:
         """Send a request, wait until its operation has ended, and return the answer.
 
-        Raise a `RequestRefused`.
+        Raises `RequestRefused`.
         """
+        url = f"{path}?api-version={version}"
         async with asyncio.timeout(_OPERATION_SECONDS):
-            query = f"?api-version={version}"
             status, headers, answer = await asyncio.to_thread(
-                self._ask, method, f"{path}{query}", body
+                self._ask, method, url, body
             )
             while status == 202 and "Location" in headers:
-                await asyncio.sleep(float(headers.get("Retry-After", 1)))
+                seconds = float(headers.get("Retry-After", 1))
+                await asyncio.sleep(seconds)
                 status, headers, answer = await asyncio.to_thread(
                     self._ask, "GET", headers["Location"]
                 )
@@ -68,9 +69,9 @@ class ResourceManager:
     async def list_all(self, path: str, *, version: str) -> list[kit.Plain]:
         """List resources, from all pages; none if their resource group does not exist.
 
-        Raise a `RequestRefused`.
+        Raises `RequestRefused`.
         """
-        items = list[kit.Plain]()
+        items: list[kit.Plain] = []
         url = f"{path}?api-version={version}"
         while url:
             try:
@@ -84,9 +85,12 @@ class ResourceManager:
         return items
 
     def _ask(
-        self, method: str, url: str, body: kit.Plain | None = None
+        self,
+        method: str,
+        url: str,
+        body: kit.Plain | None = None,
     ) -> tuple[int, Any, kit.Plain]:
-        """Send one request, with repetitions if Azure is busy; return status, headers and answer."""
+        """Send a request, again if Azure is busy; return status, headers and answer."""
         from azure.core import exceptions
 
         login = azure_login.find_login()
@@ -95,53 +99,48 @@ class ResourceManager:
             if subscription not in self._clients:
                 self._clients[subscription] = _log_in(login, subscription)
             endpoint, client = self._clients[subscription]
-            response = _send(
-                client, method, url if "://" in url else f"{endpoint}{url}", body
-            )
+            address = url if "://" in url else f"{endpoint}{url}"
+            response = _send(client, method, address, body)
         except exceptions.HttpResponseError as error:
             # The whole message repeats Azure's answer, code and all.
             text = (error.error and error.error.message) or error.message
-            if (
-                isinstance(error, exceptions.ClientAuthenticationError)
-                or error.status_code == _UNAUTHORIZED
-            ):
+            is_login_error = isinstance(error, exceptions.ClientAuthenticationError)
+            if is_login_error or error.status_code == _UNAUTHORIZED:
                 text = f"{text.rstrip('.')}. {azure_login.explain(login)}"
             raise RequestRefused(error.status_code or 0, text) from error
         except exceptions.AzureError as error:
             raise RequestRefused(0, error.message) from error
-        return (
-            response.status_code,
-            response.headers,
-            response.json() if response.content else {},
-        )
+
+        answer = response.json() if response.content else {}
+        return response.status_code, response.headers, answer
 
 
 def read_subscription(url: str) -> str:
     """Return the subscription in an id or address; empty if it has none."""
-    return url.partition("/subscriptions/")[2].partition("/")[0]
+    rest = url.partition("/subscriptions/")[2]
+    return rest.partition("/")[0]
 
 
 def _log_in(login: azure_login.Login, subscription: str) -> "tuple[str, _Client]":
-    """Return the address of the resource manager, and a client that sends the login with each request."""
+    """Return the resource manager's address, and a client that is logged in to it."""
     from azure.core.pipeline import policies
 
     host = azure_login.find_host(login, subscription)
-    cloud = _send(
-        _make_client(), "GET", f"{host}/metadata/endpoints?api-version=2022-09-01"
-    ).json()
-    place = cloud["authentication"]
-    scope = f"{place['audiences'][0].rstrip('/')}/.default"
-    credential = azure_login.make_credential(
-        login, place["loginEndpoint"], subscription, _fetch
-    )
+    metadata_url = f"{host}/metadata/endpoints?api-version=2022-09-01"
+    cloud = _send(_make_client(), "GET", metadata_url).json()
+
+    authentication = cloud["authentication"]
+    audience = authentication["audiences"][0].rstrip("/")
+    scope = f"{audience}/.default"
+    authority = authentication["loginEndpoint"]
+    credential = azure_login.make_credential(login, authority, subscription, _fetch)
     bearer = policies.BearerTokenCredentialPolicy(credential, scope)
     return cloud["resourceManager"].rstrip("/"), _make_client(bearer)
 
 
 def _fetch(address: str, bearer: str) -> Any:
-    return _send(
-        _make_client(), "GET", address, Authorization=f"Bearer {bearer}"
-    ).json()
+    response = _send(_make_client(), "GET", address, Authorization=f"Bearer {bearer}")
+    return response.json()
 
 
 def _make_client(*more: Any) -> "_Client":
@@ -160,8 +159,7 @@ def _send(
 ) -> "HttpResponse":
     from azure.core import rest
 
-    response = client.send_request(
-        rest.HttpRequest(method, url, json=body, headers=headers)
-    )
+    request = rest.HttpRequest(method, url, json=body, headers=headers)
+    response = client.send_request(request)
     response.raise_for_status()
     return response

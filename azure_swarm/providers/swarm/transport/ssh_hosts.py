@@ -1,4 +1,4 @@
-"""Connects to hosts over SSH: one connection per host, which also carries the requests to its Docker socket.
+"""Connects to hosts over SSH: one connection for each, also to its Docker socket.
 
 Every connection trusts certificates of the cluster's authority and nothing else. The
 user's own SSH configuration, agent and known hosts play no part. Since Docker's socket
@@ -63,9 +63,8 @@ class SshHosts:
 
     def add_addresses(self, addresses: Mapping[str, str]) -> None:
         """Add addresses of hosts. Those that are known already stay."""
-        self._access = dataclasses.replace(
-            self._access, addresses={**addresses, **(self._access.addresses or {})}
-        )
+        merged = {**addresses, **(self._access.addresses or {})}
+        self._access = dataclasses.replace(self._access, addresses=merged)
 
     async def engine(self, host: str) -> "SocketEngine":
         """Return the engine of a host; see `Hosts.engine`."""
@@ -74,7 +73,7 @@ class SshHosts:
     async def open(
         self, host: str, port: int
     ) -> tuple[asyncssh.SSHReader[bytes], asyncssh.SSHWriter[bytes]]:
-        """Connect to a port that a host opens to itself."""
+        """Connect to a port on a host's loopback address."""
         connection = await self._connect(host)
         try:
             return await connection.open_connection("127.0.0.1", port)
@@ -87,7 +86,17 @@ class SshHosts:
         """Run a shell command on a host; see `Hosts.run`."""
         connection = await self._connect(host)
         try:
-            result = await _run(connection, command, seconds)
+            process = await connection.create_process(f"sh -c {shlex.quote(command)}")
+            try:
+                result = await process.wait(check=False, timeout=seconds)
+            except BaseException:
+                # Closing the channel is not enough: sshd keeps the session as long as
+                # the command runs.
+                with contextlib.suppress(OSError):
+                    process.terminate()
+                raise
+            finally:
+                process.close()
         except asyncssh.TimeoutError as error:
             raise HostUnreachable(
                 f"Host '{host}' did not finish a command within {seconds:g} s."
@@ -96,13 +105,12 @@ class SshHosts:
             raise HostUnreachable(
                 f"Host '{host}' was lost during a command: {_describe(error)}."
             ) from error
+
         if result.exit_status is None:
             raise HostUnreachable(f"Host '{host}' was lost during a command.")
         if result.exit_status != 0:
-            text = (
-                str(result.stderr or result.stdout or "").strip()
-                or f"exit status {result.exit_status}"
-            )
+            output = str(result.stderr or result.stdout or "").strip()
+            text = output or f"exit status {result.exit_status}"
             raise kit.ResourceError(f"A command on host '{host}' failed: {text}")
         return str(result.stdout or "")
 
@@ -116,7 +124,8 @@ class SshHosts:
         """Close every connection, the jump host's last."""
         for dial in list(self._dials.values()):
             dial.cancel()
-        for host in [*(name for name in self._connections if name != _JUMP), _JUMP]:
+        hosts = [name for name in self._connections if name != _JUMP]
+        for host in [*hosts, _JUMP]:
             await self.disconnect(host)
 
     async def _connect(self, host: str) -> asyncssh.SSHClientConnection:
@@ -128,8 +137,9 @@ class SshHosts:
         if known is not None and not known.is_closed():
             return known
         if host not in self._dials:
-            self._dials[host] = asyncio.ensure_future(self._open(host))
-            self._dials[host].add_done_callback(lambda dial: self._keep(host, dial))
+            dial = asyncio.ensure_future(self._open(host))
+            dial.add_done_callback(lambda done: self._keep(host, done))
+            self._dials[host] = dial
         # Shielded, since a caller that gives up must not cancel it for the others.
         return await asyncio.shield(self._dials[host])
 
@@ -142,31 +152,31 @@ class SshHosts:
 
     async def _open(self, host: str) -> asyncssh.SSHClientConnection:
         access = self._access
+        tunnel = None
         if host == _JUMP:
             address = str(access.jump_host)
             port = access.jump_port or ssh.PORT
-            tunnel = None
             name = access.jump_name or address
         else:
-            name = host
             address = ssh.find_target(access, host)
             port = self._port
-            tunnel = (
-                await self._connect(_JUMP) if access.jump_host is not None else None
-            )
+            name = host
+            if access.jump_host is not None:
+                tunnel = await self._connect(_JUMP)
+
         seconds = PROXY_SECONDS if access.proxy_command else CONNECT_SECONDS
         try:
+            proxy_command = make_proxy_command(access.proxy_command or "", name, port)
+            key = asyncssh.import_private_key(access.operator_private_key)
+            known_hosts = ssh.make_known_hosts(access.ca_public_key)
             return await asyncssh.connect(
                 address,
                 port,
                 tunnel=tunnel or (),
-                proxy_command=make_proxy_command(access.proxy_command or "", name, port)
-                or None,
+                proxy_command=proxy_command or None,
                 username=access.user,
-                client_keys=[asyncssh.import_private_key(access.operator_private_key)],
-                known_hosts=asyncssh.import_known_hosts(
-                    ssh.make_known_hosts(access.ca_public_key)
-                ),
+                client_keys=[key],
+                known_hosts=asyncssh.import_known_hosts(known_hosts),
                 host_key_alias=name,
                 agent_path=None,
                 config=[],
@@ -187,30 +197,18 @@ class SshHosts:
             ) from error
 
 
-async def _run(
-    connection: asyncssh.SSHClientConnection, command: str, seconds: float
-) -> asyncssh.SSHCompletedProcess:
-    process = await connection.create_process(f"sh -c {shlex.quote(command)}")
-    try:
-        return await process.wait(check=False, timeout=seconds)
-    except BaseException:
-        # Closing the channel is not enough: sshd keeps the session as long as the command runs.
-        with contextlib.suppress(OSError):
-            process.terminate()
-        raise
-    finally:
-        process.close()
-
-
 def _describe(error: Exception) -> str:
     return str(error).rstrip(".") or type(error).__name__
 
 
 class SocketEngine:
-    """`Engine` at the other end of a host's Docker socket. The connection belongs to `SshHosts`."""
+    """The `Engine` behind a host's Docker socket; `SshHosts` owns the connection."""
 
     def __init__(
-        self, host: str, connection: asyncssh.SSHClientConnection, path: str
+        self,
+        host: str,
+        connection: asyncssh.SSHClientConnection,
+        path: str,
     ) -> None:
         self._host = host
         # Each request is a channel of the connection.
@@ -236,9 +234,8 @@ class SocketEngine:
             # Sorted, since swarm keeps the text in the spec and moves tasks whose text
             # differs when constraints change.
             text = json.dumps(dict(registry_auth), sort_keys=True)
-            headers["X-Registry-Auth"] = base64.urlsafe_b64encode(
-                text.encode()
-            ).decode()
+            encoded = base64.urlsafe_b64encode(text.encode())
+            headers["X-Registry-Auth"] = encoded.decode()
         content = await self._send(
             method, path, query=query, body=body, headers=headers
         )
@@ -258,9 +255,6 @@ class SocketEngine:
                 f"The engine of host '{self._host}' does not answer: {_describe(error)}."
             ) from error
         if status >= _BAD_REQUEST:
-            raise EngineError(
-                status,
-                kit.read_message(content)
-                or f"The engine of '{self._host}' answered {status}.",
-            )
+            fallback = f"The engine of '{self._host}' answered {status}."
+            raise EngineError(status, kit.read_message(content) or fallback)
         return content

@@ -1,4 +1,4 @@
-"""The API of a swarm: finds a manager that answers, and sends all requests through it."""
+"""The client of a swarm's API: finds a manager that answers, and sends it requests."""
 
 import asyncio
 import contextlib
@@ -30,7 +30,7 @@ from azure_swarm.providers.swarm.transport.hosts import (
 _CONFLICT = "update out of sequence"
 _ELECTION_SECONDS = 60
 _ELSEWHERE = "in another swarm"
-# What a host says that is no manager of the swarm, and will not be one by itself.
+# The states of a host that is not a manager of the swarm, and will not become one by itself.
 _OUTSIDE = (LocalState.INACTIVE.value, _ELSEWHERE)
 # How long to wait for a manager that answered earlier in this run: its sshd may
 # restart, or the network may be down.
@@ -40,13 +40,17 @@ _ABSENCE_SECONDS = 30
 # How long a preview waits for an answer.
 _PREVIEW_SECONDS = 20
 _T = TypeVar("_T")
+_Listing = asyncio.Task[list[ApiObject] | None]
 
 
 class SwarmClient:
     """The swarm of a provider's configuration. All resources of a run share it."""
 
     def __init__(
-        self, hosts: Hosts, managers: Iterable[str], options: Options = DEFAULTS
+        self,
+        hosts: Hosts,
+        managers: Iterable[str],
+        options: Options = DEFAULTS,
     ) -> None:
         self.hosts = hosts
         self.options = options
@@ -57,9 +61,8 @@ class SwarmClient:
         # By host, the nodes that get no more requests in this run: others that leave
         # must not rely on them.
         self.retired: dict[str, str] = {}
-        self.first_seen: dict[
-            tuple[str, str], float
-        ] = {}  # when nodes serve, for `successors.Ages`
+        # When this run first saw each node serve, for `successors.Ages`.
+        self.first_seen: dict[tuple[str, str], float] = {}
         # The managers that may still be in the swarm although the last search failed.
         self.possible_members: list[str] = []
         self._return_deadline: float | None = None
@@ -72,16 +75,15 @@ class SwarmClient:
         """Whether a manager has answered in this run."""
         self._absence: NoManager | QuorumLost | None = None
         self._absent_until = 0.0
-        # Managers without a leader, with their addresses; hosts that do not answer, with the cause.
+        # The addresses of managers without a leader, by host.
         self._leaderless: dict[str, str] = {}
+        # Why hosts do not answer.
         self._causes: dict[str, str] = {}
         # The latest shared listings by path, with their times.
-        self._listings: dict[
-            str, tuple[float, asyncio.Task[list[ApiObject] | None]]
-        ] = {}
+        self._listings: dict[str, tuple[float, _Listing]] = {}
 
     def remember(self, managers: Iterable[str], swarm_id: str = "") -> None:
-        """Add managers of earlier runs: while hosts change, the wanted ones may not be members yet.
+        """Add managers of earlier runs, since the wanted ones may not be members yet.
 
         With an id, only managers of that swarm count from now on: a new host may be in
         a swarm of its own.
@@ -95,26 +97,25 @@ class SwarmClient:
     @property
     def known_managers(self) -> list[str]:
         """The wanted managers, then the remembered ones."""
-        return [
-            *self.wanted_managers,
-            *(name for name in self._remembered if name not in self.wanted_managers),
-        ]
+        former = [name for name in self._remembered if name not in self.wanted_managers]
+        return [*self.wanted_managers, *former]
 
     async def inspect(self, host: str) -> EngineInfo | None:
-        """Return the membership that a host's own engine reports, or None if the host cannot be reached."""
+        """Return the membership that a host's engine reports; None if it is unreachable."""
         try:
-            info = (await (await self.hosts.engine(host)).request("GET", "/info"))[
-                "Swarm"
-            ]
+            engine = await self.hosts.engine(host)
+            answer = await engine.request("GET", "/info")
         except HostUnreachable as error:
             self._note_failure(host, str(error))
             return None
-        engine = nodes.read_info(info)
+
+        swarm = answer["Swarm"]
+        info = nodes.read_info(swarm)
         self._leaderless.pop(host, None)
-        # A manager without a leader does not know its cluster's id.
-        if info.get("ControlAvailable") and not engine.cluster_id:
-            self._leaderless[host] = info.get("NodeAddr", "")
-        return engine
+        # A manager without a leader does not know its swarm's id.
+        if swarm.get("ControlAvailable") and not info.cluster_id:
+            self._leaderless[host] = swarm.get("NodeAddr", "")
+        return info
 
     def _note_failure(self, host: str, cause: str) -> None:
         self._leaderless.pop(host, None)
@@ -123,13 +124,8 @@ class SwarmClient:
     async def inspect_all(self, hosts: Iterable[str]) -> dict[str, EngineInfo | None]:
         """Inspect several hosts at once."""
         names = list(hosts)
-        return dict(
-            zip(
-                names,
-                await asyncio.gather(*(self.inspect(name) for name in names)),
-                strict=True,
-            )
-        )
+        engines = await asyncio.gather(*(self.inspect(name) for name in names))
+        return dict(zip(names, engines, strict=True))
 
     async def request(self, method: str, path: str, **options: Any) -> Any:
         """Send a request to a manager; wait out an election.
@@ -139,29 +135,28 @@ class SwarmClient:
 
         async def attempt(waiter: waiting.Waiter) -> tuple[Any] | None:
             try:
-                # In a tuple, since an empty answer is None, which would mean to try again.
-                return (
-                    (await (await self.manager()).request(method, path, **options)),
-                )
+                manager = await self.manager()
+                answer = await manager.request(method, path, **options)
             except (EngineError, HostUnreachable) as error:
                 if isinstance(error, EngineError) and not error.is_transient:
                     raise
                 self._manager = ""
                 waiter.last_seen = str(error).rstrip(".")
                 return None
+            # In a tuple, since an empty answer is None, which would mean to try again.
+            return (answer,)
 
-        return (
-            await waiting.wait_for(
-                "a manager that answers", attempt, seconds=_ELECTION_SECONDS
-            )
-        )[0]
+        what = "a manager that answers"
+        (answer,) = await waiting.wait_for(what, attempt, seconds=_ELECTION_SECONDS)
+        return answer
 
     async def fetch(self, path: str, **options: Any) -> bytes:
         """Return an answer that is not JSON.
 
         Raises `NoManager`, `EngineError`, `HostUnreachable`.
         """
-        return await (await self.manager()).fetch(path, **options)
+        manager = await self.manager()
+        return await manager.fetch(path, **options)
 
     async def manager(self) -> Engine:
         """Return the engine of a manager that answers and has a leader.
@@ -184,12 +179,12 @@ class SwarmClient:
 
     @property
     def lacks_leader(self) -> bool:
-        """True if a manager answered last that it has no leader, or if all that answered are locked."""
+        """True if, when last asked, a manager had no leader or the swarm was locked."""
         return bool(self._leaderless) or isinstance(self._absence, QuorumLost)
 
     @property
     def has_ended(self) -> bool:
-        """True if all known managers answered last that they are in no swarm or in another one."""
+        """True if, when last asked, all known managers were in no swarm or another one."""
         return isinstance(self._absence, NoManager) and not self.possible_members
 
     async def await_leader(self, hosts: Iterable[str]) -> None:
@@ -209,34 +204,41 @@ class SwarmClient:
         if self._absence is not None and waiting.get_time() < self._absent_until:
             # A copy, since each raise adds to the traceback of an exception.
             raise type(self._absence)(str(self._absence))
-        states = dict[str, str]()
+
+        states: dict[str, str] = {}
         start = waiting.get_time()
 
         async def attempt(_waiter: waiting.Waiter) -> str | None:
             manager = await self._inspect_managers(states)
+            if manager:
+                return manager
+
             # Hosts that have left the swarm answer and say so; those that do not answer
             # may come back.
-            away = self.has_answered and all(
-                state == UNREACHABLE for state in states.values()
-            )
-            may_return = away and waiting.get_time() - start < _RETURN_SECONDS
+            all_silent = all(state == UNREACHABLE for state in states.values())
+            are_away = self.has_answered and all_silent
+            may_return = are_away and waiting.get_time() - start < _RETURN_SECONDS
             # During a refresh, the resources of the swarm tell which other managers it had.
             unasked = any(host not in states for host in self.known_managers)
-            return manager or (
-                None if self._leaderless or may_return or unasked else ""
-            )
+            if self._leaderless or may_return or unasked:
+                return None
+            # Not None, so the wait ends: there is no manager.
+            return ""
 
         with contextlib.suppress(waiting.DeadlineReached):
-            if manager := await waiting.wait_for(
+            host = await waiting.wait_for(
                 "a leader", attempt, seconds=_ELECTION_SECONDS
-            ):
-                return manager
+            )
+            if host:
+                return host
+
         self.possible_members = [
             host for host, state in states.items() if state not in _OUTSIDE
         ]
-        if locked := sorted(
+        locked = sorted(
             host for host, state in states.items() if state == LocalState.LOCKED.value
-        ):
+        )
+        if locked:
             self._absence = SwarmLocked(
                 f"The swarm is locked until an 'up' unlocks {', '.join(locked)}."
             )
@@ -270,11 +272,9 @@ class SwarmClient:
             for inspection in asyncio.as_completed(inspections):
                 host, engine = await inspection
                 states[host] = engine.summary if engine else UNREACHABLE
-                if (
-                    engine is not None
-                    and engine.state is LocalState.ACTIVE
-                    and engine.cluster_id
-                ):
+                if engine is None or engine.state is not LocalState.ACTIVE:
+                    continue
+                if engine.cluster_id:
                     if self._swarm_id in ("", engine.cluster_id):
                         return host
                     states[host] = _ELSEWHERE
@@ -300,9 +300,8 @@ class SwarmClient:
 
         Returns whether one answers. Raises `QuorumLost` if one answers but has no leader.
         """
-        self._return_deadline = (
-            self._return_deadline or waiting.get_time() + _RETURN_SECONDS
-        )
+        if not self._return_deadline:
+            self._return_deadline = waiting.get_time() + _RETURN_SECONDS
         remaining = self._return_deadline - waiting.get_time()
         if not self.possible_members or remaining <= 0:
             return False
@@ -321,7 +320,10 @@ class SwarmClient:
         return False
 
     async def read_shared(self, path: str, seconds: float) -> list[ApiObject]:
-        """Return the objects of a path as they were less than `seconds` ago: many resources need them at once."""
+        """Return the objects of a path as they were less than `seconds` ago.
+
+        Many resources need them at once, so they share one request.
+        """
         now = waiting.get_time()
         since, listing = self._listings.get(path, (-math.inf, None))
         failed = (
@@ -342,9 +344,8 @@ class SwarmClient:
         """
 
         async def attempt(waiter: waiting.Waiter) -> list[Node] | None:
-            listed = [
-                nodes.read_node(node) for node in await self.request("GET", "/nodes")
-            ]
+            answer = await self.request("GET", "/nodes")
+            listed = [nodes.read_node(node) for node in answer]
             unheard = [node.hostname for node in listed if node.unheard]
             waiter.last_seen = f"not yet: {', '.join(unheard)}"
             return None if unheard else listed
@@ -365,9 +366,10 @@ class SwarmClient:
         query: Mapping[str, str] | None = None,
         registry_auth: Mapping[str, str] | None = None,
     ) -> None:
-        """Read a versioned object, alter its spec and write it back; try again if another writer was faster.
+        """Read a versioned object, alter its spec and write it back.
 
-        `alter` may run several times, each time on the present spec.
+        If another writer was faster, try again. So `alter` may run several times, each
+        time on the present spec.
         """
 
         async def attempt(waiter: waiting.Waiter) -> bool | None:
@@ -390,21 +392,21 @@ class SwarmClient:
                 return None
             return True
 
-        await waiting.wait_for(
-            f"an update of {path} without a conflict",
-            attempt,
-            seconds=_ELECTION_SECONDS,
-        )
+        what = f"an update of {path} without a conflict"
+        await waiting.wait_for(what, attempt, seconds=_ELECTION_SECONDS)
 
 
 class SwarmClientSource:
-    """Holds the cluster for the resource types, which exist before the provider is configured."""
+    """Holds the client for the resource types, which exist before the configuration."""
 
     def __init__(self) -> None:
         self._client: SwarmClient | None = None
         self._planned: set[str] = set()
         self.replaced_networks: dict[str, str | None] = {}
-        """The ids of the networks that this run replaces, with their applications, whose services stay attached."""
+        """The networks that this run replaces, by id, with their applications.
+
+        The services of these applications stay attached.
+        """
 
     def plan(self, reference: str) -> None:
         """Note in a preview that this run creates an object (`net:x`, `config:x`, `secret:x`)."""
@@ -415,15 +417,18 @@ class SwarmClientSource:
         return reference in self._planned
 
     def set(self, client: SwarmClient) -> None:
-        """Set the configured cluster."""
+        """Set the client of the configured swarm."""
         self._client = client
 
     def find(self) -> SwarmClient | None:
-        """Return the cluster, or None in a preview that does not know its addresses yet."""
+        """Return the client, or None in a preview that lacks the hosts' addresses."""
         return self._client
 
     async def try_read(self, read: Callable[[SwarmClient], Awaitable[_T]]) -> _T | None:
-        """Read from the cluster in a preview; None if it is unknown, does not exist or does not answer soon."""
+        """Read from the swarm in a preview.
+
+        Return None if it is unknown, does not exist or does not answer soon.
+        """
         if self._client is None:
             return None
         try:
@@ -439,7 +444,7 @@ class SwarmClientSource:
             return None
 
     def get(self) -> SwarmClient:
-        """Return the cluster.
+        """Return the client.
 
         Raises a `ResourceError` if the provider instance has no configuration.
         """

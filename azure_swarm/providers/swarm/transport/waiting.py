@@ -15,25 +15,29 @@ _GROWTH = 1.25
 
 
 class DeadlineReached(kit.ResourceError):
-    """A condition was not met in time; the text names it, the time allowed and the last state."""
+    """A condition was not met; the text names it, the time allowed and the last state."""
 
 
 class Waiter:
-    """What a probe tells the wait: the last state that it found, for the error text, and when to look again at most."""
+    """What a probe tells the wait that calls it."""
 
     def __init__(self) -> None:
         self.last_seen = "nothing"
+        """The last state that the probe found, for the text of the error."""
         self.next_look = math.inf
         """The seconds until the condition may be met, if the probe knows them."""
 
 
 def get_time() -> float:
-    """Return the event loop's own time in seconds, so that deadlines and sleeps share one clock."""
+    """Return the event loop's time in seconds: deadlines and sleeps share this clock."""
     return asyncio.get_running_loop().time()
 
 
 async def wait_for(
-    what: str, probe: Callable[[Waiter], Awaitable[_T | None]], *, seconds: float
+    what: str,
+    probe: Callable[[Waiter], Awaitable[_T | None]],
+    *,
+    seconds: float,
 ) -> _T:
     """Call `probe` until it returns something other than None, at growing intervals.
 
