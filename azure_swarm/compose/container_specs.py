@@ -1,4 +1,7 @@
-"""Makes the `ContainerSpec` of a service: command, environment, mounts, configs and secrets, health check."""
+"""Makes the `ContainerSpec` of a service.
+
+It has the command, the environment, mounts, configs and secrets, and the health check.
+"""
 
 from typing import Any
 
@@ -17,12 +20,12 @@ _MOUNT_OPTIONS = {
 
 
 def present(fields: dict[str, Any]) -> dict[str, Any]:
-    """Leave out None: for the fields in which an empty value has a meaning."""
+    """Leave out None. Use it for fields in which an empty value has a meaning."""
     return {field: value for field, value in fields.items() if value is not None}
 
 
 def filled(fields: dict[str, Any]) -> dict[str, Any]:
-    """Leave out what is empty, zero or false: for the fields in which that means the same as no value."""
+    """Leave out what is empty, zero or false. Use it where that means no value."""
     return {field: value for field, value in fields.items() if value}
 
 
@@ -33,21 +36,43 @@ def make_container(project: model.Project, name: str) -> dict[str, Any]:
     added = _normalize_capabilities(service.get("cap_add", []))
     secrets = _make_references(project, name, "secrets", "Secret")
     configs = _make_references(project, name, "configs", "Config")
-    hosts = (entry.partition(":") for entry in service.get("extra_hosts", []))
-    variables = service.get("environment", {}).items()
+    variables = [
+        variable if value is None else f"{variable}={value}"
+        for variable, value in service.get("environment", {}).items()
+    ]
+
+    hosts = []
+    for entry in service.get("extra_hosts", []):
+        host, colon, address = entry.partition(":")
+        if colon:
+            hosts.append(f"{address} {host}")
+
+    mounts = []
+    for index, volume in enumerate(service.get("volumes", [])):
+        try:
+            mounts.append(_make_mount(project, volume))
+        except errors.Refusal as refusal:
+            path = ("services", name, "volumes", index, *refusal.path)
+            raise project.refuse(path, refusal.text) from refusal
+
+    ulimits = []
+    for key, limits in sorted(service.get("ulimits", {}).items()):
+        if len(limits) < 2:
+            missing = "hard" if "soft" in limits else "soft"
+            text = f"must have the key {missing}, which is missing."
+            raise project.refuse(("services", name, "ulimits", key), text)
+        ulimits.append({"Name": key, "Soft": limits["soft"], "Hard": limits["hard"]})
+
     optional = {
         "Command": service.get("entrypoint"),
         "Args": service.get("command"),
         "Hostname": service.get("hostname"),
-        "Hosts": [f"{address} {host}" for host, colon, address in hosts if colon],
-        "Env": sorted(
-            variable if value is None else f"{variable}={value}"
-            for variable, value in variables
-        ),
+        "Hosts": hosts,
+        "Env": sorted(variables),
         "Dir": service.get("working_dir"),
         "User": service.get("user"),
         "Groups": service.get("group_add"),
-        "Mounts": _make_mounts(project, name),
+        "Mounts": mounts,
         "StopSignal": service.get("stop_signal"),
         "TTY": service.get("tty"),
         "OpenStdin": service.get("stdin_open"),
@@ -58,7 +83,7 @@ def make_container(project: model.Project, name: str) -> dict[str, Any]:
         "Sysctls": service.get("sysctls"),
         "CapabilityAdd": sorted(added),
         "CapabilityDrop": sorted(dropped - added),
-        "Ulimits": _make_ulimits(project, name),
+        "Ulimits": ulimits,
         "OomScoreAdj": service.get("oom_score_adj"),
     }
     dns = {
@@ -66,44 +91,29 @@ def make_container(project: model.Project, name: str) -> dict[str, Any]:
         "Search": service.get("dns_search"),
         "Options": service.get("dns_opt"),
     }
-    with_meaning = {
+    kept_if_empty = {
         "StopGracePeriod": service.get("stop_grace_period"),
         "Init": service.get("init"),
         "DNSConfig": filled(dns) if present(dns) else None,
         "Healthcheck": _make_healthcheck(service.get("healthcheck")),
     }
+    image = service.get("image")
     return {
-        "Image": short_syntax.shorten_image(service["image"])
-        if service.get("image")
-        else "",
+        "Image": short_syntax.shorten_image(image) if image else "",
         "Labels": project.make_labels(service.get("labels")),
         "Privileges": _make_privileges(project, name),
         **filled(optional),
-        **present(with_meaning),
+        **present(kept_if_empty),
     }
 
 
 def _normalize_capabilities(names: list[str]) -> set[str]:
-    """Return capabilities as the engine compares them: with prefix, and `ALL` alone for every one."""
+    """Return capabilities as the engine compares them: with prefix, or `ALL` alone."""
     upper = {name.strip().upper() for name in names}
     if "ALL" in upper:
         return {"ALL"}
-    return {
-        name if name.startswith("CAP_") else f"CAP_{name}" for name in upper - {"RESET"}
-    }
-
-
-def _make_ulimits(project: model.Project, name: str) -> list[dict[str, Any]]:
-    ulimits = []
-    for key, limits in sorted(project.services[name].get("ulimits", {}).items()):
-        if len(limits) < 2:
-            missing = "hard" if "soft" in limits else "soft"
-            raise project.refuse(
-                ("services", name, "ulimits", key),
-                f"must have the key {missing}, which is missing.",
-            )
-        ulimits.append({"Name": key, "Soft": limits["soft"], "Hard": limits["hard"]})
-    return ulimits
+    upper.discard("RESET")
+    return {name if name.startswith("CAP_") else f"CAP_{name}" for name in upper}
 
 
 def _make_healthcheck(check: dict[str, Any] | None) -> dict[str, Any] | None:
@@ -125,113 +135,113 @@ def _make_healthcheck(check: dict[str, Any] | None) -> dict[str, Any] | None:
 
 def _make_privileges(project: model.Project, name: str) -> dict[str, Any]:
     spec = project.services[name].get("credential_spec", {})
-    source = filled(
-        {
-            "Config": spec.get("config"),
-            "File": spec.get("file"),
-            "Registry": spec.get("registry"),
-        }
-    )
+    sources = {
+        "Config": spec.get("config"),
+        "File": spec.get("file"),
+        "Registry": spec.get("registry"),
+    }
+    source = filled(sources)
     if len(source) > 1:
         text = f"must have one of config, file and registry; got {len(source)} of them."
         raise project.refuse(("services", name, "credential_spec"), text)
     if "Config" in source:
-        source["Config"] = f"config:{project.object_name('configs', source['Config'])}"
+        config = project.object_name("configs", source["Config"])
+        source["Config"] = f"config:{config}"
     return {"CredentialSpec": source} if source else {}
 
 
 def _make_references(
-    project: model.Project, name: str, section: str, kind: str
+    project: model.Project,
+    name: str,
+    section: str,
+    kind: str,
 ) -> list[dict[str, Any]]:
-    """Return the references to secrets or configs, sorted by the objects' names as Docker sorts them."""
+    """Return a service's references to secrets or configs, sorted as Docker does."""
+    service = project.services[name]
     references: list[dict[str, Any]] = []
     targets = set()
-    for index, reference in enumerate(project.services[name].get(section, [])):
-        path = ("services", name, section, index)
+    for index, reference in enumerate(service.get(section, [])):
+        path: errors.Path = ("services", name, section, index)
         source = reference.get("source", "")
+        target = reference.get("target") or source
+        identity = _identify_object(project, path, section, kind, source)
+        if target in targets:
+            text = (
+                "must have a target of its own; "
+                f"another entry has {errors.show(target)} too."
+            )
+            raise project.refuse(path, text)
+        targets.add(target)
+
         file = {
-            "Name": reference.get("target") or source,
+            "Name": target,
             "UID": reference.get("uid") or "0",
             "GID": reference.get("gid") or "0",
             "Mode": reference.get("mode", _READABLE_BY_ALL),
         }
-        references.append(
-            {"File": file, **_make_reference(project, path, section, kind, source)}
-        )
-        if file["Name"] in targets:
-            text = (
-                "must have a target of its own; another entry has "
-                f"{errors.show(file['Name'])} too."
-            )
-            raise project.refuse(path, text)
-        targets.add(file["Name"])
-    credentials = project.services[name].get("credential_spec", {}).get("config")
+        references.append({"File": file, **identity})
+
+    credentials = service.get("credential_spec", {}).get("config")
     if kind == "Config" and credentials:
         # The container's runtime reads this config; it is not mounted.
-        path_of_spec = ("services", name, "credential_spec", "config")
-        references.append(
-            {
-                "Runtime": {},
-                **_make_reference(project, path_of_spec, section, kind, credentials),
-            }
-        )
+        path = ("services", name, "credential_spec", "config")
+        identity = _identify_object(project, path, section, kind, credentials)
+        references.append({"Runtime": {}, **identity})
+
     return sorted(
         references,
         key=lambda item: (item[f"{kind}Name"], item.get("File", {}).get("Name", "")),
     )
 
 
-def _make_reference(
-    project: model.Project, path: errors.Path, section: str, kind: str, key: str
+def _identify_object(
+    project: model.Project,
+    path: errors.Path,
+    section: str,
+    kind: str,
+    key: str,
 ) -> dict[str, Any]:
+    """Return the ID and the name by which a service refers to a secret or config."""
     if key not in getattr(project, section):
-        raise project.refuse(
-            path,
-            f"must be declared under the top-level {section}; {errors.show(key)} is not.",
+        text = (
+            f"must be declared under the top-level {section}; "
+            f"{errors.show(key)} is not."
         )
+        raise project.refuse(path, text)
     name = project.object_name(section, key)
-    return {f"{kind}ID": f"{kind.lower()}:{name}", f"{kind}Name": name}
-
-
-def _make_mounts(project: model.Project, name: str) -> list[dict[str, Any]]:
-    """Return a `Mount` for every volume of a service, in the file's order."""
-    mounts = []
-    for index, volume in enumerate(project.services[name].get("volumes", [])):
-        try:
-            mounts.append(_make_mount(project, volume))
-        except errors.Refusal as refusal:
-            raise project.refuse(
-                ("services", name, "volumes", index, *refusal.path), refusal.text
-            ) from refusal
-    return mounts
+    return {
+        f"{kind}ID": f"{kind.lower()}:{name}",
+        f"{kind}Name": name,
+    }
 
 
 def _make_mount(project: model.Project, volume: dict[str, Any]) -> dict[str, Any]:
+    """Return the `Mount` for one entry of a service's `volumes`."""
     kind = volume.get("type") or "volume"
     source = volume.get("source")
     if kind not in _MOUNT_OPTIONS:
-        raise errors.expected(
-            f"a volume of one of the types {', '.join(sorted(_MOUNT_OPTIONS))}", kind
-        )
+        kinds = ", ".join(sorted(_MOUNT_OPTIONS))
+        raise errors.expected(f"a volume of one of the types {kinds}", kind)
     for key in ("bind", "volume", "tmpfs", "image"):
         if volume.get(key) and key != _MOUNT_OPTIONS[kind]:
-            raise errors.Refusal(
-                f"must not be set for a volume of type {kind}.", (key,)
-            )
+            text = f"must not be set for a volume of type {kind}."
+            raise errors.Refusal(text, (key,))
     if kind == "tmpfs" and source:
         raise errors.Refusal("must not be set for a volume of type tmpfs.", ("source",))
     if kind not in ("tmpfs", "volume") and not source:
         raise errors.Refusal(f"must have a source, since its type is {kind}.")
+
     declaration: dict[str, Any] = {}
-    if source and (
-        kind == "volume" or (kind == "cluster" and not source.startswith("group:"))
-    ):
+    is_group = kind == "cluster" and source and source.startswith("group:")
+    if source and kind in ("volume", "cluster") and not is_group:
         if source not in project.volumes:
             raise errors.Refusal(
-                f"must be declared under the top-level volumes; {errors.show(source)} is not."
+                "must be declared under the top-level volumes; "
+                f"{errors.show(source)} is not."
             )
         declaration = project.volumes[source]
         source = project.object_name("volumes", source)
+
     mount = {
         "Type": kind,
         "Source": source,
@@ -250,31 +260,31 @@ def _make_mount_options(
 ) -> dict[str, Any]:
     """Return the options of a mount.
 
-    `declaration` is that of a volume, empty for one without a name.
+    `declaration` is the volume's top-level entry, or empty if the volume has no name.
     """
     options = volume.get(_MOUNT_OPTIONS[kind], {})
     if kind in ("bind", "npipe"):
-        return (
-            {"BindOptions": filled({"Propagation": options.get("propagation")})}
-            if "bind" in volume
-            else {}
-        )
+        fields = {"Propagation": options.get("propagation")}
+        return {"BindOptions": filled(fields)} if "bind" in volume else {}
     if kind == "tmpfs":
-        fields = {"SizeBytes": options.get("size"), "Mode": options.get("mode")}
+        fields = {
+            "SizeBytes": options.get("size"),
+            "Mode": options.get("mode"),
+        }
         return {"TmpfsOptions": filled(fields)} if "tmpfs" in volume else {}
     if kind == "image":
-        return (
-            {"ImageOptions": {"Subpath": options["subpath"]}}
-            if options.get("subpath")
-            else {}
-        )
+        subpath = options.get("subpath")
+        return {"ImageOptions": {"Subpath": subpath}} if subpath else {}
     if kind == "cluster":
         return {"ClusterOptions": {}}
     if not volume.get("source"):
         return {}
-    fields = filled(
-        {"NoCopy": options.get("nocopy"), "Subpath": options.get("subpath")}
-    )
+
+    optional = {
+        "NoCopy": options.get("nocopy"),
+        "Subpath": options.get("subpath"),
+    }
+    fields = filled(optional)
     if not declaration.get("external"):
         fields["Labels"] = project.make_labels(declaration.get("labels"))
         driver = {

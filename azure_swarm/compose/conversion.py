@@ -1,4 +1,4 @@
-"""Converts a loaded project into the Engine API specs that `docker stack deploy` would send."""
+"""Converts a loaded project into the specs that `docker stack deploy` would send."""
 
 import base64
 import dataclasses
@@ -20,6 +20,14 @@ from azure_swarm.engine_api import names
 MAXIMUM_DATA = {"secrets": 512_000, "configs": 1_023_999}
 """The engine's limits, in bytes."""
 
+_DATA_SOURCES = ("file", "content", "environment")
+_POOL_FIELDS = {
+    "subnet": "Subnet",
+    "ip_range": "IPRange",
+    "gateway": "Gateway",
+    "aux_addresses": "AuxiliaryAddresses",
+}
+
 
 @dataclasses.dataclass(frozen=True)
 class Build:
@@ -32,9 +40,9 @@ class Build:
     dockerfile_inline: str = ""
     """The text of the Dockerfile, if it is not in a file."""
     options: dict[str, Any] = dataclasses.field(default_factory=dict)
-    """What else the builder gets, in the words of pulumi-docker.
+    """The builder's other options, named as in pulumi-docker.
 
-    `additional_contexts` has each place by name.
+    `additional_contexts` maps each name to its folder or address.
     """
 
 
@@ -70,14 +78,14 @@ class StackSpec:
     published: list[PublishedPort]
     warnings: list[model.Notice]
     built_by: dict[str, str] = dataclasses.field(default_factory=dict)
-    """For each service that runs the image of another one's build, that other service."""
+    """For each service that runs an image which another one builds, that builder."""
     reading: str = ""
-    """A sentence that says in which dialect the files are read and why; empty if the caller chose it."""
+    """A sentence that names the dialect and the reason; empty if the caller chose it."""
     needs: list[versions.Need] = dataclasses.field(default_factory=list)
     """The keys that need a newer engine than the oldest supported one."""
 
     def list_too_new(self, engine: int) -> list[versions.Need]:
-        """List the keys that need a newer engine than `engine`, the first number of a version."""
+        """List the keys that need a newer engine than `engine`, a major version."""
         return [need for need in self.needs if need.engine > engine]
 
 
@@ -85,23 +93,31 @@ def convert(project: model.Project) -> StackSpec:
     """Convert a project. Raise a `ComposeError` if a swarm cannot run it."""
     services = dict(sorted(project.services.items()))
     built = {name for name in services if "build" in services[name]}
+
+    images = {}
     for name, service in project.services.items():
         if service.get("image"):
-            _check_image(project, name)
+            try:
+                images[name] = short_syntax.shorten_image(service["image"])
+            except errors.Refusal as refusal:
+                path: errors.Path = ("services", name, "image")
+                raise project.refuse(path, refusal.text) from refusal
         elif name not in built:
             raise project.refuse(("services", name), "must have an image.")
     for path, text in engine_rules.find_refusals(project):
         raise project.refuse(path, text)
-    spec = StackSpec(
-        services={name: service_specs.make_service(project, name) for name in services},
-        networks=_make_networks(project),
-        configs=_make_files(project, "configs"),
-        secrets=_make_files(project, "secrets"),
-        volumes=_make_volumes(project),
-        builds={name: _make_build(project, name) for name in sorted(built)},
-        built_by=_find_builders(services, built),
-        depends_on=project.dependencies,
-        published=[
+
+    # As with Docker Compose, a service may only name an image that another one builds.
+    builders = {images[name]: name for name in sorted(built) if name in images}
+    built_by = {
+        name: builders[image]
+        for name, image in sorted(images.items())
+        if name not in built and image in builders
+    }
+
+    published = []
+    for name, service in services.items():
+        published += [
             PublishedPort(
                 service=name,
                 published=port["published"],
@@ -109,46 +125,33 @@ def convert(project: model.Project) -> StackSpec:
                 protocol=port.get("protocol") or "tcp",
                 mode=port.get("mode") or "ingress",
             )
-            for name, service in services.items()
             for port in service.get("ports", [])
             if port.get("published")
-        ],
+        ]
+
+    spec = StackSpec(
+        services={name: service_specs.make_service(project, name) for name in services},
+        networks=_make_networks(project),
+        configs=_make_files(project, "configs"),
+        secrets=_make_files(project, "secrets"),
+        volumes=_make_volumes(project),
+        builds={name: _make_build(project, name) for name in sorted(built)},
+        built_by=built_by,
+        depends_on=project.dependencies,
+        published=published,
         warnings=_list_warnings(project),
         reading=project.reading,
         needs=versions.list_engine_needs(project),
     )
-    for refusal in list_invalid_names(project):
-        raise refusal
+    for error in list_invalid_names(project):
+        raise error
     return spec
-
-
-def _find_builders(services: model.Section, built: set[str]) -> dict[str, str]:
-    """Find the services that only name an image which another one builds, as with Docker Compose."""
-    named = {
-        name: service["image"]
-        for name, service in services.items()
-        if service.get("image")
-    }
-    images = {name: short_syntax.shorten_image(image) for name, image in named.items()}
-    builders = {image: name for name, image in images.items() if name in built}
-    return {
-        name: builders[image]
-        for name, image in images.items()
-        if name not in built and image in builders
-    }
-
-
-def _check_image(project: model.Project, name: str) -> None:
-    try:
-        short_syntax.shorten_image(project.services[name]["image"])
-    except errors.Refusal as refusal:
-        raise project.refuse(("services", name, "image"), refusal.text) from refusal
 
 
 def list_invalid_names(project: model.Project) -> list[errors.KeyRefused]:
     """List the refusals of names that no swarm accepts.
 
-    The managers would too, but without file and key.
+    The managers would refuse them too, but without naming the file and the key.
     """
     objects: list[tuple[errors.Path, str, str]] = [
         (("services", name), "service", f"{project.stack}_{name}")
@@ -160,49 +163,71 @@ def list_invalid_names(project: model.Project) -> list[errors.KeyRefused]:
         "secrets": project.secrets,
     }
     for section, keys in declared.items():
+        kind = section.removesuffix("s")
         for key in keys:
             declaration = getattr(project, section).get(key, {})
-            if not declaration.get("external"):
-                path: errors.Path = (
-                    (section, key, "name") if "name" in declaration else (section, key)
-                )
-                objects.append(
-                    (path, section.removesuffix("s"), project.object_name(section, key))
-                )
+            if declaration.get("external"):
+                continue
+            path: errors.Path = (section, key)
+            if "name" in declaration:
+                path = (*path, "name")
+            objects.append((path, kind, project.object_name(section, key)))
+
     refusals = []
     for path, kind, name in objects:
         if rule := names.find_broken_rule(kind, name):
-            refusals.append(
-                project.refuse(
-                    path,
-                    f"must have a name on the swarm of {rule}; got {errors.show(name)}.",
-                )
-            )
+            text = f"must have a name on the swarm of {rule}; got {errors.show(name)}."
+            refusals.append(project.refuse(path, text))
     return refusals
 
 
 def _make_build(project: model.Project, name: str) -> Build:
+    """Return how a service's image is built. Refuse what the builder cannot do."""
     build = project.services[name]["build"]
-    environment = project.options.environment
-    args = build.get("args", {}).items()
+    path = ("services", name, "build")
+
     platforms = build.get("platforms", [])
     if len(platforms) > 1:
-        text = f"must name one platform, since a swarm runs one image; got {len(platforms)}."
-        raise project.refuse(("services", name, "build", "platforms"), text)
+        text = (
+            "must name one platform, since a swarm runs one image; "
+            f"got {len(platforms)}."
+        )
+        raise project.refuse((*path, "platforms"), text)
     for key, place in build.get("additional_contexts", {}).items():
         if place.startswith("service:"):
             text = (
-                "must be a folder or an address, since images are built apart from "
-                f"each other; got {place}."
+                "must be a folder or an address, "
+                f"since images are built apart from each other; got {place}."
             )
-            raise project.refuse(
-                ("services", name, "build", "additional_contexts", key), text
-            )
+            raise project.refuse((*path, "additional_contexts", key), text)
     if build.get("dockerfile") and build.get("dockerfile_inline"):
-        raise project.refuse(
-            ("services", name, "build", "dockerfile_inline"),
-            "conflicts with dockerfile.",
-        )
+        raise project.refuse((*path, "dockerfile_inline"), "conflicts with dockerfile.")
+
+    secrets = []
+    for index, secret in enumerate(build.get("secrets", [])):
+        source = secret.get("source", "")
+        if source not in project.secrets:
+            text = (
+                "must be declared under the top-level secrets; "
+                f"{errors.show(source)} is not."
+            )
+            raise project.refuse((*path, "secrets", index), text)
+        if "file" in project.secrets[source]:
+            file = project.secrets[source]["file"]
+            target = secret.get("target") or source
+            secrets.append({"id": target, "src": file})
+        else:
+            reason = "the builder reads secrets from files alone"
+            project.ignore((*path, "secrets", index), reason)
+
+    args = {}
+    for key, value in build.get("args", {}).items():
+        if value is not None:
+            args[key] = value
+        elif key in project.options.environment:
+            args[key] = project.options.environment[key]
+
+    ulimits = sorted(build.get("ulimits", {}).items())
     options = {
         "additional_contexts": build.get("additional_contexts"),
         "cache_froms": build.get("cache_from"),
@@ -215,47 +240,18 @@ def _make_build(project: model.Project, name: str) -> Build:
         "provenance": build.get("provenance"),
         "pull_parent": build.get("pull"),
         "sbom": build.get("sbom"),
-        "secrets": _make_build_secrets(project, name),
+        "secrets": secrets,
         "shm_size": build.get("shm_size"),
-        "ulimits": [
-            {"name": key, **limits}
-            for key, limits in sorted(build.get("ulimits", {}).items())
-        ],
+        "ulimits": [{"name": key, **limits} for key, limits in ulimits],
     }
     return Build(
         context=pathlib.Path(build["context"]),
         dockerfile=build.get("dockerfile", "Dockerfile"),
-        args={
-            key: environment[key] if value is None else value
-            for key, value in args
-            if value is not None or key in environment
-        },
+        args=args,
         target=build.get("target", ""),
         dockerfile_inline=build.get("dockerfile_inline", ""),
         options=filled(options),
     )
-
-
-def _make_build_secrets(project: model.Project, name: str) -> list[dict[str, str]]:
-    secrets = []
-    for index, secret in enumerate(project.services[name]["build"].get("secrets", [])):
-        path: errors.Path = ("services", name, "build", "secrets", index)
-        source = secret.get("source", "")
-        if source not in project.secrets:
-            raise project.refuse(
-                path,
-                f"must be declared under the top-level secrets; {errors.show(source)} is not.",
-            )
-        if "file" in project.secrets[source]:
-            secrets.append(
-                {
-                    "id": secret.get("target") or source,
-                    "src": project.secrets[source]["file"],
-                }
-            )
-        else:
-            project.ignore(path, "the builder reads secrets from files alone")
-    return secrets
 
 
 def _make_networks(project: model.Project) -> model.Section:
@@ -265,29 +261,24 @@ def _make_networks(project: model.Project) -> model.Section:
         declaration = project.networks.get(key, {})
         if declaration.get("external"):
             continue
+
         ipam = declaration.get("ipam", {})
-        pool_fields = {
-            "subnet": "Subnet",
-            "ip_range": "IPRange",
-            "gateway": "Gateway",
-            "aux_addresses": "AuxiliaryAddresses",
+        pools = []
+        for pool in ipam.get("config", []):
+            fields = {_POOL_FIELDS[name]: value for name, value in pool.items()}
+            pools.append(filled(fields))
+        addressing = {
+            "Driver": ipam.get("driver"),
+            "Config": pools,
+            "Options": ipam.get("options"),
         }
-        pools = [
-            {pool_fields[name]: value for name, value in pool.items() if value}
-            for pool in ipam.get("config", [])
-        ]
+
         optional = {
             "Options": declaration.get("driver_opts"),
             "Internal": declaration.get("internal"),
             "Attachable": declaration.get("attachable"),
             "EnableIPv6": declaration.get("enable_ipv6"),
-            "IPAM": filled(
-                {
-                    "Driver": ipam.get("driver"),
-                    "Config": pools,
-                    "Options": ipam.get("options"),
-                }
-            ),
+            "IPAM": filled(addressing),
         }
         networks[key] = {
             "Name": project.object_name("networks", key),
@@ -323,47 +314,54 @@ def _make_volumes(project: model.Project) -> model.Section:
 
 
 def _make_files(project: model.Project, section: str) -> model.Section:
-    """Return a spec with its data for every config or secret that is not external, used or not."""
+    """Return a spec with data for each config or secret, used or not, unless external."""
     files: model.Section = {}
     for key, declaration in sorted(getattr(project, section).items()):
         if declaration.get("external"):
             continue
-        driver = {
-            "Name": declaration.get("driver"),
-            "Options": declaration.get("driver_opts"),
+
+        driver = {}
+        data = ""
+        if declaration.get("driver"):
+            driver = {
+                "Name": declaration["driver"],
+                "Options": declaration.get("driver_opts"),
+            }
+        else:
+            data = base64.b64encode(_read_data(project, section, key)).decode()
+
+        optional = {
+            "Driver": filled(driver),
+            "Templating": filled({"Name": declaration.get("template_driver")}),
         }
-        template = {"Name": declaration.get("template_driver")}
         files[key] = {
             "Name": project.object_name(section, key),
             "Labels": project.make_labels(declaration.get("labels")),
-            "Data": ""
-            if driver["Name"]
-            else base64.b64encode(_read_data(project, section, key)).decode(),
-            **filled(
-                {
-                    "Driver": filled(driver) if driver["Name"] else None,
-                    "Templating": filled(template),
-                }
-            ),
+            "Data": data,
+            **filled(optional),
         }
     return files
 
 
 def _read_data(project: model.Project, section: str, key: str) -> bytes:
+    """Return the data of a config or secret, from the one source that it names."""
     declaration = getattr(project, section)[key]
-    sources = [
-        source for source in ("file", "content", "environment") if source in declaration
-    ]
+    sources = [source for source in _DATA_SOURCES if source in declaration]
     if len(sources) != 1:
         got = " and ".join(sources) or "none"
-        text = f"must have one of file, content and environment, or be external; got {got}."
+        text = (
+            "must have one of file, content and environment, or be external; "
+            f"got {got}."
+        )
         raise project.refuse((section, key), text)
+
     if "content" in declaration:
         data = str(declaration["content"]).encode()
     elif "environment" in declaration:
         variable = declaration["environment"]
         if variable not in project.options.environment:
-            text = f"names the environment variable {errors.show(variable)}, which is not set."
+            shown = errors.show(variable)
+            text = f"names the environment variable {shown}, which is not set."
             raise project.refuse((section, key, "environment"), text)
         data = project.options.environment[variable].encode()
     else:
@@ -373,19 +371,22 @@ def _read_data(project: model.Project, section: str, key: str) -> bytes:
             reason = getattr(error, "strerror", error)
             text = f"must be a readable file; got {declaration['file']}: {reason}."
             raise project.refuse((section, key, "file"), text) from error
-    if not 1 <= len(data) <= MAXIMUM_DATA[section]:
-        raise project.refuse(
-            (section, key),
-            f"must hold 1 to {MAXIMUM_DATA[section]} bytes; got {len(data)}.",
-        )
+
+    limit = MAXIMUM_DATA[section]
+    if not 1 <= len(data) <= limit:
+        text = f"must hold 1 to {limit} bytes; got {len(data)}."
+        raise project.refuse((section, key), text)
     return data
 
 
 def _list_warnings(project: model.Project) -> list[model.Notice]:
-    """List what loading ignored, what the specs leave out, and what keeps tasks from starting."""
+    """List what loading ignored, what the specs leave out, and what stops tasks."""
     for path, text in engine_rules.find_hindrances(project):
         project.warn(path, f"keeps its tasks from starting: {text}")
+
+    mounted = set()
     for name, service in sorted(project.services.items()):
+        path = ("services", name)
         for port in service.get("ports", []):
             if port.get("host_ip"):
                 number = port.get("published") or port.get("target", 0)
@@ -393,48 +394,38 @@ def _list_warnings(project: model.Project) -> list[model.Notice]:
                     f"a swarm publishes port {number} on every address, "
                     f"not only on {port['host_ip']}"
                 )
-                project.ignore(("services", name, "ports"), reason)
-        if service.get("restart") and "restart_policy" in service.get("deploy", {}):
-            project.ignore(
-                ("services", name, "restart"), "deploy.restart_policy takes precedence"
-            )
+                project.ignore((*path, "ports"), reason)
+        deploy = service.get("deploy", {})
+        if service.get("restart") and "restart_policy" in deploy:
+            project.ignore((*path, "restart"), "deploy.restart_policy takes precedence")
         for index, volume in enumerate(service.get("volumes", [])):
+            mounted.add(volume.get("source"))
             for option in volume.get("ignored", []):
-                project.ignore(
-                    ("services", name, "volumes", index),
-                    f"Docker does not know the option {option}",
-                )
+                reason = f"Docker does not know the option {option}"
+                project.ignore((*path, "volumes", index), reason)
         for entry in service.get("extra_hosts", []):
             if ":" not in entry:
-                project.ignore(
-                    ("services", name, "extra_hosts"),
-                    f"{errors.show(entry)} has no address",
-                )
-    for key in project.list_used_networks():
+                reason = f"{errors.show(entry)} has no address"
+                project.ignore((*path, "extra_hosts"), reason)
+
+    joined = project.list_used_networks()
+    for key in joined:
         declaration = project.networks.get(key, {})
-        families = [
-            ":" in pool.get("subnet", "")
-            for pool in declaration.get("ipam", {}).get("config", [])
-        ]
-        if (declaration.get("enable_ipv6") or True in families) and (
-            families[:1] != [False] or True not in families
-        ):
+        pools = declaration.get("ipam", {}).get("config", [])
+        is_ipv6 = [":" in pool.get("subnet", "") for pool in pools]
+        wants_ipv6 = declaration.get("enable_ipv6") or any(is_ipv6)
+        has_ipv4_then_ipv6 = any(is_ipv6) and not is_ipv6[0]
+        if wants_ipv6 and not has_ipv4_then_ipv6:
             reason = (
-                "may keep tasks from starting: IPv6 needs an IPv4 subnet and then an "
-                "IPv6 one under ipam.config"
+                "may keep tasks from starting: "
+                "IPv6 needs an IPv4 subnet and then an IPv6 one under ipam.config"
             )
             project.warn(("networks", key), reason)
-    mounted = {
-        volume.get("source")
-        for service in project.services.values()
-        for volume in service.get("volumes", [])
-    }
-    used: dict[str, Any] = {
-        "networks": project.list_used_networks(),
-        "volumes": mounted,
-    }
-    for section, verb in (("networks", "joins"), ("volumes", "mounts")):
-        for key in getattr(project, section):
-            if key not in used[section]:
-                project.ignore((section, key), f"no service {verb} it")
+
+    for key in project.networks:
+        if key not in joined:
+            project.ignore(("networks", key), "no service joins it")
+    for key in project.volumes:
+        if key not in mounted:
+            project.ignore(("volumes", key), "no service mounts it")
     return sorted(set(project.notices))

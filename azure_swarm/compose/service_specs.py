@@ -21,21 +21,40 @@ _RESTART = re.compile(
 
 
 def make_service(project: model.Project, name: str) -> dict[str, Any]:
-    """Return the spec of one service. It refers to networks, configs and secrets by name."""
+    """Return a service's spec. It refers to networks, configs and secrets by name."""
     service = project.services[name]
     deploy = service.get("deploy", {})
+
+    labels = project.make_labels(deploy.get("labels"))
     # A service whose image is built gets the image, and with it the label, when it is deployed.
-    image_label = {IMAGE_LABEL: service["image"]} if service.get("image") else {}
+    if service.get("image"):
+        labels[IMAGE_LABEL] = service["image"]
+
+    ports = []
+    for port in service.get("ports", []):
+        fields = {
+            "Protocol": port.get("protocol"),
+            "TargetPort": port.get("target"),
+            "PublishedPort": port.get("published"),
+            "PublishMode": port.get("mode"),
+        }
+        ports.append(filled(fields))
+    ports.sort(key=lambda port: int(port.get("PublishedPort", 0)))
+    endpoint = {
+        "Mode": deploy.get("endpoint_mode", "").lower(),
+        "Ports": ports,
+    }
+
     policies = {
         "UpdateConfig": _make_update(deploy.get("update_config")),
         "RollbackConfig": _make_update(deploy.get("rollback_config")),
     }
     return {
         "Name": f"{project.stack}_{name}",
-        "Labels": project.make_labels(deploy.get("labels")) | image_label,
+        "Labels": labels,
         "TaskTemplate": _make_task(project, name),
         "Mode": _make_mode(project, name),
-        "EndpointSpec": _make_endpoint(service),
+        "EndpointSpec": filled(endpoint),
         **present(policies),
     }
 
@@ -43,26 +62,49 @@ def make_service(project: model.Project, name: str) -> dict[str, Any]:
 def _make_task(project: model.Project, name: str) -> dict[str, Any]:
     service = project.services[name]
     deploy = service.get("deploy", {})
-    resources = deploy.get("resources", {})
-    logging = service.get("logging")
-    log_driver = logging and filled(
-        {"Name": logging.get("driver"), "Options": logging.get("options")}
-    )
-    return {
-        "ContainerSpec": container_specs.make_container(project, name),
-        "Resources": {
-            field: _make_resources(resources[key])
-            for field, key in (("Limits", "limits"), ("Reservations", "reservations"))
-            if key in resources
-        },
-        "Placement": _make_placement(
-            deploy.get("placement", {}), service.get("platform", "")
-        ),
-        "Networks": _make_attachments(project, name),
-        **present(
-            {"RestartPolicy": _make_restart(project, name), "LogDriver": log_driver}
-        ),
+    container = container_specs.make_container(project, name)
+
+    amounts = deploy.get("resources", {})
+    resources = {}
+    if "limits" in amounts:
+        resources["Limits"] = _make_resources(amounts["limits"])
+    if "reservations" in amounts:
+        resources["Reservations"] = _make_resources(amounts["reservations"])
+
+    rules = deploy.get("placement", {})
+    preferences = [
+        {"Spread": {"SpreadDescriptor": preference.get("spread", "")}}
+        for preference in rules.get("preferences", [])
+    ]
+    placement = {
+        "Constraints": rules.get("constraints"),
+        "Preferences": preferences,
+        "MaxReplicas": rules.get("max_replicas_per_node"),
     }
+    if service.get("platform"):
+        system, _, rest = service["platform"].partition("/")
+        architecture, _, _ = rest.partition("/")
+        placement["Platforms"] = [filled({"OS": system, "Architecture": architecture})]
+
+    log_driver = None
+    logging = service.get("logging")
+    if logging is not None:
+        fields = {
+            "Name": logging.get("driver"),
+            "Options": logging.get("options"),
+        }
+        log_driver = filled(fields)
+
+    return present(
+        {
+            "ContainerSpec": container,
+            "Resources": resources,
+            "Placement": filled(placement),
+            "Networks": _make_attachments(project, name),
+            "RestartPolicy": _make_restart(project, name),
+            "LogDriver": log_driver,
+        }
+    )
 
 
 def _make_resources(amounts: dict[str, Any]) -> dict[str, Any]:
@@ -87,59 +129,41 @@ def _make_resources(amounts: dict[str, Any]) -> dict[str, Any]:
     )
 
 
-def _make_placement(placement: dict[str, Any], platform: str) -> dict[str, Any]:
-    spreads = [
-        preference.get("spread", "") for preference in placement.get("preferences", [])
-    ]
-    system, _, architecture = platform.partition("/")
-    return filled(
-        {
-            "Constraints": placement.get("constraints"),
-            "Preferences": [
-                {"Spread": {"SpreadDescriptor": spread}} for spread in spreads
-            ],
-            "MaxReplicas": placement.get("max_replicas_per_node"),
-            "Platforms": [
-                filled({"OS": system, "Architecture": architecture.split("/")[0]})
-            ]
-            if platform
-            else None,
-        }
-    )
-
-
 def _make_attachments(project: model.Project, name: str) -> list[dict[str, Any]]:
+    service = project.services[name]
+    networks = service.get("networks") or {model.DEFAULT_NETWORK: None}
     attachments = []
-    for key, attachment in (
-        project.services[name].get("networks") or {model.DEFAULT_NETWORK: None}
-    ).items():
+    for key, attachment in networks.items():
         if key not in project.networks and key != model.DEFAULT_NETWORK:
-            path = ("services", name, "networks", key)
-            raise project.refuse(
-                path, "must be declared under the top-level networks; it is not."
-            )
+            text = "must be declared under the top-level networks; it is not."
+            raise project.refuse(("services", name, "networks", key), text)
+
         target = project.object_name("networks", key)
         options = attachment or {}
-        own_alias = [] if target in _ENGINE_NETWORKS else [name]
-        fields = {
-            "Aliases": [*options.get("aliases", []), *own_alias],
-            "DriverOpts": options.get("driver_opts"),
-        }
+        aliases = list(options.get("aliases", []))
+        if target not in _ENGINE_NETWORKS:
+            aliases.append(name)
+        fields = {"Aliases": aliases, "DriverOpts": options.get("driver_opts")}
         attachments.append({"Target": f"net:{target}", **filled(fields)})
     return sorted(attachments, key=lambda attachment: str(attachment["Target"]))
 
 
 def _make_restart(project: model.Project, name: str) -> dict[str, Any] | None:
-    """Return the policy of `deploy`, or else of `restart`, which Docker says it ignores but does not."""
+    """Return the policy of `deploy`, or else that of `restart`.
+
+    Docker says that it ignores `restart`, but it does not.
+    """
     service = project.services[name]
     policy = service.get("deploy", {}).get("restart_policy")
     if policy is not None:
         fields = {
+            "Condition": policy.get("condition") or None,
             "Delay": policy.get("delay"),
             "MaxAttempts": policy.get("max_attempts"),
             "Window": policy.get("window"),
         }
-        return filled({"Condition": policy.get("condition")}) | present(fields)
+        return present(fields)
+
     restart = service.get("restart", "")
     match = _RESTART.match(restart)
     if match is None:
@@ -148,9 +172,13 @@ def _make_restart(project: model.Project, name: str) -> dict[str, Any] | None:
             f"got {errors.show(restart)}."
         )
         raise project.refuse(("services", name, "restart"), text)
-    if match[1] == "on-failure":
-        return {"Condition": "on-failure", "MaxAttempts": int(match[2] or 0)}
-    return {"Condition": "any"} if match[1] in ("always", "unless-stopped") else None
+
+    condition, attempts = match.groups()
+    if condition == "on-failure":
+        return {"Condition": "on-failure", "MaxAttempts": int(attempts or 0)}
+    if condition in ("always", "unless-stopped"):
+        return {"Condition": "any"}
+    return None
 
 
 def _make_mode(project: model.Project, name: str) -> dict[str, Any]:
@@ -158,42 +186,18 @@ def _make_mode(project: model.Project, name: str) -> dict[str, Any]:
     mode = deploy.get("mode") or "replicated"
     replicas = deploy.get("replicas")
     if mode not in _MODES:
-        raise project.refuse(
-            ("services", name, "deploy", "mode"), errors.expected_one(_MODES, mode).text
-        )
+        refusal = errors.expected_one(_MODES, mode)
+        raise project.refuse(("services", name, "deploy", "mode"), refusal.text)
+
     if mode.startswith("global"):
         if replicas is not None:
             text = f"must not be set, since the mode is {mode}."
             raise project.refuse(("services", name, "deploy", "replicas"), text)
         return {"Global": {}} if mode == "global" else {"GlobalJob": {}}
     if mode == "replicated-job":
-        return {
-            "ReplicatedJob": present(
-                {"MaxConcurrent": replicas, "TotalCompletions": replicas}
-            )
-        }
+        counts = {"MaxConcurrent": replicas, "TotalCompletions": replicas}
+        return {"ReplicatedJob": present(counts)}
     return {"Replicated": present({"Replicas": replicas})}
-
-
-def _make_endpoint(service: dict[str, Any]) -> dict[str, Any]:
-    fields = {
-        "Protocol": "protocol",
-        "TargetPort": "target",
-        "PublishedPort": "published",
-        "PublishMode": "mode",
-    }
-    ports = sorted(
-        service.get("ports", []), key=lambda port: int(port.get("published", 0))
-    )
-    return filled(
-        {
-            "Mode": service.get("deploy", {}).get("endpoint_mode", "").lower(),
-            "Ports": [
-                filled({field: port.get(key) for field, key in fields.items()})
-                for port in ports
-            ],
-        }
-    )
 
 
 def _make_update(policy: dict[str, Any] | None) -> dict[str, Any] | None:

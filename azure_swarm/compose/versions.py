@@ -21,16 +21,20 @@ def _has_engine(key: readers.Key) -> bool:
 
 
 def list_engine_needs(project: model.Project) -> list[Need]:
-    """List the keys that need a newer engine than the oldest, without keys that have no effect anyway."""
+    """List the keys that need a newer engine than the oldest supported one.
+
+    Keys that have no effect anyway are left out.
+    """
     without_effect = {(notice.service, notice.key) for notice in project.notices}
+    file_value = {"services": project.services}
     needs = []
-    for path, key, value in readers.find_keys(
-        schema.FILE, {"services": project.services}, _has_engine
-    ):
+    for path, key, value in readers.find_keys(schema.FILE, file_value, _has_engine):
         engine = key.engine.get(value) if isinstance(key.engine, dict) else key.engine
-        if engine:
-            reason = f"needs Docker Engine {engine} or newer; Debian 13 has 26.1"
-            needs.append(Need.at(*project.locate(path), path, reason, engine=engine))
-    return sorted(
-        need for need in needs if (need.service, need.key) not in without_effect
-    )
+        if not engine:
+            continue
+        file, line = project.locate(path)
+        reason = f"needs Docker Engine {engine} or newer; Debian 13 has 26.1"
+        need = Need.at(file, line, path, reason, engine=engine)
+        if (need.service, need.key) not in without_effect:
+            needs.append(need)
+    return sorted(needs)
