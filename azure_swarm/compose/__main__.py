@@ -31,45 +31,64 @@ def main(arguments: Sequence[str]) -> int:
     """Run one command and return its exit status."""
     parser = _make_parser()
     options = parser.parse_args(arguments)
-    for option, values in (
-        ("--env-file", options.env_file),
-        ("--profile", options.profile),
-    ):
-        if options.as_deployed and values:
-            parser.error(
-                f"argument --as-deployed: conflicts with {option}, which the program does not have."
-            )
-    run: Callable[[argparse.Namespace], int] = options.run
+    if options.as_deployed and (options.env_file or options.profile):
+        option = "--env-file" if options.env_file else "--profile"
+        parser.error(
+            f"argument --as-deployed: conflicts with {option}, "
+            "which the program does not have."
+        )
+
     # The process ends after one command, so collecting garbage would only take time.
     gc.disable()
+    run: Callable[[argparse.Namespace], int] = options.run
     return run(options)
 
 
 def _make_parser() -> argparse.ArgumentParser:
     parser = argparse.ArgumentParser(
         prog="python -m azure_swarm.compose",
-        description="Show compose files as the objects that docker stack deploy makes of them.",
+        description=(
+            "Show compose files as the objects that docker stack deploy makes of them."
+        ),
     )
     # Without `prog`, argparse formats a usage to find it.
     commands = parser.add_subparsers(required=True, metavar="COMMAND", prog=parser.prog)
-    text = "print the Engine API specs as JSON; status 1 on a refusal"
-    convert = _add_command(commands, "convert", _convert, text)
+
+    convert = _add_command(
+        commands,
+        "convert",
+        _convert,
+        "print the Engine API specs as JSON; status 1 on a refusal",
+    )
     convert.add_argument(
         "--stack", required=True, type=_read_stack, help="name of the stack"
     )
-    text = "print refusals, or else warnings about keys without effect; status 1 on a refusal"
-    check = _add_command(commands, "check", _check, text)
-    text = (
-        "print the differences in meaning between two files; "
-        "status 1 if there are any, 2 on a refusal"
+
+    check = _add_command(
+        commands,
+        "check",
+        _check,
+        "print refusals, or else warnings about keys without effect; "
+        "status 1 on a refusal",
     )
-    diff = _add_command(commands, "diff", _diff, text)
+
+    diff = _add_command(
+        commands,
+        "diff",
+        _diff,
+        "print the differences in meaning between two files; "
+        "status 1 if there are any, 2 on a refusal",
+    )
     diff.add_argument("old", type=pathlib.Path, metavar="A")
     diff.add_argument("new", type=pathlib.Path, metavar="B")
+
     for command in (convert, check):
-        text = "later files override earlier ones"
         command.add_argument(
-            "files", nargs="+", type=pathlib.Path, metavar="FILE", help=text
+            "files",
+            nargs="+",
+            type=pathlib.Path,
+            metavar="FILE",
+            help="later files override earlier ones",
         )
     for command in (check, diff):
         command.add_argument(
@@ -80,16 +99,19 @@ def _make_parser() -> argparse.ArgumentParser:
 
 
 def _add_command(
-    commands: Any, name: str, run: Callable[[argparse.Namespace], int], text: str
+    commands: Any,
+    name: str,
+    run: Callable[[argparse.Namespace], int],
+    text: str,
 ) -> Any:
-    command = commands.add_parser(
-        name, help=text, description=f"{text[0].upper()}{text[1:]}."
-    )
+    """Add a command with the options that all commands have."""
+    sentence = f"{text[0].upper()}{text[1:]}."
+    command = commands.add_parser(name, help=text, description=sentence)
     command.set_defaults(run=run)
-    dialects = [dialect.value for dialect in model.Dialect]
+
     command.add_argument(
         "--dialect",
-        choices=dialects,
+        choices=[dialect.value for dialect in model.Dialect],
         help="how to read the files; by default what they need",
     )
     command.add_argument(
@@ -102,18 +124,20 @@ def _add_command(
     command.add_argument(
         "--profile", action="append", default=[], help="a profile to activate"
     )
-    text = "take no variables from the shell, like the program"
-    command.add_argument("--as-deployed", action="store_true", help=text)
-    text = (
-        "the hosts' Docker Engine, such as 28.5.1 (dockerVersion); by default 26.1, "
-        "which Debian 13 has"
+    command.add_argument(
+        "--as-deployed",
+        action="store_true",
+        help="take no variables from the shell, like the program",
     )
     command.add_argument(
         "--engine",
         type=_read_engine,
         default=_DEFAULT_ENGINE,
         metavar="VERSION",
-        help=text,
+        help=(
+            "the hosts' Docker Engine, such as 28.5.1 (dockerVersion); "
+            "by default 26.1, which Debian 13 has"
+        ),
     )
     command.add_argument(
         "--strict", action="store_true", help="refuse keys without effect"
@@ -145,26 +169,26 @@ def _read_engine(text: str) -> int:
 def _load(
     options: argparse.Namespace, paths: list[pathlib.Path]
 ) -> conversion.StackSpec:
+    """Load and convert files as the options say."""
     files = loader.read_files(paths)
     dialect = _get_dialect(options)
     if dialect is None:
         dialect, reading = loader.choose_dialect(files)
         if options.run is not _diff:
             print(reading, file=sys.stderr)
-    project = loader.load_documents(
-        files, options.stack, _make_options(options), dialect
-    )
+    loading = _make_options(options)
+    project = loader.load_documents(files, options.stack, loading, dialect)
+
     profiles = sorted(project.profiles)
     for profile in options.profile:
-        if profile not in (*profiles, "*"):
-            expected = (
-                f"be one of {', '.join(profiles)}, *"
-                if profiles
-                else "not be set, since no service has one"
-            )
-            raise errors.FileError(
-                paths[0], f"--profile must {expected}; got {profile!r}."
-            )
+        if profile == "*" or profile in profiles:
+            continue
+        expected = "not be set, since no service has one"
+        if profiles:
+            expected = f"be one of {', '.join(profiles)}, *"
+        sentence = f"--profile must {expected}; got {profile!r}."
+        raise errors.FileError(paths[0], sentence)
+
     local_files.attach(project)
     return conversion.convert(project)
 
@@ -175,10 +199,10 @@ def _make_options(options: argparse.Namespace) -> model.Options:
     for file in options.env_file:
         env_files.read_dotenv(file, variables, shell)
     return model.Options(
-        {**variables, **shell},
-        options.strict,
-        options.allow_outside,
-        frozenset(options.profile),
+        environment={**variables, **shell},
+        strict=options.strict,
+        allow_outside=options.allow_outside,
+        profiles=frozenset(options.profile),
     )
 
 
@@ -189,14 +213,16 @@ def _get_dialect(options: argparse.Namespace) -> model.Dialect | None:
 def _find_refusals(
     options: argparse.Namespace, paths: list[pathlib.Path], error: errors.ComposeError
 ) -> list[errors.ComposeError]:
-    """List all refusals in files, with the one that `convert` reports first."""
+    """List all refusals in the files, beginning with `error`, which `convert` reports."""
     # Imported here because `convert` does not need it, and spends most of its time on imports.
     from azure_swarm.compose import refusals
 
     listed = refusals.find_refusals(
         paths, options.stack, _make_options(options), _get_dialect(options)
     )
-    return sorted(listed, key=lambda refusal: str(refusal) != str(error)) or [error]
+    if not listed:
+        return [error]
+    return sorted(listed, key=lambda refusal: str(refusal) != str(error))
 
 
 def _convert(options: argparse.Namespace) -> int:
@@ -207,16 +233,19 @@ def _convert(options: argparse.Namespace) -> int:
         return _REFUSED
     for notice in (*spec.warnings, *spec.list_too_new(options.engine)):
         print(notice, file=sys.stderr)
+
+    secrets = {}
+    for key, secret in spec.secrets.items():
+        secrets[key] = dict(secret)
+        del secrets[key]["Data"]
     sections = {
         "services": spec.services,
         "networks": spec.networks,
         "configs": spec.configs,
-        "secrets": {
-            key: {field: value for field, value in secret.items() if field != "Data"}
-            for key, secret in spec.secrets.items()
-        },
+        "secrets": secrets,
         "volumes": spec.volumes,
     }
+
     # One object per line is ten times as fast as indented JSON, and still easy to read and compare.
     printed = []
     for section, entries in sections.items():
@@ -224,19 +253,21 @@ def _convert(options: argparse.Namespace) -> int:
             f"  {json.dumps(name)}: {json.dumps(entry)}"
             for name, entry in entries.items()
         )
-        printed.append(f'"{section}": ' + (f"{{\n{lines}\n}}" if lines else "{}"))
+        body = f"{{\n{lines}\n}}" if lines else "{}"
+        printed.append(f'"{section}": {body}')
     print("{\n" + ",\n".join(printed) + "\n}")
     return 0
 
 
 def _check(options: argparse.Namespace) -> int:
-    refused: Sequence[Any] = []
+    refused: list[errors.ComposeError] = []
     warnings: list[model.Notice] = []
     try:
         spec = _load(options, options.files)
         warnings = [*spec.warnings, *spec.list_too_new(options.engine)]
     except errors.ComposeError as error:
         refused = _find_refusals(options, options.files, error)
+
     if options.json:
         _print_json({"refused": refused, "warnings": warnings})
     else:
@@ -249,7 +280,7 @@ def _diff(options: argparse.Namespace) -> int:
     # Imported here for the same reason as `refusals`.
     from azure_swarm.compose import differences
 
-    refused: list[Any] = []
+    refused: list[errors.ComposeError] = []
     specs = []
     for file in (options.old, options.new):
         try:
@@ -262,38 +293,37 @@ def _diff(options: argparse.Namespace) -> int:
         else:
             print(*refused, sep="\n", file=sys.stderr)
         return _DIFF_REFUSED
+
     changes = differences.compare(*specs)
     if options.json:
-        print(
-            json.dumps(
-                [dataclasses.asdict(difference.masked()) for difference in changes],
-                indent=2,
-            )
-        )
+        masked = [dataclasses.asdict(difference.masked()) for difference in changes]
+        print(json.dumps(masked, indent=2))
     else:
         for difference in changes:
             print(difference)
     return _DIFFERENT if changes else 0
 
 
-def _print_json(lists: Mapping[str, Sequence[Any]]) -> None:
-    print(
-        json.dumps(
-            {key: [_describe(item) for item in items] for key, items in lists.items()},
-            indent=2,
-        )
-    )
-
-
-def _describe(item: model.Notice | errors.ComposeError) -> dict[str, Any]:
-    if isinstance(item, errors.ComposeError):
-        return {
-            "file": item.file,
-            "line": item.line or None,
-            "key": item.key or None,
-            "reason": item.text,
-        }
-    return dataclasses.asdict(item)
+def _print_json(
+    lists: Mapping[str, Sequence[model.Notice | errors.ComposeError]],
+) -> None:
+    """Print lists of refusals and notices as one JSON object."""
+    printed = {}
+    for key, items in lists.items():
+        described = []
+        for item in items:
+            if isinstance(item, errors.ComposeError):
+                fields = {
+                    "file": item.file,
+                    "line": item.line or None,
+                    "key": item.key or None,
+                    "reason": item.text,
+                }
+            else:
+                fields = dataclasses.asdict(item)
+            described.append(fields)
+        printed[key] = described
+    print(json.dumps(printed, indent=2))
 
 
 if __name__ == "__main__":

@@ -1,8 +1,10 @@
-"""Where two projects differ in meaning: irrelevant order and the engine's defaults are no difference."""
+"""Finds where two projects differ in meaning.
+
+An order that does not matter is no difference, nor is a default of the engine.
+"""
 
 import dataclasses
 import hashlib
-from collections.abc import Iterator
 from typing import Any
 
 from azure_swarm.compose import conversion, service_specs
@@ -15,8 +17,8 @@ _SECTIONS = ("services", "networks", "configs", "secrets", "volumes")
 class Difference:
     """One path that differs.
 
-    A side that lacks it has None; data shows as its hash, or not at all if it is
-    secret.
+    The side that lacks the path has None. The data of a config shows as its hash, and that
+    of a secret is hidden.
     """
 
     path: str
@@ -28,10 +30,8 @@ class Difference:
 
     def masked(self) -> "Difference":
         """Return the difference without its secrets."""
-        old, new = (
-            _show(side) if isinstance(side, _Hidden) else side
-            for side in (self.old, self.new)
-        )
+        old = _show(self.old) if isinstance(self.old, _Hidden) else self.old
+        new = _show(self.new) if isinstance(self.new, _Hidden) else self.new
         return Difference(self.path, old, new)
 
 
@@ -44,59 +44,47 @@ def compare(old: conversion.StackSpec, new: conversion.StackSpec) -> list[Differ
 
     An object that only one of them has is one difference.
     """
-    differences = [
-        difference
-        for section in _SECTIONS
-        for difference in _compare_section(section, old, new)
-    ]
+    differences = []
+    for section in _SECTIONS:
+        old_specs = getattr(old, section)
+        new_specs = getattr(new, section)
+        for name in old_specs | new_specs:
+            path = f"{section}.{name}"
+            if name in old_specs and name in new_specs:
+                before = _flatten(section, path, old_specs[name])
+                after = _flatten(section, path, new_specs[name])
+            else:
+                before = {path: "declared"} if name in old_specs else {}
+                after = {path: "declared"} if name in new_specs else {}
+            differences += [
+                Difference(key, before.get(key), after.get(key))
+                for key in before | after
+                if before.get(key) != after.get(key)
+            ]
     return sorted(differences, key=lambda difference: difference.path)
-
-
-def _compare_section(
-    section: str, old: conversion.StackSpec, new: conversion.StackSpec
-) -> Iterator[Difference]:
-    before = getattr(old, section)
-    after = getattr(new, section)
-    for name in {**before, **after}:
-        path = f"{section}.{name}"
-        if name not in after:
-            yield Difference(path, "declared", None)
-        elif name not in before:
-            yield Difference(path, None, "declared")
-        else:
-            old_spec, new_spec = (
-                _flatten(section, path, specs[name]) for specs in (before, after)
-            )
-            for key in {**old_spec, **new_spec}:
-                if old_spec.get(key) != new_spec.get(key):
-                    yield Difference(key, old_spec.get(key), new_spec.get(key))
 
 
 def _flatten(section: str, path: str, spec: dict[str, Any]) -> dict[str, Any]:
     """Return the values of a spec by path, ready to be compared and shown."""
     if section == "services":
         # The label only repeats the image as the file has it.
-        labels = {
-            key: value
-            for key, value in spec["Labels"].items()
-            if key != service_specs.IMAGE_LABEL
-        }
+        labels = dict(spec["Labels"])
+        labels.pop(service_specs.IMAGE_LABEL, None)
         spec = comparison.fill_defaults({**spec, "Labels": labels})
     if "Data" in spec:
         digest = hashlib.sha256(spec["Data"].encode()).hexdigest()[:10]
-        spec = {
-            **spec,
-            "Data": _Hidden(digest) if section == "secrets" else f"sha256:{digest}",
-        }
+        data = _Hidden(digest) if section == "secrets" else f"sha256:{digest}"
+        spec = {**spec, "Data": data}
+
     leaves = dict(comparison.flatten(spec, path))
-    modes = {
-        key: "chosen"
-        for key in leaves
-        if key.startswith(f"{path}.Mode.") and leaves[key] == {}
-    }
-    return {
-        key: value for key, value in leaves.items() if not comparison.is_empty(value)
-    } | modes
+    values = {}
+    for key, value in leaves.items():
+        # An empty value means nothing, except for a mode such as `Global: {}`.
+        if value == {} and key.startswith(f"{path}.Mode."):
+            values[key] = "chosen"
+        elif not comparison.is_empty(value):
+            values[key] = value
+    return values
 
 
 def _show(value: Any) -> str:

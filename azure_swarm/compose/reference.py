@@ -18,7 +18,10 @@ HEADING = "## Every key"
 
 @dataclasses.dataclass(frozen=True)
 class Entry:
-    """One key: its path (`*` is any name, `[]` an entry of a list), and what becomes of it."""
+    """One key, and what becomes of it.
+
+    In its path, `*` is any name and `[]` an entry of a list.
+    """
 
     path: str
     treatment: str
@@ -29,36 +32,38 @@ class Entry:
 
 def list_keys() -> list[Entry]:
     """List all keys."""
-    return [_make_entry(path, key) for path, key in _walk(schema.FILE, "")]
+    entries = []
+    for path, key in _walk(schema.FILE, ""):
+        if key.ignored:
+            entries.append(Entry(path, "ignored", key.ignored))
+            continue
+        if key.refused:
+            entries.append(Entry(path, "refused", key.refused))
+            continue
+
+        treatment = "honoured in `spec`" if key.new or key.stack else "honoured"
+        reason = f"`stack`: {key.stack}" if key.stack else ""
+        engine = key.engine or ""
+        if isinstance(engine, dict):
+            by_value = [f"{value}: {first}" for value, first in engine.items()]
+            engine = ", ".join(by_value)
+        entries.append(Entry(path, treatment, reason, str(engine)))
+    return entries
 
 
 def make_markdown() -> str:
     """Return the keys as a table."""
-    return "\n".join(
-        [
-            HEADING,
-            "`python -m azure_swarm.compose.reference docs/compose.md` writes this table.",
-            "",
-            "| key | what becomes of it | engine from | why |",
-            "| --- | --- | --- | --- |",
-            *(
-                f"| `{key.path}` | {key.treatment} | {key.engine} | {key.reason} |"
-                for key in list_keys()
-            ),
-        ]
-    )
-
-
-def _make_entry(path: str, key: readers.Key) -> Entry:
-    if key.ignored or key.refused:
-        return Entry(
-            path, "ignored" if key.ignored else "refused", key.ignored or key.refused
-        )
-    treatment = "honoured in `spec`" if key.new or key.stack else "honoured"
-    engine = key.engine or ""
-    if isinstance(engine, dict):
-        engine = ", ".join(f"{value}: {first}" for value, first in engine.items())
-    return Entry(path, treatment, key.stack and f"`stack`: {key.stack}", str(engine))
+    lines = [
+        HEADING,
+        "`python -m azure_swarm.compose.reference docs/compose.md` writes this table.",
+        "",
+        "| key | what becomes of it | engine from | why |",
+        "| --- | --- | --- | --- |",
+    ]
+    for key in list_keys():
+        row = f"| `{key.path}` | {key.treatment} | {key.engine} | {key.reason} |"
+        lines.append(row)
+    return "\n".join(lines)
 
 
 def _walk(read: readers.Reader, prefix: str) -> Iterator[tuple[str, readers.Key]]:
@@ -89,14 +94,13 @@ def main(arguments: Sequence[str]) -> None:
     if file is None:
         print(make_markdown())
         return
+
     if not file.is_file() or HEADING not in file.read_text(encoding="utf-8"):
         parser.error(f"FILE must be a file with the heading '{HEADING}'; got '{file}'.")
-    user_files.edit(
-        file,
-        lambda text: (
-            text.partition(HEADING.encode())[0] + f"{make_markdown()}\n".encode()
-        ),
-    )
+
+    heading = HEADING.encode()
+    table = f"{make_markdown()}\n".encode()
+    user_files.edit(file, lambda text: text.partition(heading)[0] + table)
 
 
 if __name__ == "__main__":

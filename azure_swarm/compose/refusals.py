@@ -52,8 +52,11 @@ def find_refusals(
             unreadable.append(error)
     if unreadable:
         return unreadable
+
+    if dialect is None:
+        dialect, _ = loader.choose_dialect(files)
     lenient = dataclasses.replace(options, strict=False)
-    search = _Search(files, stack, lenient, dialect or loader.choose_dialect(files)[0])
+    search = _Search(files, stack, lenient, dialect)
     refusals = search.run()
     if refusals or not options.strict:
         return refusals
@@ -76,11 +79,12 @@ class _Search:
         self._options = options
         self._dialect = dialect
         # In a list that is merged from several files, an entry's index is not the one in its file.
-        self._merges = len(files) > 1 or any(
-            word in files[0].text for word in ("extends", "include")
-        )
+        text = files[0].text
+        may_refer = "extends" in text or "include" in text
+        self._merges = len(files) > 1 or may_refer
 
     def run(self) -> list[errors.ComposeError]:
+        """List the refusals. Set `warnings` if the rest of the files converts."""
         # A dict keeps the order and drops duplicates.
         refusals: dict[str, errors.ComposeError] = {}
         for _ in range(_MAXIMUM_REFUSALS):
@@ -93,14 +97,10 @@ class _Search:
                 self.warnings = conversion.convert(project).warnings
                 break
             except errors.ComposeError as error:
-                file = next(
-                    (
-                        file
-                        for file in self._files
-                        if str(file.document.file) == error.file
-                    ),
-                    None,
+                named = (
+                    one for one in self._files if str(one.document.file) == error.file
                 )
+                file = next(named, None)
                 if file is None or not isinstance(error, errors.KeyRefused):
                     refusals[str(error)] = error
                     break
@@ -113,11 +113,10 @@ class _Search:
 
     def _remove(self, file: "_PrunedFile", path: errors.Path) -> bool:
         """Remove what was refused; return whether there was anything to remove."""
-        indexes = [
-            position for position, key in enumerate(path) if isinstance(key, int)
-        ]
+        indexes = [place for place, key in enumerate(path) if isinstance(key, int)]
         in_merged_list = self._merges and bool(indexes)
         removed = path[: indexes[0]] if in_merged_list else path
+
         # The files share a version and merged lists, so these are removed from all of them.
         if in_merged_list or path == ("version",):
             for other in self._files:
@@ -127,7 +126,10 @@ class _Search:
 
 
 class _PrunedFile:
-    """A document without the refused keys, which still knows the lines and indexes of the whole file."""
+    """A document without the refused keys.
+
+    It still knows the lines and indexes of the whole file.
+    """
 
     def __init__(self, document: documents.Document) -> None:
         self.document = dataclasses.replace(document, value=_copy(document.value))
@@ -138,35 +140,39 @@ class _PrunedFile:
     def describe(self, error: errors.KeyRefused) -> errors.KeyRefused:
         """Return a refusal with the key's path and line in the whole file."""
         path = self._find_original(error.path)
-        return errors.KeyRefused(
-            self.document.file, error.text, self.document.line_of(path), path
-        )
+        line = self.document.line_of(path)
+        return errors.KeyRefused(self.document.file, error.text, line, path)
 
     def is_consequence(self, path: errors.Path) -> bool:
-        """True if something was removed at a path or below it: a refusal there may result from that."""
+        """True if a refusal at `path` may result from a removal there or below it."""
         original = self._find_original(path)
         return any(removed[: len(original)] == original for removed in self._removed)
 
     def remove(self, path: errors.Path) -> bool:
-        """Remove the value at a path, or else its nearest parent; return whether there was one."""
+        """Remove the value at `path`, or else its nearest parent; True if one exists."""
         nearest = path
         while nearest and not self.document.holds(nearest):
             nearest = nearest[:-1]
         if not nearest:
             return False
-        *parents, last = nearest
-        container: Any = self.document.get(tuple(parents))
+
+        container: Any = self.document.get(nearest[:-1])
+        last = nearest[-1]
         original = self._find_original(nearest)
         removed_before = original in self._removed
         self._removed |= {self._find_original(path), original}
         if isinstance(container, list):
-            self._indexes.setdefault(original[:-1], list(range(len(container)))).pop(
-                int(last)
-            )
+            all_indexes = list(range(len(container)))
+            remaining = self._indexes.setdefault(original[:-1], all_indexes)
+            del remaining[int(last)]
         del container[last]
-        if len(nearest) == 2 and parents[0] in _SUBSTITUTES and not removed_before:
-            container[last] = dict(_SUBSTITUTES[str(parents[0])])
-        if len(nearest) == 3 and parents[0] == "services" and last in _IMAGE_KEYS:
+
+        section = nearest[0]
+        is_entry = len(nearest) == 2 and section in _SUBSTITUTES
+        if is_entry and not removed_before:
+            container[last] = dict(_SUBSTITUTES[str(section)])
+        is_key_of_service = len(nearest) == 3 and section == "services"
+        if is_key_of_service and last in _IMAGE_KEYS:
             container.setdefault("image", _SUBSTITUTES["services"]["image"])
         return True
 
@@ -175,10 +181,9 @@ class _PrunedFile:
         original: errors.Path = ()
         for key in path:
             indexes = self._indexes.get(original, [])
-            original = (
-                *original,
-                indexes[key] if isinstance(key, int) and key < len(indexes) else key,
-            )
+            if isinstance(key, int) and key < len(indexes):
+                key = indexes[key]
+            original = (*original, key)
         return original
 
 
@@ -186,4 +191,6 @@ def _copy(value: Any) -> Any:
     """Return a copy in which aliases no longer share values."""
     if isinstance(value, dict):
         return {key: _copy(item) for key, item in value.items()}
-    return [_copy(item) for item in value] if isinstance(value, list) else value
+    if isinstance(value, list):
+        return [_copy(item) for item in value]
+    return value
