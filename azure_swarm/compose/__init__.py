@@ -1,6 +1,24 @@
 """Turns compose files into the Engine API specs that `docker stack deploy` makes.
 
-Needs neither Docker nor Pulumi.
+Needs neither Docker nor Pulumi. Every key is listed in `schema`, with the function that
+reads it. A file passes through the modules in this order:
+
+`load`, which `loader` leads
+    documents        parses the YAML, with `scalars`
+    interpolation    replaces variables; `env_files` reads them from files
+    schema           reads each key, with `readers` and `short_syntax`
+    sections         resolves paths and external objects
+    merging          merges several files, `include` and `extends`
+    normalization    applies profiles, and finishes the `model.Project`
+`attach_local_files`
+    local_files      turns mounts of local files into configs
+`convert`, which `conversion` leads
+    engine_rules     refuses what a swarm would refuse
+    service_specs    makes the spec of each service, with `container_specs`
+    versions         finds the keys that need a newer engine
+
+`refusals` and `differences` serve the commands `check` and `diff` of `__main__`, and
+`reference` writes the table of keys in the docs.
 """
 
 from azure_swarm.compose.conversion import Build, PublishedPort, StackSpec, convert

@@ -1,6 +1,7 @@
-"""YAML files as the Go library behind Docker reads them: YAML 1.2 booleans, no duplicate keys.
+"""Reads YAML as the Go library behind Docker does: 1.2 booleans, no duplicate keys.
 
-A value with the tag `!reset` is left out. Like `!override`, it also removes what it is merged over.
+A value with the tag `!reset` is left out. Like `!override`, it also removes what it is
+merged over.
 
 PyYAML's C parser delivers events, and `_Builder` builds the values without recursion.
 PyYAML's own composer recurses in C and crashes on a deeply nested file, so it runs only
@@ -70,7 +71,10 @@ class Document:
         return self.get(path, _MISSING) is not _MISSING
 
     def line_of(self, path: errors.Path) -> int:
-        """Return the line of the key at `path`, or of its nearest parent in the file, counted from 1."""
+        """Return the line of the key at `path`, counted from 1.
+
+        If the file lacks the key, return the line of its nearest parent.
+        """
         node = self._root
         line = 1
         for key in path:
@@ -82,9 +86,10 @@ class Document:
 
     @functools.cached_property
     def replaced(self) -> list[errors.Path]:
-        """The paths of the values that replace or remove those below them, instead of being merged with them."""
-        has_tags = any(tag in self.text for tag in _TAGS)
-        return list(_find_replaced(self._root, ())) if has_tags else []
+        """The paths of the values that replace or remove those of earlier files."""
+        if not any(tag in self.text for tag in _TAGS):
+            return []
+        return list(_find_replaced(self._root, ()))
 
     def _find_entry(self, node: Any, key: str | int) -> tuple[int, Any] | None:
         """Return an entry's line and value node.
@@ -93,33 +98,35 @@ class Document:
         """
         if isinstance(node, yaml.SequenceNode):
             if isinstance(key, int) and key < len(node.value):
-                return node.value[key].start_mark.line + 1, node.value[key]
+                item = node.value[key]
+                return item.start_mark.line + 1, item
             return None
+
         # Visit each mapping once: aliases may share a merged one a million times.
         for mapping in _find_merged(node, set()):
-            if id(mapping) not in self._entries:
+            entries = self._entries.get(id(mapping))
+            if entries is None:
                 entries = {
                     name.value: (name.start_mark.line + 1, value)
                     for name, value in mapping.value
                 }
                 self._entries[id(mapping)] = entries
-            if key in self._entries[id(mapping)]:
-                return self._entries[id(mapping)][key]
+            if key in entries:
+                return entries[key]
         return None
 
     @functools.cached_property
     def _entries(self) -> dict[int, dict[str | int, tuple[int, Any]]]:
-        """The entries of each mapping node that was searched, by its id: a file may need many lines."""
+        """The entries of each mapping node that was searched, by the node's id.
+
+        They are kept because messages may need many lines of one file.
+        """
         return {}
 
     @functools.cached_property
     def _root(self) -> Any:
-        return next(
-            itertools.islice(
-                yaml.compose_all(self.text, yaml.CSafeLoader), self.index, None
-            ),
-            None,
-        )
+        roots = yaml.compose_all(self.text, yaml.CSafeLoader)
+        return next(itertools.islice(roots, self.index, None), None)
 
 
 def read_file(file: pathlib.Path) -> list[Document]:
@@ -130,21 +137,21 @@ def read_file(file: pathlib.Path) -> list[Document]:
     try:
         data = user_files.read(file)
     except OSError as error:
-        raise errors.FileError(
-            file, f"the file cannot be read: {error.strerror}."
-        ) from error
-    read = []
-    for index, value in enumerate(read_values(data, file) or [None]):
-        if not isinstance(value, dict) and (value is not None or index == 0):
-            raise errors.FileError(
-                file, f"the top level must be a mapping; got {errors.show(value)}.", 1
-            )
-        read += (
-            [Document(file, data.decode("utf-8-sig"), value, index)]
-            if value is not None
-            else []
-        )
-    return read
+        sentence = f"the file cannot be read: {error.strerror}."
+        raise errors.FileError(file, sentence) from error
+    values = read_values(data, file) or [None]
+    text = data.decode("utf-8-sig")
+
+    documents = []
+    for index, value in enumerate(values):
+        # An empty document is skipped, unless it is the first.
+        if value is None and index > 0:
+            continue
+        if not isinstance(value, dict):
+            sentence = f"the top level must be a mapping; got {errors.show(value)}."
+            raise errors.FileError(file, sentence, 1)
+        documents.append(Document(file, text, value, index))
+    return documents
 
 
 def read_values(
@@ -152,7 +159,8 @@ def read_values(
 ) -> list[Any]:
     """Return the value of each YAML document.
 
-    `resolve` returns that of an unquoted scalar. Raise a `FileError`.
+    `resolve` returns the value of an unquoted scalar. Raise a `FileError` if the data
+    is refused.
     """
     try:
         return _Builder(file, resolve).build(data.decode("utf-8-sig"))
@@ -160,13 +168,11 @@ def read_values(
         raise errors.FileError(file, "the file must be UTF-8 text.", 1) from error
     except yaml.MarkedYAMLError as error:
         mark = error.problem_mark or error.context_mark
-        raise errors.FileError(
-            file, f"not YAML: {error.problem}.", mark.line + 1 if mark else 0
-        ) from error
+        line = mark.line + 1 if mark else 0
+        raise errors.FileError(file, f"not YAML: {error.problem}.", line) from error
     except yaml.YAMLError as error:
-        raise errors.FileError(
-            file, f"not YAML: {' '.join(str(error).split())}."
-        ) from error
+        problem = " ".join(str(error).split())
+        raise errors.FileError(file, f"not YAML: {problem}.") from error
 
 
 def _find_merged(node: Any, visited: set[int]) -> Iterator[Any]:
@@ -177,29 +183,33 @@ def _find_merged(node: Any, visited: set[int]) -> Iterator[Any]:
     yield node
     for name, value in node.value:
         if name.value == _MERGE:
-            for merged in (
-                value.value if isinstance(value, yaml.SequenceNode) else [value]
-            ):
-                yield from _find_merged(merged, visited)
+            merged = value.value if isinstance(value, yaml.SequenceNode) else [value]
+            for item in merged:
+                yield from _find_merged(item, visited)
 
 
 def _find_replaced(node: Any, path: errors.Path) -> Iterator[errors.Path]:
+    """Find the paths of the nodes with the tag `!reset` or `!override`."""
     if node.tag in _TAGS:
         yield path
     elif isinstance(node, yaml.MappingNode):
         for name, value in node.value:
-            merged = value.value if isinstance(value, yaml.SequenceNode) else [value]
-            for item in merged if name.value == _MERGE else ():
-                yield from _find_replaced(item, path)
             if name.value != _MERGE:
                 yield from _find_replaced(value, (*path, name.value))
+                continue
+            merged = value.value if isinstance(value, yaml.SequenceNode) else [value]
+            for item in merged:
+                yield from _find_replaced(item, path)
     elif isinstance(node, yaml.SequenceNode):
         for index, value in enumerate(node.value):
             yield from _find_replaced(value, (*path, index))
 
 
 class _Container:
-    """A mapping or sequence under construction. `start` is the weight of everything before it."""
+    """A mapping or sequence under construction.
+
+    `start` is the weight of everything before it.
+    """
 
     __slots__ = ("anchor", "is_reset", "key", "merged", "start", "value")
 
@@ -215,7 +225,7 @@ class _Container:
 
 
 class _Builder:
-    """Builds the value of one document from parser events, with a stack of its own instead of recursion."""
+    """Builds values from parser events, with a stack instead of recursion."""
 
     def __init__(self, file: pathlib.Path, resolve: Callable[[str], Any]) -> None:
         self._file = file
@@ -261,16 +271,21 @@ class _Builder:
         self._add(value, event)
 
     def _read_tagged(self, event: Any) -> Any:
+        """Return the value of a scalar that has a tag."""
         tag = event.tag.removeprefix(_TAG)
         if tag == "!reset":
             return _RESET
-        if tag in ("!", "str", "merge") or (tag == "!override" and event.style):
+        if tag in ("!", "str", "merge"):
+            return event.value
+        # A scalar has a style if it is quoted or a block.
+        if tag == "!override" and event.style:
             return event.value
         if tag == "binary":
             try:
                 return base64.b64decode(event.value).decode("utf-8", "replace")
             except ValueError as error:
                 raise self._refuse(event, "!!binary must be base64.") from error
+
         value = self._resolve(event.value)
         # Like Go, ignore unknown tags.
         if tag not in _KINDS.values():
@@ -278,82 +293,85 @@ class _Builder:
         if tag == "float" and type(value) is int:
             return float(value)
         if _KINDS.get(type(value)) != tag:
-            raise self._refuse(
-                event, f"!!{tag} does not fit {errors.show(event.value)}."
-            )
+            shown = errors.show(event.value)
+            raise self._refuse(event, f"!!{tag} does not fit {shown}.")
         return value
 
     def _add_alias(self, event: Any) -> None:
-        if event.anchor not in self._anchors:
-            inside = any(container.anchor == event.anchor for container in self._stack)
+        anchor = event.anchor
+        if anchor not in self._anchors:
+            inside = any(container.anchor == anchor for container in self._stack)
             reason = "contains itself" if inside else "is not defined above"
-            raise self._refuse(event, f"the anchor {event.anchor!r} {reason}.")
-        value, weight = self._anchors[event.anchor]
+            raise self._refuse(event, f"the anchor {anchor!r} {reason}.")
+
+        value, weight = self._anchors[anchor]
         self._weight += weight
         self._added += weight - 1
-        if self._added > _ALIAS_ALLOWANCE + _ALIAS_FACTOR * (
-            self._weight - self._added
-        ):
-            raise self._refuse(
-                event, "the file is too large once its aliases are written out."
-            )
+        written = self._weight - self._added
+        if self._added > _ALIAS_ALLOWANCE + _ALIAS_FACTOR * written:
+            sentence = "the file is too large once its aliases are written out."
+            raise self._refuse(event, sentence)
         self._add(value, event)
 
     def _open(self, event: Any) -> None:
         if len(self._stack) >= _MAXIMUM_DEPTH:
-            raise self._refuse(
-                event,
-                f"values may be nested at most {_MAXIMUM_DEPTH} deep; this one is nested deeper.",
+            sentence = (
+                f"values may be nested at most {_MAXIMUM_DEPTH} deep; "
+                "this one is nested deeper."
             )
+            raise self._refuse(event, sentence)
         self._stack.append(_Container(event, self._weight))
         self._weight += 1
 
     def _close(self, event: Any) -> None:
         container = self._stack.pop()
         for merged in container.merged or ():
-            container.value.update(
-                {
-                    key: value
-                    for key, value in merged.items()
-                    if key not in container.value
-                }
-            )
+            for key, item in merged.items():
+                container.value.setdefault(key, item)
+
         value = _RESET if container.is_reset else container.value
         if container.anchor:
-            self._anchors[container.anchor] = (value, self._weight - container.start)
+            weight = self._weight - container.start
+            self._anchors[container.anchor] = (value, weight)
         self._add(value, event)
 
     def _add(self, value: Any, event: Any) -> None:
-        """Add a value to the innermost container, as an entry or as the key of the next one."""
+        """Add a value to the innermost container, as an entry or as the next key."""
         if not self._stack:
             self._result = None if value is _RESET else value
             return
+
         container = self._stack[-1]
         if type(container.value) is list:
-            container.value += [] if value is _RESET else [value]
+            if value is not _RESET:
+                container.value.append(value)
             return
+
         key = container.key
         container.key = None
         if key is None:
             container.key = self._read_key(container, value, event)
         elif value is _RESET:
             return
-        elif key is not _MERGE_KEY:
-            container.value[key] = value
-        else:
+        elif key is _MERGE_KEY:
             container.merged = value if isinstance(value, list) else [value]
             if not all(isinstance(mapping, dict) for mapping in container.merged):
                 raise self._refuse(event, "<< must be a mapping or a list of mappings.")
+        else:
+            container.value[key] = value
 
     def _read_key(self, container: _Container, key: Any, event: Any) -> Any:
+        """Return the key of a mapping's next value, or `_MERGE_KEY` for `<<`."""
         if not isinstance(key, str):
             raise self._refuse(event, f"keys must be strings; got {errors.show(key)}.")
+
         is_merge = (
             key == _MERGE
             and type(event) is yaml.ScalarEvent
             and (event.implicit[0] or event.tag == f"{_TAG}merge")
         )
-        if container.merged is not None if is_merge else key in container.value:
+        repeated = container.merged is not None if is_merge else key in container.value
+        if repeated:
             raise self._refuse(event, f"the key {key!r} appears twice in one mapping.")
         return _MERGE_KEY if is_merge else key
 

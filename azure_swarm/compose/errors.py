@@ -23,12 +23,16 @@ Path = tuple[str | int, ...]
 class ComposeError(Exception):
     """Base of the errors that loading and converting raise.
 
-    `text` is what is wrong with the key at `path`, or a whole sentence if there is
-    none. `key` is the path with dots.
+    `text` says what is wrong with the key at `path`. Without a path, it is a whole
+    sentence. `key` is the path with dots.
     """
 
     def __init__(
-        self, file: pathlib.Path | str, text: str, line: int = 0, path: Path = ()
+        self,
+        file: pathlib.Path | str,
+        text: str,
+        line: int = 0,
+        path: Path = (),
     ) -> None:
         self.file = str(file)
         self.text = text
@@ -36,9 +40,9 @@ class ComposeError(Exception):
         self.path = path
         self.key = dotted(path)
         place = f"{file}:{line}" if line else self.file
-        super().__init__(
-            ": ".join(part for part in (place, f"{self.key} {text}".strip()) if part)
-        )
+        sentence = f"{self.key} {text}".strip()
+        parts = [part for part in (place, sentence) if part]
+        super().__init__(": ".join(parts))
 
 
 class FileError(ComposeError):
@@ -54,7 +58,7 @@ class StrictError(ComposeError):
 
 
 class Refusal(Exception):
-    """A reader refused a value. `path` leads from the value it was given to the culprit."""
+    """A reader refused a value. `path` leads from that value to the wrong part."""
 
     def __init__(self, text: str, path: Path = ()) -> None:
         super().__init__(text)
@@ -77,7 +81,7 @@ def expected(what: str, got: object) -> Refusal:
 
 
 def expected_one(words: Iterable[str], got: object) -> Refusal:
-    """Return the refusal of a value that is none of the words."""
+    """Return the refusal of a value that is not one of `words`."""
     return expected(f"one of {', '.join(words)}", got)
 
 
@@ -92,11 +96,14 @@ def show(value: object) -> str:
     if isinstance(value, list):
         return "a list"
     text = repr(str(value)) if isinstance(value, str) else str(value)
-    return text if len(text) <= 80 else text[:77] + "..."
+    if len(text) > 80:
+        return text[:77] + "..."
+    return text
 
 
 def dotted(path: Path) -> str:
     """Return a path in the form `services.web.ports[0]`."""
-    return "".join(
-        f"[{key}]" if isinstance(key, int) else f".{key}" for key in path
-    ).removeprefix(".")
+    text = ""
+    for key in path:
+        text += f"[{key}]" if isinstance(key, int) else f".{key}"
+    return text.removeprefix(".")

@@ -1,7 +1,8 @@
-"""Replaces variables in the values of a file: `$V ${V} ${V-default} ${V:-default} ${V?error} ${V+text} $$`.
+"""Replaces variables in the values of a file.
 
-With a colon, an empty variable counts as one that is not set. A dollar sign that starts
-no variable stays as it is.
+The forms are `$V ${V} ${V-default} ${V:-default} ${V?error} ${V+text} $$`. With a
+colon, an empty variable counts as one that is not set. A dollar sign that starts no
+variable stays as it is.
 
 The Compose Specification replaces variables in defaults too. `docker stack deploy`
 takes a default literally, up to the first brace, and `$V-x` without braces has a
@@ -37,31 +38,33 @@ def explain_unset(text: str, raw: Any, environment: Mapping[str, str]) -> str:
 
     `raw` is the value in the file.
     """
-    matches = _WITHOUT_DEFAULT.finditer(raw) if isinstance(raw, str) else ()
-    names = {match["named"] or match["braced"] for match in matches} - {None}
-    unset = sorted(name for name in names if name not in environment)
+    if not isinstance(raw, str):
+        return text
+
+    unset = set()
+    for match in _WITHOUT_DEFAULT.finditer(raw):
+        name = match["named"] or match["braced"]
+        if name and name not in environment:
+            unset.add(name)
     if not unset:
         return text
-    subject = (
-        f"the variable {unset[0]} is"
-        if len(unset) == 1
-        else f"the variables {', '.join(unset)} are"
-    )
-    return f"{text.removesuffix('.')}, since {subject} not set."
+
+    names = ", ".join(sorted(unset))
+    subject = f"variable {names} is" if len(unset) == 1 else f"variables {names} are"
+    return f"{text.removesuffix('.')}, since the {subject} not set."
 
 
 def interpolate(
     value: Any, replace: Callable[[errors.Path, str], str], path: errors.Path = ()
 ) -> Any:
-    """Return a mapping or list in which `replace` got each text with a dollar sign.
+    """Return a mapping or list in which each text with a `$` went through `replace`.
 
-    Keys stay as they are.
-
-    What has no such text is shared with `value`, since copying a large file takes
-    longer than reading its variables.
+    Keys stay as they are. Parts without such a text are shared with `value`, since
+    copying a large file takes longer than reading its variables.
     """
     changed: dict[str | int, Any] = {}
-    for key, item in value.items() if isinstance(value, dict) else enumerate(value):
+    entries = value.items() if isinstance(value, dict) else enumerate(value)
+    for key, item in entries:
         if type(item) is str:
             if "$" in item:
                 changed[key] = replace((*path, key), item)
@@ -69,13 +72,12 @@ def interpolate(
             inner = interpolate(item, replace, (*path, key))
             if inner is not item:
                 changed[key] = inner
+
     if not changed:
         return value
-    return (
-        value | changed
-        if isinstance(value, dict)
-        else [changed.get(key, item) for key, item in enumerate(value)]
-    )
+    if isinstance(value, dict):
+        return value | changed
+    return [changed.get(index, item) for index, item in enumerate(value)]
 
 
 def replace_variables(
@@ -85,76 +87,88 @@ def replace_variables(
     literal: bool = False,
     depth: int = 0,
 ) -> str:
-    """Replace the variables of one string. With `literal`, defaults are taken literally."""
+    """Replace the variables of one string.
+
+    With `literal`, defaults are taken literally.
+    """
     if depth > _MAXIMUM_DEPTH:
         raise errors.Refusal(f"has variables nested more than {_MAXIMUM_DEPTH} deep.")
+
+    pattern = _LITERAL if literal else _START
     parts = []
     position = 0
-    while match := (_LITERAL if literal else _START).search(text, position):
+    while match := pattern.search(text, position):
         parts.append(text[position : match.start()])
         position = match.end()
-        inner = match["name"]
-        if match["brace"]:
-            end = (
-                text.find("}", position)
-                if literal
-                else _find_closing_brace(text, position)
-            )
-            inner = text[position:end]
-            position = end + 1
         if match["escaped"]:
             parts.append("$")
             continue
+
+        inner = match["name"]
+        if match["brace"]:
+            end = _find_closing_brace(text, position, literal)
+            inner = text[position:end] if end >= 0 else ""
+            position = end + 1
         variable = _VARIABLE.fullmatch(inner)
-        if variable is None or not position:
-            hint = "write $$ for a dollar sign"
+        if variable is None:
             raise errors.Refusal(
-                f"has a ${{ that starts no variable in {errors.show(text)}; {hint}."
+                f"has a ${{ that starts no variable in {errors.show(text)}; "
+                "write $$ for a dollar sign."
             )
+
         name, operator, argument = variable.groups()
         if literal and operator:
             operator = next(known for known in _LITERAL_OPERATORS if known in inner)
             name, _, argument = inner.partition(operator)
-        value, uses_argument = _choose(name, operator, argument, environment, on_unset)
-        nested = uses_argument and not literal
-        parts.append(
-            replace_variables(value, environment, on_unset, depth=depth + 1)
-            if nested
-            else value
-        )
-    return "".join([*parts, text[position:]])
+        value, is_argument = _evaluate(name, operator, argument, environment, on_unset)
+        if is_argument and not literal:
+            value = replace_variables(value, environment, on_unset, depth=depth + 1)
+        parts.append(value)
+
+    parts.append(text[position:])
+    return "".join(parts)
 
 
-def _choose(
+def _evaluate(
     name: str,
     operator: str | None,
     argument: str,
     environment: Mapping[str, str],
     on_unset: Notify,
 ) -> tuple[str, bool]:
-    """Return what a variable stands for, and whether that is the operator's argument."""
+    """Return a variable's value, and whether that is the operator's argument."""
     value = environment.get(name)
     if operator is None:
         if value is None:
             on_unset(name)
         return value or "", False
+
     is_set = bool(value) if operator.startswith(":") else value is not None
     if operator.endswith("+"):
         return (argument, True) if is_set else ("", False)
     if is_set:
         return str(value), False
     if operator.endswith("?"):
-        raise errors.Refusal(
-            f"needs the variable {name}, which is not set{': ' + argument if argument else ''}."
-        )
+        message = f": {argument}" if argument else ""
+        raise errors.Refusal(f"needs the variable {name}, which is not set{message}.")
     return argument, True
 
 
-def _find_closing_brace(text: str, start: int) -> int:
-    """Return the place of the brace that closes the one before `start`, or of the last one if they do not match."""
+def _find_closing_brace(text: str, start: int, literal: bool) -> int:
+    """Return the index of the brace that closes the one before `start`, or -1.
+
+    With `literal`, that is the first one. Otherwise braces nest, and if they do not
+    match, it is the last one.
+    """
+    if literal:
+        return text.find("}", start)
+
     depth = 1
     for position in range(start, len(text)):
-        depth += {"{": 1, "}": -1}.get(text[position], 0)
+        if text[position] == "{":
+            depth += 1
+        elif text[position] == "}":
+            depth -= 1
         if depth == 0:
             return position
     return text.rfind("}", start)

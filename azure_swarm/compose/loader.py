@@ -53,18 +53,22 @@ def load(
     """
     options = model.Options(environment, strict, allow_outside, frozenset(profiles))
     read = read_files(files)
-    chosen, reading = (dialect, "") if dialect else choose_dialect(read)
-    project = load_documents(read, stack, options, chosen)
+    reading = ""
+    if dialect is None:
+        dialect, reading = choose_dialect(read)
+    project = load_documents(read, stack, options, dialect)
     project.reading = reading
     return project
 
 
 def read_files(files: Sequence[pathlib.Path]) -> list[documents.Document]:
-    """Read the documents of one or more files. Raise a `ComposeError` if a file cannot be read."""
+    """Read the documents of one or more files.
+
+    Raise a `ComposeError` if a file cannot be read.
+    """
     if not files:
-        raise errors.ComposeError(
-            "", "At least one compose file must be given; got none."
-        )
+        sentence = "At least one compose file must be given; got none."
+        raise errors.ComposeError("", sentence)
     return [document for file in files for document in documents.read_file(file)]
 
 
@@ -78,19 +82,18 @@ def load_documents(
     if dialect is model.Dialect.STACK:
         # Docker reads the first document of each file alone.
         files = [file for file in files if file.index == 0]
+
     directory = files[0].file.absolute().parent
     environment = dict(options.environment)
     if dialect is model.Dialect.SPEC:
-        environment = _add_variables([directory / ".env"], environment) | {
-            "COMPOSE_PROJECT_NAME": stack
-        }
-    loader = _Loader(
-        stack, dialect, directory, dataclasses.replace(options, environment=environment)
-    )
+        environment = _add_variables([directory / ".env"], environment)
+        environment["COMPOSE_PROJECT_NAME"] = stack
+    options = dataclasses.replace(options, environment=environment)
+
+    loader = _Loader(stack, dialect, directory, options)
     merged = loader.load_files(files, directory, environment, ())
-    project = model.Project(
-        stack, dialect, directory, loader.options, [*loader.documents, *files], **merged
-    )
+    all_files = [*loader.documents, *files]
+    project = model.Project(stack, dialect, directory, options, all_files, **merged)
     for notice in loader.notices:
         # A file may have more than the service that others extend.
         if (notice.file, notice.service) in loader.used:
@@ -102,33 +105,30 @@ def load_documents(
 def choose_dialect(files: list[documents.Document]) -> tuple[model.Dialect, str]:
     """Return the dialect that files were written for, and a sentence with the reason.
 
-    Only `docker stack deploy` ever needed a version. But with keys or tags that it does
-    not have, or with images to build, a file is for Docker Compose.
+    Only `docker stack deploy` ever needed a version. But a file is for Docker Compose
+    if it builds images, or has keys or tags that `docker stack deploy` does not know.
     """
-    place = str(files[0].file)
-    version = str(files[0].value.get("version"))
+    first = files[0]
+    version = str(first.value.get("version"))
+    dialect = model.Dialect.SPEC
+    program = "docker compose"
     if not version.startswith("3"):
         reason = "it has no version 3"
     elif path := next(_find_new(files), None):
         reason = f"docker stack deploy does not support {errors.dotted(path)}"
     else:
-        return (
-            model.Dialect.STACK,
-            f"{place}: read as docker stack deploy reads it, since it has version {version}.",
-        )
-    return (
-        model.Dialect.SPEC,
-        f"{place}: read as docker compose reads it, since {reason}.",
-    )
+        dialect = model.Dialect.STACK
+        program = "docker stack deploy"
+        reason = f"it has version {version}"
+    return dialect, f"{first.file}: read as {program} reads it, since {reason}."
 
 
 def _find_new(files: list[documents.Document]) -> Iterator[errors.Path]:
-    """Find what `docker stack deploy` does not have."""
+    """Find the keys and tags that `docker stack deploy` does not support."""
     for file in files:
         yield from file.replaced
-        yield from (
-            path for path, *_ in readers.find_keys(schema.FILE, file.value, _is_new)
-        )
+        for path, _, _ in readers.find_keys(schema.FILE, file.value, _is_new):
+            yield path
 
 
 def _is_new(key: readers.Key) -> bool:
@@ -138,6 +138,7 @@ def _is_new(key: readers.Key) -> bool:
 def _add_variables(
     files: list[pathlib.Path], environment: Mapping[str, str]
 ) -> dict[str, str]:
+    """Return the variables of the files that exist, overridden by `environment`."""
     variables: dict[str, str] = {}
     for file in filter(user_files.is_file, files):
         env_files.read_dotenv(file, variables, environment)
@@ -154,15 +155,15 @@ class _Loader:
         root: pathlib.Path,
         options: model.Options,
     ) -> None:
-        self.options = options
+        self._options = options
         self.documents: list[documents.Document] = []
         self.notices: list[model.Notice] = []
         self._stack = stack
         self._dialect = dialect
         self._root = root
         self._inherited = 0
-        # The file and name of each service that the project has or inherits from, and
-        # each merged file with "".
+        # The file and name of each service that the project has or inherits from. Each
+        # merged file is also listed with the name "".
         self.used: set[tuple[str, str]] = set()
 
     def load_files(
@@ -181,49 +182,47 @@ class _Loader:
         for document in files:
             source = self._interpolate(document, directory, environment)
             read = self._read(source)
-            for index, entry in enumerate(
-                schema.INCLUDES(source.value.get("include") or [])
-            ):
-                read = self._merge(
-                    document,
-                    self._include(source, ("include", index), entry, chain),
-                    read,
-                )
+            includes = schema.INCLUDES(source.value.get("include") or [])
+            for index, entry in enumerate(includes):
+                included = self._include(source, ("include", index), entry, chain)
+                read = self._merge(document, included, read)
+
             services = read.get("services", {})
             extended = {
                 name: self._extend(source, services, name, ()) for name in services
             }
             merged = self._merge(document, merged, {**read, "services": extended})
+
         for service in merged["services"].values():
             if "build" in service:
                 service["build"] = {"context": str(directory)} | service["build"]
         for volume in merged.get("volumes", {}).values():
-            sections.locate_device(directory, volume, self.options)
+            sections.locate_device(directory, volume, self._options)
         return merged
 
     def _merge(
         self, document: documents.Document, base: _Sections, over: _Sections
     ) -> _Sections:
-        """Merge the sections of a document over others. Its tags say what it replaces."""
+        """Merge a document's sections over others. Its tags say what it replaces."""
         for path in document.replaced:
             base = _remove(base, path)
+
+        is_stack = self._dialect is model.Dialect.STACK
         merged = dict(base)
         for section, entries in over.items():
-            merged[section] = known = {**base.get(section, {})}
+            known = dict(base.get(section, {}))
             for name, entry in entries.items():
-                if (
-                    name in known
-                    and section == "services"
-                    and self._dialect is model.Dialect.STACK
-                ):
-                    for key, reason in merging.find_losses(known[name], entry).items():
+                earlier = known.get(name, {})
+                if is_stack and section == "services" and name in known:
+                    losses = merging.find_losses(earlier, entry)
+                    for key, reason in losses.items():
+                        file = str(document.file)
                         line = document.line_of((section, name))
-                        self.notices.append(
-                            model.Notice(str(document.file), line, name, key, reason)
-                        )
+                        self.notices.append(model.Notice(file, line, name, key, reason))
                 known[name] = merging.merge_entry(
-                    section, known.get(name, {}), entry, self._dialect
+                    section, earlier, entry, self._dialect
                 )
+            merged[section] = known
         return merged
 
     def _interpolate(
@@ -232,38 +231,40 @@ class _Loader:
         directory: pathlib.Path,
         environment: Mapping[str, str],
     ) -> sections.SourceFile:
+        """Replace the variables of a document."""
         is_stack = self._dialect is model.Dialect.STACK
 
         def replace(path: errors.Path, text: str) -> str:
-            def add_notice(name: str) -> None:
+            def on_unset(name: str) -> None:
+                if is_stack:
+                    return
+                file = str(document.file)
+                line = document.line_of(path)
                 reason = f"uses the variable {name}, which is not set"
-                self.notices.append(
-                    model.Notice.at(
-                        str(document.file), document.line_of(path), path, reason
-                    )
-                )
+                self.notices.append(model.Notice.at(file, line, path, reason))
 
-            on_unset = (lambda name: None) if is_stack else add_notice
             try:
                 return interpolation.replace_variables(
-                    text, environment, on_unset, is_stack
+                    text, environment, on_unset, literal=is_stack
                 )
             except errors.Refusal as refusal:
+                line = document.line_of(path)
                 raise errors.KeyRefused(
-                    document.file, refusal.text, document.line_of(path), path
+                    document.file, refusal.text, line, path
                 ) from refusal
 
         value = interpolation.interpolate(document.value, replace)
         return sections.SourceFile(document, value, directory, self._root, environment)
 
     def _read(self, source: sections.SourceFile) -> _Sections:
+        """Return the sections of a file, and note the keys without effect."""
         self.notices.extend(sections.find_ignored(source, self._dialect))
         if source.value.get("name", self._stack) != self._stack:
             file = str(source.document.file)
             line = source.document.line_of(("name",))
             reason = f"has no effect: the stack is called {self._stack}"
             self.notices.append(model.Notice.at(file, line, ("name",), reason))
-        return sections.read(source, self._dialect, self.options)
+        return sections.read(source, self._dialect, self._options)
 
     def _extend(
         self,
@@ -278,52 +279,50 @@ class _Loader:
         """
         link = (str(source.document.file), name)
         self.used.add(link)
-        service = {
-            key: value for key, value in services[name].items() if key != "extends"
-        }
-        if "extends" not in services[name]:
+        service = dict(services[name])
+        if "extends" not in service:
             return service
+        extends = service.pop("extends")
+
         path: errors.Path = ("services", name, "extends")
         if link in chain:
-            raise source.refuse(errors.Refusal("must not form a cycle.", path))
+            raise source.refuse(path, "must not form a cycle.")
         if len(chain) >= _LONGEST_CHAIN:
-            raise source.refuse(
-                errors.Refusal(
-                    f"must not lead through more than {_LONGEST_CHAIN} services.", path
-                )
-            )
-        extends = services[name]["extends"]
+            text = f"must not lead through more than {_LONGEST_CHAIN} services."
+            raise source.refuse(path, text)
+
         base_source = source
         if "file" in extends:
-            read = self._open(source, (*path, "file"), extends["file"])
-            holding = [
-                document
-                for document in read
-                if document.holds(("services", extends["service"]))
-            ]
-            document = [*read[:1], *holding][-1]
-            base_source = self._interpolate(
-                document, document.file.parent, source.environment
-            )
+            # Take the file's last document that has the service, or else its first.
+            opened = self._open(source, (*path, "file"), extends["file"])
+            base_path = ("services", extends["service"])
+            holding = [document for document in opened if document.holds(base_path)]
+            document = holding[-1] if holding else opened[0]
+            directory = document.file.parent
+            base_source = self._interpolate(document, directory, source.environment)
             services = self._read(base_source).get("services", {})
-        if extends["service"] not in services:
-            text = f"must name a service; {errors.show(extends['service'])} is not one."
-            raise source.refuse(errors.Refusal(text, path))
-        base = self._extend(base_source, services, extends["service"], (*chain, link))
-        over: _Sections = {"services": {name: service}}
-        merged = self._merge(source.document, {"services": {name: base}}, over)[
-            "services"
-        ][name]
+
+        base_name = extends["service"]
+        if base_name not in services:
+            text = f"must name a service; {errors.show(base_name)} is not one."
+            raise source.refuse(path, text)
+
+        base = self._extend(base_source, services, base_name, (*chain, link))
+        merged = self._merge(
+            source.document, {"services": {name: base}}, {"services": {name: service}}
+        )
+        service = merged["services"][name]
+
         self._inherited += sum(
-            len(value) for value in merged.values() if isinstance(value, dict | list)
+            len(value) for value in service.values() if isinstance(value, dict | list)
         )
         if self._inherited > _MAXIMUM_INHERITED:
             text = (
                 "must not bring what services inherit to more than "
                 f"{_MAXIMUM_INHERITED} entries."
             )
-            raise source.refuse(errors.Refusal(text, path))
-        return merged
+            raise source.refuse(path, text)
+        return service
 
     def _include(
         self,
@@ -334,40 +333,34 @@ class _Loader:
     ) -> _Sections:
         """Return the sections of included files."""
         if not entry["path"]:
-            raise source.refuse(
-                errors.Refusal("must name a file; got an empty list.", (*path, "path"))
-            )
-        files = [
-            document
-            for file in entry["path"]
-            for document in self._open(source, path, file)
-        ]
+            raise source.refuse((*path, "path"), "must name a file; got an empty list.")
+        files = []
+        for file in entry["path"]:
+            files += self._open(source, path, file)
+
         link = (str(source.document.file), str(files[0].file))
         if link in chain:
-            raise source.refuse(errors.Refusal("must not form a cycle.", path))
+            raise source.refuse(path, "must not form a cycle.")
         if len(chain) >= _LONGEST_CHAIN:
-            raise source.refuse(
-                errors.Refusal(
-                    f"must not lead through more than {_LONGEST_CHAIN} files.", path
-                )
-            )
+            text = f"must not lead through more than {_LONGEST_CHAIN} files."
+            raise source.refuse(path, text)
+
         directory = files[0].file.parent
         if "project_directory" in entry:
             directory = self._locate(
                 source, (*path, "project_directory"), entry["project_directory"]
             )
-        variables = [
+        named = [
             self._locate_file(source, (*path, "env_file"), file)
             for file in entry.get("env_file", [])
         ]
-        environment = _add_variables(
-            variables or [directory / ".env"], source.environment
-        )
+        environment = _add_variables(named or [directory / ".env"], source.environment)
         return self.load_files(files, directory, environment, (*chain, link))
 
     def _open(
         self, source: sections.SourceFile, path: errors.Path, file: str
     ) -> list[documents.Document]:
+        """Return the documents of the file that the key at `path` names; read it once."""
         located = self._locate_file(source, path, file)
         known = [document for document in self.documents if document.file == located]
         if not known:
@@ -380,24 +373,29 @@ class _Loader:
     ) -> pathlib.Path:
         located = self._locate(source, path, file)
         if not user_files.is_file(located):
-            raise source.refuse(
-                errors.Refusal(f"must name a file; {file} does not exist.", path)
-            )
+            raise source.refuse(path, f"must name a file; {file} does not exist.")
         return located
 
     def _locate(
         self, source: sections.SourceFile, path: errors.Path, file: str
     ) -> pathlib.Path:
         try:
-            return sections.locate(source, file, self.options)
+            return sections.locate(source, file, self._options)
         except errors.Refusal as refusal:
-            raise source.refuse(errors.Refusal(refusal.text, path)) from refusal
+            raise source.refuse(path, refusal.text) from refusal
 
 
 def _remove(value: Any, path: errors.Path) -> Any:
     """Return a copy of a value without the one at a path, if there is one."""
-    if not path or not isinstance(value, dict) or path[0] not in value:
+    if not path or not isinstance(value, dict):
         return value
-    if len(path) > 1:
-        return value | {path[0]: _remove(value[path[0]], path[1:])}
-    return {key: item for key, item in value.items() if key != path[0]}
+    key = path[0]
+    if key not in value:
+        return value
+
+    copy = dict(value)
+    if len(path) == 1:
+        del copy[key]
+    else:
+        copy[key] = _remove(value[key], path[1:])
+    return copy

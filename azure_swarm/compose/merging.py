@@ -1,7 +1,8 @@
-"""Merges entries of sections in long form: those of several files, and services that extend others.
+"""Merges entries of sections in long form: for several files, and for `extends`.
 
-Mappings merge, lists are appended, and scalars override. The tables have the exceptions
-of each dialect by path; `*` is any name.
+Mappings merge, lists are appended, and scalars override. `_RULES` has the exceptions of
+each dialect by path, in which `*` is any name. The path "" has the rule for all values
+that are not mappings.
 """
 
 import posixpath
@@ -11,56 +12,70 @@ from typing import Any
 from azure_swarm.compose import model, readers
 
 Merge = Callable[[Any, Any], Any]
+_Entry = dict[str, Any]
 _KEYED = ("configs", "ports", "secrets", "volumes")
 
 
 def merge_entry(
-    section: str, base: dict[str, Any], over: dict[str, Any], dialect: model.Dialect
-) -> dict[str, Any]:
+    section: str,
+    base: _Entry,
+    over: _Entry,
+    dialect: model.Dialect,
+) -> _Entry:
     """Return an entry of a section, such as a service, merged over an earlier one."""
     if dialect is model.Dialect.STACK and section == "services":
         # Docker sorts these lists and drops entries with the same key even if only the
         # earlier file has them.
         over = {key: [] for key in _KEYED if key in base} | over
-    merged: dict[str, Any] = _merge(base, over, section, "", _RULES[dialect])
+    merged: _Entry = _merge(base, over, section, "", _RULES[dialect])
     return merged
 
 
-def find_losses(base: dict[str, Any], over: dict[str, Any]) -> dict[str, str]:
-    """Find the keys in which `docker stack deploy` loses something when it merges two services, with what it loses."""
+def find_losses(base: _Entry, over: _Entry) -> dict[str, str]:
+    """Return, by key, what `docker stack deploy` loses when it merges two services."""
     merged = merge_entry("services", base, over, model.Dialect.STACK)
-    losses = {
-        key: (
-            "loses entries: Docker keeps the last of those with the same key if a "
-            "second file has the service"
-        )
-        for key in _KEYED
-        if len(_RULES[model.Dialect.STACK][f"services.{key}"](base.get(key, []), []))
-        < len(base.get(key, []))
-    }
-    if over.get("logging", {}).get("options") and not merged["logging"].get("options"):
+    losses = {}
+    for key in _KEYED:
+        merge = _RULES[model.Dialect.STACK][f"services.{key}"]
+        entries = base.get(key, [])
+        if len(merge(entries, [])) < len(entries):
+            losses[key] = (
+                "loses entries: Docker keeps the last of those with the same key "
+                "if a second file has the service"
+            )
+
+    later_options = over.get("logging", {}).get("options")
+    if later_options and not merged["logging"].get("options"):
         losses["logging"] = (
-            "loses options: Docker drops those of a later file if the earlier one has none"
+            "loses options: Docker drops those of a later file "
+            "if the earlier one has none"
         )
     return losses
 
 
 def _merge(
-    base: Any, over: Any, path: str, pattern: str, rules: Mapping[str, Merge]
+    base: Any,
+    over: Any,
+    path: str,
+    pattern: str,
+    rules: Mapping[str, Merge],
 ) -> Any:
     """Merge two values. `pattern` is their path with `*` for the last key."""
-    rule = rules.get(path) or (rules.get(pattern) if pattern else None)
     if base is None:
         return over
-    if rule is not None:
-        return rule(base, over)
-    if isinstance(base, dict) and isinstance(over, dict):
-        entries = (
-            (key, _merge(base.get(key), value, f"{path}.{key}", f"{path}.*", rules))
-            for key, value in over.items()
-        )
-        return base | dict(entries)
-    return rules[""](base, over)
+    if path in rules:
+        return rules[path](base, over)
+    if pattern and pattern in rules:
+        return rules[pattern](base, over)
+    if not (isinstance(base, dict) and isinstance(over, dict)):
+        return rules[""](base, over)
+
+    any_key = f"{path}.*"
+    merged = dict(base)
+    for key, value in over.items():
+        earlier = base.get(key)
+        merged[key] = _merge(earlier, value, f"{path}.{key}", any_key, rules)
+    return merged
 
 
 def _replace(base: Any, over: Any) -> Any:
@@ -72,81 +87,79 @@ def _replace_unless_empty(base: Any, over: Any) -> Any:
 
 
 def _replace_or_append(base: Any, over: Any) -> Any:
-    return (
-        base + over
-        if isinstance(base, list) and isinstance(over, list)
-        else over or base
-    )
+    if isinstance(base, list) and isinstance(over, list):
+        return base + over
+    return over or base
 
 
 def _replace_or_add(base: Any, over: Any) -> Any:
     """Add the entries of a list that are not there yet.
 
-    Replace anything else, unless by nothing.
+    Replace any other value, unless the later one is None.
     """
     if isinstance(base, list) and isinstance(over, list):
         return readers.drop_repeated(base + over)
     return base if over is None else over
 
 
-def _by(identify: Callable[[dict[str, Any]], Any], ordered: bool = False) -> Merge:
-    """Return the merge of lists in which a later entry takes the place of an earlier one with the same identity."""
+def _by(identify: Callable[[_Entry], Any], ordered: bool = False) -> Merge:
+    """Return a merge of lists: an entry replaces an earlier one of the same identity."""
 
-    def merge(
-        base: list[dict[str, Any]], over: list[dict[str, Any]]
-    ) -> list[dict[str, Any]]:
+    def merge(base: list[_Entry], over: list[_Entry]) -> list[_Entry]:
         entries = {identify(entry): entry for entry in (*base, *over)}
-        return [entries[key] for key in (sorted(entries) if ordered else entries)]
+        if ordered:
+            return [entries[key] for key in sorted(entries)]
+        return list(entries.values())
 
     return merge
 
 
-def _merge_logging(base: dict[str, Any], over: dict[str, Any]) -> dict[str, Any]:
+def _merge_logging(base: _Entry, over: _Entry) -> _Entry:
     """Merge the options of one driver. Another driver replaces them."""
     drivers = {logging["driver"] for logging in (base, over) if logging.get("driver")}
-    options = {"options": base.get("options", {}) | over.get("options", {})}
-    return over if len(drivers) > 1 else base | over | options
+    if len(drivers) > 1:
+        return over
+    options = base.get("options", {}) | over.get("options", {})
+    return base | over | {"options": options}
 
 
-def _merge_logging_of_stack(
-    base: dict[str, Any], over: dict[str, Any]
-) -> dict[str, Any]:
-    """Merge as Docker does, which loses the options of a later file if the earlier one has none."""
+def _merge_logging_of_stack(base: _Entry, over: _Entry) -> _Entry:
+    """Merge as Docker does: it loses later options if the earlier file has none."""
     merged = _merge_logging(base, over)
-    return (
-        merged
-        if merged is over or "options" in base
-        else {key: merged[key] for key in merged if key != "options"}
-    )
+    if merged is not over and "options" not in base:
+        del merged["options"]
+    return merged
 
 
-def _merge_attachment_of_stack(
-    base: dict[str, Any], over: dict[str, Any] | None
-) -> dict[str, Any]:
-    kept = {key: value for key, value in base.items() if key != "aliases"}
-    return (
-        base
-        if over is None
-        else kept | {key: value for key, value in over.items() if key == "aliases"}
-    )
+def _merge_attachment_of_stack(base: _Entry, over: _Entry | None) -> _Entry:
+    """Take the aliases from the later file, and all else from the earlier one."""
+    if over is None:
+        return base
+    merged = dict(base)
+    merged.pop("aliases", None)
+    if "aliases" in over:
+        merged["aliases"] = over["aliases"]
+    return merged
 
 
-def _merge_dependency(
-    base: dict[str, Any], over: dict[str, Any] | None
-) -> dict[str, Any]:
-    return base | (
-        {"condition": "service_started", "required": True} if over is None else over
-    )
+def _merge_dependency(base: _Entry, over: _Entry | None) -> _Entry:
+    """Merge an entry of `depends_on`. A name alone stands for the defaults."""
+    if over is None:
+        over = {"condition": "service_started", "required": True}
+    return base | over
 
 
-def _merge_pools(
-    base: list[dict[str, Any]], over: list[dict[str, Any]]
-) -> list[dict[str, Any]]:
+def _merge_pools(base: list[_Entry], over: list[_Entry]) -> list[_Entry]:
+    """Keep the later file's pools, each merged over the one with the same subnet."""
     known = {pool.get("subnet"): pool for pool in base}
-    return [known.get(pool.get("subnet"), {}) | pool for pool in over]
+    merged = []
+    for pool in over:
+        earlier = known.get(pool.get("subnet"), {})
+        merged.append(earlier | pool)
+    return merged
 
 
-def _identify_port(port: dict[str, Any]) -> tuple[Any, ...]:
+def _identify_port(port: _Entry) -> tuple[Any, ...]:
     return (
         port.get("host_ip"),
         port.get("target"),
@@ -155,42 +168,40 @@ def _identify_port(port: dict[str, Any]) -> tuple[Any, ...]:
     )
 
 
-_ALWAYS_REPLACED = ("environment.*", "labels.*", "sysctls.*", "deploy.labels.*")
 _RULES: dict[model.Dialect, dict[str, Merge]] = {
     model.Dialect.STACK: {
         "": _replace_or_append,
-        **dict.fromkeys(("networks", "volumes", "secrets", "configs"), _replace),
-        **{
-            f"services.{key}": _replace
-            for key in (*_ALWAYS_REPLACED, "ulimits.*", "depends_on.*")
-        },
-        **{
-            f"services.{key}": _replace
-            for key in (
-                "deploy.replicas",
-                "deploy.update_config.parallelism",
-                "deploy.rollback_config.parallelism",
-                "deploy.restart_policy.max_attempts",
-                "healthcheck.retries",
-            )
-        },
+        "networks": _replace,
+        "volumes": _replace,
+        "secrets": _replace,
+        "configs": _replace,
+        "services.labels.*": _replace,
+        "services.sysctls.*": _replace,
+        "services.ulimits.*": _replace,
+        "services.depends_on.*": _replace,
+        "services.deploy.labels.*": _replace,
+        "services.deploy.replicas": _replace,
+        "services.deploy.update_config.parallelism": _replace,
+        "services.deploy.rollback_config.parallelism": _replace,
+        "services.deploy.restart_policy.max_attempts": _replace,
+        "services.healthcheck.retries": _replace,
         "services.environment.*": _replace_unless_empty,
         "services.command": _replace_unless_empty,
         "services.entrypoint": _replace_unless_empty,
         "services.ports": _by(lambda port: port.get("published", 0), ordered=True),
         "services.volumes": _by(lambda volume: volume.get("target", ""), ordered=True),
-        "services.secrets": _by(
-            lambda reference: reference.get("source", ""), ordered=True
-        ),
-        "services.configs": _by(
-            lambda reference: reference.get("source", ""), ordered=True
-        ),
+        "services.secrets": _by(lambda secret: secret.get("source", ""), ordered=True),
+        "services.configs": _by(lambda config: config.get("source", ""), ordered=True),
         "services.logging": _merge_logging_of_stack,
         "services.networks.*": _merge_attachment_of_stack,
     },
     model.Dialect.SPEC: {
         "": _replace_or_add,
-        **{f"services.{key}": _replace for key in (*_ALWAYS_REPLACED, "build.args.*")},
+        "services.environment.*": _replace,
+        "services.labels.*": _replace,
+        "services.sysctls.*": _replace,
+        "services.deploy.labels.*": _replace,
+        "services.build.args.*": _replace,
         "services.command": _replace,
         "services.entrypoint": _replace,
         "services.healthcheck.test": _replace,
@@ -201,12 +212,10 @@ _RULES: dict[model.Dialect, dict[str, Merge]] = {
         "services.tmpfs": _by(lambda volume: volume["target"]),
         "services.env_file": _by(lambda file: file["path"]),
         "services.secrets": _by(
-            lambda reference: (
-                reference.get("target") or f"/run/secrets/{reference.get('source')}"
-            )
+            lambda entry: entry.get("target") or f"/run/secrets/{entry.get('source')}"
         ),
         "services.configs": _by(
-            lambda reference: reference.get("target") or f"/{reference.get('source')}"
+            lambda entry: entry.get("target") or f"/{entry.get('source')}"
         ),
         "services.logging": _merge_logging,
         "services.depends_on.*": _merge_dependency,

@@ -18,7 +18,10 @@ DEFAULT_NETWORK = "default"
 
 
 class LocalPath(str):
-    """An absolute path that is relative in the file, or in the home directory: it exists on this machine."""
+    """An absolute path on this machine, not on the nodes.
+
+    The file has it as a relative path, or as one in the home directory.
+    """
 
 
 class Dialect(enum.Enum):
@@ -45,36 +48,35 @@ class Notice:
 
     @classmethod
     def at(
-        cls, file: str, line: int, path: errors.Path, reason: str, **fields: Any
+        cls,
+        file: str,
+        line: int,
+        path: errors.Path,
+        reason: str,
+        **fields: Any,
     ) -> Self:
         """Return the notice about the key at `path`."""
-        split = 2 if path[0] == "services" and len(path) > 1 else 0
-        return cls(
-            file,
-            line,
-            str(path[1]) if split else "",
-            errors.dotted(path[split:]),
-            reason,
-            **fields,
-        )
+        service = ""
+        if path[0] == "services" and len(path) > 1:
+            service = str(path[1])
+            path = path[2:]
+        return cls(file, line, service, errors.dotted(path), reason, **fields)
 
     @property
     def full_key(self) -> str:
         """The key, with the service it belongs to."""
-        return ".".join(
-            part
-            for part in ("services" if self.service else "", self.service, self.key)
-            if part
-        )
+        if not self.service:
+            return self.key
+        service = f"services.{self.service}"
+        return f"{service}.{self.key}" if self.key else service
 
     def __str__(self) -> str:
         return str(self.make_error())
 
     def make_error(self) -> errors.StrictError:
-        """Return the error that the notice is if `strict` is set."""
-        return errors.StrictError(
-            self.file, f"{self.reason}.", self.line, (self.full_key,)
-        )
+        """Return the error that is raised for the notice if `strict` is set."""
+        text = f"{self.reason}."
+        return errors.StrictError(self.file, text, self.line, (self.full_key,))
 
 
 @dataclasses.dataclass(frozen=True)
@@ -108,19 +110,19 @@ class Project:
     profiles: set[str] = dataclasses.field(default_factory=set, init=False)
     """The profiles that services have, active or not."""
     reading: str = dataclasses.field(default="", init=False)
-    """A sentence that says in which dialect the files are read and why; empty if the caller chose it."""
+    """A sentence that names the dialect and the reason; empty if the caller chose it."""
     dependencies: dict[str, dict[str, str]] = dataclasses.field(
         default_factory=dict, init=False
     )
     """For each service, the services that it waits for, with the condition."""
 
     def object_name(self, section: str, key: str) -> str:
-        """Return the name on the swarm of the object that the files declare under `key`."""
+        """Return the name on the swarm of the object that is declared under `key`."""
         declaration = getattr(self, section).get(key, {})
         return str(declaration.get("name") or f"{self.stack}_{key}")
 
     def make_labels(self, labels: Mapping[str, str] | None) -> dict[str, str]:
-        """Return an object's labels with that of the stack."""
+        """Return an object's labels together with the stack's label."""
         return {**(labels or {}), names.STACK_LABEL: self.stack}
 
     def list_used_networks(self) -> list[str]:
@@ -128,37 +130,35 @@ class Project:
 
         A service without networks joins `default`.
         """
-        networks = [
-            service.get("networks") or [DEFAULT_NETWORK]
-            for service in self.services.values()
-        ]
-        return sorted({key for keys in networks for key in keys})
+        used: set[str] = set()
+        for service in self.services.values():
+            used.update(service.get("networks") or [DEFAULT_NETWORK])
+        return sorted(used)
 
     def locate(self, path: errors.Path) -> tuple[str, int]:
-        """Return file and line of a key: in the last file that has it, else of its nearest parent."""
+        """Return the file and line of a key, in the last file that has it.
+
+        If no file has it, return those of its nearest parent.
+        """
         for length in range(len(path), 0, -1):
+            nearest = path[:length]
             for document in reversed(self.files):
-                if document.holds(path[:length]):
-                    return str(document.file), document.line_of(path[:length])
+                if document.holds(nearest):
+                    return str(document.file), document.line_of(nearest)
         return str(self.files[0].file), 1
 
     def refuse(self, path: errors.Path, text: str) -> errors.KeyRefused:
         """Return the error that refuses a key of the merged files."""
         file, line = self.locate(path)
-        raw = next(
-            (
-                document.get(path)
-                for document in reversed(self.files)
-                if document.holds(path)
-            ),
-            None,
-        )
+        holding = [document for document in self.files if document.holds(path)]
+        raw = holding[-1].get(path) if holding else None
         explained = interpolation.explain_unset(text, raw, self.options.environment)
         return errors.KeyRefused(file, explained, line, path)
 
     def warn(self, path: errors.Path, reason: str) -> None:
         """Add a notice about a key."""
-        self.add(Notice.at(*self.locate(path), path, reason))
+        file, line = self.locate(path)
+        self.add(Notice.at(file, line, path, reason))
 
     def ignore(self, path: errors.Path, reason: str) -> None:
         """Add the notice that a key has no effect."""

@@ -1,4 +1,7 @@
-"""Gives the merged services of a project the form that `service_specs` reads, and drops those that are not active."""
+"""Gives the merged services the form that `service_specs` reads.
+
+Services without an active profile are dropped.
+"""
 
 import graphlib
 import posixpath
@@ -21,46 +24,46 @@ _PULL_POLICIES = frozenset(("always", "missing", "if_not_present"))
 
 def normalize(project: model.Project) -> None:
     """Normalize the services of a project."""
-    _drop_inactive(project)
+    active = project.options.profiles
+    for name, service in list(project.services.items()):
+        profiles = service.pop("profiles", [])
+        project.profiles.update(profiles)
+        if profiles and "*" not in active and active.isdisjoint(profiles):
+            reason = f"none of its profiles {', '.join(profiles)} is active"
+            project.ignore(("services", name), reason)
+            del project.services[name]
+
+    is_stack = project.dialect is model.Dialect.STACK
     for name, service in project.services.items():
         _move_to_deploy(project, name, service)
-        service["volumes"] = [*service.get("volumes", []), *service.pop("tmpfs", [])]
-        is_stack = project.dialect is model.Dialect.STACK
+        tmpfs = service.pop("tmpfs", [])
+        service["volumes"] = [*service.get("volumes", []), *tmpfs]
+
         try:
             for key in ("command", "entrypoint"):
-                if isinstance(service.get(key), str):
+                line = service.get(key)
+                if isinstance(line, str):
                     with errors.under(key):
-                        service[key] = short_syntax.split_command(
-                            service[key], comments=is_stack
-                        )
+                        words = short_syntax.split_command(line, comments=is_stack)
+                    service[key] = words
             if not is_stack:
                 for volume in service["volumes"]:
                     volume["target"] = posixpath.normpath(volume.get("target", ""))
                 env_files.resolve(service, project.options.environment, literal=False)
         except errors.Refusal as refusal:
-            raise project.refuse(
-                ("services", name, *refusal.path), refusal.text
-            ) from refusal
+            path = ("services", name, *refusal.path)
+            raise project.refuse(path, refusal.text) from refusal
+
         policy = service.pop("pull_policy", "missing")
-        if policy not in _PULL_POLICIES and not (
-            policy == "build" and "build" in service
-        ):
-            reason = "a swarm node pulls an image if, and only if, it does not have the digest"
-            project.ignore(("services", name, "pull_policy"), reason)
-    _order(project)
-
-
-def _drop_inactive(project: model.Project) -> None:
-    active = project.options.profiles
-    for name, service in list(project.services.items()):
-        profiles = service.pop("profiles", [])
-        project.profiles.update(profiles)
-        if profiles and not active.intersection(profiles) and "*" not in active:
-            project.ignore(
-                ("services", name),
-                f"none of its profiles {', '.join(profiles)} is active",
+        builds_as_asked = policy == "build" and "build" in service
+        if policy not in _PULL_POLICIES and not builds_as_asked:
+            reason = (
+                "a swarm node pulls an image if, and only if, "
+                "it does not have the digest"
             )
-            del project.services[name]
+            project.ignore(("services", name, "pull_policy"), reason)
+
+    _resolve_dependencies(project)
 
 
 def _move_to_deploy(project: model.Project, name: str, service: dict[str, Any]) -> None:
@@ -77,26 +80,21 @@ def _move_to_deploy(project: model.Project, name: str, service: dict[str, Any]) 
         for parent in parents:
             group[parent] = {**group.get(parent, {})}
             group = group[parent]
-        if group.setdefault(last, value) != value:
-            text = (
-                f"must agree with {last} under deploy; got {value} and {group[last]}."
-            )
+        deployed = group.setdefault(last, value)
+        if deployed != value:
+            text = f"must agree with {last} under deploy; got {value} and {deployed}."
             raise project.refuse(("services", name, key), text)
+
     resources = deploy.get("resources", {})
     reservations = {**resources.get("reservations", {})}
-    keys = ("deploy", "resources", "reservations", "devices")
-    devices = _count_devices(
-        project, ("services", name, *keys), reservations.pop("devices", [])
-    )
-    devices += _count_devices(
-        project, ("services", name, "gpus"), service.pop("gpus", [])
-    )
-    if devices:
-        reservations["generic_resources"] = [
-            *reservations.get("generic_resources", []),
-            *devices,
-        ]
+    path = ("services", name, "deploy", "resources", "reservations", "devices")
+    devices = _count_devices(project, path, reservations.pop("devices", []))
+    gpus = _count_devices(project, ("services", name, "gpus"), service.pop("gpus", []))
+    if devices or gpus:
+        generic = reservations.get("generic_resources", [])
+        reservations["generic_resources"] = [*generic, *devices, *gpus]
         deploy["resources"] = {**resources, "reservations": reservations}
+
     if deploy:
         service["deploy"] = deploy
 
@@ -111,10 +109,17 @@ def _count_devices(
     """
     resources = []
     for index, request in enumerate(requests):
-        capabilities = request.get("capabilities") or ["gpu"]
-        kind = "NVIDIA-GPU" if request.get("driver") == "nvidia" else capabilities[0]
-        # A swarm cannot choose devices by their ids.
-        count = len(request.get("device_ids", [])) or request.get("count", "all")
+        if request.get("driver") == "nvidia":
+            kind = "NVIDIA-GPU"
+        elif request.get("capabilities"):
+            kind = request["capabilities"][0]
+        else:
+            kind = "gpu"
+
+        count = request.get("count", "all")
+        if request.get("device_ids"):
+            # A swarm cannot choose devices by their ids, so only their number counts.
+            count = len(request["device_ids"])
         if count == "all" or count < 0:
             text = (
                 "must be a number, since a swarm cannot assign all devices of a node."
@@ -124,43 +129,46 @@ def _count_devices(
     return resources
 
 
-def _order(project: model.Project) -> None:
-    """Give each service the conditions of the services that it waits for.
+def _resolve_dependencies(project: model.Project) -> None:
+    """Move the `depends_on` of all services to `project.dependencies`.
 
-    `docker stack deploy` accepts circles and unknown names, and so does the stack dialect.
+    `docker stack deploy` accepts cycles and unknown names, and so does the stack dialect.
     """
     is_stack = project.dialect is model.Dialect.STACK
     dependencies: dict[str, dict[str, str]] = {}
     for name, service in project.services.items():
-        dependencies[name] = {}
+        conditions = {}
         for dependency, entry in service.pop("depends_on", {}).items():
-            path: errors.Path = ("services", name, "depends_on", dependency)
+            path = ("services", name, "depends_on", dependency)
+            options = entry or {}
             if dependency in project.services:
-                dependencies[name][dependency] = (entry or {}).get(
-                    "condition", "service_started"
-                )
-                if entry and entry.get("restart"):
-                    project.ignore(
-                        (*path, "restart"),
-                        "a swarm does not restart a service because of another one",
-                    )
-            elif not is_stack and (entry or {}).get("required", True):
+                conditions[dependency] = options.get("condition", "service_started")
+                if options.get("restart"):
+                    reason = "a swarm does not restart a service because of another one"
+                    project.ignore((*path, "restart"), reason)
+            elif not is_stack and options.get("required", True):
                 text = (
                     "must name a service with an active profile; "
                     f"{errors.show(dependency)} is not one."
                 )
                 raise project.refuse(path, text)
+        dependencies[name] = conditions
+
     try:
         graphlib.TopologicalSorter(dependencies).prepare()
     except graphlib.CycleError as error:
         if is_stack:
             return
-        cycle = error.args[1][:0:-1]
+        # graphlib lists the cycle backwards, with its first service at both ends.
+        backwards = error.args[1]
+        cycle = list(reversed(backwards[1:]))
         # Start with the service that comes first in the file.
-        start = cycle.index(min(cycle, key=list(dependencies).index))
-        cycle = [*cycle[start:], *cycle[: start + 1]]
+        first = min(cycle, key=list(dependencies).index)
+        start = cycle.index(first)
+        cycle = [*cycle[start:], *cycle[:start], first]
         text = f"must not form a cycle; got {' -> '.join(cycle)}."
-        raise project.refuse(("services", cycle[0], "depends_on"), text) from error
+        raise project.refuse(("services", first, "depends_on"), text) from error
+
     project.dependencies = {
         name: conditions for name, conditions in dependencies.items() if conditions
     }

@@ -1,4 +1,6 @@
-"""Readers: each takes a raw value, refuses what has no meaning, and returns the value's long form.
+"""The readers that `schema` assigns to keys.
+
+Each takes a raw value, refuses what has no meaning, and returns the value's long form.
 
 Variables and `docker compose config` make strings of everything. So a reader of
 numbers, booleans or sizes accepts a string too, and a reader of lists drops repeated
@@ -42,15 +44,18 @@ class Key:
     ignored: str = ""
     """Why the key has no effect on a swarm."""
     refused: str = ""
-    """What to do instead of using the key, without which the service would be another one."""
+    """What to do instead of using the key. Ignoring it would change the service."""
     stack: str = ""
     """Why the stack dialect ignores the key."""
     new: bool = False
-    """Only the Compose Specification has the key, so a file with it was not written for `docker stack deploy`."""
-    engine: int | Mapping[str, int] = 0
-    """The Docker Engine that brought the key, or some of its values, if 20.10 does not have them.
+    """Only the Compose Specification has the key.
 
-    That is the engine of Debian 12, the oldest that hosts have.
+    So a file with it was not written for `docker stack deploy`.
+    """
+    engine: int | Mapping[str, int] = 0
+    """The first Docker Engine that has the key, or each of its values; 0 if 20.10 does.
+
+    20.10 is the engine of Debian 12, the oldest that hosts have.
     """
 
 
@@ -61,56 +66,65 @@ class Table:
     what: str
     keys: Mapping[str, Key]
     short: Reader | None = None
-    """Reads the short form, which is a string, a number or a boolean. Messages call it `form`."""
+    """Reads the short form, which is a string, a number or a boolean."""
     form: str = ""
+    """What messages call the short form."""
     required: Sequence[str] = ()
     advice: str = "."
-    """Ends the refusal of a key that is similar to no other."""
+    """Ends the refusal of an unknown key if no known key is similar."""
     finish: Reader = anything
     """Gets the fields, and returns the value or several values."""
 
     def __call__(self, value: Any) -> Any:
         if not isinstance(value, dict):
             if self.short is None or value is None or isinstance(value, list):
-                raise errors.expected(
-                    f"{self.form} or a mapping" if self.short else "a mapping", value
-                )
+                forms = f"{self.form} or a mapping" if self.short else "a mapping"
+                raise errors.expected(forms, value)
             return self.short(value)
+
         for name in self.required:
             if name not in value:
                 raise errors.Refusal(f"must have the key {name}, which is missing.")
+
         fields = {}
         for name, item in value.items():
             key = self.keys.get(name)
             if key is None:
                 if not name.startswith("x-"):
-                    raise errors.Refusal(
-                        f"is not a key of {self.what}{self._suggest(name)}", (name,)
-                    )
+                    hint = self._suggest(name)
+                    raise errors.Refusal(f"is not a key of {self.what}{hint}", (name,))
             elif key.refused:
                 raise errors.Refusal(f"is refused: {key.refused}.", (name,))
-            elif not key.ignored and (item is not None or key.read is command):
+            elif key.ignored:
+                continue
+            # A key without a value counts as absent, except for a command.
+            elif item is not None or key.read is command:
                 fields[name] = read_at(key.read, name, item)
         return self.finish(fields)
 
     def _suggest(self, name: str) -> str:
-        """Return a hint at the most similar key, of this table or one level deeper: a key may be too high."""
+        """Return a hint at the most similar key.
+
+        Keys one level deeper count too, since the file may have one a level too high.
+        """
         # Imported here because only a refusal needs it.
         import difflib
 
-        nested = {
-            inner: f"{outer}.{inner}"
-            for outer, key in sorted(self.keys.items(), reverse=True)
-            if isinstance(key.read, Table)
-            for inner, inner_key in key.read.keys.items()
-            if not (inner_key.ignored or inner_key.refused)
-        }
-        for paths in (dict(zip(self.keys, self.keys, strict=True)), nested):
-            likely = [path for path in paths if path[:1] == name[:1]]
-            for match in difflib.get_close_matches(
-                name[:_LONGEST_GUESS], likely, 1, _SIMILARITY
-            ):
-                return f"; did you mean {paths[match]}?"
+        own = {key: key for key in self.keys}
+        nested = {}
+        for outer, key in sorted(self.keys.items(), reverse=True):
+            if not isinstance(key.read, Table):
+                continue
+            for inner, inner_key in key.read.keys.items():
+                if not (inner_key.ignored or inner_key.refused):
+                    nested[inner] = f"{outer}.{inner}"
+
+        guess = name[:_LONGEST_GUESS]
+        for paths in (own, nested):
+            likely = [known for known in paths if known[:1] == name[:1]]
+            matches = difflib.get_close_matches(guess, likely, 1, _SIMILARITY)
+            if matches:
+                return f"; did you mean {paths[matches[0]]}?"
         return self.advice
 
 
@@ -128,15 +142,20 @@ class Listed:
         if self.single and isinstance(value, str):
             value = [value]
         if not isinstance(value, list):
-            raise errors.expected(
-                "a string or a list" if self.single else "a list", value
-            )
+            forms = "a string or a list" if self.single else "a list"
+            raise errors.expected(forms, value)
+
         items = []
         for index, entry in enumerate(value):
             item = read_at(self.read, index, entry)
             # A range of ports stands for several.
-            items += item if isinstance(item, list) else [item]
-        return drop_repeated(items) if self.unique and len(items) > 1 else items
+            if isinstance(item, list):
+                items.extend(item)
+            else:
+                items.append(item)
+        if self.unique and len(items) > 1:
+            return drop_repeated(items)
+        return items
 
 
 @dataclasses.dataclass(frozen=True, eq=False)
@@ -151,9 +170,8 @@ class Named:
         if self.listed and isinstance(value, list):
             return dict.fromkeys(texts(value))
         if not isinstance(value, dict):
-            raise errors.expected(
-                "a list or a mapping" if self.listed else "a mapping", value
-            )
+            forms = "a list or a mapping" if self.listed else "a mapping"
+            raise errors.expected(forms, value)
         return {
             key: None if item is None else read_at(self.read, key, item)
             for key, item in value.items()
@@ -167,18 +185,23 @@ def _leads_to(read: Reader, wanted: Callable[[Key], bool]) -> bool:
         return any(
             wanted(key) or _leads_to(key.read, wanted) for key in read.keys.values()
         )
-    return isinstance(read, Named | Listed) and _leads_to(read.read, wanted)
+    if isinstance(read, Named | Listed):
+        return _leads_to(read.read, wanted)
+    return False
 
 
 def find_keys(
-    read: Reader, value: Any, wanted: Callable[[Key], bool], path: errors.Path = ()
+    read: Reader,
+    value: Any,
+    wanted: Callable[[Key], bool],
+    path: errors.Path = (),
 ) -> Iterator[tuple[errors.Path, Key, Any]]:
     """Find the wanted keys in a value, at any depth, each with its own value.
 
-    Below an ignored key, there are none.
+    The search does not go below an ignored key.
     """
-    if isinstance(read, Table):
-        for name, item in value.items() if isinstance(value, dict) else ():
+    if isinstance(read, Table) and isinstance(value, dict):
+        for name, item in value.items():
             key = read.keys.get(name)
             if key is None:
                 continue
@@ -186,14 +209,8 @@ def find_keys(
                 yield (*path, name), key, item
             if not key.ignored and _leads_to(key.read, wanted):
                 yield from find_keys(key.read, item, wanted, (*path, name))
-    elif isinstance(read, Named | Listed):
-        entries: Any = (
-            value.items()
-            if isinstance(value, dict)
-            else enumerate(value)
-            if isinstance(value, list)
-            else ()
-        )
+    elif isinstance(read, Named | Listed) and isinstance(value, (dict, list)):
+        entries: Any = value.items() if isinstance(value, dict) else enumerate(value)
         for name, entry in entries:
             if isinstance(entry, dict):
                 yield from find_keys(read.read, entry, wanted, (*path, name))
@@ -212,17 +229,17 @@ def drop_repeated(items: list[Any]) -> list[Any]:
     """Return a list without entries that equal an earlier one."""
     known: dict[object, Any] = {}
     for item in items:
-        known.setdefault(_make_key(item), item)
+        identity: object
+        if type(item) is str:
+            identity = item
+        elif type(item) is dict and set(map(type, item.values())) <= {str, int}:
+            # A range of ports has up to 65,536 such entries, and JSON takes four times
+            # as long.
+            identity = frozenset(item.items())
+        else:
+            identity = _ENCODER.encode(item)
+        known.setdefault(identity, item)
     return list(known.values())
-
-
-def _make_key(item: Any) -> object:
-    if type(item) is str:
-        return item
-    # A range of ports has up to 65,536 such entries, and JSON takes four times as long.
-    if type(item) is dict and {*map(type, item.values())} <= {str, int}:
-        return frozenset(item.items())
-    return _ENCODER.encode(item)
 
 
 def text(value: Any) -> str:
@@ -236,8 +253,9 @@ def integer(value: Any) -> int:
     """Accept a whole number, also one written as 2.0 or '2'."""
     if isinstance(value, str) and _INTEGER.match(value):
         value = int(value)
-    whole = type(value) is int or (isinstance(value, float) and value.is_integer())
-    if whole and -_LARGEST <= value <= _LARGEST:
+    is_whole_float = isinstance(value, float) and value.is_integer()
+    is_whole = type(value) is int or is_whole_float
+    if is_whole and -_LARGEST <= value <= _LARGEST:
         return int(value)
     raise errors.expected("a whole number", value)
 
@@ -251,19 +269,22 @@ def natural(value: Any) -> int:
 
 
 def truncated(value: Any) -> int:
-    """Accept a number that is not negative, and drop its fraction, as the decoder of `docker stack deploy` does."""
-    return natural(
-        math.trunc(value)
-        if isinstance(value, float) and math.isfinite(value) and value > 0
-        else value
-    )
+    """Accept a number that is not negative, and drop its fraction.
+
+    The decoder of `docker stack deploy` does the same.
+    """
+    if isinstance(value, float) and math.isfinite(value) and value > 0:
+        value = math.trunc(value)
+    return natural(value)
 
 
 def number(value: Any) -> int | float:
     """Accept a finite number."""
     if isinstance(value, str) and _DECIMAL.match(value):
         value = float(value)
-    if type(value) is int or (isinstance(value, float) and math.isfinite(value)):
+    if type(value) is int:
+        return value
+    if isinstance(value, float) and math.isfinite(value):
         return value
     raise errors.expected("a number", value)
 
@@ -272,16 +293,19 @@ def boolean(value: Any) -> bool:
     """Accept true or false, or a string with one of YAML 1.1's words for them."""
     if isinstance(value, bool):
         return value
-    if isinstance(value, str) and value.lower() in _TRUE | _FALSE:
-        return value.lower() in _TRUE
+    if isinstance(value, str):
+        word = value.lower()
+        if word in _TRUE:
+            return True
+        if word in _FALSE:
+            return False
     raise errors.expected("true or false", value)
 
 
 def scalar(value: Any) -> str:
     """Accept a string, a boolean or a finite number, and return it as Go prints it."""
-    if isinstance(value, str | int) or (
-        isinstance(value, float) and math.isfinite(value)
-    ):
+    is_finite = isinstance(value, float) and math.isfinite(value)
+    if is_finite or isinstance(value, str | int):
         return scalars.format_scalar(value)
     raise errors.expected("a string or a number", value)
 
@@ -293,44 +317,54 @@ def duration(value: Any) -> int:
 
 def size(value: Any) -> int:
     """Accept a size such as '50M', or a number of bytes."""
-    return natural(value) if type(value) is int else scalars.read_size(text(value))
+    if type(value) is int:
+        return natural(value)
+    return scalars.read_size(text(value))
 
 
 def cpus(value: Any) -> int:
     """Accept a number of processors, and return billionths."""
     if isinstance(value, int | float) and not isinstance(value, bool):
         value = repr(value)
-    return scalars.read_cpus(text(value)) if value != "" else 0
+    if value == "":
+        return 0
+    return scalars.read_cpus(text(value))
 
 
 def mode(value: Any) -> int:
     """Accept the mode of a file, as a number or as octal digits in a string."""
-    return (
-        int(value.lower().replace("o", ""), 8)
-        if isinstance(value, str) and _OCTAL.match(value)
-        else truncated(value)
-    )
+    if isinstance(value, str) and _OCTAL.match(value):
+        return int(value.lower().replace("o", ""), 8)
+    return truncated(value)
 
 
 def command(value: Any) -> str | list[str]:
-    """Accept a command line, or a list of words. Nothing stands for the image's own command."""
+    """Accept a command line or a list of words. None means the image's own command."""
     if value is None:
         return []
-    if isinstance(value, str | list):
-        return text(value) if isinstance(value, str) else texts(value)
+    if isinstance(value, str):
+        return text(value)
+    if isinstance(value, list):
+        return texts(value)
     raise errors.expected("a string or a list of strings", value)
 
 
 def health_test(value: Any) -> list[str]:
     """Accept a shell command, or a list that starts with CMD, CMD-SHELL or NONE."""
-    return ["CMD-SHELL", value] if isinstance(value, str) else texts(value)
+    if isinstance(value, str):
+        return ["CMD-SHELL", value]
+    return texts(value)
 
 
 def variables(value: Any) -> dict[str, str | None]:
     """Accept a mapping or a list of `key=value`. A key without a value has None."""
     if isinstance(value, list):
-        entries = (entry.partition("=") for entry in texts(value))
-        return {key: item if separator else None for key, separator, item in entries}
+        pairs = {}
+        for entry in texts(value):
+            key, separator, item = entry.partition("=")
+            pairs[key] = item if separator else None
+        return pairs
+
     if not isinstance(value, dict):
         raise errors.expected("a mapping, or a list of key=value", value)
     if "" in value:
@@ -357,61 +391,62 @@ def hosts(value: Any) -> list[str]:
             for name, item in value.items()
             if item is not None
         }
-        entries = sorted(
-            f"{name}:{address}"
-            for name, addresses in lists.items()
-            for address in addresses
-        )
+        entries = []
+        for name, addresses in lists.items():
+            for address in addresses:
+                entries.append(f"{name}:{address}")
+        entries.sort()
     elif isinstance(value, list):
         entries = [entry.replace("=", ":", 1) for entry in texts(value)]
     else:
         raise errors.expected("a mapping, or a list of name:address", value)
-    split = [entry.partition(":") for entry in entries]
-    return [
-        name + colon + _BRACKETS.sub(r"\1", one)
-        for name, colon, several in split
-        for one in several.split(",")
-    ]
+
+    pairs = []
+    for entry in entries:
+        name, colon, several = entry.partition(":")
+        for address in several.split(","):
+            bare = _BRACKETS.sub(r"\1", address)
+            pairs.append(name + colon + bare)
+    return pairs
 
 
 def published(value: Any) -> str:
-    """Accept a port or a range of ports on which another one is published, or the empty string for none."""
+    """Accept a published port or range of ports, or the empty string for none."""
     return value if isinstance(value, str) else str(natural(value))
 
 
 def publish(port: dict[str, Any]) -> dict[str, Any] | list[dict[str, Any]]:
-    """Return a port for each port that it is published on."""
+    """Return a copy of a port for each number on which it is published."""
     if "published" not in port:
         return port
     with errors.under("published"):
-        return [
-            port | {"published": number}
-            for number in short_syntax.read_range(port["published"] or "0")
-        ]
+        numbers = short_syntax.read_range(port["published"] or "0")
+    return [port | {"published": number} for number in numbers]
 
 
 def tmpfs(value: Any) -> dict[str, Any]:
     """Accept `path:options`, and return a volume of type tmpfs."""
     target, _, options = text(value).partition(":")
     volume: dict[str, Any] = {"type": "tmpfs", "target": target}
-    for option in options.split(",") if options else []:
+    if not options:
+        return volume
+
+    for option in options.split(","):
         name, _, argument = option.partition("=")
-        if name in ("size", "mode"):
-            volume.setdefault("tmpfs", {})[name] = (
-                size(argument) if name == "size" else mode(argument)
-            )
+        if name == "size":
+            volume.setdefault("tmpfs", {})["size"] = size(argument)
+        elif name == "mode":
+            volume.setdefault("tmpfs", {})["mode"] = mode(argument)
         else:
             volume.setdefault("ignored", []).append(option)
     return volume
 
 
 def external(value: Any) -> bool | str:
-    """Accept true or false, or the old form `{name: x}`, and return its name."""
-    return (
-        text(value.get("name", "")) or True
-        if isinstance(value, dict)
-        else boolean(value)
-    )
+    """Accept true or false. For the old form `{name: x}`, return the name."""
+    if isinstance(value, dict):
+        return text(value.get("name", "")) or True
+    return boolean(value)
 
 
 def one_of(*words: str) -> Reader:

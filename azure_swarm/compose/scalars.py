@@ -1,4 +1,4 @@
-"""Scalars, durations, sizes and processor shares, as Go and Docker parse them and as Go prints them.
+"""Scalars, durations, sizes and processor shares, as Go and Docker read and print them.
 
 `environment: {A: 1e3, B: 0777, C: yes}` means A=1000, B=511 and C=yes. Files written
 for `docker stack deploy` rely on that.
@@ -19,11 +19,9 @@ _NULLS = frozenset(("", "~", "null", "Null", "NULL"))
 _WORDS: dict[str, bool | float] = {
     **dict.fromkeys(("true", "True", "TRUE"), True),
     **dict.fromkeys(("false", "False", "FALSE"), False),
-    **{
-        sign + word: float(f"{sign}inf")
-        for sign in ("", "+", "-")
-        for word in (".inf", ".Inf", ".INF")
-    },
+    **dict.fromkeys((".inf", ".Inf", ".INF"), math.inf),
+    **dict.fromkeys(("+.inf", "+.Inf", "+.INF"), math.inf),
+    **dict.fromkeys(("-.inf", "-.Inf", "-.INF"), -math.inf),
     **dict.fromkeys((".nan", ".NaN", ".NAN"), math.nan),
 }
 _INTEGER = re.compile(
@@ -32,7 +30,8 @@ _INTEGER = re.compile(
 _FLOAT = re.compile(r"[-+]?(\.[0-9]+|[0-9]+(\.[0-9]*)?)([eE][-+]?[0-9]+)?$")
 _TIMESTAMP = re.compile(
     r"(\d{4})-(\d{1,2})-(\d{1,2})"
-    r"(?:(?:[Tt]|[ ])(\d{1,2}):(\d{1,2}):(\d{1,2})(?:\.(\d{1,9}))?(Z|[-+]\d{2}:\d{2})?)?$"
+    r"(?:(?:[Tt]|[ ])(\d{1,2}):(\d{1,2}):(\d{1,2})"
+    r"(?:\.(\d{1,9}))?(Z|[-+]\d{2}:\d{2})?)?$"
 )
 _FIRST_OF_NUMBER = frozenset("0123456789+-.")
 _MAXIMUM_UNSIGNED = 2**64
@@ -40,8 +39,13 @@ _MAXIMUM_UNSIGNED = 2**64
 _LONGEST_INTEGER = 100
 
 _SECOND = 10**9
-_UNITS = {"ns": 1, "us": 10**3, "µs": 10**3, "μs": 10**3, "ms": 10**6, "s": _SECOND}
-_UNITS |= {
+_UNITS = {
+    "ns": 1,
+    "us": 10**3,
+    "µs": 10**3,
+    "μs": 10**3,
+    "ms": 10**6,
+    "s": _SECOND,
     "m": 60 * _SECOND,
     "h": 3600 * _SECOND,
     "d": 24 * 3600 * _SECOND,
@@ -57,6 +61,7 @@ _SIZE_UNITS = {"": 1, "b": 1} | {
     for ending in ("", "b", "ib")
 }
 _LONGEST_SIZE = 100
+_SIZE_EXAMPLE = "a size such as 50M"
 # The exponent has three digits at most: Fraction writes 1e999999999 out digit by digit.
 _CPUS = re.compile(r"[-+]?[0-9./]+([eE][-+]?[0-9]{1,3})?$")
 _LARGEST = 2**63 - 1
@@ -75,9 +80,11 @@ def resolve(text: str) -> Any:
         return _WORDS[text]
     if text[0] not in _FIRST_OF_NUMBER:
         return text
+
     timestamp = _resolve_timestamp(text)
     if timestamp is not None:
         return timestamp
+
     digits = text.replace("_", "")
     number = _resolve_integer(digits)
     if number is not None:
@@ -87,39 +94,58 @@ def resolve(text: str) -> Any:
 
 
 def _resolve_integer(text: str) -> int | None:
-    match = _INTEGER.match(text) if len(text) <= _LONGEST_INTEGER else None
+    """Return the whole number in a text, if it has one that fits into 64 bits."""
+    if len(text) > _LONGEST_INTEGER:
+        return None
+    match = _INTEGER.match(text)
     if match is None:
         return None
-    sign, *digits = match.groups()
-    number = next(
-        int(group, base)
-        for group, base in zip(digits, (16, 2, 8, 10), strict=True)
-        if group is not None
-    )
+
+    sign, hexadecimal, binary, octal, plain = match.groups()
+    if hexadecimal:
+        number = int(hexadecimal, 16)
+    elif binary:
+        number = int(binary, 2)
+    elif octal:
+        number = int(octal, 8)
+    else:
+        number = int(plain, 10)
+
     if sign == "-":
         return -number if number <= _MAXIMUM_UNSIGNED // 2 else None
     return number if number < _MAXIMUM_UNSIGNED else None
 
 
 def _resolve_timestamp(text: str) -> Timestamp | None:
-    match = _TIMESTAMP.match(text) if len(text) >= 8 and text[4] == "-" else None
+    if len(text) < 8 or text[4] != "-":
+        return None
+    match = _TIMESTAMP.match(text)
     if match is None:
         return None
+
     *numbers, fraction, zone = match.groups()
     # Go's layouts have a zone after a time that follows a T, and none after one that
     # follows a blank.
-    if numbers[3] is not None and (" " in text) == (zone is not None):
+    has_time = numbers[3] is not None
+    needs_zone = " " not in text
+    has_zone = zone is not None
+    if has_time and has_zone != needs_zone:
         return None
+
+    year, month, day, hour, minute, second = (int(number or 0) for number in numbers)
     try:
-        moment = datetime.datetime(*(int(number or 0) for number in numbers))  # type: ignore[arg-type]
+        moment = datetime.datetime(year, month, day, hour, minute, second)
     except ValueError:
         return None
-    decimals = (fraction or "").rstrip("0")
-    offset = "+0000" if zone in (None, "Z", "-00:00") else zone.replace(":", "")
+
+    time = moment.isoformat(" ")
+    if decimals := (fraction or "").rstrip("0"):
+        time += f".{decimals}"
+    offset = "+0000"
+    if zone not in (None, "Z", "-00:00"):
+        offset = zone.replace(":", "")
     name = "UTC" if offset == "+0000" else offset
-    return Timestamp(
-        f"{moment.isoformat(' ')}{'.' if decimals else ''}{decimals} {offset} {name}"
-    )
+    return Timestamp(f"{time} {offset} {name}")
 
 
 def format_scalar(value: Any) -> str:
@@ -137,51 +163,58 @@ def format_scalar(value: Any) -> str:
         return "NaN"
     if math.isinf(value):
         return "+Inf" if value > 0 else "-Inf"
+
     number = decimal.Decimal(repr(value)).normalize()
     mantissa, exponent = f"{number:e}".lower().split("e")
     if -4 <= int(exponent) < 6 or value == 0:
         return f"{number:f}"
-    return f"{mantissa}e{exponent[0]}{exponent[1:]:0>2}"
+    sign = exponent[0]
+    digits = exponent[1:]
+    return f"{mantissa}e{sign}{digits:0>2}"
 
 
 def read_duration(text: str) -> int:
     """Return the nanoseconds of `1m30s`, `1.5h` or `0`."""
     unsigned = text[1:] if text.startswith(("-", "+")) else text
-    total = 0 if unsigned == "0" else _sum_units(unsigned)
-    if total is None or total > _LARGEST:
-        raise errors.expected("a duration such as 1m30s", text)
-    return -total if text.startswith("-") else total
+    if unsigned == "0":
+        return 0
 
-
-def _sum_units(text: str) -> int | None:
     total = 0
     position = 0
-    while position < len(text):
-        match = _DURATION_PART.match(text, position)
-        if match is None or not (match[1] or match[2]):
-            return None
-        unit = _UNITS[match[3]]
-        decimals = match[2] or "0"
-        # Go truncates the decimals in floating point, and so must this.
-        total += int(match[1] or 0) * unit + int(
-            int(decimals) * (unit / 10 ** len(decimals))
-        )
+    while match := _DURATION_PART.match(unsigned, position):
+        whole, decimals, symbol = match.groups()
+        if not (whole or decimals):
+            break
+        unit = _UNITS[symbol]
+        if whole:
+            total += int(whole) * unit
+        if decimals:
+            # Go truncates the decimals in floating point, and so must this.
+            scale = unit / 10 ** len(decimals)
+            total += int(int(decimals) * scale)
         position = match.end()
-    return total if text else None
+
+    if not unsigned or position < len(unsigned) or total > _LARGEST:
+        raise errors.expected("a duration such as 1m30s", text)
+    return -total if text.startswith("-") else total
 
 
 def read_size(text: str) -> int:
     """Return the bytes of `50M`, `1.5g`, `20 mb` or `4096`; a kilobyte has 1024."""
     match = _SIZE.match(text) if len(text) <= _LONGEST_SIZE else None
-    number = -1.0
-    factor = None
+    if match is None:
+        raise errors.expected(_SIZE_EXAMPLE, text)
+
+    digits, unit = match.groups()
+    factor = _SIZE_UNITS.get(unit.lower())
+    number = None
     # Go's ParseFloat refuses blanks and underscores; float() accepts them.
-    if match is not None and match[1] == match[1].strip() and "_" not in match[1]:
-        factor = _SIZE_UNITS.get(match[2].lower())
+    if digits == digits.strip() and "_" not in digits:
         with contextlib.suppress(ValueError):
-            number = float(match[1])
-    if factor is None or number < 0:
-        raise errors.expected("a size such as 50M", text)
+            number = float(digits)
+
+    if factor is None or number is None or number < 0:
+        raise errors.expected(_SIZE_EXAMPLE, text)
     if number * factor > _LARGEST:
         raise errors.expected("a size that fits into 63 bits", text)
     return int(number * factor)
@@ -189,10 +222,11 @@ def read_size(text: str) -> int:
 
 def read_cpus(text: str) -> int:
     """Return the billionths of a processor for a decimal number or a fraction."""
-    try:
-        nano = fractions.Fraction(text) * 10**9 if _CPUS.match(text) else None
-    except (ValueError, ZeroDivisionError):
-        nano = None
+    nano = None
+    if _CPUS.match(text):
+        with contextlib.suppress(ValueError, ZeroDivisionError):
+            nano = fractions.Fraction(text) * 10**9
+
     if nano is None:
         raise errors.expected("a number of processors such as '0.5'", text)
     if nano.denominator != 1:

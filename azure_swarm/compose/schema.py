@@ -1,7 +1,8 @@
 """The keys of compose files: the reader of each, and what becomes of it.
 
-`docker stack deploy` knows some of them, and the Compose Specification all. `reference`
-prints them as a table.
+`docker stack deploy` knows some of them, and the Compose Specification all. `FILE`, at
+the end, has the top-level keys, and `SERVICE` those of a service. `reference` prints
+them all as a table.
 """
 
 from typing import Any
@@ -36,7 +37,7 @@ _JOB = (
 
 
 def _keys(read: Reader, names: str, **fields: Any) -> dict[str, Key]:
-    """Return several keys with the same reader."""
+    """Return keys with the same reader. `names` separates them by blanks."""
     return dict.fromkeys(names.split(), Key(read, **fields))
 
 
@@ -46,6 +47,7 @@ def _new(read: Reader, names: str) -> dict[str, Key]:
 
 
 def _ignored(why: str, names: str, new: bool = False) -> dict[str, Key]:
+    """Return keys that have no effect on a swarm."""
     return _keys(readers.anything, names, ignored=why, new=new)
 
 
@@ -115,6 +117,7 @@ _VOLUME_OPTIONS = {
     **_keys(text, "subpath", engine=26),
     **_ignored("set labels where the volume is declared", "labels"),
 }
+_TMPFS = Table("tmpfs", _keys(size, "size") | _keys(readers.mode, "mode"))
 _MOUNT = Table(
     "a volume",
     {
@@ -123,9 +126,7 @@ _MOUNT = Table(
         **_keys(boolean, "read_only"),
         **_keys(Table("bind", _BIND), "bind"),
         **_keys(Table("volume", _VOLUME_OPTIONS), "volume"),
-        **_keys(
-            Table("tmpfs", _keys(size, "size") | _keys(readers.mode, "mode")), "tmpfs"
-        ),
+        **_keys(_TMPFS, "tmpfs"),
         **_keys(Table("image", _keys(text, "subpath")), "image", engine=28),
     },
     short=lambda value: short_syntax.read_volume(text(value)),
@@ -141,7 +142,8 @@ _ATTACHMENT = Table(
         **_ignored("a swarm assigns the addresses", "ipv4_address ipv6_address"),
         **_ignored(
             _NO_SETTING,
-            "link_local_ips mac_address priority gw_priority interface_name use_service_name_alias",
+            "link_local_ips mac_address priority gw_priority interface_name "
+            "use_service_name_alias",
             new=True,
         ),
     },
@@ -196,24 +198,24 @@ _DISCRETE = Table(
 )
 _GENERIC = Table("a generic resource", _keys(_DISCRETE, "discrete_resource_spec"))
 _AMOUNTS = _keys(readers.cpus, "cpus") | _keys(size, "memory")
+_LIMITS = {
+    **_AMOUNTS,
+    **_keys(integer, "pids"),
+}
+_RESERVATIONS = {
+    **_AMOUNTS,
+    **_keys(Listed(_GENERIC), "generic_resources"),
+    **_new(Listed(_DEVICE), "devices"),
+}
 _RESOURCES = {
-    **_keys(Table("limits", _AMOUNTS | _keys(integer, "pids")), "limits"),
-    **_keys(
-        Table(
-            "reservations",
-            _AMOUNTS
-            | _keys(Listed(_GENERIC), "generic_resources")
-            | _new(Listed(_DEVICE), "devices"),
-        ),
-        "reservations",
-    ),
+    **_keys(Table("limits", _LIMITS), "limits"),
+    **_keys(Table("reservations", _RESERVATIONS), "reservations"),
 }
 
+_PREFERENCE = Table("a placement preference", _keys(text, "spread"))
 _PLACEMENT = {
     **_keys(readers.texts, "constraints"),
-    **_keys(
-        Listed(Table("a placement preference", _keys(text, "spread"))), "preferences"
-    ),
+    **_keys(Listed(_PREFERENCE), "preferences"),
     **_keys(natural, "max_replicas_per_node"),
 }
 
@@ -232,9 +234,11 @@ _DEPLOY = Table(
 
 _ENV_FILE = Table(
     "an environment file",
-    _new(text, "path")
-    | _new(boolean, "required")
-    | _new(readers.one_of("raw"), "format"),
+    {
+        **_new(text, "path"),
+        **_new(boolean, "required"),
+        **_new(readers.one_of("raw"), "format"),
+    },
     short=lambda value: {"path": text(value)},
     form="a path",
     required=("path",),
@@ -244,7 +248,11 @@ _CONDITIONS = readers.one_of(
     "service_started", "service_healthy", "service_completed_successfully"
 )
 _DEPENDENCY = Table(
-    "a dependency", _new(_CONDITIONS, "condition") | _new(boolean, "required restart")
+    "a dependency",
+    {
+        **_new(_CONDITIONS, "condition"),
+        **_new(boolean, "required restart"),
+    },
 )
 
 _EXTENDS = Table(
@@ -291,6 +299,7 @@ SERVICE = Table(
             "tmpfs",
             stack="use a volume of type tmpfs",
         ),
+        # Both dialects ignore these.
         **_ignored("the swarm names the containers of a service", "container_name"),
         **_ignored("services on one network reach each other on every port", "expose"),
         **_ignored("services on one network reach each other by name", "links"),
@@ -306,6 +315,7 @@ SERVICE = Table(
             "cgroup_parent cgroupns_mode domainname external_links ipc mac_address pid",
         ),
         **_ignored(_NO_SETTING, "security_opt userns_mode"),
+        # Only the Compose Specification has the rest.
         **_new(readers.cpus, "cpus"),
         **_new(text_or_texts, "dns_opt"),
         **_new(_EXTENDS, "extends"),
@@ -325,27 +335,18 @@ SERVICE = Table(
         ),
         **_ignored(
             _NO_SETTING,
-            "annotations blkio_config cgroup cpu_count cpu_percent cpu_period",
-            new=True,
-        ),
-        **_ignored(
-            _NO_SETTING,
-            "cpu_rt_period cpu_rt_runtime cpu_shares cpuset device_cgroup_rules",
-            new=True,
-        ),
-        **_ignored(
-            _NO_SETTING,
-            "mem_swappiness memswap_limit models oom_kill_disable post_start pre_stop",
-            new=True,
-        ),
-        **_ignored(
-            _NO_SETTING,
+            "annotations blkio_config cgroup cpu_count cpu_percent cpu_period "
+            "cpu_rt_period cpu_rt_runtime cpu_shares cpuset device_cgroup_rules "
+            "mem_swappiness memswap_limit models oom_kill_disable post_start pre_stop "
             "pull_refresh_after storage_opt umask use_api_socket uts",
             new=True,
         ),
         "pre_start": Key(refused=_JOB, new=True),
         "provider": Key(
-            refused="a swarm cannot run what another program provides; give the service an image",
+            refused=(
+                "a swarm cannot run what another program provides; "
+                "give the service an image"
+            ),
             new=True,
         ),
         "volume_driver": Key(
@@ -357,19 +358,27 @@ SERVICE = Table(
     },
 )
 
-_OBJECT = (
-    _keys(text, "name") | _keys(readers.external, "external") | _keys(labels, "labels")
-)
+_OBJECT = {
+    **_keys(text, "name"),
+    **_keys(readers.external, "external"),
+    **_keys(labels, "labels"),
+}
 _DRIVER = _keys(text, "driver") | _keys(labels, "driver_opts")
 _POOL = Table(
     "an address pool",
-    _keys(text, "subnet")
-    | _new(text, "ip_range gateway")
-    | _new(labels, "aux_addresses"),
+    {
+        **_keys(text, "subnet"),
+        **_new(text, "ip_range gateway"),
+        **_new(labels, "aux_addresses"),
+    },
 )
 _IPAM = Table(
     "ipam",
-    _keys(text, "driver") | _keys(Listed(_POOL), "config") | _new(labels, "options"),
+    {
+        **_keys(text, "driver"),
+        **_keys(Listed(_POOL), "config"),
+        **_new(labels, "options"),
+    },
 )
 
 _NETWORK = {

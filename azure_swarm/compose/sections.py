@@ -1,4 +1,7 @@
-"""Reads one file into sections in long form: checks its schema and resolves paths and external objects."""
+"""Reads one file into sections in long form.
+
+It applies `schema`, and then resolves paths and external objects.
+"""
 
 import dataclasses
 import os
@@ -19,6 +22,7 @@ from azure_swarm.compose import (
 )
 
 _NAME = re.compile(r"[a-zA-Z0-9._-]+$")
+_NAME_RULE = "must be a name of letters, digits, dots, dashes and underscores."
 _NOT_WITH_EXTERNAL = ("driver", "driver_opts", "labels")
 _IGNORED_BY_STACK = frozenset(
     name for name, key in schema.SERVICE.keys.items() if key.stack
@@ -27,7 +31,7 @@ _IGNORED_BY_STACK = frozenset(
 
 @dataclasses.dataclass(frozen=True)
 class SourceFile:
-    """A file with its raw value, which interpolation and inheritance may have changed."""
+    """A file with its raw value, which interpolation or inheritance may have changed."""
 
     document: documents.Document
     value: dict[str, Any]
@@ -38,13 +42,12 @@ class SourceFile:
     environment: Mapping[str, str]
     """The variables that interpolation used."""
 
-    def refuse(self, refusal: errors.Refusal) -> errors.KeyRefused:
-        """Return the error for a refused value of this file."""
-        raw = self.document.get(refusal.path)
-        text = interpolation.explain_unset(refusal.text, raw, self.environment)
-        return errors.KeyRefused(
-            self.document.file, text, self.document.line_of(refusal.path), refusal.path
-        )
+    def refuse(self, path: errors.Path, text: str) -> errors.KeyRefused:
+        """Return the error that refuses a key of this file."""
+        raw = self.document.get(path)
+        explained = interpolation.explain_unset(text, raw, self.environment)
+        line = self.document.line_of(path)
+        return errors.KeyRefused(self.document.file, explained, line, path)
 
 
 def read(
@@ -55,62 +58,54 @@ def read(
     Raise a `KeyRefused` if a key has no meaning.
     """
     is_stack = dialect is model.Dialect.STACK
+    value = source.value
+    services = value.get("services")
+    if is_stack and isinstance(services, dict):
+        # Leave out the keys that the stack dialect ignores, so that they are not read.
+        kept = dict(services)
+        for name, service in services.items():
+            if isinstance(service, dict):
+                kept[name] = {
+                    key: item
+                    for key, item in service.items()
+                    if key not in _IGNORED_BY_STACK
+                }
+        value = value | {"services": kept}
+
+    sections = {}
     try:
-        short_syntax.check_port_count(source.value.get("services"))
-        read = schema.FILE(_drop_ignored(source.value) if is_stack else source.value)
-        sections = {
-            key: {name: entry or {} for name, entry in read[key].items()}
-            for key in model.SECTIONS
-            if key in read
-        }
-        for section, entries in sections.items():
+        short_syntax.check_port_count(services)
+        fields = schema.FILE(value)
+        for section in model.SECTIONS:
+            if section not in fields:
+                continue
+            entries = {name: entry or {} for name, entry in fields[section].items()}
             for name, entry in entries.items():
                 with errors.under(section, name):
                     if not _NAME.match(name):
-                        raise errors.Refusal(
-                            "must be a name of letters, digits, dots, dashes and underscores."
-                        )
+                        raise errors.Refusal(_NAME_RULE)
                     if section != "services":
                         _resolve_object(source, section, name, entry, options)
                         continue
                     _resolve_paths(source, entry, options)
-                    # Docker reads the files before it merges services.
+                    # Docker reads the env files before it merges services.
                     if is_stack:
                         env_files.resolve(entry, options.environment, literal=True)
+            sections[section] = entries
     except errors.Refusal as refusal:
-        raise source.refuse(refusal) from refusal
+        raise source.refuse(refusal.path, refusal.text) from refusal
     return sections
-
-
-def _drop_ignored(value: dict[str, Any]) -> dict[str, Any]:
-    """Leave out what the stack dialect ignores."""
-    services = value.get("services")
-    if not isinstance(services, dict):
-        return value
-    kept = {
-        name: {
-            key: item for key, item in service.items() if key not in _IGNORED_BY_STACK
-        }
-        if isinstance(service, dict)
-        else service
-        for name, service in services.items()
-    }
-    return value | {"services": kept}
 
 
 def find_ignored(source: SourceFile, dialect: model.Dialect) -> Iterator[model.Notice]:
     """Find the keys without effect."""
-    has_no_effect = (
-        _is_ignored_by_stack if dialect is model.Dialect.STACK else _is_ignored
-    )
+    is_stack = dialect is model.Dialect.STACK
+    has_no_effect = _is_ignored_by_stack if is_stack else _is_ignored
+    file = str(source.document.file)
     for path, key, _ in readers.find_keys(schema.FILE, source.value, has_no_effect):
         line = source.document.line_of(path)
-        yield model.Notice.at(
-            str(source.document.file),
-            line,
-            path,
-            f"has no effect: {key.ignored or key.stack}",
-        )
+        reason = f"has no effect: {key.ignored or key.stack}"
+        yield model.Notice.at(file, line, path, reason)
 
 
 def _is_ignored(key: readers.Key) -> bool:
@@ -126,24 +121,28 @@ def locate(source: SourceFile, path: str, options: model.Options) -> pathlib.Pat
 
     Refuse one that leaves the project's directory unless the caller allows that.
     """
-    return check_inside(
-        _join(source.directory, path, options), source.root, options, path
-    )
+    located = _join(source.directory, path, options)
+    return check_inside(located, source.root, options, path)
 
 
 def check_inside(
-    located: pathlib.Path, root: pathlib.Path, options: model.Options, path: str = ""
+    located: pathlib.Path,
+    root: pathlib.Path,
+    options: model.Options,
+    path: str = "",
 ) -> pathlib.Path:
-    """Return a path.
+    """Return `located`, or refuse it if it is outside `root`.
 
-    Refuse one outside of `root` unless the caller allows that. A message shows `path`.
+    The caller may allow such paths. The refusal shows `path`, if one is given.
     """
     if options.allow_outside:
         return located
+
     try:
-        inside = located.is_relative_to(root) and located.resolve().is_relative_to(
-            root.resolve()
-        )
+        inside = located.is_relative_to(root)
+        if inside:
+            # A symbolic link may lead out.
+            inside = located.resolve().is_relative_to(root.resolve())
     except (OSError, RuntimeError, ValueError) as error:
         raise errors.expected("a path", str(located)) from error
     if not inside:
@@ -165,51 +164,54 @@ def locate_device(
     mount = volume.get("driver_opts", {})
     device = mount.get("device", "")
     driver = volume.get("driver")
-    if (
-        mount.get("o") == "bind"
-        and device
-        and not device.startswith("/")
-        and driver in (None, "local")
-    ):
+    is_relative = device and not device.startswith("/")
+    binds = mount.get("o") == "bind" and driver in (None, "local")
+    if binds and is_relative:
         path = str(_join(directory, device, options)) if driver else device
         volume["driver_opts"] = mount | {"device": model.LocalPath(path)}
 
 
 def _join(directory: pathlib.Path, path: str, options: model.Options) -> pathlib.Path:
-    """Join paths as Go does: `..` is resolved without looking at the disk, and `~` is the home directory."""
+    """Join paths as Go does.
+
+    `..` is resolved without looking at the disk, and `~` is the home directory.
+    """
     if path == "~" or path.startswith("~/"):
-        path = options.environment.get("HOME", str(pathlib.Path.home())) + path[1:]
+        home = options.environment.get("HOME", str(pathlib.Path.home()))
+        path = home + path[1:]
     return pathlib.Path(os.path.normpath(directory / path))
 
 
 def _resolve_paths(
     source: SourceFile, service: dict[str, Any], options: model.Options
 ) -> None:
+    """Make the paths in a service absolute: of binds, env files and its build."""
     for index, volume in enumerate(service.get("volumes", [])):
         if volume.get("type") != "bind":
             continue
         path = volume.get("source", "")
         if not path:
-            raise errors.Refusal(
-                "must have a source, since its type is bind.", ("volumes", index)
-            )
+            text = "must have a source, since its type is bind."
+            raise errors.Refusal(text, ("volumes", index))
         # An absolute path is on the swarm's hosts, so it may be anywhere, and a Windows
         # path stays as it is.
-        absolute = path.startswith(("/", "\\\\")) or path[1:3] in (":\\", ":/")
-        volume["source"] = (
-            path
-            if absolute
-            else model.LocalPath(_join(source.directory, path, options))
-        )
+        has_drive = path[1:3] in (":\\", ":/")
+        if has_drive or path.startswith(("/", "\\\\")):
+            continue
+        local = _join(source.directory, path, options)
+        volume["source"] = model.LocalPath(local)
+
     for index, entry in enumerate(service.get("env_file", [])):
         with errors.under("env_file", index):
             entry["path"] = str(locate(source, entry["path"], options))
+
     build = service.get("build", {})
     contexts = build.get("additional_contexts", {})
     for name, context in contexts.items():
         if not _is_remote(context):
             with errors.under("build", "additional_contexts", name):
                 contexts[name] = str(locate(source, context, options))
+
     if _is_remote(build.get("context", ".")):
         return
     directory = source.directory
@@ -218,12 +220,10 @@ def _resolve_paths(
             directory = locate(source, build["context"], options)
         build["context"] = str(directory)
     if "dockerfile" in build:
+        # The path stays relative to the context. It is located only to check it.
+        in_context = dataclasses.replace(source, directory=directory)
         with errors.under("build", "dockerfile"):
-            locate(
-                dataclasses.replace(source, directory=directory),
-                build["dockerfile"],
-                options,
-            )
+            locate(in_context, build["dockerfile"], options)
 
 
 def _is_remote(context: str) -> bool:
@@ -238,16 +238,18 @@ def _resolve_object(
     declaration: dict[str, Any],
     options: model.Options,
 ) -> None:
+    """Give an external object its name, or make the path of a file absolute."""
     external = declaration.get("external")
     if external:
-        for key in _NOT_WITH_EXTERNAL if section == "volumes" else ():
-            if declaration.get(key):
+        for key in _NOT_WITH_EXTERNAL:
+            if section == "volumes" and declaration.get(key):
                 raise errors.Refusal("must not be set for an external volume.", (key,))
-        if isinstance(external, str) and declaration.get("name", external) != external:
-            raise errors.Refusal("conflicts with external.name.", ("name",))
-        declaration["name"] = (
-            external if isinstance(external, str) else declaration.get("name") or name
-        )
+        if isinstance(external, str):
+            if declaration.get("name", external) != external:
+                raise errors.Refusal("conflicts with external.name.", ("name",))
+            declaration["name"] = external
+        elif not declaration.get("name"):
+            declaration["name"] = name
         declaration["external"] = True
     elif "file" in declaration:
         with errors.under("file"):

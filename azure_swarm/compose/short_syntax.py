@@ -1,6 +1,6 @@
-"""The short syntaxes: ports (`8080:80`), volumes (`data:/data:ro`), image references and command lines.
+"""Reads short syntaxes: ports, volumes, image references and command lines.
 
-Each is read as Docker's own parser reads it.
+Examples are `8080:80` and `data:/data:ro`. Each is read as Docker's own parser reads it.
 """
 
 import ipaddress
@@ -20,7 +20,8 @@ PROPAGATIONS = ("rprivate", "private", "rshared", "shared", "rslave", "slave")
 _NAME_PART = r"[a-z0-9]+(?:(?:[._]|__|-+)[a-z0-9]+)*"
 _DOMAIN_PART = r"(?:[a-zA-Z0-9]|[a-zA-Z0-9][a-zA-Z0-9-]*[a-zA-Z0-9])"
 _IMAGE = re.compile(
-    rf"((?:{_DOMAIN_PART}(?:\.{_DOMAIN_PART})*|\[[a-fA-F0-9:]+\])(?::[0-9]+)?)/({_NAME_PART}(?:/{_NAME_PART})*)"
+    rf"((?:{_DOMAIN_PART}(?:\.{_DOMAIN_PART})*|\[[a-fA-F0-9:]+\])(?::[0-9]+)?)"
+    rf"/({_NAME_PART}(?:/{_NAME_PART})*)"
     r"(?::([A-Za-z0-9_][A-Za-z0-9_.-]{0,127}))?"
     r"(?:@([A-Za-z][A-Za-z0-9]*(?:[-_+.][A-Za-z][A-Za-z0-9]*)*:[0-9a-fA-F]{32,}))?$"
 )
@@ -30,6 +31,7 @@ _HUB = "docker.io"
 _OFFICIAL = "library/"
 _LONGEST_IMAGE_NAME = 255
 _LONGEST_IMAGE = 1000
+_IMAGE_EXAMPLE = "an image reference such as nginx:1.27"
 
 _WORD_PART = re.compile(
     r"""
@@ -50,21 +52,22 @@ def read_ports(text: str) -> list[dict[str, Any]]:
     A port with a host address has it as `host_ip`. A swarm publishes on every address,
     so that deserves a warning.
     """
-    *address, published, target = (
-        text.rsplit(":", 2) if text.count(":") > 1 else ["", *text.split(":")][-2:]
-    )
-    host_ip = _read_address(":".join(address), text)
-    target, _, protocol = target.partition("/")
+    host, _, container = text.rpartition(":")
+    address, _, published = host.rpartition(":")
+    host_ip = _read_address(address, text)
+
+    target, _, protocol = container.partition("/")
     protocol = protocol.split("/")[0].lower() or "tcp"
     if protocol not in _PROTOCOLS:
-        raise errors.expected(
-            f"a port with one of the protocols {', '.join(_PROTOCOLS)}", text
-        )
+        protocols = ", ".join(_PROTOCOLS)
+        raise errors.expected(f"a port with one of the protocols {protocols}", text)
+
     targets = read_range(target, text)
     # A port that is not published on a number of its own gets one from the swarm.
     host_ports = list(read_range(published, text)) if published else [0] * len(targets)
     if len(targets) not in (1, len(host_ports)):
         raise errors.expected("a port whose ranges have the same length", text)
+
     ports = []
     for index, host_port in enumerate(host_ports):
         port: dict[str, Any] = {
@@ -72,19 +75,21 @@ def read_ports(text: str) -> list[dict[str, Any]]:
             "target": targets[index % len(targets)],
             "protocol": protocol,
         }
-        port |= {"published": host_port} if host_port else {}
-        ports.append(port | ({"host_ip": host_ip} if host_ip else {}))
+        if host_port:
+            port["published"] = host_port
+        if host_ip:
+            port["host_ip"] = host_ip
+        ports.append(port)
     return sorted(ports, key=lambda port: f"{port['target']}/{port['protocol']}")
 
 
 def _read_address(address: str, text: str) -> str:
-    """Return a host address without its brackets, or nothing if it stands for every address."""
-    bare = (
-        address[1:-1] if address.startswith("[") and address.endswith("]") else address
-    )
+    """Return a host address without brackets, or an empty text for every address."""
+    in_brackets = address.startswith("[") and address.endswith("]")
+    bare = address[1:-1] if in_brackets else address
     if not bare:
         return ""
-    if ":" in bare and bare == address:
+    if ":" in bare and not in_brackets:
         raise errors.expected("a port whose IPv6 address is in brackets", text)
     try:
         return "" if ipaddress.ip_address(bare).is_unspecified else bare
@@ -93,25 +98,28 @@ def _read_address(address: str, text: str) -> str:
 
 
 def read_range(numbers: str, text: str = "") -> range:
-    """Return the ports of `8080` or `8080-8082`. A message shows `text`, which has them."""
+    """Return the ports of `8080` or `8080-8082`.
+
+    A refusal shows `text`, the whole entry, if one is given.
+    """
     first, dash, last = numbers.partition("-")
     text = text or numbers
     start = _read_number(first, text)
-    end = _read_number(last.split("-")[0], text) if dash else start
+    end = start
+    if dash:
+        # Docker ignores what follows a second dash.
+        last, _, _ = last.partition("-")
+        end = _read_number(last, text)
     if start > end:
         raise errors.expected("a port whose range does not go down", text)
     return range(start, end + 1)
 
 
 def _read_number(number: str, text: str) -> int:
-    if not (
-        number.isascii()
-        and number.isdigit()
-        and len(number) <= _LONGEST_NUMBER
-        and int(number) < 2**16
-    ):
-        raise errors.expected(_PORT_EXAMPLE, text)
-    return int(number)
+    is_number = number.isascii() and number.isdigit()
+    if is_number and len(number) <= _LONGEST_NUMBER and int(number) < 2**16:
+        return int(number)
+    raise errors.expected(_PORT_EXAMPLE, text)
 
 
 def check_port_count(services: Any) -> None:
@@ -119,14 +127,18 @@ def check_port_count(services: Any) -> None:
 
     A few short ranges could fill the memory.
     """
+    if not isinstance(services, dict):
+        return
+
     count = 0
-    for name, service in services.items() if isinstance(services, dict) else ():
+    for name, service in services.items():
         entries = service.get("ports") if isinstance(service, dict) else None
-        for entry in entries if isinstance(entries, list) else ():
+        if not isinstance(entries, list):
+            continue
+        for entry in entries:
             ranges = _RANGE.findall(entry) if isinstance(entry, str) else ()
-            count += max(
-                (int(last) - int(first) + 1 for first, last in ranges), default=1
-            )
+            lengths = [int(last) - int(first) + 1 for first, last in ranges]
+            count += max(lengths, default=1)
         if count > _MAXIMUM_PORTS:
             text = (
                 f"must not bring the file's ports to more than {_MAXIMUM_PORTS}, "
@@ -144,84 +156,98 @@ def read_volume(text: str) -> dict[str, Any]:
         raise errors.expected("a volume such as data:/data", text)
     if len(text.encode()) <= 2:
         return {"type": "volume", "target": text}
+
     parts = [""]
     for character in text:
-        # A colon after a single letter belongs to a Windows drive.
-        if character == ":" and not (len(parts[-1]) == 1 and parts[-1].isalpha()):
-            parts.append("")
-        else:
+        if character != ":":
             parts[-1] += character
+            continue
+        is_drive = len(parts[-1]) == 1 and parts[-1].isalpha()
+        if is_drive:
+            # The colon belongs to a Windows drive.
+            parts[-1] += ":"
+        else:
+            parts.append("")
     if "" in parts:
         raise errors.expected("a volume with no empty part between colons", text)
     if len(parts) > 3:
         raise errors.expected("a volume with at most three parts", text)
     if len(parts) == 1:
         return {"type": "volume", "target": text}
-    source, target, options = [*parts, ""][:3]
-    drive = source[1:2] == ":" and source[0].isalpha()
-    kind = "bind" if drive or source.startswith((".", "/", "~", "\\\\")) else "volume"
-    return {"type": kind, "source": source, "target": target} | _read_volume_options(
-        options
-    )
 
+    source, target = parts[:2]
+    has_drive = source[1:2] == ":" and source[0].isalpha()
+    is_path = has_drive or source.startswith((".", "/", "~", "\\\\"))
+    volume: dict[str, Any] = {
+        "type": "bind" if is_path else "volume",
+        "source": source,
+        "target": target,
+    }
+    if len(parts) == 2:
+        return volume
 
-def _read_volume_options(options: str) -> dict[str, Any]:
-    fields: dict[str, Any] = {}
-    for option in options.split(",") if options else []:
+    for option in parts[2].split(","):
         if option in ("ro", "rw"):
-            fields["read_only"] = option == "ro"
+            volume["read_only"] = option == "ro"
         elif option == "nocopy":
-            fields["volume"] = {"nocopy": True}
+            volume["volume"] = {"nocopy": True}
         elif option in PROPAGATIONS:
-            fields["bind"] = {"propagation": option}
+            volume["bind"] = {"propagation": option}
         else:
-            fields.setdefault("ignored", []).append(option)
-    return fields
+            volume.setdefault("ignored", []).append(option)
+    return volume
 
 
 def shorten_image(image: str) -> str:
-    """Return an image reference as the client sends it: `docker.io/library/nginx` is `nginx:latest`.
+    """Return an image reference as the client sends it. Refuse any other text.
 
-    Refuse what is not a reference.
+    For example, `docker.io/library/nginx` becomes `nginx:latest`.
     """
     if _IMAGE_ID.match(image):
-        raise errors.expected(
-            "the name of an image, since nodes pull it from a registry", image
-        )
+        wanted = "the name of an image, since nodes pull it from a registry"
+        raise errors.expected(wanted, image)
     if len(image) > _LONGEST_IMAGE:
-        raise errors.expected(
-            f"an image reference of at most {_LONGEST_IMAGE} characters", image
-        )
+        wanted = f"an image reference of at most {_LONGEST_IMAGE} characters"
+        raise errors.expected(wanted, image)
+
     match = _IMAGE.match(_add_domain(image))
-    if match is None or len(match[2]) > _LONGEST_IMAGE_NAME or not _is_digest(match[4]):
-        raise errors.expected("an image reference such as nginx:1.27", image)
+    if match is None or len(match[2]) > _LONGEST_IMAGE_NAME:
+        raise errors.expected(_IMAGE_EXAMPLE, image)
     domain, name, tag, digest = match.groups()
+    if digest:
+        algorithm, _, value = digest.partition(":")
+        length = _DIGEST_LENGTHS.get(algorithm)
+        if len(value) != length or value != value.lower():
+            raise errors.expected(_IMAGE_EXAMPLE, image)
+
     if domain != _HUB:
         name = f"{domain}/{name}"
     elif name.count("/") == 1:
         name = name.removeprefix(_OFFICIAL)
+
+    if tag:
+        name += f":{tag}"
+    elif not digest:
+        name += ":latest"
     if digest:
-        return f"{name}:{tag}@{digest}" if tag else f"{name}@{digest}"
-    return f"{name}:{tag or 'latest'}"
+        name += f"@{digest}"
+    return name
 
 
 def _add_domain(image: str) -> str:
+    """Return an image reference with its registry, which is Docker Hub by default."""
     first, slash, name = image.partition("/")
     if not slash:
         return f"{_HUB}/{_OFFICIAL}{image}"
     if first in (_HUB, f"index.{_HUB}"):
-        return f"{_HUB}/{name}" if "/" in name else f"{_HUB}/{_OFFICIAL}{name}"
-    is_domain = (
-        first == "localhost" or re.search("[.:]", first) or first != first.lower()
-    )
-    return image if is_domain else f"{_HUB}/{image}"
+        if "/" not in name:
+            name = _OFFICIAL + name
+        return f"{_HUB}/{name}"
 
-
-def _is_digest(digest: str | None) -> bool:
-    if digest is None:
-        return True
-    algorithm, _, value = digest.partition(":")
-    return len(value) == _DIGEST_LENGTHS.get(algorithm) and value == value.lower()
+    has_capitals = first != first.lower()
+    if first == "localhost" or re.search("[.:]", first) or has_capitals:
+        return image
+    return f"{_HUB}/{image}"
 
 
 def split_command(text: str, comments: bool) -> list[str]:
@@ -239,16 +265,20 @@ def split_command(text: str, comments: bool) -> list[str]:
             end = text.find("\n", position)
             position = len(text) if end < 0 else end + 1
             continue
+
         match = _WORD_PART.match(text, position)
         if match is None:
             raise errors.expected("a command line with closed quotes", text)
         position = match.end()
         if match["blank"] is None:
             part = match[str(match.lastgroup)]
-            word = (word or "") + (
-                _ESCAPE.sub(r"\1", part) if match["double"] else part
-            )
+            if match["double"]:
+                part = _ESCAPE.sub(r"\1", part)
+            word = (word or "") + part
         elif word is not None:
             words.append(word)
             word = None
-    return words if word is None else [*words, word]
+
+    if word is not None:
+        words.append(word)
+    return words
