@@ -59,15 +59,16 @@ def compare(
     """Compare the cases, whose files are in a folder. The differences do not have its path."""
     printed = folder / "printed" / "compose.json"
     printed.parent.mkdir(exist_ok=True)
-    requests = (
-        {
-            "name": case_files.STACK,
-            "files": [str(file) for file in case.files],
-            "environment": case.environment,
-            "profiles": case.profiles,
-        }
-        for case in cases
-    )
+    requests = []
+    for case in cases:
+        requests.append(
+            {
+                "name": case_files.STACK,
+                "files": [str(file) for file in case.files],
+                "environment": case.environment,
+                "profiles": case.profiles,
+            }
+        )
     for case, answer in zip(cases, ask(requests), strict=True):
         ours = _convert(case.files, case.environment, case.profiles)
         if "error" in answer:

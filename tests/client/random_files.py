@@ -150,10 +150,10 @@ class Generator:
     def over(self, base: dict[str, Any]) -> dict[str, Any]:
         """Return the value of a second file, to merge over the first one."""
         names = self._random.sample(sorted(base["services"]), 1)
-        services = {
-            name: {key: item for key, item in self._service().items() if key != "image"}
-            for name in names
-        }
+        services = {}
+        for name in names:
+            service = self._service()
+            services[name] = {key: service[key] for key in service if key != "image"}
         return {"services": services} | (
             {"version": base["version"]} if "version" in base else {}
         )

@@ -84,10 +84,8 @@ class Generator(random_files.Generator):
     def make_texts(self, count: int) -> list[str]:
         """Return files to merge with each other."""
         base = self.file()
-        return [
-            _format(value)
-            for value in [base, *(self.over(base) for _ in range(count - 1))]
-        ]
+        overrides = [self.over(base) for _ in range(count - 1)]
+        return [_format(value) for value in [base, *overrides]]
 
     def file(self) -> dict[str, Any]:
         """Return the value of a file."""
@@ -161,7 +159,8 @@ class Generator(random_files.Generator):
             return text
         name = pick.choice(("SET", "EMPTY", "UNSET"))
         operator = pick.choice(("", "-", ":-", "+", ":+"))
-        return f"{text}${{{name}{operator}{self._text(depth + 1) if operator else ''}}}{pick.choice(_LITERALS)}"
+        argument = self._text(depth + 1) if operator else ""
+        return f"{text}${{{name}{operator}{argument}}}{pick.choice(_LITERALS)}"
 
     def _make_service(self, names: list[str], name: str) -> dict[str, Any]:
         """Return a service. It may refer to those before it."""

@@ -39,20 +39,20 @@ def found(results):
     return [line for result in results for line in result.differences]
 
 
+def _is_explained(line):
+    return any(re.search(explained, line) for explained in _EXPLAINED)
+
+
+def _is_needed(explained, found):
+    return any(re.search(explained, line) for line in found)
+
+
 def test_every_difference_is_explained(found):
-    assert [
-        line
-        for line in found
-        if not any(re.search(explained, line) for explained in _EXPLAINED)
-    ] == []
+    assert [line for line in found if not _is_explained(line)] == []
 
 
 def test_every_explanation_is_needed(found):
-    assert [
-        explained
-        for explained in _EXPLAINED
-        if not any(re.search(explained, line) for line in found)
-    ] == []
+    assert [pattern for pattern in _EXPLAINED if not _is_needed(pattern, found)] == []
 
 
 def test_both_accept_many_files(results):

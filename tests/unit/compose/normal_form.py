@@ -50,11 +50,11 @@ def of_deployed(deployed: real_deploy.Deployed) -> dict[str, Any]:
 
 def of_spec(spec: compose.StackSpec) -> dict[str, Any]:
     """Return what we made, by name, without empty fields."""
-    kinds = ("services", "networks", "configs", "secrets")
-    return {
-        kind: {entry["Name"]: _prune(entry) for entry in getattr(spec, kind).values()}
-        for kind in kinds
-    }
+    made = {}
+    for kind in ("services", "networks", "configs", "secrets"):
+        entries = getattr(spec, kind).values()
+        made[kind] = {entry["Name"]: _prune(entry) for entry in entries}
+    return made
 
 
 def _normalise_service(spec: dict[str, Any]) -> dict[str, Any]:

@@ -15,7 +15,7 @@ _RULE = "letters, digits, '-' and '_', a letter or digit first and last"
 
 def _load(folder, text, stack="st", **options):
     (folder / "a.yaml").write_text(text)
-    return compose.load([folder / "a.yaml"], stack, environment={}, **options)  # type: ignore[arg-type]
+    return compose.load([folder / "a.yaml"], stack, environment={}, **options)
 
 
 def _list_invalid_names(folder, text, stack="st"):

@@ -21,7 +21,7 @@ def folder(tmp_path):
 def _convert(folder, volume, rest="", **options):
     text = f"services:\n  a: {{image: nginx, volumes: [{volume}]}}\n{rest}"
     (folder / "compose.yaml").write_text(text)
-    project = compose.load([folder / "compose.yaml"], "st", environment={}, **options)  # type: ignore[arg-type]
+    project = compose.load([folder / "compose.yaml"], "st", environment={}, **options)
     compose.attach_local_files(project)
     return compose.convert(project)
 
