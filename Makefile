@@ -20,8 +20,21 @@ ifeq ($(filter test-suites,$(MAKECMDGOALS)),)
 .NOTPARALLEL:
 endif
 
-# The variables that people type. Others may be meant for a program, so only those that look like one of ours are refused.
-settings := STACK CLOUD FROM TO HOST SERVICE CMD PORT SINCE DAYS VOLUME KEEP JSON FORCE WATCH FOLLOW AZURE ONLY SEED CASES UPGRADE
+# Each file in this folder is a command; its __init__.py says how to write one.
+command_folder := tools/operate/commands
+command_files := $(filter-out %/__init__.py,$(sort $(wildcard $(command_folder)/*.py)))
+full_setup_files := $(shell grep -l needs_full_setup=True $(command_files))
+internal_files := $(shell grep -l is_internal=True $(command_files))
+# $(call targets_of,tools/operate/commands/context_rm.py) is context-rm.
+targets_of = $(subst _,-,$(basename $(notdir $(1))))
+
+# The help begins with what a newcomer needs first.
+first_files := $(patsubst %,$(command_folder)/%.py,up preview status down)
+list_targets := awk -f tools/help.awk $(first_files) $(filter-out $(first_files) $(internal_files),$(command_files)) Makefile
+
+# People type the variables that the help names. Others may be meant for a program, so only those that look like one of
+# ours are refused.
+settings := STACK CLOUD $(shell $(list_targets) | grep -oE '[[:upper:]]+=' | tr -d =)
 others := $(foreach name,$(filter-out $(settings),$(.VARIABLES)),$(if $(filter command,$(origin $(name))),'$(name)'))
 misspelt := $(if $(others),$(shell python3 tools/setup/misspelt.py $(others) -- $(settings)))
 $(if $(misspelt),$(error $(misspelt)))
@@ -57,128 +70,26 @@ run_sandbox := sandbox/run
 # A language host that we built uses the first Python on PATH. The official one finds .venv itself.
 run_azure := env PULUMI_OPTION_SUPPRESS_OUTPUTS=true VIRTUAL_ENV="$(CURDIR)/.venv" \
 	PATH="$(CURDIR)/.venv/bin:$$(tools/setup/toolchain --print):$$PATH"
-stack = $(run_$(CLOUD)) $(python) -m tools.operate $@ --stack $(STACK) --cloud $(CLOUD)
 
 .DEFAULT_GOAL := help
-.PHONY: help setup up preview promote rollback refresh down sleep wake status page doctor audit reboot restart unlock ssh exec logs \
-	clean-registry backup backups restore forward context context-rm ssh-config url completion names record arm policy cost \
-	goldens check unit test smoke test-ci test-long test-all test-edits test-suites test-kernel test-day-two test-disasters fuzz simulate bench mutants lock audit-deps
+.PHONY: $(call targets_of,$(command_files)) help setup completion record arm policy cost goldens check unit test smoke test-ci \
+	test-long test-all test-edits test-suites test-kernel test-day-two test-disasters fuzz simulate bench mutants lock audit-deps
+
+# All commands. With --make-variables, each one takes its options from its variables: HOST=worker-0 is --host worker-0.
+$(call targets_of,$(full_setup_files)): setup
+$(call targets_of,$(command_files)):
+	@$(if $(filter $@,$(call targets_of,$(full_setup_files) $(internal_files))),,tools/setup/run venv toolchain)
+	@$(run_$(CLOUD)) $(python) -m tools.operate $@ --stack $(STACK) --cloud $(CLOUD) --make-variables
 
 help: ## Show this help
 	@echo "make TARGET [STACK=dev|test|prod] [CLOUD=sandbox|azure]; the defaults are STACK=dev CLOUD=sandbox"
-	@awk -F ':.*## ' '/^[a-z-]+:.*## / { printf "  %-14s %s\n", $$1, $$2 }' Makefile
+	@$(list_targets)
 
 setup: ## Install what is missing on this machine, and do nothing else
 	@$(setup_$(CLOUD))
 
-up: setup ## Create or update the stack, and show what runs
-	@$(stack)
-
-preview: setup ## Show what `up` would change
-	@$(stack)
-
-promote: setup ## Run the images that another stack runs: FROM=test TO=prod (JSON=1: only print the plan, as JSON)
-	@$(stack) --from $(FROM) $(call flag,JSON,--json)
-
-rollback: setup ## Run the images that ran before the present ones (JSON=1: only print the plan, as JSON)
-	@$(stack) $(call flag,JSON,--json)
-
-refresh: setup ## Update Pulumi's state to what exists (FORCE=1: even if the hosts are unreachable)
-	@$(stack) $(call flag,FORCE,--force)
-
-down: setup ## Destroy the stack
-	@$(stack)
-
-sleep: ## Stop all hosts of the stack; their data stays
-	@tools/setup/run venv toolchain
-	@$(stack)
-
-wake: ## Start the hosts that are stopped, and show what runs
-	@tools/setup/run venv toolchain
-	@$(stack)
-
-status: ## Show nodes, services, tasks, quorum, drift, and whether addresses answer (WATCH=1: refresh in place, JSON=1: as JSON)
-	@tools/setup/run venv toolchain
-	@$(stack) $(call flag,JSON,--json) $(call flag,WATCH,--watch)
-
-page: ## Show the stack in a browser, live, until Ctrl-C
-	@tools/setup/run venv toolchain
-	@$(stack)
-
-doctor: ## Show what is wrong with this machine and the stack, why, and how to fix it (JSON=1: as JSON)
-	@tools/setup/run venv toolchain
-	@$(stack) $(call flag,JSON,--json)
-
-audit: ## Check the hosts against the rules of docker-bench-security (JSON=1: as JSON)
-	@tools/setup/run venv toolchain
-	@$(stack) $(call flag,JSON,--json)
-
-reboot: ## Restart the hosts that need it after upgrades, drained and one at a time (HOST=name: only this one)
-	@tools/setup/run venv toolchain
-	@$(stack) --host "$$HOST"
-
-restart: ## Replace the tasks of a service by new ones, without losing a request: SERVICE=web
-	@tools/setup/run venv toolchain
-	@$(stack) --service "$$SERVICE"
-
-clean-registry: ## Delete images that no stack runs and that are older than DAYS=30 from the private registry
-	@tools/setup/run venv toolchain
-	@$(stack) $(if $(DAYS),--days "$$DAYS")
-
-backup: ## Take a snapshot of all volumes (KEEP=14: delete all but the newest 14; JSON=1)
-	@tools/setup/run venv toolchain
-	@$(stack) $(if $(KEEP),--keep "$$KEEP") $(call flag,JSON,--json)
-
-backups: ## List the snapshots of the volumes (JSON=1)
-	@tools/setup/run venv toolchain
-	@$(stack) $(call flag,JSON,--json)
-
-restore: ## Bring a volume back from a snapshot: VOLUME=shop_data, and FROM=… for another than the newest one
-	@tools/setup/run venv toolchain
-	@$(stack) --volume "$$VOLUME" $(if $(FROM),--from "$$FROM")
-
-unlock: ## Unlock the managers that have restarted with autolock
-	@tools/setup/run venv toolchain
-	@$(stack)
-
-ssh: ## Open a shell on a host: HOST=worker-0 (CMD='command': run it with this input and output)
-	@tools/setup/run venv toolchain
-	@$(stack) --host "$$HOST" --cmd "$$CMD"
-
-exec: ## Open a shell in a container: SERVICE=web (CMD='command': run it instead)
-	@tools/setup/run venv toolchain
-	@$(stack) --service "$$SERVICE" --cmd "$$CMD"
-
-logs: ## Print what the tasks of a service write: SERVICE=web (SINCE=10m: what is newer, FOLLOW=1: go on, JSON=1)
-	@tools/setup/run venv toolchain
-	@$(stack) --service "$$SERVICE" --since "$$SINCE" $(call flag,FOLLOW,--follow) $(call flag,JSON,--json)
-
-forward: ## Make a private port of a service answer here, until Ctrl-C: SERVICE=store PORT=6379 (or 8080:80)
-	@tools/setup/run venv toolchain
-	@$(stack) --service "$$SERVICE" --port "$$PORT"
-
-context: ## Create a docker context for the swarm, and let `ssh` know its hosts
-	@tools/setup/run venv toolchain
-	@$(stack)
-
-context-rm: ## Undo `context` and `ssh-config`, and delete the key
-	@tools/setup/run venv toolchain
-	@$(stack)
-
-ssh-config: ## Let `ssh`, `scp` and editors know the hosts
-	@tools/setup/run venv toolchain
-	@$(stack)
-
-url: ## Print the addresses of the applications (JSON=1: as JSON)
-	@tools/setup/run venv toolchain
-	@$(stack) $(call flag,JSON,--json)
-
 completion: ## Print a file for bash that completes targets, STACK, HOST and SERVICE: eval "$(make completion)"
 	@cat tools/completion.bash
-
-# For the file above.
-names:
-	@$(stack)
 
 record: ## Print the resources that the program declares, without secrets (AZURE=1: only Azure's; JSON=1: as JSON)
 	@tools/setup/run venv

@@ -1,0 +1,1 @@
+"""The commands that work on a deployed stack. Each is one file in `commands/`."""

@@ -1,4 +1,4 @@
-"""Dry runs of an environment's program against mocks, with the settings that Pulumi would pass to it."""
+"""Runs an environment's program against mocks, with the settings that Pulumi would pass."""
 
 import json
 from collections.abc import Mapping
@@ -24,8 +24,8 @@ ROOT = settings_files.ROOT
 PROJECT = settings_files.PROJECT
 # This repository's own environments, which have golden files. A team may add others.
 STACKS = ("dev", "test", "prod")
-# Only Pulumi can read another stack. Images that are built here differ in nothing else
-# that is recorded.
+# Only Pulumi can read the images of another stack, so a dry run builds its own. Nothing
+# else in the record depends on that.
 _BUILDS = {"imagesFrom": "", "imageDigests": {}}
 
 
@@ -35,7 +35,8 @@ class StackError(inputs.ComponentError):
     def __init__(self, stack: str) -> None:
         known = ", ".join(list_stacks())
         super().__init__(
-            f"STACK must be one of {known}, which have a Pulumi.<stack>.yaml; got '{stack}'."
+            f"STACK must be one of {known}, which have a Pulumi.<stack>.yaml; "
+            f"got '{stack}'."
         )
 
 
@@ -48,17 +49,16 @@ def list_stacks() -> list[str]:
 
 
 def make_config(stack: str, changes: Mapping[str, Any] | None = None) -> dict[str, str]:
-    """Return the config of a stack: the defaults of Pulumi.yaml, then Pulumi.<stack>.yaml, then the changes.
+    """Return a stack's config: Pulumi.yaml, then Pulumi.<stack>.yaml, then the changes.
 
-    Raise a `StackError`, or a `ToolError` for a file that Pulumi would refuse or ignore in part.
+    Raise a `StackError`, or a `ToolError` for a file that Pulumi would refuse or ignore
+    in part.
     """
     if stack not in list_stacks():
         raise StackError(stack)
-    config = {
-        **settings_files.decrypt(settings_files.read_all(stack, ROOT)),
-        **_BUILDS,
-        **(changes or {}),
-    }
+
+    in_files = settings_files.decrypt(settings_files.read_all(stack, ROOT))
+    config = {**in_files, **_BUILDS, **(changes or {})}
     return {
         key: value if isinstance(value, str) else json.dumps(value)
         for key, value in config.items()

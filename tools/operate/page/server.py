@@ -1,4 +1,4 @@
-"""Serves one page and its data on this machine's loopback address, and nothing from elsewhere."""
+"""Serves one page and its data, on the loopback address and to this machine alone."""
 
 import base64
 import contextlib
@@ -17,8 +17,9 @@ __all__ = ["Server", "listen"]
 _ADDRESS = "127.0.0.1"
 _PORT = 8090
 _PAGE = pathlib.Path(__file__).with_name("page.html")
+_INLINE_CODE = re.compile(r"<(style|script)>(.*?)</\1>", re.DOTALL)
 _SECONDS = 1.0
-# Written when there is nothing new, since only a write finds out that the browser has gone.
+# Sent when there is nothing new: only a write notices that the browser has gone.
 _NOTHING_NEW = b":\n\n"
 
 
@@ -29,7 +30,19 @@ class Server(http.server.ThreadingHTTPServer):
         super().__init__((_ADDRESS, port), _Handler)
         self.read = read
         self.page = _PAGE.read_bytes()
-        self.policy = _make_policy(self.page.decode())
+
+        # The Content-Security-Policy allows the page's data, and its own style and
+        # script by their hashes.
+        hashes = {}
+        for tag, text in _INLINE_CODE.findall(self.page.decode()):
+            digest = hashlib.sha256(text.encode()).digest()
+            hashes[tag] = base64.b64encode(digest).decode()
+        self.policy = (
+            f"default-src 'none'; style-src 'sha256-{hashes['style']}'; "
+            f"script-src 'sha256-{hashes['script']}'; "
+            "connect-src 'self'; img-src data:; base-uri 'none'; form-action 'none'; "
+            "frame-ancestors 'none'"
+        )
 
     @property
     def url(self) -> str:
@@ -45,38 +58,23 @@ def listen(read: Callable[[], Any], port: int = _PORT) -> Server:
         return Server(0, read)
 
 
-def _make_policy(page: str) -> str:
-    """Return a Content-Security-Policy that allows the page's own style and script by their hashes, and its data."""
-    hashes = {
-        tag: base64.b64encode(hashlib.sha256(text.encode()).digest()).decode()
-        for tag, text in re.findall(r"<(style|script)>(.*?)</\1>", page, re.DOTALL)
-    }
-    return (
-        f"default-src 'none'; style-src 'sha256-{hashes['style']}'; "
-        f"script-src 'sha256-{hashes['script']}'; "
-        "connect-src 'self'; img-src data:; base-uri 'none'; form-action 'none'; "
-        "frame-ancestors 'none'"
-    )
-
-
 class _Handler(http.server.BaseHTTPRequestHandler):
     server: Server
 
     def do_GET(self) -> None:
         """Answer a request of a browser on this machine."""
         port = self.server.server_port
+        # A foreign page can point its own name at this address, and read the answers.
+        # Its name is then in this header.
+        is_ours = self.headers.get("Host") in (
+            f"{_ADDRESS}:{port}",
+            f"localhost:{port}",
+        )
+
         with contextlib.suppress(ConnectionError):
-            # A foreign page can give its own name this address, and read what it gets.
-            # Its name is in this header.
-            if self.headers.get("Host") not in (
-                f"{_ADDRESS}:{port}",
-                f"localhost:{port}",
-            ):
-                self._send(
-                    HTTPStatus.FORBIDDEN,
-                    "text/plain",
-                    f"This page is at {self.server.url}\n".encode(),
-                )
+            if not is_ours:
+                hint = f"This page is at {self.server.url}\n"
+                self._send(HTTPStatus.FORBIDDEN, "text/plain", hint.encode())
             elif self.path == "/":
                 self._send(HTTPStatus.OK, "text/html; charset=utf-8", self.server.page)
             elif self.path == "/events":

@@ -1,4 +1,4 @@
-"""What the page shows, as JSON: the data of `make status`, `make doctor` and `make cost`, and the last `up`."""
+"""What the page shows, as JSON: status, findings, costs, and the last `up`."""
 
 import dataclasses
 import functools
@@ -18,14 +18,15 @@ __all__ = ["Maker", "Run", "find_run", "read_up"]
 
 @dataclasses.dataclass(frozen=True)
 class Run:
-    """The last `up` from here: whether it still runs, and when it wrote its last event, in nanoseconds since 1970."""
+    """The last `up` from this machine."""
 
     is_alive: bool = False
     written: int = 0
+    """When it wrote its last event, in nanoseconds since 1970."""
 
 
 class Maker:
-    """Makes views from snapshots of an environment whose outputs and state are known."""
+    """Makes views from observations of an environment with known outputs and state."""
 
     def __init__(
         self, stack: str, outputs: Mapping[str, Any], export: Mapping[str, Any]
@@ -36,32 +37,29 @@ class Maker:
             resource for resource in resources if resource.token == catalogue.MACHINE
         ]
         self._costs = _list_costs(resources, machines)
-        self._zones = {
-            machine.name: zone
-            for machine in machines
-            for zone in machine.inputs.get("zones") or ()
-        }
+        self._zones = {}
+        for machine in machines:
+            for zone in machine.inputs.get("zones") or ():
+                self._zones[machine.name] = zone
 
     def __call__(self, observation: Observation) -> dict[str, Any]:
-        """Return the view.
-
-        `balancer` has the readiness answers that the load balancer gets, by host and
-        port.
-        """
-        answers = observation.answers
-        trouble = observation.swarm_error
+        """Return the view."""
+        report = status.make_report(
+            self._deployed,
+            observation.answers,
+            observation.desired,
+            observation.swarm,
+            observation.swarm_error,
+        )
+        findings = doctor.examine(observation)
+        # The readiness answers that the load balancer gets, by host and port.
+        balancer = {name: host.ports for name, host in observation.targets.items()}
         return {
             "time": observation.now,
-            "status": status.make_report(
-                self._deployed, answers, observation.desired, observation.swarm, trouble
-            ),
-            "findings": [
-                dataclasses.asdict(finding) for finding in doctor.examine(observation)
-            ],
+            "status": report,
+            "findings": [dataclasses.asdict(finding) for finding in findings],
             "checks": len(doctor.CHECKS),
-            "balancer": {
-                name: report.ports for name, report in observation.targets.items()
-            },
+            "balancer": balancer,
             "costs": self._costs,
             "zones": self._zones,
         }
@@ -82,6 +80,7 @@ def _list_costs(
     all_prices = list_prices(resources)
     if None in all_prices:
         return None
+
     source = {key: str(prices[key]) for key in ("currency", "date")}
     by_machine = {
         machine.name: costs.add_up(list_prices([machine])) for machine in machines
@@ -91,15 +90,16 @@ def _list_costs(
 
 def find_run(events: pathlib.Path) -> Run:
     """Return the run that has written this event log."""
-    return (
-        Run(pulumi_cli.is_running(events), events.stat().st_mtime_ns)
-        if events.exists()
-        else Run()
-    )
+    if not events.exists():
+        return Run()
+    return Run(pulumi_cli.is_running(events), events.stat().st_mtime_ns)
 
 
 def read_up(events: pathlib.Path, run: Run) -> dict[str, Any] | None:
-    """Return what the last `up` from here has changed, what it waits for, and its errors; None if there was none."""
+    """Return what the last `up` has changed, what it waits for, and its errors.
+
+    Return None if there was no `up` from this machine.
+    """
     if not run.written:
         return None
     report = _read_report(events, run)
@@ -107,23 +107,22 @@ def read_up(events: pathlib.Path, run: Run) -> dict[str, Any] | None:
         "running": run.is_alive,
         "started": report.started,
         "ended": report.ended,
-        "steps": [
-            {**_name(step.urn), "message": step.message} for step in report.steps
-        ],
+        "steps": [_describe(step) for step in report.steps],
         "changes": status.list_changes(report.changes),
-        "errors": [
-            {**_name(error.urn), "message": error.message} for error in report.errors
-        ],
+        "errors": [_describe(error) for error in report.errors],
     }
 
 
 @functools.lru_cache(maxsize=1)
 def _read_report(events: pathlib.Path, _run: Run) -> pulumi_cli.Report:
-    """Read an event log once for each change: it has megabytes, and browsers ask every second."""
+    """Read an event log only once for each change.
+
+    It has megabytes, and browsers ask every second.
+    """
     return pulumi_cli.read_report(events)
 
 
-def _name(urn: str) -> dict[str, str]:
-    """Return name and type of a resource, such as worker-0 and SwarmNode."""
-    rest, _, name = urn.rpartition("::")
-    return {"name": name, "type": rest.rpartition(":")[2]}
+def _describe(event: pulumi_cli.Step | pulumi_cli.Error) -> dict[str, str]:
+    """Return a message with its resource's name and type: worker-0, SwarmNode."""
+    rest, _, name = event.urn.rpartition("::")
+    return {"name": name, "type": rest.rpartition(":")[2], "message": event.message}

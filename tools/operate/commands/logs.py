@@ -1,0 +1,67 @@
+"""Print a service's output: SERVICE=web (SINCE=10m: what is newer, FOLLOW=1: go on, JSON=1)."""
+
+import contextlib
+import json
+import re
+import shlex
+
+from tools.operate import terminal
+from tools.operate.access import connections, openssh, tasks
+from tools.operate.cloud import Cloud
+from tools.operate.commands import JSON, Command, Option, Switch
+from tools.operate.stack import pulumi_cli, state
+
+COMMAND = Command(
+    options=[
+        Option("--service", "the service, such as web"),
+        Option("--since", "how old the output may be, such as 10m"),
+        Switch("--follow", "continue with what is written next"),
+        JSON,
+    ]
+)
+
+# Docker's notation: 2026-12-23T10:00:00.123456789Z shop_web.1.0abc@worker-0    | text
+_LOGGED = re.compile(r"(?P<time>\S+) (?P<task>\S+)@(?P<host>\S+) +\| ?(?P<text>.*)")
+
+
+def run(
+    pulumi: pulumi_cli.Pulumi,
+    cloud: Cloud,
+    service: str,
+    since: str,
+    follow: bool,
+    as_json: bool,
+    connect: connections.Connect = connections.connect,
+) -> int:
+    """Print what all tasks have written, by time; or follow what they write."""
+    environment = openssh.read(pulumi)
+    name = state.require_service(service, environment.swarm.services)
+    leader, _ = tasks.locate(environment, name, connect)
+
+    words = ["docker", "service", "logs", "--timestamps"]
+    if since:
+        words += ["--since", since]
+    if follow:
+        words.append("--follow")
+    command = f"{shlex.join([*words, name])} 2>&1"
+    show = _show_as_json if as_json else terminal.show
+
+    if follow:
+        with contextlib.suppress(KeyboardInterrupt):
+            return openssh.read_lines(environment, leader, command, show)
+        return 0
+
+    lines: list[str] = []
+    code = openssh.read_lines(environment, leader, command, lines.append)
+    # Docker prints one task after the other, so sort by the timestamps.
+    for line in sorted(lines, key=lambda line: line.partition(" ")[0]):
+        show(line)
+    return code
+
+
+def _show_as_json(line: str) -> None:
+    if match := _LOGGED.fullmatch(line):
+        terminal.show(json.dumps(match.groupdict()))
+    elif line.strip():
+        # Docker's own words, such as which nodes do not answer.
+        terminal.log(line)

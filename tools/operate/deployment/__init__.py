@@ -1,0 +1,1 @@
+"""The steps that the commands share which change a stack with Pulumi."""

@@ -1,0 +1,85 @@
+"""Repairs Pulumi's state around a run. `stack/takeover.py` computes the new states."""
+
+from collections.abc import Mapping
+from typing import Any
+
+import tools
+from azure_swarm.providers.swarm.transport import resource_manager
+from tools.operate import terminal
+from tools.operate.azure import azure_requests
+from tools.operate.cloud import Cloud
+from tools.operate.stack import pulumi_cli, state, takeover
+
+__all__ = ["confirm_marked", "replace_state", "resolve_interruption"]
+
+
+def resolve_interruption(
+    pulumi: pulumi_cli.Pulumi, cloud: Cloud, export: Mapping[str, Any]
+) -> int:
+    """Find out what an interrupted run did to the resources that it was working on."""
+    if not takeover.was_interrupted(export):
+        return 0
+    terminal.log(
+        "The last run was interrupted: checking the resources that it was working on."
+    )
+    # Secrets stay in this process and its pipes. Pulumi encrypts them in the state that
+    # it writes.
+    revealed = pulumi.read("stack", "export", "--show-secrets")
+    subscription = azure_requests.find_subscription(pulumi.stack, cloud)
+
+    # A run that was creating its resource group has created nothing in it, so a group
+    # with resources is somebody else's. Nobody shares a sandbox.
+    foreign = []
+    if cloud is Cloud.AZURE:
+        groups = takeover.list_new_groups(revealed, subscription)
+        foreign = [group for group in groups if tools.run(_is_used(group))]
+
+    marked = takeover.mark_unconfirmed(revealed, subscription, foreign)
+    return confirm_marked(pulumi, revealed, marked)
+
+
+def confirm_marked(
+    pulumi: pulumi_cli.Pulumi, export: Mapping[str, Any], marked: Mapping[str, Any]
+) -> int:
+    """Write a state with marked resources, and refresh those to see if they exist."""
+    replace_state(pulumi, export, marked)
+    if not takeover.was_interrupted(marked):
+        return 0
+
+    targets = [f"--target={urn}" for urn in takeover.list_unconfirmed(marked)]
+    if targets:
+        code = pulumi.run("refresh", "--yes", "--skip-preview", *targets)
+        if code != 0:
+            return code
+
+    refreshed = pulumi.read("stack", "export", "--show-secrets")
+    restored = takeover.restore_inputs(state.drop_back_references(refreshed))
+    replace_state(pulumi, refreshed, restored)
+    return 0
+
+
+def replace_state(
+    pulumi: pulumi_cli.Pulumi, before: Mapping[str, Any], after: Mapping[str, Any]
+) -> None:
+    """Write a state, unless somebody else has written one.
+
+    Pulumi itself refuses while another run holds the lock.
+    """
+    if pulumi.read("stack", "export", "--show-secrets") != before:
+        raise tools.ToolError(
+            f"Another run has just changed the state of stack {pulumi.stack}: "
+            "try again."
+        )
+    pulumi.write(after, "stack", "import")
+
+
+async def _is_used(group: str) -> bool:
+    """True if a resource group exists and is not empty."""
+    try:
+        azure = resource_manager.ResourceManager()
+        resources = await azure.send("GET", f"{group}/resources")
+    except resource_manager.RequestRefused as error:
+        if error.is_gone:
+            return False
+        raise
+    return bool(resources["value"])
