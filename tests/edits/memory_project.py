@@ -30,7 +30,8 @@ from azure_swarm.providers.swarm.transport import ssh_hosts
 from tests.doubles import memory_swarm, provider_process, virtual_time
 from tests.edits import checks, plans
 from tests.sandbox import pulumi_project
-from tools.operate import commands
+from tools.operate.cloud import Cloud
+from tools.operate.deployment import repairs
 from tools.operate.stack import pulumi_cli
 
 _STATE = "state/.pulumi/stacks/test/test.json"
@@ -162,8 +163,8 @@ class MemoryProject:
             self.folder / "state/.pulumi/locks/organization/test/test"
         )
         assert (
-            commands._resolve_interruption(
-                self, commands.Cloud.SANDBOX, self.read("stack", "export")
+            repairs.resolve_interruption(
+                self, Cloud.SANDBOX, self.read("stack", "export")
             )
             == 0
         )

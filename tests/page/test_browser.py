@@ -6,7 +6,8 @@ from typing import Any
 import pytest
 
 from tests import browser
-from tests.unit.operate import samples, test_state
+from tests.unit.operate import samples
+from tests.unit.operate.stack import test_state
 from tools.operate.page import server, view
 
 NOW = int(samples.NOW)

@@ -1,7 +1,8 @@
 """A refresh finds what Azure added since, and the next preview shows no change."""
 
 from tests.sandbox import pulumi_project
-from tools.operate import commands
+from tools.operate.cloud import Cloud
+from tools.operate.commands import refresh
 from tools.operate.stack import pulumi_cli
 
 
@@ -18,10 +19,7 @@ def test_the_first_preview_after_a_refresh_is_clean(tmp_path, monkeypatch):
     # The command sets it for this process, and so for later tests.
     monkeypatch.setenv("AZURE_SWARM_FORCE", "")
 
-    assert (
-        commands.refresh(pulumi_cli.Cli("test"), commands.Cloud.SANDBOX, force=True)
-        == 0
-    )
+    assert refresh.run(pulumi_cli.Cli("test"), Cloud.SANDBOX, force=True) == 0
 
     project.preview("--expect-no-changes")
     assert (

@@ -10,7 +10,9 @@ import pytest
 import tools
 from sandbox import store
 from tests.sandbox import pulumi_project
-from tools.operate import commands
+from tools.operate.cloud import Cloud
+from tools.operate.commands import up
+from tools.operate.deployment import repairs
 from tools.operate.stack import pulumi_cli, takeover
 
 
@@ -28,7 +30,7 @@ def project(tmp_path, monkeypatch):
 
 def make_up():
     """Do what `make up` does after its checks."""
-    return commands._update(pulumi_cli.Cli("test"), commands.Cloud.SANDBOX)
+    return up._update(pulumi_cli.Cli("test"), Cloud.SANDBOX)
 
 
 def list_ids(project):
@@ -46,8 +48,8 @@ def read_azure(project):
 def resolve_interruption():
     """Do what `make up` does before its update."""
     pulumi = pulumi_cli.Cli("test")
-    return commands._resolve_interruption(
-        pulumi, commands.Cloud.SANDBOX, pulumi.read("stack", "export")
+    return repairs.resolve_interruption(
+        pulumi, Cloud.SANDBOX, pulumi.read("stack", "export")
     )
 
 

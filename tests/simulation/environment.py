@@ -17,10 +17,16 @@ from azure_swarm.providers import kit
 from azure_swarm.providers.swarm.transport import ssh_hosts
 from tests.doubles import virtual_time
 from tests.simulation import model, program, world
-from tools.operate import commands
+from tools.operate.cloud import Cloud
+from tools.operate.commands import down, refresh, up, wake
+from tools.operate.deployment import repairs, runs
+from tools.operate.health import deployed
 from tools.operate.hosts import power
 
-_TRACED = (commands.__file__, power.__file__)
+_TRACED = {
+    module.__file__
+    for module in (up, refresh, wake, down, runs, repairs, deployed, power)
+}
 """The files whose every line may be the last one of a command."""
 
 KILLED = -9
@@ -58,7 +64,7 @@ class Environment:
         """Run `make up`."""
         # Hosts that the program does not want for a while may leave and join again.
         self.world.unsettled |= self.plan != self.deployed
-        code = self._run("up", commands.up)
+        code = self._run("up", up.run)
         if code == 0:
             self.deployed = self.plan
             self.world.unsettled = False
@@ -68,20 +74,20 @@ class Environment:
         """Run `make refresh`."""
         damaged = self.world.damaged
         self.world.damaged = False
-        code = self._run("refresh", commands.refresh)
+        code = self._run("refresh", refresh.run)
         self.world.damaged |= damaged and code != 0
         return code
 
     def wake(self) -> int:
         """Run `make wake`."""
-        return self._run("wake", commands.wake)
+        return self._run("wake", wake.run)
 
     def deploy_beside(self) -> None:
         """Let a colleague deploy and destroy a stack with the same names and a state of its own."""
         own = self.pulumi
         self.pulumi = type(self.pulumi)(self.world, self.plan)
-        self._run("up by a colleague", commands.up)
-        self._run("down by a colleague", commands.down)
+        self._run("up by a colleague", up.run)
+        self._run("down by a colleague", down.run)
         self.pulumi = own
 
     def _run(self, name: str, command: Callable[..., int]) -> int:
@@ -100,7 +106,7 @@ class Environment:
                         if self.kill_at
                         else contextlib.nullcontext()
                     ):
-                        code = command(self.pulumi, commands.Cloud.SANDBOX)
+                        code = command(self.pulumi, Cloud.SANDBOX)
                 except (tools.ToolError, kit.KitError) as error:
                     print(error)
                     code = 1

@@ -7,6 +7,8 @@ from typing import Any
 import pytest
 import yaml
 
+from tests.upgrade import offers
+
 ROOT = pathlib.Path(__file__).parents[2]
 DOCUMENTS = sorted(
     path.relative_to(ROOT).as_posix()
@@ -42,10 +44,8 @@ def list_anchors(document):
 
 
 def list_unknown_commands(document):
-    """List the `make` commands in a document that the Makefile does not have."""
-    known = re.findall(
-        r"^([a-z-]+):.*## ", (ROOT / "Makefile").read_text(), re.MULTILINE
-    )
+    """List the `make` commands in a document that `make help` does not list."""
+    known = offers.read_help(ROOT)
     used = re.findall(
         r"(?:^|`)make ([a-z-]+)", (ROOT / document).read_text(), re.MULTILINE
     )

@@ -1,6 +1,4 @@
-"""What a release offers, read from its documents: settings, commands with their
-variables and options, and classes.
-"""
+"""What a release offers: settings, commands with their variables and options, classes."""
 
 import ast
 import contextlib
@@ -8,8 +6,10 @@ import dataclasses
 import importlib
 import inspect
 import io
+import pathlib
 import re
 import runpy
+import subprocess
 import sys
 import warnings
 from collections.abc import Iterable, Iterator, Mapping
@@ -17,6 +17,8 @@ from typing import Any
 from unittest import mock
 
 import yaml
+
+from tools.operate import commands
 
 _PROGRAMS = (
     "azure_swarm.compose",
@@ -40,25 +42,36 @@ def read_settings(text: str) -> dict[str, str]:
     }
 
 
-def read_make_targets(makefile: str, documents: Iterable[str]) -> dict[str, set[str]]:
-    """Return the targets that `make help` lists, each with the variables that it or a
-    document names.
-    """
-    described = re.findall(r"^([a-z-]+):.*?## (.*)$", makefile, re.MULTILINE)
-    targets = {target: set(_VARIABLE.findall(text)) for target, text in described}
-    for target, words in (
-        command for text in documents for command in _MAKE.findall(text)
-    ):
-        if target in targets:
-            targets[target] |= {*_VARIABLE.findall(words)}
+def read_help(root: pathlib.Path) -> dict[str, str]:
+    """Return what `make help` says in a checkout, by target."""
+    done = subprocess.run(
+        ["make", "help"], cwd=root, capture_output=True, encoding="utf-8", check=True
+    )
+    return dict(re.findall(r"^  ([a-z-]+) +(.*)$", done.stdout, re.MULTILINE))
+
+
+def read_make_targets(
+    root: pathlib.Path, documents: Iterable[str]
+) -> dict[str, set[str]]:
+    """Return the targets of `make help`, with the variables that it or a document names."""
+    targets = {
+        target: set(_VARIABLE.findall(text)) for target, text in read_help(root).items()
+    }
+    for text in documents:
+        for target, words in _MAKE.findall(text):
+            if target in targets:
+                targets[target] |= {*_VARIABLE.findall(words)}
     return targets
 
 
-def read_recipes(makefile: str) -> dict[str, str]:
-    """Return the recipes of a Makefile by target."""
-    return dict(
-        re.findall(r"^([a-z-]+):.*## .*\n((?:\t.*\n)*)", makefile, re.MULTILINE)
-    )
+def read_used_variables(makefile: str) -> dict[str, set[str]]:
+    """Return the variables that each target reads: in its recipe, or as its options."""
+    recipes = re.findall(r"^([a-z-]+):.*## .*\n((?:\t.*\n)*)", makefile, re.MULTILINE)
+    used = {target: set(re.findall("[A-Z]+", recipe)) for target, recipe in recipes}
+    for name in commands.list_names():
+        options = commands.load(name).COMMAND.options
+        used[name] = {option.variable for option in options}
+    return used
 
 
 def list_compose_keys(text: str) -> set[str]:
@@ -73,11 +86,11 @@ def read_options() -> dict[str, list[str]]:
     return {
         " ".join(words): offered
         for program in _PROGRAMS
-        for words, offered in _read_help(program)
+        for words, offered in _read_usage(program)
     }
 
 
-def _read_help(*words: str) -> Iterator[tuple[tuple[str, ...], list[str]]]:
+def _read_usage(*words: str) -> Iterator[tuple[tuple[str, ...], list[str]]]:
     output = io.StringIO()
     with (
         mock.patch.object(sys, "argv", [*words, "--help"]),
@@ -91,7 +104,7 @@ def _read_help(*words: str) -> Iterator[tuple[tuple[str, ...], list[str]]]:
     subcommands = re.findall(r"^    ([a-z][a-z-]+)(?:  |$)", text, re.MULTILINE)
     yield words, sorted({*options, *subcommands})
     for subcommand in subcommands:
-        yield from _read_help(*words, subcommand)
+        yield from _read_usage(*words, subcommand)
 
 
 def read_page(text: str) -> dict[str, Fields]:

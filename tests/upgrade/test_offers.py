@@ -44,10 +44,11 @@ def test_make_has_its_targets_and_their_variables(files):
     documents = [
         file.read_text() for file in (files / "README.md", *files.glob("docs/*.md"))
     ]
-    offered = offers.read_make_targets((files / "Makefile").read_text(), documents)
-    found = offers.read_recipes((project.ROOT / "Makefile").read_text())
+    offered = offers.read_make_targets(files, documents)
+    found = offers.read_used_variables((project.ROOT / "Makefile").read_text())
 
-    assert offered.keys() - found.keys() == set()
+    assert "up" in offered
+    assert offered.keys() - offers.read_help(project.ROOT).keys() == set()
     used = {target: offered[target] - {*GENERAL} for target in offered}
     assert [
         (target, name)

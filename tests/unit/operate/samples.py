@@ -164,7 +164,8 @@ def make_container() -> dict[str, Any]:
 _FIREWALL = """\
 -A INPUT -j CONTAINERS
 -A CONTAINERS -d 169.254.169.254/32 -j REJECT --reject-with icmp-port-unreachable
--A CONTAINERS -d 168.63.129.16/32 -p tcp -m multiport --dports 80,32526 -j REJECT --reject-with icmp-port-unreachable
+-A CONTAINERS -d 168.63.129.16/32 -p tcp -m multiport --dports 80,32526 \
+-j REJECT --reject-with icmp-port-unreachable
 -A DOCKER-USER -j CONTAINERS
 -A HOST-PORTS -p tcp -m tcp --dport 22 -j REJECT --reject-with icmp-port-unreachable
 -A HOST-PORTS -p tcp -m tcp --dport 2377 -j REJECT --reject-with icmp-port-unreachable

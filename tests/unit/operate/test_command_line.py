@@ -8,7 +8,8 @@ import sys
 import pytest
 
 import tools
-from tests.unit.operate.test_commands import FakePulumi
+from tests.doubles.fake_pulumi import FakePulumi
+from tests.unit.operate.commands.test_commands import make_pulumi
 from tools import settings_files
 from tools.operate import __main__ as command_line
 from tools.operate.stack import pulumi_cli
@@ -31,7 +32,7 @@ def test_broken_settings_do_not_prevent_down_and_url(monkeypatch):
         raise tools.ToolError("Broken.")
 
     monkeypatch.setattr(settings_files, "read", refuse)
-    monkeypatch.setattr(pulumi_cli, "Cli", lambda _stack: FakePulumi())
+    monkeypatch.setattr(pulumi_cli, "Cli", lambda _stack: make_pulumi())
 
     assert [
         command_line.main([command, "--stack", "dev"])
@@ -40,7 +41,7 @@ def test_broken_settings_do_not_prevent_down_and_url(monkeypatch):
 
 
 def test_an_error_is_json_if_json_was_requested(monkeypatch, capsys):
-    monkeypatch.setattr(pulumi_cli, "Cli", lambda _stack: FakePulumi(outputs={}))
+    monkeypatch.setattr(pulumi_cli, "Cli", lambda _stack: make_pulumi(outputs={}))
 
     assert command_line.main(["status", "--stack", "dev", "--json"]) == 1
     printed = capsys.readouterr()
@@ -49,7 +50,7 @@ def test_an_error_is_json_if_json_was_requested(monkeypatch, capsys):
 
 @pytest.mark.parametrize(("command", "log"), [("preview", "azure: dev\n"), ("url", "")])
 def test_commands_that_change_a_stack_name_it_first(command, log, monkeypatch, capsys):
-    monkeypatch.setattr(pulumi_cli, "Cli", lambda _stack: FakePulumi())
+    monkeypatch.setattr(pulumi_cli, "Cli", lambda _stack: make_pulumi())
 
     assert command_line.main([command, "--stack", "dev", "--cloud", "azure"]) == 0
     assert capsys.readouterr().err == log

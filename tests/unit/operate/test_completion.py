@@ -13,7 +13,8 @@ MAKE = """
 make() {
     case "$*" in
         help) printf 'make TARGET\\n  status  Show\\n  ssh  Open\\n' ;;
-        "--silent names STACK=test") printf 'HOST=worker-0\\nHOST=manager-0\\nSERVICE=shop_web\\n' ;;
+        "--silent names STACK=test")
+            printf 'HOST=worker-0\\nHOST=manager-0\\nSERVICE=shop_web\\n' ;;
     esac
 }
 """
@@ -25,7 +26,8 @@ def complete(line, folder=str(settings_files.ROOT)):
     script = f"""
         . {settings_files.ROOT}/tools/completion.bash; {MAKE}
         compopt() {{ :; }}
-        cd {folder}; COMP_LINE='{line}'; COMP_WORDS=({" ".join(words)} ''); COMP_CWORD={len(words) - 1}
+        cd {folder}; COMP_LINE='{line}'
+        COMP_WORDS=({" ".join(words)} ''); COMP_CWORD={len(words) - 1}
         _azure_swarm; printf '%s\\n' "${{COMPREPLY[@]}}"
     """
     return subprocess.run(

@@ -14,12 +14,14 @@ from azure_swarm.providers.swarm.transport import resource_manager
 from azure_swarm.providers.swarm.volumes import snapshots
 from azure_swarm.providers.swarm.volumes.managed_disk import ManagedDisk
 from sandbox import arm, home
-from tests.unit.operate import test_state as states
-from tests.unit.operate.test_cleaning import FakePulumi
+from tests.unit.operate.commands.test_clean_registry import make_stack
+from tests.unit.operate.stack import test_state as states
 from tests.unit.sandbox import azure
 from tests.unit.sandbox.test_rights import take_right
-from tools.operate import backups
 from tools.operate.azure import azure_requests
+from tools.operate.cloud import Cloud
+from tools.operate.commands import backup, backups
+from tools.operate.health import last_backup
 from tools.operate.stack import state
 
 _PLACED = {"resourceGroupName": "azure-swarm-prod-net", "location": "westeurope"}
@@ -54,7 +56,7 @@ def sandbox(tmp_path, monkeypatch):
 @pytest.fixture
 def stack(sandbox):
     """The stack of that disk."""
-    return FakePulumi(states.make_resource("swarm:index:AttachedDisk", **_PLACE))
+    return make_stack(states.make_resource("swarm:index:AttachedDisk", **_PLACE))
 
 
 def run(capsys, function, *arguments):
@@ -83,11 +85,11 @@ def add_snapshots(sandbox, group, *names):
 
 
 def test_backups_are_taken_and_listed(stack, capsys):
-    assert run(capsys, backups.print_backups, stack, "sandbox") == []
+    assert run(capsys, backups.run, stack, Cloud.SANDBOX) == []
 
-    (taken,) = run(capsys, backups.back_up, stack, "sandbox", "")
+    (taken,) = run(capsys, backup.run, stack, Cloud.SANDBOX, "")
 
-    assert run(capsys, backups.print_backups, stack, "sandbox") == [taken]
+    assert run(capsys, backups.run, stack, Cloud.SANDBOX) == [taken]
     assert f"{_GROUP}-backups/" in taken["id"]
 
 
@@ -104,11 +106,10 @@ def test_only_older_backups_of_the_stack_are_deleted(sandbox, stack, capsys):
         "prod-20260102-0",
     )
 
-    (taken,) = run(capsys, backups.back_up, stack, "sandbox", "2")
+    (taken,) = run(capsys, backup.run, stack, Cloud.SANDBOX, "2")
 
     names = [
-        backup["name"]
-        for backup in run(capsys, backups.print_backups, stack, "sandbox")
+        listed["name"] for listed in run(capsys, backups.run, stack, Cloud.SANDBOX)
     ]
     assert names == [taken["name"], "prod-20260102-0", "prod-for-audit"]
 
@@ -133,8 +134,7 @@ def test_a_run_takes_one_snapshot_and_keeps_five(sandbox, stack, capsys):
     ask(take_twice)
 
     newest, *older = [
-        backup["name"]
-        for backup in run(capsys, backups.print_backups, stack, "sandbox")
+        listed["name"] for listed in run(capsys, backups.run, stack, Cloud.SANDBOX)
     ]
     assert messages == [
         f"Snapshot {newest} has the volumes as they were before this update."
@@ -145,17 +145,17 @@ def test_a_run_takes_one_snapshot_and_keeps_five(sandbox, stack, capsys):
 def test_backups_are_found_after_the_loss_of_environment_and_state(
     sandbox, stack, capsys
 ):
-    (taken,) = run(capsys, backups.back_up, stack, "sandbox", "")
+    (taken,) = run(capsys, backup.run, stack, Cloud.SANDBOX, "")
     sandbox.delete("ResourceGroup", _GROUP)
 
-    backups.print_backups(FakePulumi(), "sandbox", False)
+    backups.run(make_stack(), Cloud.SANDBOX, False)
 
     assert capsys.readouterr().out.splitlines()[-1] == f"storageSource: {taken['id']}"
 
 
 def test_a_stack_without_a_disk_takes_no_backup():
     with pytest.raises(tools.ToolError, match="is not deployed"):
-        backups.back_up(FakePulumi(), "sandbox", "", True)
+        backup.run(make_stack(), Cloud.SANDBOX, "", True)
 
 
 def test_a_backup_needs_a_right_on_its_disk(stack, tmp_path, monkeypatch):
@@ -164,11 +164,11 @@ def test_a_backup_needs_a_right_on_its_disk(stack, tmp_path, monkeypatch):
     with pytest.raises(
         resource_manager.RequestRefused, match="disks/beginGetAccess/action"
     ):
-        backups.back_up(stack, "sandbox", "", True)
+        backup.run(stack, Cloud.SANDBOX, "", True)
 
 
 def test_a_disk_from_a_backup_can_go_where_the_present_one_can(sandbox, stack, capsys):
-    (taken,) = run(capsys, backups.back_up, stack, "sandbox", "")
+    (taken,) = run(capsys, backup.run, stack, Cloud.SANDBOX, "")
 
     async def copy(manager):
         restored = ManagedDisk(manager, f"{_DISK}-restore")
@@ -191,12 +191,13 @@ def test_a_disk_is_not_smaller_than_its_source(sandbox):
 def test_the_last_backup_is_one_that_outlives_the_environment(sandbox, stack, capsys):
     add_snapshots(sandbox, "azure-swarm-prod-net", "before-up-20260101-0")
     assert (
-        str(backups.find_last(_PROTECTED, "sandbox")) == "none: 'make backup' takes one"
+        str(last_backup.find(_PROTECTED, Cloud.SANDBOX))
+        == "none: 'make backup' takes one"
     )
 
-    (taken,) = run(capsys, backups.back_up, stack, "sandbox", "")
+    (taken,) = run(capsys, backup.run, stack, Cloud.SANDBOX, "")
 
-    last = backups.find_last(_PROTECTED, "sandbox")
+    last = last_backup.find(_PROTECTED, Cloud.SANDBOX)
     assert str(last) == f"{taken['name']}, 0 hours old"
     assert last.age < datetime.timedelta(minutes=5)
 

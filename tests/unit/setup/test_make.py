@@ -1,18 +1,31 @@
-"""What make accepts, and what it starts: the real Makefile, with stubs for the set-up
-and the commands.
+"""What make accepts, and what it starts.
+
+The Makefile is the real one, with stubs for the set-up and for Python.
 """
 
+import json
 import os
 import pathlib
 import re
 import shutil
 import subprocess
+import sys
 
 import pytest
+
+from tests.upgrade import offers
+from tools.operate import __main__ as command_line
+from tools.operate import commands
 
 ROOT = pathlib.Path(__file__).parents[3]
 # Variables of the make that runs these tests.
 MAKE = ("MAKEFLAGS", "MAKELEVEL", "MFLAGS", "MAKEOVERRIDES")
+# Prints what follows `-m tools.operate`, and the variables that an option could have.
+PRINT_CALL = """
+import json, os, sys
+variables = {name: value for name, value in os.environ.items() if name.isalpha()}
+print(json.dumps([sys.argv[3:], variables]))
+"""
 
 
 class Checkout:
@@ -25,12 +38,26 @@ class Checkout:
         shutil.copy(ROOT / "Makefile", folder)
         (folder / "tools/setup").mkdir(parents=True)
         shutil.copy(ROOT / "tools/setup/misspelt.py", folder / "tools/setup")
+        shutil.copy(ROOT / "tools/help.awk", folder / "tools")
+        shutil.copytree(
+            ROOT / "tools/operate/commands", folder / "tools/operate/commands"
+        )
         for stack in ("dev", "prod"):
             (folder / f"Pulumi.{stack}.yaml").touch()
         self.write("tools/setup/run", "")
         self.write("tools/setup/toolchain", "echo /nowhere")
         self.write("sandbox/run", 'exec "$@"')
-        self.write(".venv/bin/python", 'shift 2; echo "$@" >>notes')
+        self.write(
+            ".venv/bin/python", f"{sys.executable} -Sc '{PRINT_CALL}' \"$@\" >>notes"
+        )
+
+    def read_commands(self):
+        """Return the command lines so far, with variables turned into options."""
+        lines = []
+        for call in self.notes.read_text().splitlines():
+            words = command_line.expand_variables(*json.loads(call))
+            lines.append(" ".join(words) + "\n")
+        return "".join(lines)
 
     def write(self, name, body):
         """Write a program."""
@@ -67,12 +94,12 @@ def test_every_environment_with_a_settings_file_is_accepted(checkout):
         in refused.stderr
     )
     assert checkout.make("up", "STACK=prod").returncode == 0
-    assert checkout.notes.read_text() == "up --stack prod --cloud sandbox\n"
+    assert checkout.read_commands() == "up --stack prod --cloud sandbox\n"
 
 
 def test_pulumi_cloud_may_have_the_settings_of_an_environment(checkout):
     assert checkout.make("up", "STACK=staging", "CLOUD=azure").returncode == 0
-    assert checkout.notes.read_text().endswith("up --stack staging --cloud azure\n")
+    assert checkout.read_commands().endswith("up --stack staging --cloud azure\n")
 
 
 def test_an_organization_is_chosen_elsewhere(checkout):
@@ -111,19 +138,60 @@ def test_make_alone_lists_every_target():
     } <= targets
 
 
+def test_a_new_file_is_a_command_with_help_and_variables(checkout):
+    file = checkout.folder / "tools/operate/commands/drain_host.py"
+    file.write_text('"""Move all tasks away (GRACE=10: wait so long)."""\n')
+
+    shown = offers.read_help(checkout.folder)
+
+    assert shown["drain-host"] == "Move all tasks away (GRACE=10: wait so long)"
+    assert "did you mean GRACE?" in checkout.make("drain-host", "GRAEC=5").stderr
+    assert checkout.make("drain-host", "GRACE=5").returncode == 0
+
+
+def test_the_help_of_a_command_names_the_variables_of_its_options():
+    named = offers.read_make_targets(ROOT, [])
+
+    for name in commands.list_names():
+        variables = {option.variable for option in commands.load(name).COMMAND.options}
+        assert named.get(name, set()) - {"TO"} == variables, name
+
+
+@pytest.mark.parametrize(
+    ("target", "expected"),
+    [("up", "[]\n"), ("down", "[]\n"), ("wake", "[venv toolchain]\n"), ("names", "")],
+)
+def test_a_command_first_installs_what_it_needs(checkout, target, expected):
+    checkout.write("tools/setup/run", 'echo "[$*]"')
+
+    assert checkout.make(target).stdout == expected
+
+
+def test_a_command_ignores_the_variables_of_others(checkout):
+    checkout.make("url", "HOST=worker-0", "JSON=1", FORCE="1")
+
+    assert checkout.read_commands() == "url --stack dev --cloud sandbox --json\n"
+
+
+def test_variables_mean_nothing_without_make():
+    words = ["refresh", "--stack", "dev"]
+
+    assert command_line.expand_variables(words, {"FORCE": "1"}) == words
+
+
 @pytest.mark.parametrize("value", ["0", "no", "No", "false", "False", "FALSE", ""])
 def test_a_flag_can_be_off(checkout, value):
     checkout.make("refresh", f"FORCE={value}")
     checkout.make("refresh", FORCE=value)
 
-    assert checkout.notes.read_text() == "refresh --stack dev --cloud sandbox\n" * 2
+    assert checkout.read_commands() == "refresh --stack dev --cloud sandbox\n" * 2
 
 
 @pytest.mark.parametrize("value", ["1", "yes", "true"])
 def test_a_flag_can_be_on(checkout, value):
     checkout.make("refresh", f"FORCE={value}")
 
-    assert checkout.notes.read_text() == "refresh --stack dev --cloud sandbox --force\n"
+    assert checkout.read_commands() == "refresh --stack dev --cloud sandbox --force\n"
 
 
 @pytest.mark.parametrize(
@@ -135,7 +203,6 @@ def test_a_flag_can_be_on(checkout, value):
         ("host=worker-1", "HOST"),
         ("DAY=365", "DAYS"),
         ("STAVK=prod", "STACK"),
-        # The Makefile has a variable of this name.
         ("stack=prod", "STACK"),
     ],
 )
@@ -193,12 +260,15 @@ def test_images_are_built_where_the_user_builds_but_never_on_a_manager(
 def test_a_command_reaches_the_host_as_it_was_typed(checkout):
     checkout.make("ssh", "CMD=echo $HOSTNAME")
 
-    assert checkout.notes.read_text().endswith("--cmd echo $HOSTNAME\n")
+    assert checkout.read_commands().endswith("--cmd echo $HOSTNAME\n")
 
 
 def test_the_makefile_has_nothing_that_the_make_of_macos_lacks():
     """Version 3.81 does not refuse the newer syntax, but reads it as something else."""
-    directives = r"^override export|^undefine|^private |^define .*=$|^\.(ONESHELL|RECIPEPREFIX)|^\w+ *(!|::+)="
+    directives = (
+        r"^override export|^undefine|^private |^define .*=$"
+        r"|^\.(ONESHELL|RECIPEPREFIX)|^\w+ *(!|::+)="
+    )
 
     assert (
         re.findall(

@@ -14,30 +14,38 @@ import pytest
 
 import tools
 from azure_swarm.providers.swarm.transport.swarm_client import SwarmClient
-from tests.unit.operate import samples, test_inspection
-from tests.unit.operate.test_commands import PROVIDER
-from tests.unit.operate.test_inspection import connect_to
+from tests.unit.operate import samples
+from tests.unit.operate.commands.test_commands import PROVIDER
+from tests.unit.operate.health import test_inspection
+from tests.unit.operate.health.test_inspection import connect_to
 from tools import settings_files
-from tools.operate import commands, sessions
+from tools.operate.cloud import Cloud
+from tools.operate.commands import (
+    context,
+    context_rm,
+    down,
+    exec,
+    forward,
+    logs,
+    ssh,
+    ssh_config,
+)
 
 HOSTS = "manager-0, manager-1, worker-0"
 # An `ssh` that runs the command on this machine.
 RUN_HERE = 'for last; do :; done\nexec sh -c "$last"'
 
 
-class Deployed(test_inspection.FakePulumi):
-    """Two managers, a worker and a service, and the provider that reaches them."""
+def make_stack(provider=PROVIDER):
+    """Return two managers, a worker and a service, and the provider that reaches them."""
+    resources = [*test_inspection.make_resources(), provider]
+    return test_inspection.make_deployed(resources=resources)
 
-    def _make_resources(self):
-        return [*super()._make_resources(), PROVIDER]
 
-
-class DeployedOnAzure(test_inspection.FakePulumi):
-    """Another stack of the same name. Each has an authority of its own."""
-
-    def _make_resources(self):
-        inputs = {"user": "u", "operatorPrivateKey": "k", "caPublicKey": "azure"}
-        return [*super()._make_resources(), {**PROVIDER, "inputs": inputs}]
+def make_stack_on_azure():
+    """Return another stack of the same name. Each has an authority of its own."""
+    inputs = {"user": "u", "operatorPrivateKey": "k", "caPublicKey": "azure"}
+    return make_stack({**PROVIDER, "inputs": inputs})
 
 
 @pytest.fixture
@@ -80,7 +88,7 @@ def read_commands(home):
 
 
 def test_a_command_goes_to_the_named_host(home):
-    assert sessions.open_shell(Deployed(), "worker-0", "docker ps") == 0
+    assert ssh.run(make_stack(), Cloud.SANDBOX, "worker-0", "docker ps") == 0
 
     words = read_commands(home)[0].split(" ", 3)
     assert (words[:2], words[3]) == (
@@ -92,7 +100,7 @@ def test_a_command_goes_to_the_named_host(home):
 
 
 def test_no_key_is_left_when_the_terminal_is_closed(home):
-    (home / "state").write_text(json.dumps(Deployed().read("stack", "export")))
+    (home / "state").write_text(json.dumps(make_stack().read("stack", "export")))
     write_program(home, "pulumi", f"cat {home}/state")
     write_program(home, "ssh", f'echo "$2" > {home}/config\nkill -HUP $PPID')
     command = [
@@ -118,16 +126,16 @@ def test_unknown_names_are_refused_with_the_known_ones():
     with pytest.raises(
         tools.ToolError, match=f"^HOST must be one of {HOSTS}; got 'w'.$"
     ):
-        sessions.open_shell(Deployed(), "w", "uptime")
+        ssh.run(make_stack(), Cloud.SANDBOX, "w", "uptime")
     with pytest.raises(
         tools.ToolError, match=r"^SERVICE must be one of shop_web; got 'wob'\.$"
     ):
-        sessions.print_logs(Deployed(), "wob", "", False, False)
+        logs.run(make_stack(), Cloud.SANDBOX, "wob", "", False, False)
 
 
 def test_a_service_without_tasks_has_no_shell():
     with pytest.raises(tools.ToolError, match=r"^Service shop_web has no running task"):
-        sessions.run_in_service(Deployed(), "web", "", deploy())
+        exec.run(make_stack(), Cloud.SANDBOX, "web", "", deploy())
 
 
 @pytest.mark.parametrize(
@@ -145,8 +153,9 @@ def test_a_service_without_tasks_has_no_shell():
 def test_no_part_of_a_command_for_a_container_runs_on_its_host(home, command, words):
     write_program(home, "ssh", RUN_HERE)
 
-    sessions.run_in_service(
-        Deployed(),
+    exec.run(
+        make_stack(),
+        Cloud.SANDBOX,
         "web",
         command,
         lambda _way, _work: ("manager-0", [("worker-0", "1a2b")]),
@@ -164,8 +173,9 @@ def test_a_container_has_a_terminal_unless_the_output_goes_elsewhere(
     monkeypatch.setattr("sys.stdin.isatty", lambda: True)
     monkeypatch.setattr("sys.stdout.isatty", lambda: not into_a_file)
 
-    sessions.run_in_service(
-        Deployed(),
+    exec.run(
+        make_stack(),
+        Cloud.SANDBOX,
         "web",
         "pg_dump",
         lambda _way, _work: ("manager-0", [("worker-0", "1a2b")]),
@@ -182,12 +192,12 @@ def test_a_port_that_is_none_is_refused(port):
         tools.ToolError,
         match=f"^PORT must be a port of the container, .*; got '{port}'.$",
     ):
-        sessions.forward_port(Deployed(), "web", port)
+        forward.run(make_stack(), Cloud.SANDBOX, "web", port)
 
 
 @pytest.mark.parametrize("since", ["", "10m"])
 def test_logs_come_from_the_leader(home, since):
-    sessions.print_logs(Deployed(), "web", since, True, False, deploy())
+    logs.run(make_stack(), Cloud.SANDBOX, "web", since, True, False, deploy())
 
     wanted = (
         f"docker service logs --timestamps {'--since 10m ' if since else ''}--follow "
@@ -204,7 +214,7 @@ def test_logs_as_json_name_time_task_and_host(home, capsys):
         "echo '2026-12-23T10:00:00.1Z shop_web.1.0ab@worker-0    | a | \"b\"'\necho",
     )
 
-    sessions.print_logs(Deployed(), "web", "", False, True, deploy())
+    logs.run(make_stack(), Cloud.SANDBOX, "web", "", False, True, deploy())
 
     wanted = {
         "time": "2026-12-23T10:00:00.1Z",
@@ -222,7 +232,7 @@ def test_logs_are_sorted_by_time_and_keep_progress_bars(home, capsys):
     (home / "log").write_text(lines, newline="")
     write_program(home, "ssh", f"cat {home}/log; exit 1")
 
-    assert sessions.print_logs(Deployed(), "web", "", False, True, deploy()) == 1
+    assert logs.run(make_stack(), Cloud.SANDBOX, "web", "", False, True, deploy()) == 1
 
     assert [
         json.loads(line)["text"] for line in capsys.readouterr().out.splitlines()
@@ -241,7 +251,7 @@ def test_logs_as_json_have_what_a_service_writes_to_stderr_and_the_rest_is_said(
         "echo 'warning: incomplete log stream: node worker-1 is not available' >&2",
     )
 
-    sessions.print_logs(Deployed(), "web", "", follow, True, deploy())
+    logs.run(make_stack(), Cloud.SANDBOX, "web", "", follow, True, deploy())
 
     printed = capfd.readouterr()
     assert [json.loads(line)["text"] for line in printed.out.splitlines()] == [
@@ -256,7 +266,7 @@ def test_logs_as_json_have_what_a_service_writes_to_stderr_and_the_rest_is_said(
 def test_the_configuration_of_ssh_keeps_what_was_there(home, capsys):
     own = (home / ".ssh/config").read_text()
     for _ in range(2):
-        sessions.write_ssh_config(Deployed())
+        ssh_config.run(make_stack(), Cloud.SANDBOX)
 
     names = ("config", "key", "known_hosts")
     files = [home / ".ssh/azure-swarm/azure-swarm-dev" / name for name in names]
@@ -266,7 +276,7 @@ def test_the_configuration_of_ssh_keeps_what_was_there(home, capsys):
     assert {stat.S_IMODE(file.stat().st_mode) for file in files} == {0o600}
     assert capsys.readouterr().out.splitlines()[:1] == ["ssh manager-0.azure-swarm-dev"]
 
-    sessions.remove_context(Deployed())
+    context_rm.run(make_stack(), Cloud.SANDBOX)
     assert (
         (home / ".ssh/config").read_text(),
         (home / ".ssh/azure-swarm").exists(),
@@ -277,18 +287,18 @@ def test_a_configuration_of_ssh_in_another_encoding_keeps_its_lines(home):
     own = "# Büro\n".encode("latin-1")
     (home / ".ssh/config").write_bytes(own)
 
-    sessions.write_ssh_config(Deployed())
+    ssh_config.run(make_stack(), Cloud.SANDBOX)
     assert (home / ".ssh/config").read_bytes().endswith(own)
 
-    sessions.remove_context(Deployed())
+    context_rm.run(make_stack(), Cloud.SANDBOX)
     assert (home / ".ssh/config").read_bytes() == own
 
 
 def test_a_configuration_of_ssh_that_is_gone_stays_away(home):
-    sessions.write_ssh_config(Deployed())
+    ssh_config.run(make_stack(), Cloud.SANDBOX)
     (home / ".ssh/config").unlink()
 
-    sessions.remove_context(Deployed())
+    context_rm.run(make_stack(), Cloud.SANDBOX)
 
     assert list((home / ".ssh").iterdir()) == []
 
@@ -304,14 +314,14 @@ def test_a_docker_context_of_somebody_else_stays(home):
     with pytest.raises(
         tools.ToolError, match="azure-swarm-dev exists already and leads to tcp:"
     ):
-        sessions.create_context(Deployed())
-    sessions.write_ssh_config(Deployed())
-    sessions.remove_context(Deployed())
+        context.run(make_stack(), Cloud.SANDBOX)
+    ssh_config.run(make_stack(), Cloud.SANDBOX)
+    context_rm.run(make_stack(), Cloud.SANDBOX)
     assert not (home / "commands").exists()
 
     (home / "engine").write_text("ssh://manager-0.azure-swarm-dev\n")
-    sessions.create_context(Deployed())
-    sessions.remove_context(Deployed())
+    context.run(make_stack(), Cloud.SANDBOX)
+    context_rm.run(make_stack(), Cloud.SANDBOX)
     assert read_commands(home) == ["rm"]
 
 
@@ -320,10 +330,10 @@ def test_without_docker_the_names_can_be_removed(home, monkeypatch):
     (home / "bin/docker").unlink()
 
     with pytest.raises(tools.ToolError, match="The program docker is missing"):
-        sessions.create_context(Deployed())
-    sessions.write_ssh_config(Deployed())
+        context.run(make_stack(), Cloud.SANDBOX)
+    ssh_config.run(make_stack(), Cloud.SANDBOX)
 
-    sessions.remove_context(Deployed())
+    context_rm.run(make_stack(), Cloud.SANDBOX)
     assert not (home / ".ssh/azure-swarm").exists()
 
 
@@ -336,9 +346,9 @@ def test_docker_notices_that_a_removed_context_was_selected(home, monkeypatch):
     write_program(
         home, "docker", f'echo "$* ${{DOCKER_HOST-}}" >>{home}/calls\n{answers}'
     )
-    sessions.write_ssh_config(Deployed())
+    ssh_config.run(make_stack(), Cloud.SANDBOX)
 
-    sessions.remove_context(Deployed())
+    context_rm.run(make_stack(), Cloud.SANDBOX)
 
     assert (home / "calls").read_text().splitlines()[
         -1
@@ -348,12 +358,12 @@ def test_docker_notices_that_a_removed_context_was_selected(home, monkeypatch):
 def test_an_up_updates_only_a_configuration_that_exists(home):
     config = home / ".ssh/azure-swarm/azure-swarm-dev/config"
 
-    sessions.update_ssh_config(Deployed())
+    ssh_config.update(make_stack())
     assert not config.exists()
 
-    sessions.write_ssh_config(Deployed())
+    ssh_config.run(make_stack(), Cloud.SANDBOX)
     config.write_text("")
-    sessions.update_ssh_config(Deployed())
+    ssh_config.update(make_stack())
     assert "worker-0" in config.read_text()
 
 
@@ -361,21 +371,21 @@ def test_the_sandbox_leaves_the_names_to_azure_if_both_have_a_stack_that_is_call
     home,
 ):
     known = home / ".ssh/azure-swarm/azure-swarm-dev/known_hosts"
-    sessions.write_ssh_config(DeployedOnAzure())
+    ssh_config.run(make_stack_on_azure(), Cloud.SANDBOX)
     before = known.read_text()
 
-    sessions.update_ssh_config(Deployed())
-    commands.down(Deployed(), commands.Cloud.SANDBOX)
+    ssh_config.update(make_stack())
+    down.run(make_stack(), Cloud.SANDBOX)
     assert known.read_text() == before
 
-    commands.down(DeployedOnAzure(), commands.Cloud.AZURE)
+    down.run(make_stack_on_azure(), Cloud.AZURE)
     assert not known.exists()
 
 
 def test_a_configuration_that_held_nothing_else_is_deleted(home):
     (home / ".ssh/config").unlink()
-    sessions.write_ssh_config(Deployed())
+    ssh_config.run(make_stack(), Cloud.SANDBOX)
 
-    sessions.remove_context(Deployed())
+    context_rm.run(make_stack(), Cloud.SANDBOX)
 
     assert list((home / ".ssh").iterdir()) == []

@@ -6,14 +6,15 @@ import pytest
 
 import tools
 from tests.doubles import virtual_time
-from tests.unit.operate.test_inspection import (
+from tests.unit.operate.health.test_inspection import (
     COMMANDS,
-    FakePulumi,
     connect_to,
+    make_deployed,
     make_machines,
 )
 from tools.operate import commands, messages
-from tools.operate.commands import Cloud
+from tools.operate.cloud import Cloud
+from tools.operate.commands import doctor, refresh, sleep, status, up
 from tools.operate.hosts import power
 
 GROUP = "/subscriptions/sub/resourceGroups/shop"
@@ -56,7 +57,7 @@ def make_stack(*more, managers=1, outputs=None):
         }
         for name in ("jump", *roles)
     ]
-    return FakePulumi(outputs, [JUMP, *nodes, *machines, *more])
+    return make_deployed(outputs, [JUMP, *nodes, *machines, *more])
 
 
 class Switch:
@@ -255,7 +256,7 @@ def test_a_host_that_does_not_come_back_is_named(switch):
 def test_workers_stop_before_managers_and_the_jump_host(switch):
     switch.stopped = {"worker-0"}
 
-    assert commands.sleep(make_stack(), Cloud.SANDBOX) == 0
+    assert sleep.run(make_stack(), Cloud.SANDBOX) == 0
     assert switch.log == ["stop worker-1", "stop jump manager-0"]
 
 
@@ -265,7 +266,7 @@ def test_a_worker_that_does_not_stop_keeps_nothing_else_awake(switch):
     with pytest.raises(
         tools.ToolError, match=r"no\. What still runs costs money: 'make sleep'"
     ):
-        commands.sleep(make_stack(), Cloud.SANDBOX)
+        sleep.run(make_stack(), Cloud.SANDBOX)
 
     assert switch.log == ["stop worker-0 worker-1", "stop jump manager-0"]
 
@@ -277,7 +278,7 @@ def test_a_protected_stack_is_not_stopped(switch):
         tools.ToolError,
         match="Stack dev is protected: set protect to false, then make up",
     ):
-        commands.sleep(make_stack(protected), Cloud.SANDBOX)
+        sleep.run(make_stack(protected), Cloud.SANDBOX)
 
     assert switch.log == []
 
@@ -287,7 +288,7 @@ def test_stopping_machines_on_azure_needs_a_yes(switch, monkeypatch, answer, sto
     monkeypatch.delenv("PULUMI_SKIP_CONFIRMATIONS", raising=False)
     monkeypatch.setattr("builtins.input", lambda _question: answer)
 
-    commands.sleep(make_stack(), Cloud.AZURE)
+    sleep.run(make_stack(), Cloud.AZURE)
 
     assert len(switch.log) == stops
 
@@ -307,7 +308,7 @@ def test_a_question_without_a_terminal_is_explained(monkeypatch):
 @pytest.mark.parametrize("command", ["wake", "sleep"])
 def test_a_stack_without_machines_is_explained(command):
     with pytest.raises(tools.ToolError, match="Stack dev is not deployed"):
-        getattr(commands, command)(FakePulumi({}, []), Cloud.SANDBOX)
+        commands.load(command).run(make_deployed({}, []), Cloud.SANDBOX)
 
 
 def test_up_refresh_status_and_doctor_name_the_command_at_once(switch, capsys):
@@ -318,19 +319,19 @@ def test_up_refresh_status_and_doctor_name_the_command_at_once(switch, capsys):
     advice = "manager-0 is stopped: 'make wake' starts it"
 
     with pytest.raises(tools.ToolError, match=advice):
-        commands.up(make_stack(), Cloud.SANDBOX)
+        up.run(make_stack(), Cloud.SANDBOX)
     with pytest.raises(tools.ToolError, match=advice):
-        commands.refresh(make_stack(), Cloud.SANDBOX, connect=connect)
+        refresh.run(make_stack(), Cloud.SANDBOX, connect=connect)
     with pytest.raises(tools.ToolError, match=advice):
-        commands.print_findings(make_stack(), Cloud.SANDBOX, False, connect)
-    assert commands.print_status(make_stack(), Cloud.SANDBOX, False, connect) == 1
+        doctor.run(make_stack(), Cloud.SANDBOX, False, connect)
+    assert status.run(make_stack(), Cloud.SANDBOX, connect=connect) == 1
     assert advice in capsys.readouterr().out
 
 
 def test_up_continues_without_a_stopped_worker(switch, capsys):
     switch.stopped = {"worker-0"}
 
-    assert commands.up(make_stack(), Cloud.SANDBOX) == 0
+    assert up.run(make_stack(), Cloud.SANDBOX) == 0
     assert "worker-0 is stopped: 'make wake' starts it.\n" in capsys.readouterr().err
 
 
@@ -342,8 +343,8 @@ def test_a_refresh_needs_the_stopped_worker_and_must_be_forced(switch, monkeypat
         tools.ToolError,
         match=r"worker-0 is stopped: .* a refresh cannot say what runs there",
     ):
-        commands.refresh(make_stack(), Cloud.SANDBOX)
-    assert commands.refresh(make_stack(), Cloud.SANDBOX, force=True) == 0
+        refresh.run(make_stack(), Cloud.SANDBOX)
+    assert refresh.run(make_stack(), Cloud.SANDBOX, force=True) == 0
 
 
 @pytest.fixture

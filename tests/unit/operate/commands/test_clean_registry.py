@@ -9,33 +9,22 @@ import pytest
 import tools
 from azure_swarm.providers import kit
 from tests.doubles import memory_registry
-from tests.unit.operate import test_state as states
-from tools.operate import cleaning
+from tests.doubles.fake_pulumi import FakePulumi
+from tests.unit.operate.stack import test_state as states
+from tools.operate.cloud import Cloud
+from tools.operate.commands import clean_registry
 
 _NOW = datetime.datetime(2026, 12, 31, tzinfo=datetime.UTC)
 
 
-class FakePulumi:
-    """A stack with resources, and the settings of its updates by day, the newest first."""
-
-    stack = "prod"
-
-    def __init__(self, *resources, history=None):
-        self._resources = resources
-        self._history = history or {}
-
-    def read(self, *arguments):
-        if arguments[1] == "history":
-            return [
-                {"endTime": f"{day}T00:00:00.000Z", "config": config}
-                for day, config in self._history.items()
-            ]
-        return states.make_export(*self._resources) if self._resources else None
-
-    def run(self, *_arguments):
-        raise NotImplementedError
-
-    run_with_report = read_plan = write = run
+def make_stack(*resources, history=None):
+    """Return a stack with the settings of its updates by day, the newest first."""
+    export = states.make_export(*resources) if resources else None
+    updates = [
+        {"endTime": f"{day}T00:00:00.000Z", "config": config}
+        for day, config in (history or {}).items()
+    ]
+    return FakePulumi(export, history=updates, stack="prod", read_only=True)
 
 
 @pytest.fixture(params=[False, True])
@@ -69,8 +58,8 @@ def make_provider(registry):
 
 
 def clean(registry, *stacks, days="30"):
-    own = FakePulumi(make_provider(registry))
-    return cleaning.clean_registry(own, "sandbox", [own, *stacks], days, _NOW)
+    own = make_stack(make_provider(registry))
+    return clean_registry.run(own, Cloud.SANDBOX, days, [own, *stacks], _NOW)
 
 
 def test_old_images_go_unless_a_stack_runs_them_or_can_go_back_to_them(
@@ -96,7 +85,7 @@ def test_old_images_go_unless_a_stack_runs_them_or_can_go_back_to_them(
     assert (
         clean(
             registry,
-            FakePulumi(
+            make_stack(
                 states.make_resource("swarm:index:Service", spec=image), history=history
             ),
         )
@@ -128,7 +117,7 @@ def test_the_parts_of_an_image_for_several_architectures_stay_and_go_with_it(reg
     assert (
         clean(
             registry,
-            FakePulumi(states.make_resource("swarm:index:ImageCopy", digest=needed)),
+            make_stack(states.make_resource("swarm:index:ImageCopy", digest=needed)),
         )
         == 0
     )
@@ -155,7 +144,7 @@ def test_a_wrong_age_is_refused(registry, days):
 
 
 def test_the_registry_of_others_is_left_alone(registry):
-    pulumi = FakePulumi(
+    pulumi = make_stack(
         make_provider(registry),
         states.make_resource("azure-swarm:components:ExistingRegistry"),
     )
@@ -164,12 +153,12 @@ def test_the_registry_of_others_is_left_alone(registry):
         tools.ToolError,
         match=r"^Stack prod did not create the registry 127.* so it deletes nothing there",
     ):
-        cleaning.clean_registry(pulumi, "sandbox", [pulumi], "30", _NOW)
+        clean_registry.run(pulumi, Cloud.SANDBOX, "30", [pulumi], _NOW)
 
 
 def test_without_a_registry_there_is_nothing_to_clean():
     with pytest.raises(tools.ToolError, match=r"^Stack prod is not deployed"):
-        cleaning.clean_registry(FakePulumi(), "sandbox", [], "30", _NOW)
+        clean_registry.run(make_stack(), Cloud.SANDBOX, "30", [], _NOW)
 
 
 @pytest.mark.parametrize(
@@ -199,7 +188,7 @@ def test_a_registry_that_only_its_host_reaches_is_reached_over_ssh(registry):
         states.make_resource("pulumi:providers:swarm", **provider)
         for provider in providers
     )
-    pulumi = FakePulumi(make_provider(registry), *resources)
+    pulumi = make_stack(make_provider(registry), *resources)
     old = add_image(registry, "2026-01-01")
     users = list[str]()
 
@@ -207,8 +196,6 @@ def test_a_registry_that_only_its_host_reaches_is_reached_over_ssh(registry):
         users.append(access.user)
         return tools.run(work(None))
 
-    assert (
-        cleaning.clean_registry(pulumi, "sandbox", [pulumi], "30", _NOW, connect) == 0
-    )
+    assert clean_registry.run(pulumi, Cloud.SANDBOX, "30", [pulumi], _NOW, connect) == 0
     assert users == ["azureuser"]
     assert ("shop/web", old) not in registry.manifests

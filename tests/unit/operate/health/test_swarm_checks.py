@@ -307,7 +307,8 @@ def test_the_constraint_of_an_interrupted_leave_is_removed():
         "Service shop_web is kept off worker-0.",
         "A node's leave was interrupted, and the constraint that moved its tasks away "
         "was left behind.",
-        r"make ssh HOST=manager-0 CMD='docker service update -d --constraint-rm '\''node.id!=id-worker-0'\'' shop_web'",
+        "make ssh HOST=manager-0 CMD='docker service update -d --constraint-rm "
+        r"'\''node.id!=id-worker-0'\'' shop_web'",
     )
     assert swarm_checks.check_drift(observation) == []
 

@@ -9,13 +9,29 @@ import pytest
 
 import tools
 from azure_swarm.providers.swarm.transport import resource_manager
-from tests.unit.operate.test_inspection import FakePulumi as Deployed
-from tests.unit.operate.test_inspection import connect_to, make_machines
-from tests.unit.operate.test_state import ACCESS
+from tests.doubles.fake_pulumi import FakePulumi
+from tests.unit.operate.health.test_inspection import (
+    connect_to,
+    make_deployed,
+    make_machines,
+)
+from tests.unit.operate.stack.test_state import ACCESS
 from tests.unit.stacks import environments
 from tools import settings_files
-from tools.operate import commands, sessions, upkeep
-from tools.operate.commands import Cloud
+from tools.operate.cloud import Cloud
+from tools.operate.commands import (
+    audit,
+    doctor,
+    down,
+    names,
+    preview,
+    reboot,
+    refresh,
+    ssh,
+    status,
+    up,
+    url,
+)
 from tools.operate.health import endpoints
 from tools.operate.stack import pulumi_cli
 
@@ -44,7 +60,10 @@ PROVIDER = {
 }
 BLOCKED = "The jump host at 20.1.2.3:22 does not answer (no answer within 15 s)"
 UNFINISHED = "The last 'up' of stack dev did not finish"
-HOST_URN = "urn:pulumi:dev::azure-swarm::azure-swarm:components:ContainerHost$azure-native:compute:VirtualMachine::"
+HOST_URN = (
+    "urn:pulumi:dev::azure-swarm::azure-swarm:components:ContainerHost$"
+    "azure-native:compute:VirtualMachine::"
+)
 
 
 def make_export(*creating):
@@ -52,34 +71,9 @@ def make_export(*creating):
     return {"deployment": {"resources": [], "pending_operations": operations}}
 
 
-class FakePulumi:
-    """Records the commands that it gets."""
-
-    stack = "dev"
-
-    def __init__(self, export=None, failing="", outputs=None):
-        self.commands: list[str] = []
-        self.errors: list[pulumi_cli.Error] = []
-        self._export = export or make_export()
-        self._failing = failing
-        self._outputs = OUTPUTS if outputs is None else outputs
-
-    def run(self, *arguments):
-        self.commands.append(" ".join(arguments))
-        return 7 if arguments[0] == self._failing else 0
-
-    def run_with_report(self, *arguments):
-        return pulumi_cli.Report(self.run(*arguments), self.errors)
-
-    def read(self, *arguments):
-        return self._export if arguments[1] == "export" else self._outputs
-
-    def read_plan(self):
-        raise NotImplementedError
-
-    def write(self, data, *arguments):
-        self.commands.append(" ".join(arguments))
-        self._export = data
+def make_pulumi(export=None, failing="", outputs=OUTPUTS):
+    """Return a stack that exists, by default without resources."""
+    return FakePulumi(export or make_export(), outputs, failing=failing)
 
 
 @pytest.fixture(autouse=True)
@@ -96,33 +90,33 @@ def machines():
 @pytest.mark.parametrize(
     ("command", "cloud", "expected"),
     [
-        (commands.up, Cloud.SANDBOX, ["up --continue-on-error --yes --skip-preview"]),
-        (commands.up, Cloud.AZURE, ["up --continue-on-error"]),
-        (commands.preview, Cloud.SANDBOX, ["preview"]),
-        (commands.refresh, Cloud.SANDBOX, ["refresh --yes --skip-preview"]),
-        (commands.refresh, Cloud.AZURE, ["refresh"]),
+        (up.run, Cloud.SANDBOX, ["up --continue-on-error --yes --skip-preview"]),
+        (up.run, Cloud.AZURE, ["up --continue-on-error"]),
+        (preview.run, Cloud.SANDBOX, ["preview"]),
+        (refresh.run, Cloud.SANDBOX, ["refresh --yes --skip-preview"]),
+        (refresh.run, Cloud.AZURE, ["refresh"]),
         (
-            commands.down,
+            down.run,
             Cloud.SANDBOX,
             ["destroy --yes --skip-preview", "stack rm --yes --preserve-config"],
         ),
-        (commands.down, Cloud.AZURE, ["destroy"]),
+        (down.run, Cloud.AZURE, ["destroy"]),
     ],
 )
 def test_commands_ask_for_confirmation_and_keep_the_stack_only_on_azure(
     command, cloud, expected
 ):
-    pulumi = FakePulumi()
+    pulumi = make_pulumi()
 
     assert command(pulumi, cloud) == 0
     assert pulumi.commands == ["stack select --create", *expected]
 
 
 @pytest.mark.parametrize(
-    ("command", "failing"), [(commands.up, "up"), (commands.down, "destroy")]
+    ("command", "failing"), [(up.run, "up"), (down.run, "destroy")]
 )
 def test_a_failure_of_pulumi_ends_the_command_with_its_exit_code(command, failing):
-    pulumi = FakePulumi(failing=failing)
+    pulumi = make_pulumi(failing=failing)
 
     assert command(pulumi, Cloud.SANDBOX) == 7
     assert pulumi.commands[-1].startswith(failing)
@@ -139,7 +133,7 @@ def test_up_fails_if_an_address_does_not_answer(succeeded, code, monkeypatch, ca
     monkeypatch.setattr(endpoints, "wait_for_answers", wait)
     monkeypatch.setitem(OUTPUTS, "ingress", {"db_main:5432": "http://a:5432"})
 
-    assert commands.up(FakePulumi(), Cloud.SANDBOX) == code
+    assert up.run(make_pulumi(), Cloud.SANDBOX) == code
     assert "answer of http://a:5432" in capsys.readouterr().out
 
 
@@ -160,17 +154,17 @@ def test_up_fails_if_an_address_does_not_answer(succeeded, code, monkeypatch, ca
     ],
 )
 def test_up_suggests_the_next_size_for_a_host_without_capacity(error, log, capsys):
-    pulumi = FakePulumi(failing="up")
+    pulumi = make_pulumi(failing="up")
     pulumi.errors = [error]
 
-    assert commands.up(pulumi, Cloud.SANDBOX) == 7
+    assert up.run(pulumi, Cloud.SANDBOX) == 7
     assert capsys.readouterr().err == log
 
 
 def test_up_first_checks_which_pending_creates_exist_on_azure():
-    pulumi = FakePulumi(make_export(MACHINE))
+    pulumi = make_pulumi(make_export(MACHINE))
 
-    commands.up(pulumi, Cloud.SANDBOX)
+    up.run(pulumi, Cloud.SANDBOX)
 
     assert pulumi.commands[1:] == [
         "stack import",
@@ -195,9 +189,9 @@ def test_a_group_that_was_being_created_is_ours_if_it_is_empty(
         return {"value": content}
 
     monkeypatch.setattr(resource_manager.ResourceManager, "send", send)
-    pulumi = FakePulumi(make_export(GROUP), failing="refresh")
+    pulumi = make_pulumi(make_export(GROUP), failing="refresh")
 
-    commands.down(pulumi, Cloud.AZURE)
+    down.run(pulumi, Cloud.AZURE)
 
     assert asked == ["GET /subscriptions/0/resourceGroups/shop/resources"]
     assert (
@@ -210,9 +204,9 @@ def test_a_group_that_was_being_created_is_ours_if_it_is_empty(
 
 
 def test_pending_creates_that_find_their_resource_again_are_only_dropped():
-    pulumi = FakePulumi(make_export(IMAGE))
+    pulumi = make_pulumi(make_export(IMAGE))
 
-    commands.up(pulumi, Cloud.SANDBOX)
+    up.run(pulumi, Cloud.SANDBOX)
 
     assert pulumi.commands[1:] == [
         "stack import",
@@ -221,16 +215,16 @@ def test_pending_creates_that_find_their_resource_again_are_only_dropped():
 
 
 def test_nothing_is_updated_if_that_check_fails():
-    pulumi = FakePulumi(make_export(MACHINE), failing="refresh")
+    pulumi = make_pulumi(make_export(MACHINE), failing="refresh")
 
-    assert commands.up(pulumi, Cloud.SANDBOX) == 7
+    assert up.run(pulumi, Cloud.SANDBOX) == 7
     assert pulumi.commands[-1].startswith("refresh")
 
 
 def test_a_preview_leaves_pending_creates_alone():
-    pulumi = FakePulumi(make_export(MACHINE))
+    pulumi = make_pulumi(make_export(MACHINE))
 
-    commands.preview(pulumi, Cloud.SANDBOX)
+    preview.run(pulumi, Cloud.SANDBOX)
 
     assert pulumi.commands == ["stack select --create", "preview"]
 
@@ -239,9 +233,9 @@ def test_the_subscription_of_the_settings_wins_over_the_environments(monkeypatch
     monkeypatch.setattr(
         settings_files, "read", lambda *_: {"azure-native:subscriptionId": "own"}
     )
-    pulumi = FakePulumi(make_export(MACHINE), failing="refresh")
+    pulumi = make_pulumi(make_export(MACHINE), failing="refresh")
 
-    commands.up(pulumi, Cloud.AZURE)
+    up.run(pulumi, Cloud.AZURE)
 
     assert pulumi.read("stack", "export")["deployment"]["resources"][0][
         "id"
@@ -250,12 +244,12 @@ def test_the_subscription_of_the_settings_wins_over_the_environments(monkeypatch
 
 @pytest.mark.parametrize(
     ("command", "expected"),
-    [(commands.up, "up --continue-on-error --yes"), (commands.down, "destroy --yes")],
+    [(up.run, "up --continue-on-error --yes"), (down.run, "destroy --yes")],
 )
 def test_a_preview_refuses_to_delete_protected_resources_before_anything_changes(
     command, expected
 ):
-    pulumi = FakePulumi(
+    pulumi = make_pulumi(
         {"deployment": {"resources": [{"urn": "urn:g", "type": "g", "protect": True}]}}
     )
 
@@ -265,10 +259,10 @@ def test_a_preview_refuses_to_delete_protected_resources_before_anything_changes
 
 
 def test_a_refresh_is_refused_if_the_hosts_are_unreachable():
-    pulumi = FakePulumi({"deployment": {"resources": [NODE, PROVIDER]}})
+    pulumi = make_pulumi({"deployment": {"resources": [NODE, PROVIDER]}})
 
     with pytest.raises(tools.ToolError) as caught:
-        commands.refresh(pulumi, Cloud.AZURE, connect=lambda _way, _work: BLOCKED)
+        refresh.run(pulumi, Cloud.AZURE, connect=lambda _way, _work: BLOCKED)
 
     assert pulumi.commands == ["stack select --create"]
     assert str(caught.value) == (
@@ -285,12 +279,10 @@ def test_a_refresh_is_refused_if_the_hosts_are_unreachable():
 def test_a_refresh_continues_if_it_is_forced_or_the_hosts_are_reachable(
     force, error, monkeypatch
 ):
-    pulumi = FakePulumi({"deployment": {"resources": [NODE, PROVIDER]}})
+    pulumi = make_pulumi({"deployment": {"resources": [NODE, PROVIDER]}})
     monkeypatch.setenv("AZURE_SWARM_FORCE", "")
 
-    assert (
-        commands.refresh(pulumi, Cloud.SANDBOX, force, lambda _way, _work: error) == 0
-    )
+    assert refresh.run(pulumi, Cloud.SANDBOX, force, lambda _way, _work: error) == 0
     assert pulumi.commands[-1] == "refresh --yes --skip-preview"
     assert os.environ["AZURE_SWARM_FORCE"] == ("1" if force else "")
 
@@ -298,29 +290,23 @@ def test_a_refresh_continues_if_it_is_forced_or_the_hosts_are_reachable(
 @pytest.mark.parametrize(
     "show",
     [
-        lambda pulumi: commands.print_urls(pulumi, False),
-        lambda pulumi: commands.print_status(pulumi, Cloud.SANDBOX, False),
-        lambda pulumi: upkeep.audit_hosts(pulumi, "sandbox", False),
-        lambda pulumi: upkeep.restart_hosts(pulumi, ""),
+        lambda pulumi: url.run(pulumi, Cloud.SANDBOX, False),
+        lambda pulumi: status.run(pulumi, Cloud.SANDBOX),
+        lambda pulumi: audit.run(pulumi, Cloud.SANDBOX, False),
+        lambda pulumi: reboot.run(pulumi, Cloud.SANDBOX, ""),
     ],
     ids=["url", "status", "audit", "reboot"],
 )
 def test_an_unfinished_up_is_explained(show):
     with pytest.raises(tools.ToolError, match=f"{UNFINISHED} and left 1 resource:"):
-        show(FakePulumi(make_export(MACHINE), outputs={}))
+        show(make_pulumi(make_export(MACHINE), outputs={}))
 
 
 def test_status_fails_without_a_manager(machines, capsys):
-    assert (
-        commands.print_status(Deployed(), Cloud.SANDBOX, False, connect_to(machines))
-        == 0
-    )
+    assert status.run(make_deployed(), Cloud.SANDBOX, connect=connect_to(machines)) == 0
     machines.kill("manager-0")
 
-    assert (
-        commands.print_status(Deployed(), Cloud.SANDBOX, False, connect_to(machines))
-        == 1
-    )
+    assert status.run(make_deployed(), Cloud.SANDBOX, connect=connect_to(machines)) == 1
     assert "No manager answers" in capsys.readouterr().out
 
 
@@ -336,7 +322,12 @@ def test_a_watched_status_is_refreshed_until_it_is_interrupted(
     monkeypatch.setattr("time.sleep", sleep)
     monkeypatch.setattr("sys.stdout.isatty", lambda: True)
 
-    assert commands.watch_status(Deployed(), Cloud.SANDBOX, connect_to(machines)) == 0
+    assert (
+        status.run(
+            make_deployed(), Cloud.SANDBOX, watch=True, connect=connect_to(machines)
+        )
+        == 0
+    )
     screens = capsys.readouterr().out.split("\033[H")[1:]
     assert [("manager-0" in screen, screen.count("\033[J")) for screen in screens] == [
         (True, 1)
@@ -345,7 +336,9 @@ def test_a_watched_status_is_refreshed_until_it_is_interrupted(
 
 def test_a_watched_status_needs_a_terminal(machines):
     with pytest.raises(tools.ToolError, match=r"^WATCH=1 needs a terminal\.$"):
-        commands.watch_status(Deployed(), Cloud.SANDBOX, connect_to(machines))
+        status.run(
+            make_deployed(), Cloud.SANDBOX, watch=True, connect=connect_to(machines)
+        )
 
 
 def test_the_shell_completes_names_without_generations(capsys):
@@ -358,16 +351,15 @@ def test_the_shell_completes_names_without_generations(capsys):
         "inputs": {"name": "shop_web", "spec": {"TaskTemplate": {}}},
     }
 
-    commands.print_names(FakePulumi({"deployment": {"resources": [*hosts, service]}}))
+    names.run(
+        make_pulumi({"deployment": {"resources": [*hosts, service]}}), Cloud.SANDBOX
+    )
 
     assert capsys.readouterr().out.splitlines() == ["HOST=worker-0", "SERVICE=shop_web"]
 
 
 def test_doctor_fails_if_something_is_wrong(machines, capsys):
-    assert (
-        commands.print_findings(Deployed(), Cloud.SANDBOX, True, connect_to(machines))
-        == 1
-    )
+    assert doctor.run(make_deployed(), Cloud.SANDBOX, True, connect_to(machines)) == 1
     assert (
         "service shop_web" in json.loads(capsys.readouterr().out)["findings"][0]["what"]
     )
@@ -375,15 +367,10 @@ def test_doctor_fails_if_something_is_wrong(machines, capsys):
 
 def test_doctor_shows_this_machine_even_if_nothing_is_deployed(machines, capsys):
     with pytest.raises(tools.ToolError, match=UNFINISHED):
-        commands.print_findings(
-            Deployed({}), Cloud.SANDBOX, False, connect_to(machines)
-        )
+        doctor.run(make_deployed({}), Cloud.SANDBOX, False, connect_to(machines))
     assert capsys.readouterr().out.startswith("MACHINE ")
 
-    assert (
-        commands.print_findings(Deployed({}), Cloud.SANDBOX, True, connect_to(machines))
-        == 1
-    )
+    assert doctor.run(make_deployed({}), Cloud.SANDBOX, True, connect_to(machines)) == 1
     report = json.loads(capsys.readouterr().out)
     assert report["machine"][0]["name"] == "Docker"
     assert report["error"].startswith(UNFINISHED)
@@ -391,18 +378,16 @@ def test_doctor_shows_this_machine_even_if_nothing_is_deployed(machines, capsys)
 
 def test_a_state_that_lost_the_swarm_is_a_finding_and_explained(machines, capsys):
     nodes = [{"name": "manager-0", "role": "manager"}]
-    pulumi = Deployed({"access": ACCESS, "operatorKey": "key", "nodes": nodes}, [])
+    pulumi = make_deployed({"access": ACCESS, "operatorKey": "key", "nodes": nodes}, [])
 
-    assert (
-        commands.print_findings(pulumi, Cloud.AZURE, False, connect_to(machines)) == 1
-    )
+    assert doctor.run(pulumi, Cloud.AZURE, False, connect_to(machines)) == 1
     assert capsys.readouterr().out.startswith(
         "1. The state does not contain manager-0, but the outputs do."
     )
     with pytest.raises(
         tools.ToolError, match="has no swarm, but its outputs list 1 node:"
     ):
-        sessions.open_shell(pulumi, "manager-0", "uptime")
+        ssh.run(pulumi, Cloud.SANDBOX, "manager-0", "uptime")
 
 
 def test_a_state_that_somebody_else_changes_is_not_overwritten():
@@ -420,5 +405,5 @@ def test_a_state_that_somebody_else_changes_is_not_overwritten():
         tools.ToolError,
         match="Another run has just changed the state of stack dev: try again",
     ):
-        commands.up(pulumi, Cloud.SANDBOX)
+        up.run(pulumi, Cloud.SANDBOX)
     assert pulumi.commands == ["stack select --create"]

@@ -5,10 +5,11 @@ have lost their quorum.
 import pytest
 
 import tools
-from tests.unit.operate import samples, test_power
-from tests.unit.operate.test_inspection import Machines
-from tests.unit.operate.test_power import start, wake
-from tests.unit.operate.test_swarm_checks import take_only
+from tests.unit.operate import samples
+from tests.unit.operate.health.test_inspection import Machines
+from tests.unit.operate.health.test_swarm_checks import take_only
+from tests.unit.operate.hosts import test_power
+from tests.unit.operate.hosts.test_power import start, wake
 from tools.operate.health import doctor, swarm_checks
 from tools.operate.health.observations import Host
 from tools.operate.hosts import recovery

@@ -1,20 +1,18 @@
 """What `make promote` and `make rollback` show, ask Pulumi for, and refuse."""
 
-import itertools
 import json
 import pathlib
 import shutil
-from typing import Any
 
 import pytest
 import yaml
 
 import tools
+from tests.doubles.fake_pulumi import FakePulumi
 from tests.unit.stacks import environments
 from tools import settings_files
-from tools.operate import promotion
-from tools.operate.commands import Cloud
-from tools.operate.stack import pulumi_cli
+from tools.operate.cloud import Cloud
+from tools.operate.commands import promote, rollback
 
 _SERVICES = ("shop_api", "shop_edge", "shop_store", "shop_web")
 _A, _B, _C = (f"sha256:{letter * 64}" for letter in "abc")
@@ -64,20 +62,14 @@ def make_update(digest, result="succeeded", **settings):
     }
 
 
-class Stack:
-    """A stack, and what `pulumi` says about it. Settings are written to its file as Pulumi does."""
+class Stack(FakePulumi):
+    """A stack that previews, and writes settings to its file as Pulumi does."""
 
     def __init__(self, stack, outputs=None, *history):
-        self.stack = stack
-        self.commands: list[str] = []
-        self.code = 0
-        self.previewed: dict[str, Any] = {}
         export = {"deployment": {"resources": [_WEB, _PUSHED]}}
-        self._answers: dict[str, Any] = {
-            "output": outputs,
-            "history": list(history),
-            "export": export,
-        }
+        super().__init__(export, outputs, history, stack=stack, read_only=True)
+        self.code = 0
+        self.previewed = {}
 
     @property
     def file(self):
@@ -110,10 +102,6 @@ class Stack:
         ]
         return self.code
 
-    def run_with_report(self, *arguments):
-        self.commands.append(" ".join(arguments))
-        return pulumi_cli.Report(0)
-
     def read(self, *arguments):
         if arguments[0] == "preview":
             return {
@@ -122,18 +110,7 @@ class Stack:
                     {"op": "same", "urn": "urn:other"},
                 ]
             }
-        if arguments[1] == "history":
-            options = dict(itertools.pairwise(arguments))
-            size = int(options["--page-size"])
-            page = int(options.get("--page", "1"))
-            return self._answers["history"][size * (page - 1) : size * page]
-        return self._answers[arguments[1]]
-
-    def read_plan(self):
-        raise NotImplementedError
-
-    def write(self, data, *arguments):
-        raise NotImplementedError
+        return super().read(*arguments)
 
 
 @pytest.fixture(autouse=True)
@@ -150,7 +127,7 @@ def test_a_promotion_records_the_digests_and_deploys_them(capsys):
     test = Stack("test", make_outputs(_B))
     prod = Stack("prod", make_outputs(_A))
 
-    assert promotion.promote(prod, Cloud.SANDBOX, test, False) == 0
+    assert promote.run(prod, Cloud.SANDBOX, test, False) == 0
 
     assert prod.digests == dict.fromkeys(_SERVICES, _B)
     assert settings_files.read("prod", settings_files.ROOT)["imagesFrom"] == "test"
@@ -174,7 +151,7 @@ def test_a_promotion_records_the_digests_and_deploys_them(capsys):
 def test_the_plan_says_if_the_newest_images_failed_where_they_come_from(capsys):
     test = Stack("test", make_outputs(_B), make_update("", "failed"), make_update(""))
 
-    promotion.promote(Stack("prod", make_outputs(_A)), Cloud.SANDBOX, test, False)
+    promote.run(Stack("prod", make_outputs(_A)), Cloud.SANDBOX, test, False)
 
     assert (
         "The last 'up' of stack test failed, so these are the images of the one before."
@@ -191,7 +168,7 @@ def test_a_plan_that_fails_or_is_refused_changes_nothing(code, answer, monkeypat
     monkeypatch.delenv("PULUMI_SKIP_CONFIRMATIONS", raising=False)
     monkeypatch.setattr("builtins.input", lambda _question: answer)
 
-    assert promotion.promote(prod, Cloud.AZURE, test, False) == 1
+    assert promote.run(prod, Cloud.AZURE, test, False) == 1
 
     assert prod.file.read_text() == before
     assert not any(command.startswith("up") for command in prod.commands)
@@ -207,7 +184,7 @@ def test_settings_that_are_edited_while_the_question_is_open_stay(monkeypatch):
 
     monkeypatch.delenv("PULUMI_SKIP_CONFIRMATIONS", raising=False)
     monkeypatch.setattr("builtins.input", edit)
-    promotion.promote(prod, Cloud.AZURE, test, False)
+    promote.run(prod, Cloud.AZURE, test, False)
 
     assert prod.file.read_text() == "config: {}  # edited"
 
@@ -217,7 +194,7 @@ def test_on_azure_a_plan_is_agreed_to_once(monkeypatch):
     prod = Stack("prod", make_outputs(_A))
     monkeypatch.setattr("builtins.input", lambda _question: "yes")
 
-    assert promotion.promote(prod, Cloud.AZURE, test, False) == 0
+    assert promote.run(prod, Cloud.AZURE, test, False) == 0
 
     assert [command for command in prod.commands if command.startswith("up")] == [
         "up --continue-on-error --yes --skip-preview"
@@ -229,7 +206,7 @@ def test_the_plan_as_json_changes_nothing(capsys):
     prod = Stack("prod", make_outputs(_A))
     before = prod.file.read_text()
 
-    assert promotion.promote(prod, Cloud.SANDBOX, test, True) == 0
+    assert promote.run(prod, Cloud.SANDBOX, test, True) == 0
 
     plan = json.loads(capsys.readouterr().out)
     assert plan["images"]["shop_web"] == {
@@ -244,10 +221,7 @@ def test_the_plan_as_json_changes_nothing(capsys):
 def test_what_runs_already_is_not_deployed_again():
     prod = Stack("prod", make_outputs(_A)).set_digests(_A)
 
-    assert (
-        promotion.promote(prod, Cloud.SANDBOX, Stack("test", make_outputs(_A)), False)
-        == 0
-    )
+    assert promote.run(prod, Cloud.SANDBOX, Stack("test", make_outputs(_A)), False) == 0
     assert prod.commands == []
 
 
@@ -267,7 +241,7 @@ def test_what_runs_already_is_not_deployed_again():
 )
 def test_a_source_that_cannot_be_one_is_refused(source, expected):
     with pytest.raises(tools.ToolError, match=expected):
-        promotion.promote(Stack("prod", make_outputs(_A)), Cloud.SANDBOX, source, False)
+        promote.run(Stack("prod", make_outputs(_A)), Cloud.SANDBOX, source, False)
 
 
 def test_a_rollback_goes_back_to_what_ran_before_and_names_what_stays(capsys):
@@ -279,7 +253,7 @@ def test_a_rollback_goes_back_to_what_ran_before_and_names_what_stays(capsys):
     ]
     prod = Stack("prod", make_outputs(_B), *history).set_digests(_B)
 
-    assert promotion.rollback(prod, Cloud.SANDBOX, False) == 0
+    assert rollback.run(prod, Cloud.SANDBOX, False) == 0
 
     assert prod.digests == dict.fromkeys(_SERVICES, _A)
     output = capsys.readouterr().out
@@ -304,7 +278,7 @@ def test_a_rollback_goes_back_to_what_ran_before_and_names_what_stays(capsys):
 def test_a_rollback_finds_its_way(present, history, expected):
     prod = Stack("prod", make_outputs(present), *history).set_digests(present)
 
-    promotion.rollback(prod, Cloud.SANDBOX, False)
+    rollback.run(prod, Cloud.SANDBOX, False)
 
     assert prod.digests == dict.fromkeys(_SERVICES, expected)
 
@@ -316,7 +290,7 @@ def test_a_rollback_knows_the_services_of_today():
     )
     prod = Stack("prod", make_outputs(_B), make_update(_B), before).set_digests(_B)
 
-    promotion.rollback(prod, Cloud.SANDBOX, False)
+    rollback.run(prod, Cloud.SANDBOX, False)
 
     assert prod.digests == {
         "shop_api": _B,
@@ -332,6 +306,4 @@ def test_without_an_earlier_promotion_there_is_nothing_to_go_back_to(history):
         tools.ToolError,
         match="Stack prod has run no earlier images that 'make promote' has recorded",
     ):
-        promotion.rollback(
-            Stack("prod", make_outputs(_A), *history), Cloud.SANDBOX, False
-        )
+        rollback.run(Stack("prod", make_outputs(_A), *history), Cloud.SANDBOX, False)

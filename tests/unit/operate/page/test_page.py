@@ -9,11 +9,14 @@ import time
 
 import pytest
 
-from tests.unit.operate import samples, test_inspection, test_state
-from tests.unit.operate.test_inspection import Machines, make_machines
+from tests.doubles.fake_pulumi import FakePulumi
+from tests.unit.operate import samples
+from tests.unit.operate.health import test_inspection
+from tests.unit.operate.health.test_inspection import Machines, make_machines
+from tests.unit.operate.stack import test_state
 from tools import settings_files
-from tools.operate import page
 from tools.operate.page import server, view
+from tools.operate.page.collector import Collector
 from tools.operate.stack import pulumi_cli
 
 MACHINE = {
@@ -146,21 +149,17 @@ def test_an_up_has_ended_when_its_process_has(tmp_path):
     assert view.find_run(tmp_path / "none") == view.Run()
 
 
-class Deployed(test_inspection.FakePulumi):
-    """A stack whose state has the provider's settings, also while the first `up` has
-    left no outputs.
-    """
-
-    def __init__(self, outputs):
-        provider = {
-            "type": "pulumi:providers:swarm",
-            "inputs": {**test_state.ACCESS, "operatorPrivateKey": "key"},
-        }
-        resources = [
-            {"urn": "urn::x", **resource}
-            for resource in [*self._make_resources(), provider]
-        ]
-        super().__init__(outputs, resources)
+def make_unfinished():
+    """Return a stack in its first `up`: it has the provider's settings, but no outputs."""
+    provider = {
+        "type": "pulumi:providers:swarm",
+        "inputs": {**test_state.ACCESS, "operatorPrivateKey": "key"},
+    }
+    resources = [
+        {"urn": "urn::x", **resource}
+        for resource in [*test_inspection.make_resources(), provider]
+    ]
+    return test_inspection.make_deployed({}, resources)
 
 
 @pytest.fixture(autouse=True)
@@ -169,7 +168,7 @@ def _pulumi_home(tmp_path, monkeypatch):
 
 
 def collect(pulumi, machines):
-    collector = page.Collector(
+    collector = Collector(
         pulumi, test_inspection.COMMANDS, test_inspection.connect_to(machines)
     )
     collector.collect()
@@ -177,14 +176,14 @@ def collect(pulumi, machines):
 
 
 def test_the_swarm_is_shown_before_the_first_up_has_ended():
-    shown = collect(Deployed({}), make_machines())
+    shown = collect(make_unfinished(), make_machines())
 
     assert len(shown["status"]["swarm"]["nodes"]) == 3
 
 
 def test_the_view_is_settled_unless_an_up_has_run_since_the_state_was_read(tmp_path):
-    collector = page.Collector(
-        Deployed({}),
+    collector = Collector(
+        make_unfinished(),
         test_inspection.COMMANDS,
         test_inspection.connect_to(make_machines()),
     )
@@ -201,7 +200,7 @@ def test_the_view_is_settled_unless_an_up_has_run_since_the_state_was_read(tmp_p
 def test_a_stack_that_is_not_deployed_says_so(monkeypatch):
     monkeypatch.setattr(time, "sleep", lambda _seconds: None)
 
-    shown = collect(test_inspection.FakePulumi({}, []), make_machines())
+    shown = collect(test_inspection.make_deployed({}, []), make_machines())
 
     assert (
         shown["error"]
@@ -210,7 +209,7 @@ def test_a_stack_that_is_not_deployed_says_so(monkeypatch):
 
 
 def test_an_unexpected_error_is_shown_until_it_is_over(monkeypatch):
-    class Broken(test_inspection.FakePulumi):
+    class Broken(FakePulumi):
         def read(self, *arguments):
             raise BlockingIOError(11, "Resource temporarily unavailable", "pulumi")
 
@@ -228,7 +227,7 @@ class Seen(BaseException):
 class Silent(Machines):
     """Hosts that report once, and then keep the next question waiting while a node is drained."""
 
-    collector: page.Collector
+    collector: Collector
 
     async def run(self, host, command, *, seconds=60):
         if command.startswith("date") and f"{host}: {command}" in self.commands:
@@ -243,8 +242,10 @@ def test_tasks_are_followed_while_a_host_does_not_answer():
     machines = Silent()
     vars(machines).update(vars(make_machines()))
     machines.swarm.machines = machines
-    machines.collector = page.Collector(
-        Deployed({}), test_inspection.COMMANDS, test_inspection.connect_to(machines)
+    machines.collector = Collector(
+        make_unfinished(),
+        test_inspection.COMMANDS,
+        test_inspection.connect_to(machines),
     )
     machines.collector.read()
 

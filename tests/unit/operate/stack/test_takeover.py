@@ -10,7 +10,7 @@ import pytest
 import tools
 from azure_swarm.providers.swarm import plugin
 from azure_swarm.providers.swarm.types import keys
-from tests.unit.operate.test_state import (
+from tests.unit.operate.stack.test_state import (
     SECRET,
     SUBSCRIPTION,
     make_export,

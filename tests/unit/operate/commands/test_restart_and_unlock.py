@@ -6,9 +6,11 @@
 import pytest
 
 from tests.doubles import swarm_provider, virtual_time
-from tests.unit.operate import test_inspection, test_power
-from tests.unit.operate.test_state import ACCESS
-from tools.operate import upkeep
+from tests.unit.operate.health import test_inspection
+from tests.unit.operate.hosts import test_power
+from tests.unit.operate.stack.test_state import ACCESS
+from tools.operate.cloud import Cloud
+from tools.operate.commands import restart, unlock
 
 PORTS = {"Ports": [{"PublishedPort": 80, "TargetPort": 80, "PublishMode": "host"}]}
 ONE = {"Replicated": {"Replicas": 1}}
@@ -48,8 +50,8 @@ def test_all_tasks_are_replaced_and_neither_a_preview_nor_a_refresh_sees_it():
     before = list_running(provider)
 
     assert (
-        upkeep.restart_service(
-            test_inspection.FakePulumi(), "sandbox", "web", connect_to(provider)
+        restart.run(
+            test_inspection.make_deployed(), Cloud.SANDBOX, "web", connect_to(provider)
         )
         == 0
     )
@@ -72,8 +74,8 @@ def test_all_tasks_are_replaced_and_neither_a_preview_nor_a_refresh_sees_it():
 def test_the_plan_says_whether_requests_fail(order, mode, endpoint, expected, capsys):
     provider, _ = deploy(order, mode, EndpointSpec=endpoint)
 
-    upkeep.restart_service(
-        test_inspection.FakePulumi(), "sandbox", "web", connect_to(provider)
+    restart.run(
+        test_inspection.make_deployed(), Cloud.SANDBOX, "web", connect_to(provider)
     )
 
     plan = capsys.readouterr().out.splitlines()[0]
@@ -88,8 +90,8 @@ def test_nothing_restarts_on_azure_without_a_yes(monkeypatch):
     monkeypatch.delenv("PULUMI_SKIP_CONFIRMATIONS", raising=False)
 
     assert (
-        upkeep.restart_service(
-            test_inspection.FakePulumi(), "azure", "web", connect_to(provider)
+        restart.run(
+            test_inspection.make_deployed(), Cloud.AZURE, "web", connect_to(provider)
         )
         == 1
     )
@@ -117,12 +119,12 @@ def test_a_key_is_asked_for_only_if_none_fits(recorded, asked, capsys):
         questions.append(question)
         return "SWMKEY\n"
 
-    pulumi = test_inspection.FakePulumi(
+    pulumi = test_inspection.make_deployed(
         {"access": ACCESS, "operatorKey": "key", "unlockKey": recorded}
     )
     for output in ("Unlocked manager-0, manager-1.\n", "No manager is locked.\n"):
         assert (
-            upkeep.unlock_managers(pulumi, test_inspection.connect_to(machines), ask)
+            unlock.run(pulumi, Cloud.SANDBOX, test_inspection.connect_to(machines), ask)
             == 0
         )
         assert capsys.readouterr().out == output
@@ -139,8 +141,8 @@ def test_after_a_failed_up_the_key_in_the_state_is_newer_than_the_output():
     pulumi = test_power.make_stack(swarm, managers=2, outputs=outputs)
 
     assert (
-        upkeep.unlock_managers(
-            pulumi, test_inspection.connect_to(machines), lambda _: ""
+        unlock.run(
+            pulumi, Cloud.SANDBOX, test_inspection.connect_to(machines), lambda _: ""
         )
         == 0
     )

@@ -6,9 +6,10 @@ import pytest
 
 from azure_swarm.providers.swarm.transport import resource_manager
 from sandbox import arm, rights
-from tests.unit.operate.test_commands import FakePulumi
-from tools.operate import commands
+from tests.unit.operate.commands.test_commands import make_pulumi
 from tools.operate.azure import operator_role
+from tools.operate.cloud import Cloud
+from tools.operate.commands import up
 
 _NEW = {
     "Microsoft.Compute/locations/diskOperations/read",
@@ -43,7 +44,7 @@ def older_role(tmp_path, monkeypatch):
 
 
 def test_the_first_line_of_an_update_says_that_the_role_is_older(older_role, capsys):
-    commands.up(FakePulumi(), commands.Cloud.AZURE)
+    up.run(make_pulumi(), Cloud.AZURE)
 
     assert capsys.readouterr().err.splitlines()[0] == (
         "Your role on Azure is older than this version, "

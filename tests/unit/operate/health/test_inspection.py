@@ -18,12 +18,13 @@ import tools
 from azure_swarm.providers.swarm.transport.hosts import EngineError, HostUnreachable
 from azure_swarm.providers.swarm.types import host_ready
 from tests.doubles import memory_engine, memory_swarm, swarm_provider, virtual_time
+from tests.doubles.fake_pulumi import FakePulumi
 from tests.unit.operate import samples
-from tests.unit.operate.test_state import ACCESS
+from tests.unit.operate.stack.test_state import ACCESS
 from tools.operate import messages
 from tools.operate.health import inspection
 from tools.operate.health.observations import Host
-from tools.operate.stack import pulumi_cli, state
+from tools.operate.stack import state
 
 LOGIN = {"username": "u", "password": "p", "serveraddress": "registry"}
 REPORT = {
@@ -34,62 +35,31 @@ REPORT = {
 }
 COMMANDS = messages.MakeCommands("dev", "sandbox")
 DIRECT = state.make_access({"access": {**ACCESS, "jumpHost": ""}, "operatorKey": "key"})
-COMMANDS = messages.MakeCommands("dev", "sandbox")
 
 
-class FakePulumi:
-    """A state with two managers, a worker and a service, or with the given resources."""
+def make_resources():
+    """Return the resources of two managers, a worker and a service."""
+    roles = {"manager-0": "manager", "manager-1": "manager", "worker-0": "worker"}
+    nodes = [
+        {"type": "swarm:index:SwarmNode", "inputs": {"host": host, "role": role}}
+        for host, role in roles.items()
+    ]
+    ports = [{"PublishedPort": 80}, {"PublishedPort": 53, "Protocol": "udp"}]
+    service = {
+        "name": "shop_web",
+        "spec": {**samples.make_spec(), "EndpointSpec": {"Ports": ports}},
+        "registryAuth": LOGIN,
+    }
+    return [*nodes, {"type": "swarm:index:Service", "inputs": service}]
 
-    stack = "dev"
 
-    def __init__(self, outputs=None, resources=None):
-        self._outputs = (
-            {"access": ACCESS, "operatorKey": "key"} if outputs is None else outputs
-        )
-        self._resources = self._make_resources() if resources is None else resources
-
-    def run(self, *_arguments):
-        return 0
-
-    def run_with_report(self, *_arguments):
-        return pulumi_cli.Report(0)
-
-    def read(self, *arguments):
-        return (
-            self._outputs
-            if arguments[1] == "output"
-            else {"deployment": {"resources": self._resources}}
-        )
-
-    def read_plan(self):
-        raise NotImplementedError
-
-    def write(self, data, *arguments):
-        raise AssertionError("inspections write nothing")
-
-    def _make_resources(self):
-        roles = {"manager-0": "manager", "manager-1": "manager", "worker-0": "worker"}
-        nodes = [
-            {
-                "type": "swarm:index:SwarmNode",
-                "inputs": {"host": host, "role": roles[host]},
-            }
-            for host in roles
-        ]
-        ports = {
-            "EndpointSpec": {
-                "Ports": [
-                    {"PublishedPort": 80},
-                    {"PublishedPort": 53, "Protocol": "udp"},
-                ]
-            }
-        }
-        service = {
-            "name": "shop_web",
-            "spec": {**samples.make_spec(), **ports},
-            "registryAuth": LOGIN,
-        }
-        return [*nodes, {"type": "swarm:index:Service", "inputs": service}]
+def make_deployed(outputs=None, resources=None):
+    """Return a stack with the resources above, or with the given ones."""
+    if outputs is None:
+        outputs = {"access": ACCESS, "operatorKey": "key"}
+    if resources is None:
+        resources = make_resources()
+    return FakePulumi({"deployment": {"resources": resources}}, outputs, read_only=True)
 
 
 class Machines(memory_swarm.Machines):
@@ -150,12 +120,12 @@ def machines():
 
 
 def observe(machines):
-    return inspection.observe(FakePulumi(), COMMANDS, connect_to(machines))
+    return inspection.observe(make_deployed(), COMMANDS, connect_to(machines))
 
 
 def test_a_manager_describes_the_swarm(machines):
     desired, swarm, error = inspection.inspect_swarm(
-        FakePulumi(), COMMANDS, connect_to(machines)
+        make_deployed(), COMMANDS, connect_to(machines)
     )
 
     assert swarm is not None
@@ -171,7 +141,7 @@ def test_without_a_quorum_the_errors_of_all_managers_are_returned(machines):
     machines.kill("manager-0")
 
     _, swarm, error = inspection.inspect_swarm(
-        FakePulumi(), COMMANDS, connect_to(machines)
+        make_deployed(), COMMANDS, connect_to(machines)
     )
 
     assert swarm is None
@@ -185,7 +155,9 @@ def test_a_locked_manager_is_named_with_the_command_that_unlocks_it(machines):
     machines.all["manager-1"].disk_key = "SWMKEY"
     machines.restart("manager-1")
 
-    _, _, error = inspection.inspect_swarm(FakePulumi(), COMMANDS, connect_to(machines))
+    _, _, error = inspection.inspect_swarm(
+        make_deployed(), COMMANDS, connect_to(machines)
+    )
 
     assert error == "Manager manager-1 is locked: 'make unlock' unlocks it"
 
@@ -194,7 +166,7 @@ def test_managers_that_slept_too_long_are_named_with_the_command_that_helps(mach
     machines.expire("manager-0", "manager-1")
 
     _, swarm, error = inspection.inspect_swarm(
-        FakePulumi(), COMMANDS, connect_to(machines)
+        make_deployed(), COMMANDS, connect_to(machines)
     )
 
     assert swarm is None
@@ -206,7 +178,7 @@ def test_managers_that_slept_too_long_are_named_with_the_command_that_helps(mach
 
 def test_without_connection_settings_the_swarm_is_unknown(machines):
     _, swarm, error = inspection.inspect_swarm(
-        FakePulumi({"nodes": []}), COMMANDS, connect_to(machines)
+        make_deployed({"nodes": []}), COMMANDS, connect_to(machines)
     )
 
     assert (swarm, error.partition(",")[0]) == (
@@ -496,4 +468,4 @@ def test_without_outputs_there_is_no_observation(machines):
         tools.ToolError,
         match="The last 'up' of stack dev did not finish and left 4 resources: ",
     ):
-        inspection.observe(FakePulumi({}), COMMANDS, connect_to(machines))
+        inspection.observe(make_deployed({}), COMMANDS, connect_to(machines))

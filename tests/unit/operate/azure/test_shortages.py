@@ -8,7 +8,10 @@ from tools.operate import messages
 from tools.operate.azure import shortages
 from tools.operate.stack import pulumi_cli
 
-HOST_URN = "urn:pulumi:dev::azure-swarm::azure-swarm:components:ContainerHost$azure-native:compute:VirtualMachine::"
+HOST_URN = (
+    "urn:pulumi:dev::azure-swarm::azure-swarm:components:ContainerHost$"
+    "azure-native:compute:VirtualMachine::"
+)
 AZURE = messages.MakeCommands("prod", "azure")
 AGAIN = "then make up STACK=prod CLOUD=azure"
 
