@@ -1,5 +1,6 @@
 """What the command line refuses, prints first, and answers with."""
 
+import inspect
 import json
 import os
 import subprocess
@@ -12,6 +13,7 @@ from tests.doubles.fake_pulumi import FakePulumi
 from tests.unit.operate.commands.test_commands import make_pulumi
 from tools import settings_files
 from tools.operate import __main__ as command_line
+from tools.operate import commands
 from tools.operate.stack import pulumi_cli
 
 
@@ -54,6 +56,20 @@ def test_commands_that_change_a_stack_name_it_first(command, log, monkeypatch, c
 
     assert command_line.main([command, "--stack", "dev", "--cloud", "azure"]) == 0
     assert capsys.readouterr().err == log
+
+
+@pytest.mark.parametrize("name", commands.list_names())
+def test_a_command_takes_the_options_that_it_declares(name, monkeypatch):
+    module = commands.load(name)
+    signature = inspect.signature(module.run)
+
+    def run(*arguments, **options):
+        signature.bind(*arguments, **options)
+        return 0
+
+    monkeypatch.setattr(module, "run", run)
+
+    assert command_line.main([name, "--stack", "dev"]) == 0
 
 
 def test_a_command_refuses_the_options_of_others(capsys):
