@@ -5,7 +5,10 @@ The annotation of a field contains its type and its rules, and `check` applies t
 A rule is a function that returns what it expects in place of a value, or None if the
 value is valid:
 
-    size: NotRequired[Annotated[str, rules.size]]
+    size: NotRequired[Annotated[str, validators.size]]
+
+Options that several components take as plain inputs are declared once, in a TypedDict
+that the arguments of each inherit. `select` hands such a group on.
 
 ComponentError
 └── InputError    a component refuses an input
@@ -16,7 +19,7 @@ import functools
 import types
 import typing
 from collections.abc import Iterable, Iterator, Mapping, Sequence
-from typing import Annotated, Any, NamedTuple, NotRequired, Required
+from typing import Annotated, Any, NamedTuple, NotRequired, Required, TypeVar
 
 import pulumi
 
@@ -28,6 +31,7 @@ _MOST_SENTENCES = 20
 _TYPES = {str: "a string", int: "a whole number", bool: "true or false"}
 _LISTS = (tuple, Sequence)
 _MAPS = (dict, Mapping)
+_Group = TypeVar("_Group")
 
 
 class Hidden(str):
@@ -64,24 +68,14 @@ class InputError(ComponentError):
 
     def __init__(self, owner: str, conflicts: Iterable[Conflict]) -> None:
         self.conflicts = list(conflicts)
-        shown = self.conflicts[:_MOST_SENTENCES]
-        more = len(self.conflicts) - _MOST_SENTENCES
         sentences = [
             f"{owner}: {field} must be {expected}; got {show(value)}."
-            for field, expected, value in shown
+            for field, expected, value in self.conflicts[:_MOST_SENTENCES]
         ]
-        super().__init__(
-            "\n".join(
-                [
-                    *sentences,
-                    *(
-                        [f"{owner}: {more} other values are wrong, too."]
-                        if more > 0
-                        else []
-                    ),
-                ]
-            )
-        )
+        more = len(self.conflicts) - _MOST_SENTENCES
+        if more > 0:
+            sentences.append(f"{owner}: {more} other values are wrong, too.")
+        super().__init__("\n".join(sentences))
 
 
 class Checks:
@@ -126,9 +120,8 @@ class Checks:
         """Refuse the values that do not fit the fields of `kind`, a TypedDict or a dataclass."""
         hints = read_hints(kind)
         for field in sorted(set(values) - set(hints)):
-            self._conflicts[field] = Conflict(
-                "every input", f"one of {', '.join(sorted(hints))}", field
-            )
+            expected = f"one of {', '.join(sorted(hints))}"
+            self._conflicts[field] = Conflict("every input", expected, field)
         for field in sorted(getattr(kind, "__required_keys__", ())):
             self.require(field, None, "given" if values.get(field) is None else None)
         for field, hint in hints.items():
@@ -141,46 +134,43 @@ class Checks:
         if origin in (Required, NotRequired):
             return self._check_value(field, arguments[0], value)
         if origin is Annotated:
-            return self._check_value(field, arguments[0], value) and all(
-                self.require(field, value, rule(value)) for rule in arguments[1:]
-            )
-        if origin in _LISTS or origin in _MAPS:
-            return self._check_items(field, hint, value)
+            kind, *rules = arguments
+            if not self._check_value(field, kind, value):
+                return False
+            return all(self.require(field, value, rule(value)) for rule in rules)
+
+        if origin in _LISTS:
+            # Strings are sequences in Python, so reject them first.
+            if isinstance(value, str) or not isinstance(value, Sequence):
+                return self.require(field, value, describe(hint))
+            valid = []
+            for index, item in enumerate(value):
+                valid.append(self._check_value(f"{field}[{index}]", arguments[0], item))
+            return all(valid)
+
+        if origin in _MAPS:
+            if not isinstance(value, Mapping):
+                return self.require(field, value, describe(hint))
+            valid = []
+            for key in value:
+                valid.append(self._check_value(field, arguments[0], key))
+            for key, item in value.items():
+                valid.append(self._check_value(f"{field}[{key!r}]", arguments[1], item))
+            return all(valid)
+
         if origin in (typing.Union, types.UnionType) or hint is Any:
             # A union, such as `pulumi.Input`, may be an output, whose value only a
             # deployment knows.
             return True
-        # Values only show the class of a generic type, such as `SshAccess[str]`.
-        fits = isinstance(value, origin or hint) and (
-            hint is not int or not isinstance(value, bool)
-        )
-        return self.require(field, value, None if fits else describe(hint))
+        if typing.is_typeddict(hint):
+            self.check(hint, value)
+            return True
 
-    def _check_items(self, field: str, hint: Any, value: Any) -> bool:
-        """Check a list or a map, and all that it contains."""
-        arguments = typing.get_args(hint)
-        # A string is a sequence in Python, so reject it first.
-        kind = Mapping if typing.get_origin(hint) in _MAPS else Sequence
-        if not self.require(
-            field,
-            value,
-            None
-            if isinstance(value, kind) and not isinstance(value, str)
-            else describe(hint),
-        ):
-            return False
-        if kind is Mapping:
-            valid = [self._check_value(field, arguments[0], key) for key in value]
-            valid += [
-                self._check_value(f"{field}[{key!r}]", arguments[1], item)
-                for key, item in value.items()
-            ]
-        else:
-            valid = [
-                self._check_value(f"{field}[{index}]", arguments[0], item)
-                for index, item in enumerate(value)
-            ]
-        return all(valid)
+        # Values only show the class of a generic type, such as `SshAccess[str]`.
+        fits = isinstance(value, origin or hint)
+        if hint is int and isinstance(value, bool):
+            fits = False
+        return self.require(field, value, None if fits else describe(hint))
 
 
 @dataclasses.dataclass(frozen=True, kw_only=True)
@@ -198,18 +188,23 @@ class Options:
 
 
 def check(owner: str, kind: Any, values: Mapping[str, Any]) -> None:
-    """Raise an `InputError` if values do not fit the fields of `kind`, a TypedDict or a dataclass."""
+    """Raise an `InputError` if values do not fit `kind`, a TypedDict or a dataclass."""
     with Checks(owner) as checks:
         checks.check(kind, values)
+
+
+def select(group: type[_Group], values: Mapping[str, Any]) -> _Group:
+    """Return those of the values that are fields of a group, which is a TypedDict."""
+    fields = group.__annotations__
+    return group(**{key: value for key, value in values.items() if key in fields})
 
 
 @functools.cache
 def read_hints(kind: Any) -> dict[str, Any]:
     """Return the annotations of the fields, with their rules."""
     # `pulumi.Input` names its own types in strings, which Python looks up in the module of `kind`.
-    return typing.get_type_hints(
-        kind, localns={"Output": pulumi.Output, "T": Any}, include_extras=True
-    )
+    names = {"Output": pulumi.Output, "T": Any}
+    return typing.get_type_hints(kind, localns=names, include_extras=True)
 
 
 def describe(hint: Any) -> str:
@@ -219,9 +214,8 @@ def describe(hint: Any) -> str:
         return describe(typing.get_args(hint)[0])
     if origin in (*_LISTS, *_MAPS):
         return "a list" if origin in _LISTS else "a map"
-    return _TYPES.get(
-        hint, f"{'an' if hint.__name__[0] in 'AEIOU' else 'a'} {hint.__name__}"
-    )
+    article = "an" if hint.__name__[0] in "AEIOU" else "a"
+    return _TYPES.get(hint, f"{article} {hint.__name__}")
 
 
 def show(value: object) -> str:

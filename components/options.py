@@ -59,25 +59,22 @@ class NetworkOptions(inputs.Options):
     @property
     def host_subnet(self) -> str:
         """The hosts' subnet."""
-        return (
-            self.address_space
-            if self.subnet_id
-            else validators.find_host_subnet(self.address_space)
-        )
+        if self.subnet_id:
+            return self.address_space
+        return validators.find_host_subnet(self.address_space)
 
     def list_conflicts(self) -> Iterator[inputs.Conflict]:
         """List a pool without room for a subnet, and an overlap of hosts and swarm."""
         pool = self.swarm_address_pool
         size = self.swarm_subnet_size
         if size < int(pool.partition("/")[2]):
-            yield inputs.Conflict(
-                "swarm_subnet_size", f"the size of a subnet in {pool}", size
-            )
+            reason = f"the size of a subnet in {pool}"
+            yield inputs.Conflict("swarm_subnet_size", reason, size)
         elif expected := validators.outside_overlays(self.address_space, pool, size):
             yield inputs.Conflict("address_space", expected, self.address_space)
 
     def list_size_conflicts(self, hosts: int) -> Iterator[inputs.Conflict]:
-        """List a conflict if the subnet is too small: during a replacement, old and new hosts need an address."""
+        """List a conflict if the subnet lacks room for the hosts and their replacements."""
         bits = int(self.host_subnet.partition("/")[2])
         if 2 ** (32 - bits) < 2 * hosts + _AZURE_ADDRESSES:
             expected = (
@@ -135,13 +132,19 @@ class HostOptions(inputs.Options):
     The subscription needs the feature EncryptionAtHost.
     """
     docker_version: Annotated[str, validators.docker_version] = ""
-    """The engine's version from Docker's repository, such as 28.5.1; empty for the distribution's engine."""
+    """The engine's version from Docker's repository, such as 28.5.1; empty for the
+    distribution's engine.
+    """
     unattended_upgrades: bool = False
     """Whether hosts install security upgrades by themselves, without a restart."""
     metadata_for_containers: bool = False
-    """Whether containers reach Azure's metadata service, and with it tokens for the host's identity."""
+    """Whether containers reach Azure's metadata service, and with it tokens for the
+    host's identity.
+    """
     monitoring: bool = False
-    """Whether hosts write metrics of engine and swarm to `/var/lib/azure-swarm/metrics`, for an exporter."""
+    """Whether hosts write metrics of engine and swarm to
+    `/var/lib/azure-swarm/metrics`, for an exporter.
+    """
 
     def list_conflicts(self) -> Iterator[inputs.Conflict]:
         """List a Docker version for Flatcar, which has its own engine."""
@@ -150,10 +153,10 @@ class HostOptions(inputs.Options):
             yield inputs.Conflict("docker_version", expected, self.docker_version)
 
     def check_size(self, size: str, image: str = "") -> str | None:
-        """Return what is expected in place of a VM size that does not fit the image or the type of disk, or None."""
-        return images.check_size(size, image or self.host_image) or sizes.check_disk(
-            size, self.host_disk_type
-        )
+        """Return what is expected in place of a size that misfits image or disk, or None."""
+        if expected := images.check_size(size, image or self.host_image):
+            return expected
+        return sizes.check_disk(size, self.host_disk_type)
 
 
 def list_network_conflicts(
@@ -180,6 +183,5 @@ def list_lockouts(access: AccessOptions) -> Iterator[inputs.Conflict]:
     if access.kind is AccessKind.PRIVATE or not resources.runs_on_azure():
         return
     if expected := validators.reachable_from(access.operator_networks):
-        yield inputs.Conflict(
-            "operator_networks", expected, list(access.operator_networks)
-        )
+        networks = list(access.operator_networks)
+        yield inputs.Conflict("operator_networks", expected, networks)

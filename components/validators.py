@@ -9,17 +9,21 @@ the type first. Pure.
 import datetime
 import ipaddress
 import itertools
+import pathlib
 import re
 import shlex
 import ssl
 import urllib.parse
 from collections.abc import Callable, Collection, Mapping, Sequence
 
-from azure_swarm import boot
+import yaml
+
+from azure_swarm import boot, compose
 
 Rule = Callable[[object], str | None]
 
 LONGEST_HOST_NAME = 42
+LONGEST_RETENTION = 730
 # SSH, swarm management, overlay networks, swarm gossip and the readiness responder.
 HOST_PORTS = (22, 2377, 4789, 7946, boot.READINESS_PORT)
 _HIGHEST_PORT = 65_535
@@ -58,6 +62,8 @@ _TAG_NAME = re.compile(r"[^<>%&\\?/]+")
 _LARGEST_USER_DATA = 65_535
 _PRIVATE_KEY = re.compile(r"BEGIN [A-Z ]*PRIVATE KEY")
 _TOKEN = re.compile(r"SWMTKN-1-|AccountKey=")
+_PROVIDERS = "/subscriptions/[0-9a-fA-F-]{36}/resourceGroups/[^/]+/providers"
+_APPLICATION = re.compile(rf"({compose.STACK_NAME})=(.+)")
 
 
 def matches(pattern: str, expected: str) -> Rule:
@@ -67,25 +73,20 @@ def matches(pattern: str, expected: str) -> Rule:
 
 def between(least: int, most: int) -> Rule:
     """Return the rule that a number lies in a range."""
-    return lambda number: (
-        None
-        if least <= int(str(number)) <= most
-        else f"a whole number from {least} to {most}"
-    )
+    expected = f"a whole number from {least} to {most}"
+    return lambda number: None if least <= int(str(number)) <= most else expected
 
 
 def at_least(least: int) -> Rule:
     """Return the rule that a number is at least this."""
-    return lambda number: (
-        None if int(str(number)) >= least else f"a whole number, {least} or more"
-    )
+    expected = f"a whole number, {least} or more"
+    return lambda number: None if int(str(number)) >= least else expected
 
 
 def one_of(*values: object) -> Rule:
     """Return the rule that a value is one of these."""
-    return lambda value: (
-        None if value in values else f"one of {', '.join(map(str, values))}"
-    )
+    expected = f"one of {', '.join(map(str, values))}"
+    return lambda value: None if value in values else expected
 
 
 def host_name(longest: int = LONGEST_HOST_NAME) -> Rule:
@@ -155,15 +156,12 @@ mail_address = matches(
     r"[^@\s]+@[^@\s]+\.[^@\s]+", "an e-mail address such as 'team@example.org'"
 )
 subnet_id = matches(
-    r"(/subscriptions/[0-9a-fA-F-]{36}/resourceGroups/[^/]+/providers/Microsoft\.Network/virtualNetworks/[^/]+/subnets"
-    r"/[^/]+)?",
-    "the id of a subnet, "
-    "/subscriptions/…/resourceGroups/…/providers/Microsoft.Network/virtualNetworks/…/subnets/…",
+    rf"({_PROVIDERS}/Microsoft\.Network/virtualNetworks/[^/]+/subnets/[^/]+)?",
+    "the id of a subnet, /subscriptions/…/resourceGroups/…/providers/"
+    "Microsoft.Network/virtualNetworks/…/subnets/…",
 )
-
-
 disk_source = matches(
-    r"(/subscriptions/[0-9a-fA-F-]{36}/resourceGroups/[^/]+/providers/Microsoft\.Compute/(snapshots|disks)/[^/]+)?",
+    rf"({_PROVIDERS}/Microsoft\.Compute/(snapshots|disks)/[^/]+)?",
     "the id of a snapshot or a disk, "
     "/subscriptions/…/resourceGroups/…/providers/Microsoft.Compute/snapshots/…",
 )
@@ -191,14 +189,12 @@ def at_most(count: int, what: str) -> Callable[[Collection[object]], str | None]
 
 def published_port(port: object) -> str | None:
     """Require a port that hosts do not need themselves."""
-    fits = (
-        isinstance(port, int) and 1 <= port <= _HIGHEST_PORT and port not in HOST_PORTS
-    )
+    if isinstance(port, int) and 1 <= port <= _HIGHEST_PORT and port not in HOST_PORTS:
+        return None
     reserved = ", ".join(map(str, HOST_PORTS))
     return (
-        None
-        if fits
-        else f"a port from 1 to {_HIGHEST_PORT} that hosts do not need themselves ({reserved})"
+        f"a port from 1 to {_HIGHEST_PORT} that hosts do not need themselves "
+        f"({reserved})"
     )
 
 
@@ -209,7 +205,7 @@ def data_path_port(port: object) -> str | None:
 
 
 def proxy_command(command: str) -> str | None:
-    """Require a command that the provider can split into words, with a place for the host's name."""
+    """Require a command that can be split into words, with a place for the host's name."""
     if command and "%h" not in command:
         return "a command with %h for the host's name, such as 'ssh -W %h:%p gate.example.org'"
     try:
@@ -222,16 +218,47 @@ def proxy_command(command: str) -> str | None:
 def day(text: str) -> str | None:
     """Require a day of the calendar, or nothing."""
     try:
-        return (
-            None
-            if not text or datetime.date.fromisoformat(text).isoformat() == text
-            else _DAY
-        )
+        valid = not text or datetime.date.fromisoformat(text).isoformat() == text
     except ValueError:
-        return _DAY
+        valid = False
+    return None if valid else "a day such as '2027-11-30'"
 
 
-_DAY = "a day such as '2027-11-30'"
+def first_day(date: datetime.date) -> str | None:
+    """Require the first day of a month."""
+    return None if date.day == 1 else "the first day of a month"
+
+
+def log_retention(days: int) -> str | None:
+    """Require a time for which a workspace can keep logs, or 0 for no workspace."""
+    if days == 0 or 30 <= days <= LONGEST_RETENTION:
+        return None
+    return f"0 for no logs, or 30 to {LONGEST_RETENTION} days"
+
+
+def application(text: str) -> str | None:
+    """Require the name of an application, and a compose file that exists."""
+    match = _APPLICATION.fullmatch(text)
+    if match is None:
+        return (
+            "name=compose file, such as 'shop=examples/shop/compose.yaml', "
+            "the name of lower-case letters, digits and '-'"
+        )
+    if not pathlib.Path(match[2]).is_file():
+        return "the path of a compose file that exists"
+    return None
+
+
+def alertmanager_config(text: str) -> str | None:
+    """Require a configuration of Alertmanager, or nothing."""
+    try:
+        config = yaml.safe_load(text)
+    except yaml.YAMLError:
+        config = text
+    has_route = isinstance(config, dict) and {"route", "receivers"} <= config.keys()
+    if has_route or not text:
+        return None
+    return "YAML with the keys 'route' and 'receivers'"
 
 
 def tags(values: Mapping[str, str]) -> str | None:
@@ -265,20 +292,14 @@ def certificate(text: str) -> str | None:
 
 
 def user_data(text: str) -> str | None:
-    """Require user-data that Azure accepts, with no secret but the host's own key (CKV_AZURE_45)."""
+    """Require user-data that Azure accepts, with no secret but the host's key (CKV_AZURE_45)."""
     if len(text.encode()) > _LARGEST_USER_DATA:
         return f"at most {_LARGEST_USER_DATA} bytes"
     # Ignition has files as URLs.
     plain = urllib.parse.unquote(text)
-    secret = len(_PRIVATE_KEY.findall(plain)) > 1 or _TOKEN.search(plain)
-    return (
-        "without join tokens, account keys and private keys other than the host's own"
-        if secret
-        else None
-    )
-
-
-# ---- networks ----
+    if len(_PRIVATE_KEY.findall(plain)) > 1 or _TOKEN.search(plain):
+        return "without join tokens, account keys and private keys other than the host's own"
+    return None
 
 
 def network(prefix: str) -> str | None:
@@ -307,35 +328,27 @@ def outside_overlays(space: str, pool: str, subnet_size: int) -> str | None:
     """Require an address space that does not overlap with the swarm's own networks."""
     first = pool.partition("/")[0]
     largest = ipaddress.IPv4Network(pool).prefixlen
-    overlays = ipaddress.IPv4Network(
-        f"{first}/{max(largest, subnet_size - _MOST_OVERLAY_BITS)}"
-    )
-    overlaps = ipaddress.IPv4Network(space).overlaps(overlays)
-    return (
-        f"outside {overlays}, where the swarm's overlay networks are"
-        if overlaps
-        else None
-    )
+    bits = max(largest, subnet_size - _MOST_OVERLAY_BITS)
+    overlays = ipaddress.IPv4Network(f"{first}/{bits}")
+    if ipaddress.IPv4Network(space).overlaps(overlays):
+        return f"outside {overlays}, where the swarm's overlay networks are"
+    return None
 
 
 def operator_network(prefix: str) -> str | None:
     """Require a named network: SSH is never open to the whole internet (CKV_AZURE_10)."""
     if expected := network(prefix):
         return expected
-    small = ipaddress.IPv4Network(prefix).prefixlen >= _LARGEST_NETWORK_BITS
-    return (
-        None
-        if small
-        else f"a network of /{_LARGEST_NETWORK_BITS} or smaller, not the whole internet"
-    )
+    if ipaddress.IPv4Network(prefix).prefixlen >= _LARGEST_NETWORK_BITS:
+        return None
+    return f"a network of /{_LARGEST_NETWORK_BITS} or smaller, not the whole internet"
 
 
 def disjoint(prefixes: Sequence[str]) -> str | None:
     """Require networks that do not overlap: Azure refuses a security rule in which two do."""
     # In this order, a network that contains others comes right before one of them.
-    for first, second in itertools.pairwise(
-        sorted(map(ipaddress.IPv4Network, prefixes))
-    ):
+    networks = sorted(map(ipaddress.IPv4Network, prefixes))
+    for first, second in itertools.pairwise(networks):
         if first.overlaps(second):
             return (
                 f"a list of networks that do not overlap, unlike {first} and {second}"
@@ -345,11 +358,12 @@ def disjoint(prefixes: Sequence[str]) -> str | None:
 
 def list_public_networks(prefixes: Sequence[str]) -> list[str]:
     """List the networks that a key vault's firewall accepts: it refuses private ones."""
-    return [
-        prefix
-        for prefix in prefixes
-        if not any(ipaddress.IPv4Network(prefix).overlaps(block) for block in _PRIVATE)
-    ]
+    public = []
+    for prefix in prefixes:
+        addresses = ipaddress.IPv4Network(prefix)
+        if not any(addresses.overlaps(block) for block in _PRIVATE):
+            public.append(prefix)
+    return public
 
 
 def reachable_from(prefixes: Sequence[str]) -> str | None:
@@ -364,8 +378,9 @@ def reachable_from(prefixes: Sequence[str]) -> str | None:
 
 
 def allow_own_address(stack: str) -> str:
-    """Return the command that sets the operator's network of a stack to the public address of this machine."""
-    return f"""pulumi config set --path 'operatorNetworks[0]' "$(curl -4s https://ifconfig.me)/32" -s {stack}"""
+    """Return the command that lets this machine's public address reach a stack."""
+    address = '"$(curl -4s https://ifconfig.me)/32"'
+    return f"pulumi config set --path 'operatorNetworks[0]' {address} -s {stack}"
 
 
 def find_host_subnet(space: str) -> str:
@@ -383,22 +398,16 @@ def find_last_address(subnet: str) -> str:
 
 def find_bastion_subnet(space: str) -> str:
     """Return the last /26 of an address space, where Azure Bastion is."""
-    last = (
-        int(ipaddress.IPv4Network(space).broadcast_address)
-        + 1
-        - 2 ** (32 - _BASTION_BITS)
-    )
-    return f"{ipaddress.IPv4Address(last)}/{_BASTION_BITS}"
+    end = int(ipaddress.IPv4Network(space).broadcast_address) + 1
+    first = ipaddress.IPv4Address(end - 2 ** (32 - _BASTION_BITS))
+    return f"{first}/{_BASTION_BITS}"
 
 
 def room_for_bastion(space: str) -> str | None:
     """Require an address space whose second half has room for Azure Bastion."""
-    fits = ipaddress.IPv4Network(space).prefixlen < _BASTION_BITS
+    if ipaddress.IPv4Network(space).prefixlen < _BASTION_BITS:
+        return None
     return (
-        None
-        if fits
-        else (
-            f"larger than a /{_BASTION_BITS}, since Azure Bastion needs a "
-            f"/{_BASTION_BITS} in its second half"
-        )
+        f"larger than a /{_BASTION_BITS}, since Azure Bastion needs a "
+        f"/{_BASTION_BITS} in its second half"
     )

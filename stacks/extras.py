@@ -1,4 +1,4 @@
-"""Optional parts of an environment: monitoring, a budget, a key vault, logs, and locks on what holds data."""
+"""Optional parts of an environment: monitoring, a budget, a key vault, logs and locks."""
 
 import datetime
 from typing import cast
@@ -7,127 +7,97 @@ import pulumi
 
 from azure_swarm.components import cluster
 from azure_swarm.components.azure import budget, key_vault, lock, logs
-from azure_swarm.components.network import ingress, network
-from azure_swarm.components.registry import blob_registry, container_image
+from azure_swarm.components.registry import blob_registry
 from azure_swarm.components.swarm import compose_stack
 from stacks.settings import MONITORING, Settings
 
 
 def create_extras(settings: Settings, deployed: cluster.Cluster) -> None:
     """Create the parts that the settings enable."""
-    cluster_network = deployed.network
+    network = deployed.network
     registry = deployed.registry
-    storage_host = deployed.hosts[settings.cluster.storage_host]
+
     if settings.hosts.monitoring:
-        _create_monitoring(settings, deployed)
+        compose_file = "stacks/monitoring/compose.yaml"
+        files = compose_stack.read_compose_files(MONITORING, [compose_file])
+        stack_args: compose_stack.ComposeStackArgs = {
+            "cluster": deployed.swarm,
+            "model": files.model,
+            "registry": registry,
+        }
+        # Who gets alerts is a secret, with addresses and passwords.
+        if config := settings.stack.alertmanager_config:
+            stack_args["secrets"] = {"alertmanager": pulumi.Output.secret(str(config))}
+        monitoring = compose_stack.ComposeStack(MONITORING, stack_args)
+        deployed.applications[MONITORING] = monitoring
+
     if settings.budget.monthly_budget:
-        start = datetime.datetime.now(datetime.UTC).date().replace(day=1)
-        budget.Budget(
-            "budget",
-            {
-                "network": cluster_network,
-                "budget_options": settings.budget,
-                "start": start,
-            },
+        today = datetime.datetime.now(datetime.UTC).date()
+        budget_args: budget.BudgetArgs = {
+            "network": network,
+            "budget_options": settings.budget,
+            "start": today.replace(day=1),
+        }
+        budget.Budget("budget", budget_args)
+
+    vault = None
+    if settings.vault.secret_expiry:
+        key = key_vault.VaultSecret(
+            value=network.access.operator_private_key,
+            content_type="OpenSSH private key",
         )
-    vault = (
-        _create_vault(settings, cluster_network, registry)
-        if settings.vault.secret_expiry
-        else None
-    )
+        password = key_vault.VaultSecret(
+            value=registry.push_login["password"], content_type="password"
+        )
+        vault_args: key_vault.KeyVaultArgs = {
+            "network": network,
+            "vault_options": settings.vault,
+            "operator_networks": settings.access.operator_networks,
+            "secrets": {"operator-ssh-key": key, "registry-password": password},
+            "protect": settings.cluster["protect"],
+        }
+        vault = key_vault.KeyVault("vault", vault_args)
+
     diagnostics: list[pulumi.Resource] = []
     if settings.logs.log_retention_days:
         log_args: logs.LogsArgs = {
-            "network": cluster_network,
-            "sources": _list_sources(
-                cluster_network, deployed.ingress, registry, vault
-            ),
+            "network": network,
+            "sources": _list_sources(deployed, vault),
             "retention_days": settings.logs.log_retention_days,
         }
         diagnostics += logs.Logs("logs", log_args).settings
+
     if settings.stack.lock:
         if registry.resource_id is not None:
-            # What it declares on Azure, it declares as a component.
-            lock.create_lock(
-                cast(pulumi.Resource, registry),
-                "registry",
-                registry.resource_id,
-                after=diagnostics,
-            )
+            # A registry that has an id on Azure is a component.
+            parent = cast(pulumi.Resource, registry)
+            lock.create_lock(parent, "registry", registry.resource_id, diagnostics)
         if vault is not None:
-            lock.create_lock(vault, "vault", vault.resource_id, after=diagnostics)
+            lock.create_lock(vault, "vault", vault.resource_id, diagnostics)
         if deployed.disk is None:
-            lock.create_lock(
-                storage_host, storage_host.host_name, storage_host.resource_id
-            )
+            host = deployed.hosts[settings.plan.storage_host]
+            lock.create_lock(host, host.host_name, host.resource_id)
         else:
             lock.create_lock(deployed.disk, "volumes", deployed.disk.resource_id)
 
 
-def _create_monitoring(settings: Settings, deployed: cluster.Cluster) -> None:
-    """Run Prometheus and Alertmanager on the swarm.
-
-    Who gets alerts is a secret, with addresses and passwords.
-    """
-    config = settings.stack.alertmanager_config
-    args: compose_stack.ComposeStackArgs = {
-        "cluster": deployed.swarm,
-        "model": compose_stack.read_compose_files(
-            MONITORING, ["stacks/monitoring/compose.yaml"]
-        ).model,
-        "registry": deployed.registry,
-        "secrets": {"alertmanager": pulumi.Output.secret(str(config))}
-        if config
-        else {},
-    }
-    deployed.applications[MONITORING] = compose_stack.ComposeStack(MONITORING, args)
-
-
-def _create_vault(
-    settings: Settings,
-    cluster_network: network.ClusterNetwork,
-    registry: container_image.Registry,
-) -> key_vault.KeyVault:
-    secrets = {
-        "operator-ssh-key": key_vault.VaultSecret(
-            value=cluster_network.access.operator_private_key,
-            content_type="OpenSSH private key",
-        ),
-        "registry-password": key_vault.VaultSecret(
-            value=registry.push_login["password"], content_type="password"
-        ),
-    }
-    args: key_vault.KeyVaultArgs = {
-        "network": cluster_network,
-        "vault_options": settings.vault,
-        "operator_networks": settings.access.operator_networks,
-        "secrets": secrets,
-        "protect": settings.stack.protect,
-    }
-    return key_vault.KeyVault("vault", args)
-
-
 def _list_sources(
-    cluster_network: network.ClusterNetwork,
-    balancer: ingress.Ingress | None,
-    registry: container_image.Registry,
-    vault: key_vault.KeyVault | None,
+    deployed: cluster.Cluster, vault: key_vault.KeyVault | None
 ) -> dict[str, logs.Source]:
-    sources = {
-        "net-nsg": logs.Source(
-            resource_id=cluster_network.security_group_id, metrics=False
-        )
+    """Return the resources whose logs are kept, by the name of their diagnostic setting."""
+    network = deployed.network
+    ingress = deployed.ingress
+    has_blobs = isinstance(deployed.registry, blob_registry.BlobRegistry)
+    ids = {
+        "registry": None if has_blobs else deployed.registry.resource_id,
+        "edge-lb": ingress.balancer_id if ingress else None,
+        "edge-ip": ingress.address_id if ingress else None,
+        "net-bastion": network.bastion_id,
+        "vault": vault.resource_id if vault else None,
     }
-    if registry.resource_id is not None and not isinstance(
-        registry, blob_registry.BlobRegistry
-    ):
-        sources["registry"] = logs.Source(resource_id=registry.resource_id)
-    if balancer is not None:
-        sources["edge-lb"] = logs.Source(resource_id=balancer.balancer_id)
-    if balancer is not None and balancer.address_id is not None:
-        sources["edge-ip"] = logs.Source(resource_id=balancer.address_id)
-    if cluster_network.bastion_id is not None:
-        sources["net-bastion"] = logs.Source(resource_id=cluster_network.bastion_id)
-    if vault is not None:
-        sources["vault"] = logs.Source(resource_id=vault.resource_id)
+    group = logs.Source(resource_id=network.security_group_id, metrics=False)
+    sources = {"net-nsg": group}
+    for name, resource_id in ids.items():
+        if resource_id is not None:
+            sources[name] = logs.Source(resource_id=resource_id)
     return sources

@@ -1,4 +1,4 @@
-"""The outputs of a stack, for people, for tools/, and for other programs through a StackReference."""
+"""The outputs of a stack: for people, for tools/, and for other programs."""
 
 from typing import Any
 
@@ -24,25 +24,36 @@ def export(deployed: cluster.Cluster) -> None:
     """Export the outputs."""
     access = deployed.network.access
     members = deployed.swarm.members
+    addresses = {member["name"]: member["privateIp"] for member in members}
+
+    # Operators and other stacks reach a registry of blobs by another address than hosts.
     registry = deployed.registry
-    # Only hosts reach the address from which they pull.
-    blobs = registry if isinstance(registry, blob_registry.BlobRegistry) else None
+    server: pulumi.Input[str] = registry.server
+    login = registry.pull_login
+    forwards: pulumi.Input[dict[str, str]] = {}
+    if isinstance(registry, blob_registry.BlobRegistry):
+        server = registry.push_login["serveraddress"]
+        login = registry.push_login
+        forwards = registry.forwards
+        addresses.update(registry.addresses)
+
+    stacks = {}
+    images = {}
+    for name, stack in deployed.applications.items():
+        stacks[name] = stack.images
+        if name == MONITORING:
+            # Each stack builds these images itself.
+            continue
+        for service, image in stack.built_images.items():
+            path = image.apply(lambda reference: reference.partition("/")[2])
+            images[service] = pulumi.Output.concat(server, "/", path)
+
     pulumi.export(NODES, members)
-    pulumi.export(REGISTRY, deployed.registry.server)
+    pulumi.export(REGISTRY, registry.server)
     pulumi.export(INGRESS, deployed.urls)
-    pulumi.export(
-        STACKS, {name: stack.images for name, stack in deployed.applications.items()}
-    )
-    pulumi.export(
-        IMAGES,
-        _list_images(
-            deployed, blobs.push_login["serveraddress"] if blobs else registry.server
-        ),
-    )
-    pulumi.export(
-        REGISTRY_LOGIN,
-        pulumi.Output.secret(blobs.push_login if blobs else registry.pull_login),
-    )
+    pulumi.export(STACKS, stacks)
+    pulumi.export(IMAGES, images)
+    pulumi.export(REGISTRY_LOGIN, pulumi.Output.secret(login))
     pulumi.export(OPERATOR_KEY, pulumi.Output.secret(access.operator_private_key))
     pulumi.export(UNLOCK_KEY, pulumi.Output.secret(deployed.swarm.swarm.unlock_key))
     pulumi.export(
@@ -53,32 +64,10 @@ def export(deployed: cluster.Cluster) -> None:
             "jumpHost": access.jump_host or "",
             "jumpName": access.jump_name or "",
             "proxyCommand": access.proxy_command or "",
-            "forwards": blobs.forwards if blobs else {},
-            "addresses": {
-                **{member["name"]: member["privateIp"] for member in members},
-                **(blobs.addresses if blobs else {}),
-            },
+            "forwards": forwards,
+            "addresses": addresses,
         },
     )
-
-
-def _list_images(
-    deployed: cluster.Cluster, server: pulumi.Input[str]
-) -> dict[str, pulumi.Output[str]]:
-    """Return the images that other stacks may run, with the server by which operators reach them.
-
-    Each stack builds the images of its monitoring itself.
-    """
-    stacks = [
-        stack for name, stack in deployed.applications.items() if name != MONITORING
-    ]
-    return {
-        service: pulumi.Output.concat(
-            server, "/", image.apply(lambda text: text.partition("/")[2])
-        )
-        for stack in stacks
-        for service, image in stack.built_images.items()
-    }
 
 
 def read_images(stack: str) -> copied_image.ImageSource:
@@ -90,15 +79,11 @@ def read_images(stack: str) -> copied_image.ImageSource:
     name = "/".join([pulumi.get_organization(), pulumi.get_project(), stack])
     source = pulumi.StackReference("images-from", stack_name=name)
     # A stack has no outputs until an `up` has succeeded.
-    images, login = (
-        source.get_output(output).apply(lambda value: value or {})
-        for output in (IMAGES, REGISTRY_LOGIN)
-    )
-    return copied_image.ImageSource(f"stack {stack}", images, login, _connect(source))
+    images = source.get_output(IMAGES).apply(lambda value: value or {})
+    login = source.get_output(REGISTRY_LOGIN).apply(lambda value: value or {})
 
-
-def _connect(source: pulumi.StackReference) -> sdk.Provider:
-    """Return the way to another stack's registry if only hosts reach that, else a provider without a configuration."""
+    # The provider leads to a registry that only the other stack's hosts reach. For any
+    # other registry, it has no configuration.
     access = source.get_output(ACCESS).apply(
         lambda known: known if known and known.get("forwards") else {}
     )
@@ -106,20 +91,20 @@ def _connect(source: pulumi.StackReference) -> sdk.Provider:
     def read(name: str) -> pulumi.Output[Any]:
         return access.apply(lambda known: known.get(name))
 
-    def add(value: Any) -> pulumi.Output[Any]:
-        return pulumi.Output.all(access, value).apply(
-            lambda known: known[1] if known[0] else None
-        )
+    def if_needed(value: Any) -> pulumi.Output[Any]:
+        both = pulumi.Output.all(access, value)
+        return both.apply(lambda known: known[1] if known[0] else None)
 
     args: sdk.ProviderArgs = {
         "user": read("user"),
-        "operator_private_key": add(source.get_output(OPERATOR_KEY)),
+        "operator_private_key": if_needed(source.get_output(OPERATOR_KEY)),
         "ca_public_key": read("caPublicKey"),
-        "managers": add([]),
+        "managers": if_needed([]),
         "jump_host": read("jumpHost"),
         "jump_name": read("jumpName"),
         "proxy_command": read("proxyCommand"),
         "addresses": read("addresses"),
         "forwards": read("forwards"),
     }
-    return sdk.Provider("images-from", args)
+    provider = sdk.Provider("images-from", args)
+    return copied_image.ImageSource(f"stack {stack}", images, login, provider)

@@ -1,4 +1,4 @@
-"""The hosts of an environment, each planned once: name, role, size, zone, labels, and whether it is drained."""
+"""The hosts of an environment, each planned once: name, role, size, zone and labels."""
 
 import dataclasses
 from collections.abc import Iterator
@@ -14,16 +14,11 @@ _MOST_WORKERS = 1000
 
 
 @dataclasses.dataclass(frozen=True, kw_only=True)
-class ClusterOptions(inputs.Options):
+class PlanOptions(inputs.Options):
     """The number, sizes and zones of the hosts."""
 
     managers: Annotated[int, validators.manager_count]
     workers: Annotated[int, validators.between(0, _MOST_WORKERS)]
-    max_unavailable: Annotated[int, validators.between(1, _MOST_WORKERS)]
-    resolve_image: Annotated[str, validators.one_of("always", "changed", "never")]
-    require_digests: bool
-    autolock: bool
-    token_rotation: str
     manager_size: Annotated[str, validators.size]
     worker_size: Annotated[str, validators.size]
     host_sizes: dict[str, Annotated[str, validators.size]]
@@ -35,9 +30,6 @@ class ClusterOptions(inputs.Options):
     fault_domains: Annotated[int, validators.between(1, 3)]
     drained_hosts: Annotated[tuple[str, ...], validators.distinct]
     storage_host: str
-    storage_disk_gib: Annotated[int, validators.between(0, 32_767)]
-    storage_source: Annotated[str, validators.disk_source]
-    allow_data_loss: Annotated[tuple[str, ...], validators.distinct]
 
     @property
     def hosts(self) -> list[plans.HostPlan]:
@@ -53,37 +45,41 @@ class ClusterOptions(inputs.Options):
             for host in plans.make_plan(self.managers, self.workers, zones=self.zones)
         ]
 
+    @property
+    def in_sets(self) -> bool:
+        """True if availability sets keep the hosts apart. Zones do that by themselves."""
+        return self.availability_sets and not self.zones
+
     def list_warnings(self) -> Iterator[str]:
         """List why the failure of one zone or one rack may stop the swarm."""
-        in_sets = self.availability_sets and not self.zones
-        places, fix = (
-            ("fault domains", "set faultDomains to 3")
-            if in_sets
-            else ("zones", "add a third one to zones")
-        )
-        if (
-            self.managers > 1
-            and (self.fault_domains if in_sets else len(self.zones)) == 2
-        ):
+        if self.in_sets:
+            count = self.fault_domains
+            places = "fault domains"
+            fix = "set faultDomains to 3"
+        else:
+            count = len(self.zones)
+            places = "zones"
+            fix = "add a third one to zones"
+        if self.managers > 1 and count == 2:
             yield (
                 f"Most of the {self.managers} managers are in one of two {places}. "
-                "If that one fails, the swarm has no "
-                f"quorum and cannot be changed; if the region has three {places}, {fix}."
+                "If that one fails, the swarm has no quorum and cannot be changed; "
+                f"if the region has three {places}, {fix}."
             )
 
     def list_conflicts(self) -> Iterator[inputs.Conflict]:
         """List names of unknown hosts, and a drain of all hosts that receive traffic."""
         hosts = self.hosts
-        known = f"one of {', '.join(host.name for host in hosts)}"
-        if self.storage_host not in [host.name for host in hosts]:
+        names = [host.name for host in hosts]
+        known = f"one of {', '.join(names)}"
+        if self.storage_host not in names:
             yield inputs.Conflict("storage_host", known, self.storage_host)
         for name in self.host_sizes:
-            if name not in [host.name for host in hosts]:
-                yield inputs.Conflict(
-                    "host_sizes", f"a map from hosts to sizes, each host {known}", name
-                )
+            if name not in names:
+                expected = f"a map from hosts to sizes, each host {known}"
+                yield inputs.Conflict("host_sizes", expected, name)
         for index, name in enumerate(self.drained_hosts):
-            if name not in [host.name for host in hosts]:
+            if name not in names:
                 yield inputs.Conflict(f"drained_hosts[{index}]", known, name)
         if idle := plans.list_idle_entries(hosts):
             expected = (

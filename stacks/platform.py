@@ -1,4 +1,4 @@
-"""Deploys an environment: the cluster that the settings describe, and what belongs to the stack as a whole."""
+"""Deploys an environment: the cluster that the settings describe, and its extras."""
 
 import pulumi
 
@@ -15,6 +15,7 @@ def deploy(settings: Settings) -> None:
     transformations.drop_version_aliases()
     declared = transformations.collect_resources()
     transformations.add_tags(settings.stack.tags)
+
     for warning in settings.list_warnings():
         pulumi.warn(warning)
     if any(options.list_lockouts(settings.access)):
@@ -22,10 +23,11 @@ def deploy(settings: Settings) -> None:
         pulumi.warn(
             f"operatorNetworks lets nobody in. To allow your own address, run: {command}"
         )
+
     # Without a name, since a stack has only one.
     deployed = cluster.Cluster("", make_arguments(settings))
     extras.create_extras(settings, deployed)
-    lock.StackLock("stack-lock", declared, protect=settings.stack.protect)
+    lock.StackLock("stack-lock", declared, protect=settings.cluster["protect"])
     outputs.export(deployed)
 
 
@@ -34,39 +36,30 @@ def make_arguments(settings: Settings) -> cluster.ClusterArgs:
 
     To use another kind of registry, add it here as `registry`.
     """
+    stack = settings.stack
     args: cluster.ClusterArgs = {
+        # mypy wants the optional inputs here, too.
+        **settings.cluster,  # type: ignore[typeddict-item]
         "access_options": settings.access,
-        "applications": settings.stack.compose_files,
-        "hosts": settings.cluster.hosts,
         "network_options": settings.network,
         "host_options": settings.hosts,
         "registry_options": settings.registry,
-        "image_digests": settings.stack.image_digests,
-        "registry_accounts": settings.stack.registry_accounts,
-        "mirrored_images": settings.stack.mirrored_images,
-        "registry_authorities": settings.stack.registry_authorities,
-        "zones": settings.cluster.zones,
-        "max_unavailable": settings.cluster.max_unavailable,
-        "resolve_image": settings.cluster.resolve_image,
-        "require_digests": settings.cluster.require_digests,
-        "storage_source": settings.cluster.storage_source,
-        "storage_disk_gib": settings.cluster.storage_disk_gib,
-        "allow_data_loss": settings.cluster.allow_data_loss,
-        "autolock": settings.cluster.autolock,
-        "token_rotation": settings.cluster.token_rotation,
-        "tcp_keepalive": settings.stack.tcp_keepalive,
-        "allow_outside": settings.stack.compose_allow_outside,
-        "protect": settings.stack.protect,
+        "hosts": settings.plan.hosts,
+        "zones": settings.plan.zones,
+        "applications": stack.compose_files,
+        "allow_outside": stack.compose_allow_outside,
+        "registry_accounts": stack.registry_accounts,
         # `deploy` has one for the whole stack.
         "stack_lock": False,
     }
-    if settings.stack.images_from:
-        args["images_from"] = outputs.read_images(settings.stack.images_from)
-    if settings.cluster.availability_sets and not settings.cluster.zones:
-        args["fault_domains"] = settings.cluster.fault_domains
-    if server := settings.stack.registry_server:
-        args["registry"] = existing_registry.ExistingRegistry(
-            "registry",
-            {"server": server, "account": settings.stack.registry_accounts[server]},
-        )
+    if settings.plan.in_sets:
+        args["fault_domains"] = settings.plan.fault_domains
+    if stack.images_from:
+        args["images_from"] = outputs.read_images(stack.images_from)
+    if stack.registry_server:
+        registry_args: existing_registry.ExistingRegistryArgs = {
+            "server": stack.registry_server,
+            "account": stack.registry_accounts[stack.registry_server],
+        }
+        args["registry"] = existing_registry.ExistingRegistry("registry", registry_args)
     return args

@@ -3,8 +3,9 @@ same texts.
 """
 
 import ast
+import itertools
 import pathlib
-from collections.abc import Iterator
+from collections.abc import Iterator, Mapping, Sequence
 
 _ROOT = pathlib.Path(__file__).parents[1]
 _HEAD = """# Components
@@ -24,26 +25,47 @@ def write_page() -> str:
         (_ROOT / "components").rglob("*.py"),
         key=lambda file: (file.name != "cluster.py", file),
     )
-    return "\n".join(
-        [_HEAD, *(line for file in files for line in _describe_module(file))]
-    )
+    groups = {}
+    for file in files:
+        groups |= _read_classes(file)
+    lines = [_HEAD]
+    for file in files:
+        lines += _describe_module(file, groups)
+    return "\n".join(lines)
 
 
-def _describe_module(file: pathlib.Path) -> Iterator[str]:
-    classes = {
-        node.name: node
-        for node in ast.parse(file.read_text()).body
-        if isinstance(node, ast.ClassDef)
-    }
+def _read_classes(file: pathlib.Path) -> dict[str, ast.ClassDef]:
+    nodes = ast.parse(file.read_text()).body
+    return {node.name: node for node in nodes if isinstance(node, ast.ClassDef)}
+
+
+def _list_statements(
+    node: ast.ClassDef, groups: Mapping[str, ast.ClassDef]
+) -> list[ast.stmt]:
+    """List the body of a class, and then those of the groups of inputs that it inherits."""
+    statements = list(node.body)
+    for base in node.bases:
+        name = ast.unparse(base).rpartition(".")[2]
+        if name in groups:
+            statements += _list_statements(groups[name], groups)
+    return statements
+
+
+def _describe_module(
+    file: pathlib.Path, groups: Mapping[str, ast.ClassDef]
+) -> Iterator[str]:
+    classes = _read_classes(file)
     module = f"azure_swarm.{'.'.join(file.relative_to(_ROOT).with_suffix('').parts)}"
     for name, node in classes.items():
         if f"{name}Args" in classes:
             yield from _describe_class(f"## {name}", module, node)
-            yield from _make_table("input", classes[f"{name}Args"])
-            yield from _make_table("output", node)
+            yield from _make_table(
+                "input", _list_statements(classes[f"{name}Args"], groups)
+            )
+            yield from _make_table("output", node.body)
         elif (name.endswith("Options") and name != "Options") or name in _DATA:
             yield from _describe_class(f"## {name}", module, node)
-            yield from _make_table("option", node)
+            yield from _make_table("option", node.body)
 
 
 def _describe_class(heading: str, module: str, node: ast.ClassDef) -> Iterator[str]:
@@ -51,16 +73,14 @@ def _describe_class(heading: str, module: str, node: ast.ClassDef) -> Iterator[s
     yield from (heading, "", f"`{module}.{node.name}`: {text}", "")
 
 
-def _make_table(what: str, node: ast.ClassDef) -> Iterator[str]:
+def _make_table(what: str, body: Sequence[ast.stmt]) -> Iterator[str]:
     """Describe the attributes of a class. Inputs and options without a default are required."""
     rows = []
-    for field, text in zip(node.body, node.body[1:], strict=False):
+    for field, text in itertools.pairwise(body):
         if isinstance(field, ast.AnnAssign) and isinstance(field.target, ast.Name):
-            assert isinstance(text, ast.Expr), (
-                f"{node.name}.{field.target.id} needs a docstring."
-            )
+            assert isinstance(text, ast.Expr), f"{field.target.id} needs a docstring."
             assert isinstance(text.value, ast.Constant), (
-                f"{node.name}.{field.target.id} needs a docstring."
+                f"{field.target.id} needs a docstring."
             )
             optional = (
                 what == "output"

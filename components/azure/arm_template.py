@@ -28,7 +28,9 @@ class ArmTemplateArgs(TypedDict):
     group_name: NotRequired[Annotated[str, validators.group_name]]
     """The resource group's name; default: derived from project, stack and logical name."""
     protect: NotRequired[bool]
-    """Whether the group, and with it the template's resources, is protected from `destroy`; default no."""
+    """Whether the group, and with it the template's resources, is protected from
+    `destroy`; default no.
+    """
 
 
 class ArmTemplate(pulumi.ComponentResource):
@@ -54,15 +56,13 @@ class ArmTemplate(pulumi.ComponentResource):
             checks.require("name", name, validators.host_name()(name))
             template = read_template(args["file"])
             parameters = args.get("parameters", {})
-            checks.require(
-                "file",
-                args["file"],
-                None if template else "the path of an ARM template in JSON",
-            )
+            if not template:
+                expected = "the path of an ARM template in JSON"
+                checks.require("file", args["file"], expected)
             checks.refuse(list_conflicts(template, parameters))
-        super().__init__(
-            "azure-swarm:components:ArmTemplate", name, {"file": args["file"]}, opts
-        )
+        facts = {"file": args["file"]}
+        super().__init__("azure-swarm:components:ArmTemplate", name, facts, opts)
+
         protect = args.get("protect", False)
         given_name = args.get("group_name")
         group = azure_resources.ResourceGroup(
@@ -100,10 +100,9 @@ def read_template(file: str) -> dict[str, Any]:
         template = json.loads(user_files.read(pathlib.Path(file), _LARGEST_TEMPLATE))
     except (OSError, ValueError):
         return {}
-    valid = isinstance(template, dict) and "deploymentTemplate.json" in str(
-        template.get("$schema")
-    )
-    return template if valid else {}
+    if not isinstance(template, dict):
+        return {}
+    return template if "deploymentTemplate.json" in str(template.get("$schema")) else {}
 
 
 def list_conflicts(
@@ -112,9 +111,8 @@ def list_conflicts(
     """List unknown parameters, and missing ones that have no default."""
     declared: Mapping[str, Mapping[str, Any]] = template.get("parameters") or {}
     for key in sorted(set(parameters) - set(declared)):
-        yield inputs.Conflict(
-            "every parameter", f"one of {', '.join(sorted(declared)) or 'none'}", key
-        )
+        known = ", ".join(sorted(declared)) or "none"
+        yield inputs.Conflict("every parameter", f"one of {known}", key)
     for key in sorted(set(declared) - set(parameters)):
         if "defaultValue" not in declared[key]:
             yield inputs.Conflict(f"parameter {key}", "given", None)

@@ -41,10 +41,6 @@ class BudgetOptions(inputs.Options):
             )
 
 
-def _first_day(date: datetime.date) -> str | None:
-    return None if date.day == 1 else "the first day of a month"
-
-
 class BudgetArgs(TypedDict):
     """Arguments of a `Budget`."""
 
@@ -52,7 +48,7 @@ class BudgetArgs(TypedDict):
     """The network whose resource group has the budget."""
     budget_options: BudgetOptions
     """Amount and contacts."""
-    start: Annotated[datetime.date, _first_day]
+    start: Annotated[datetime.date, validators.first_day]
     """The first day of the month in which the budget is created. Later changes are ignored."""
 
 
@@ -65,13 +61,15 @@ class Budget(pulumi.ComponentResource):
         inputs.check(f"Budget '{name}'", BudgetArgs, args)
         budget = args["budget_options"]
         group = args["network"].place.group
-        super().__init__(
-            "azure-swarm:components:Budget",
-            name,
-            {"monthlyAmount": budget.monthly_budget},
-            opts,
-        )
+        facts = {"monthlyAmount": budget.monthly_budget}
+        super().__init__("azure-swarm:components:Budget", name, facts, opts)
+
         contacts = list(budget.budget_contacts)
+        spent = _make_notification("Actual", _SPENT_PERCENT, contacts)
+        forecast = _make_notification("Forecasted", _FORECAST_PERCENT, contacts)
+        # Azure cannot change the start date, and the program computes a new one each month.
+        child = resources.make_options(self, ignore_changes=["timePeriod"])
+        child.depends_on = [group]
         consumption.Budget(
             name,
             budget_name=name,
@@ -80,19 +78,8 @@ class Budget(pulumi.ComponentResource):
             category="Cost",
             time_grain="Monthly",
             time_period={"start_date": f"{args['start'].isoformat()}T00:00:00Z"},
-            notifications={
-                "spent": _make_notification("Actual", _SPENT_PERCENT, contacts),
-                "forecast": _make_notification(
-                    "Forecasted", _FORECAST_PERCENT, contacts
-                ),
-            },
-            # Azure cannot change the start date, and the program computes a new one each month.
-            opts=pulumi.ResourceOptions.merge(
-                resources.make_options(self),
-                pulumi.ResourceOptions(
-                    depends_on=[group], ignore_changes=["timePeriod"]
-                ),
-            ),
+            notifications={"spent": spent, "forecast": forecast},
+            opts=child,
         )
         self.register_outputs({})
 

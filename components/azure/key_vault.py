@@ -21,7 +21,9 @@ class VaultOptions(inputs.Options):
     """The key vault for the generated secrets."""
 
     secret_expiry: Annotated[str, validators.day] = ""
-    """The day by which the secrets are to be renewed, such as 2027-11-30; there is no vault if empty."""
+    """The day by which the secrets are to be renewed, such as 2027-11-30; there is no
+    vault if empty.
+    """
     key_vault_name: Annotated[str, validators.vault_name] = ""
     """The name, unique in all of Azure.
 
@@ -83,9 +85,8 @@ class KeyVault(pulumi.ComponentResource):
         with inputs.Checks(f"KeyVault '{name}'") as checks:
             checks.check(KeyVaultArgs, args)
             expiry = args["vault_options"].secret_expiry
-            checks.require(
-                "secret_expiry", "", None if expiry else "a day such as '2027-11-30'"
-            )
+            if not expiry:
+                checks.require("secret_expiry", "", "a day such as '2027-11-30'")
             for key in args["secrets"]:
                 checks.require("secrets", key, validators.secret_name(key))
             checks.refuse(list_conflicts(args["operator_networks"]))
@@ -96,47 +97,23 @@ class KeyVault(pulumi.ComponentResource):
                 "then set a later day."
             )
         super().__init__("azure-swarm:components:KeyVault", name, {}, opts)
-        vault = self._create_vault(name, args)
-        self.resource_id = vault.id
-        # A secret goes with its vault: Azure's resource manager creates it, but only a
-        # client with rights in the vault, and inside its firewall, could delete it.
-        opts = resources.make_options(self)
-        opts.retain_on_delete = True
-        expiry_time = datetime.datetime.fromisoformat(f"{expiry}T00:00:00+00:00")
-        for key, secret in args["secrets"].items():
-            keyvault.Secret(
-                f"{name}-{key}",
-                resource_group_name=args["network"].place.group_name,
-                vault_name=vault.name,
-                secret_name=key,
-                properties={
-                    "value": pulumi.Output.secret(secret.value),
-                    "content_type": secret.content_type,
-                    "attributes": {
-                        "enabled": True,
-                        "expires": int(expiry_time.timestamp()),
-                    },
-                },
-                opts=opts,
-            )
-        self.register_outputs({"vaultName": vault.name})
 
-    def _create_vault(self, name: str, args: KeyVaultArgs) -> "keyvault.Vault":
         place = args["network"].place
         given_name = args["vault_options"].key_vault_name
         client = authorization.get_client_config_output(
             opts=pulumi.InvokeOutputOptions(parent=self)
         )
-        fresh_name = names.make_fresh_name(name, place.authority.ca_public_key)
+        vault_name: pulumi.Input[str] = given_name
+        if not given_name:
+            fresh_name = names.make_fresh_name(name, place.authority.ca_public_key)
+            longest = names.VAULT_READABLE
+            vault_name = names.make_global_name("kv", fresh_name, place.group, longest)
         public_networks = validators.list_public_networks(args["operator_networks"])
-        return keyvault.Vault(
+        vault = keyvault.Vault(
             name,
             resource_group_name=place.group_name,
             location=place.location,
-            vault_name=given_name
-            or names.make_global_name(
-                "kv", fresh_name, place.group, names.VAULT_READABLE
-            ),
+            vault_name=vault_name,
             properties={
                 "sku": {"family": "A", "name": "standard"},
                 "tenant_id": client.tenant_id,
@@ -158,3 +135,27 @@ class KeyVault(pulumi.ComponentResource):
                 ignore_changes=() if given_name else ["vaultName"],
             ),
         )
+        self.resource_id = vault.id
+
+        # A secret goes with its vault: Azure's resource manager creates it, but only a
+        # client with rights in the vault, and inside its firewall, could delete it.
+        opts = resources.make_options(self)
+        opts.retain_on_delete = True
+        expiry_time = datetime.datetime.fromisoformat(f"{expiry}T00:00:00+00:00")
+        for key, secret in args["secrets"].items():
+            keyvault.Secret(
+                f"{name}-{key}",
+                resource_group_name=place.group_name,
+                vault_name=vault.name,
+                secret_name=key,
+                properties={
+                    "value": pulumi.Output.secret(secret.value),
+                    "content_type": secret.content_type,
+                    "attributes": {
+                        "enabled": True,
+                        "expires": int(expiry_time.timestamp()),
+                    },
+                },
+                opts=opts,
+            )
+        self.register_outputs({"vaultName": vault.name})

@@ -59,9 +59,5 @@ class StackLock(pulumi.ComponentResource):
             depends_on=list(resources) if protected else None, protect=protected
         )
         # Without outputs: Pulumi cannot register any if a resource has failed.
-        super().__init__(
-            "azure-swarm:components:StackLock",
-            name,
-            {},
-            pulumi.ResourceOptions.merge(opts, own),
-        )
+        opts = pulumi.ResourceOptions.merge(opts, own)
+        super().__init__("azure-swarm:components:StackLock", name, {}, opts)

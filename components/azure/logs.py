@@ -12,25 +12,19 @@ from azure_swarm.components import inputs, validators
 from azure_swarm.components.azure import names, resources
 
 _MOST_DAILY_GB = 1000
-_LONGEST_RETENTION = 730
-
-
-def _retention(days: object) -> str | None:
-    fits = days == 0 or 30 <= int(str(days)) <= _LONGEST_RETENTION
-    return None if fits else f"0 for no logs, or 30 to {_LONGEST_RETENTION} days"
 
 
 @dataclasses.dataclass(frozen=True, kw_only=True)
 class LogOptions(inputs.Options):
     """A Log Analytics workspace for the diagnostics of Azure's resources."""
 
-    log_retention_days: Annotated[int, _retention] = 0
+    log_retention_days: Annotated[int, validators.log_retention] = 0
     """How long the workspace keeps logs, 30 to 730 days; 0 for no workspace."""
 
 
 @dataclasses.dataclass(frozen=True, kw_only=True)
 class Source(inputs.Options):
-    """A resource, and whether its type has logs and metrics: Azure refuses to collect what a type lacks."""
+    """A resource, and what its type has: Azure refuses to collect what a type lacks."""
 
     resource_id: pulumi.Input[str]
     """The resource's id on Azure."""
@@ -47,10 +41,12 @@ class LogsArgs(TypedDict):
     """The network whose resource group the workspace joins."""
     sources: Mapping[str, Source]
     """The resources, by the name that the diagnostic setting gets."""
-    retention_days: Annotated[int, validators.between(30, _LONGEST_RETENTION)]
+    retention_days: Annotated[int, validators.between(30, validators.LONGEST_RETENTION)]
     """How long the workspace keeps logs. The first 30 days cost nothing extra."""
     daily_gb: NotRequired[Annotated[int, validators.between(1, _MOST_DAILY_GB)]]
-    """How many GB the workspace accepts per day, which limits the costs of a flood of logs; default 1."""
+    """How many GB the workspace accepts per day, which limits the costs of a flood of
+    logs; default 1.
+    """
 
 
 class Logs(pulumi.ComponentResource):
@@ -63,12 +59,9 @@ class Logs(pulumi.ComponentResource):
         self, name: str, args: LogsArgs, opts: pulumi.ResourceOptions | None = None
     ) -> None:
         inputs.check(f"Logs '{name}'", LogsArgs, args)
-        super().__init__(
-            "azure-swarm:components:Logs",
-            name,
-            {"retentionDays": args["retention_days"]},
-            opts,
-        )
+        facts = {"retentionDays": args["retention_days"]}
+        super().__init__("azure-swarm:components:Logs", name, facts, opts)
+
         place = args["network"].place
         workspace = operationalinsights.Workspace(
             f"{name}-workspace",
@@ -84,27 +77,21 @@ class Logs(pulumi.ComponentResource):
             features={"disable_local_auth": True},
             opts=resources.make_options(self, ignore_changes=["workspaceName"]),
         )
+
+        all_logs = [{"category_group": "allLogs", "enabled": True}]
+        all_metrics = [{"category": "AllMetrics", "enabled": True}]
         self.settings = [
-            self._create_setting(key, source, workspace)
+            monitor.DiagnosticSetting(
+                f"{key}-diagnostics",
+                name=f"{key}-diagnostics",
+                resource_uri=source.resource_id,
+                workspace_id=workspace.id,
+                logs=all_logs if source.logs else None,
+                metrics=all_metrics if source.metrics else None,
+                # Never `deleted_with`: Azure keeps the setting of a deleted resource for
+                # the next one of that name.
+                opts=resources.make_options(self),
+            )
             for key, source in args["sources"].items()
         ]
         self.register_outputs({})
-
-    def _create_setting(
-        self, key: str, source: Source, workspace: "operationalinsights.Workspace"
-    ) -> "monitor.DiagnosticSetting":
-        return monitor.DiagnosticSetting(
-            f"{key}-diagnostics",
-            name=f"{key}-diagnostics",
-            resource_uri=source.resource_id,
-            workspace_id=workspace.id,
-            logs=[{"category_group": "allLogs", "enabled": True}]
-            if source.logs
-            else None,
-            metrics=[{"category": "AllMetrics", "enabled": True}]
-            if source.metrics
-            else None,
-            # Never `deleted_with`: Azure keeps the setting of a deleted resource for
-            # the next one of that name.
-            opts=resources.make_options(self),
-        )

@@ -7,9 +7,11 @@ would replace everything. So the resources that have one ignore its changes.
 """
 
 import hashlib
+import os
 import re
 
 import pulumi
+import pulumi_azure_native as azure_native
 
 from azure_swarm.arm import catalogue
 
@@ -23,6 +25,8 @@ _PLAIN_PART = re.compile(r"[a-z0-9]+")
 # In OpenSSH's format, the data of every key begin with the length of the name of its type.
 _REAL_KEY = re.compile(r"\S+ AAAA")
 _SUBSCRIPTION = re.compile(r"/subscriptions/([^/]+)/")
+# By azure-native's names of the clouds.
+_DOMAINS = {"usgovernment": "azurecr.us", "china": "azurecr.cn"}
 
 
 def make_fresh_name(name: str, ca_public_key: pulumi.Input[str]) -> pulumi.Output[str]:
@@ -44,29 +48,24 @@ def make_global_name(
     group: pulumi.CustomResource,
     longest: int = _LONGEST_READABLE,
 ) -> pulumi.Output[str]:
-    """Return a name of letters and digits that is unique to subscription, project, stack and logical name.
+    """Return letters and digits that are unique to subscription, project, stack and name.
 
     The organization is in it, too, but with a backend of their own, all users have the
     same one. The subscription is read from the id of the resource group, so a preview
     of a new group does not know the name.
     """
-    owner = pulumi.get_organization()
+    organization = pulumi.get_organization()
     stack = [pulumi.get_project(), pulumi.get_stack()]
-    return pulumi.Output.all(group.id, logical_name).apply(
-        lambda known: derive_name(
-            prefix, [_add_subscription(owner, known[0]), *stack, known[1]], longest
-        )
-    )
 
+    def derive(group_id: str, name: str) -> str:
+        owner = organization
+        # Mocks and the sandbox have no subscription of their own.
+        found = _SUBSCRIPTION.match(group_id)
+        if found is not None and found[1] != catalogue.SUBSCRIPTION:
+            owner += f"/{found[1]}"
+        return derive_name(prefix, [owner, *stack, name], longest)
 
-def _add_subscription(owner: str, group_id: str) -> str:
-    """Return the owner with the subscription in an id. Mocks and the sandbox have none."""
-    found = _SUBSCRIPTION.match(group_id)
-    return (
-        owner
-        if found is None or found[1] == catalogue.SUBSCRIPTION
-        else f"{owner}/{found[1]}"
-    )
+    return pulumi.Output.all(group.id, logical_name).apply(lambda known: derive(*known))
 
 
 def derive_name(prefix: str, parts: list[str], longest: int = _LONGEST_READABLE) -> str:
@@ -81,7 +80,7 @@ def make_group_name(logical_name: str) -> str:
 
 
 def derive_group_name(project: str, stack: str, logical_name: str) -> str:
-    """Join the parts by '-', with a hash at the end if Azure refuses the name or another stack could have it.
+    """Join the parts by '-'. Add a hash if Azure refuses that, or it is ambiguous.
 
     Pulumi accepts longer names than Azure's 90 characters, and '.' and '_'. Azure
     ignores case. Only the project may contain '-': otherwise `a-b` with stack `c` would
@@ -89,15 +88,12 @@ def derive_group_name(project: str, stack: str, logical_name: str) -> str:
     """
     parts = [project, stack, logical_name]
     name = "-".join(parts)
-    plain = _PLAIN_PROJECT.fullmatch(project) and all(
-        _PLAIN_PART.fullmatch(part) for part in parts[1:]
-    )
-    if plain and len(name) <= _LONGEST_GROUP:
+    plain = all(_PLAIN_PART.fullmatch(part) for part in (stack, logical_name))
+    if plain and _PLAIN_PROJECT.fullmatch(project) and len(name) <= _LONGEST_GROUP:
         return name
-    readable = re.sub(r"[^a-z0-9]+", "-", name.lower()).strip("-")[
-        : _LONGEST_GROUP - _HASH_DIGITS - 1
-    ]
-    return f"{readable}-{_hash(parts)}"
+    readable = re.sub(r"[^a-z0-9]+", "-", name.lower()).strip("-")
+    room = _LONGEST_GROUP - _HASH_DIGITS - 1
+    return f"{readable[:room]}-{_hash(parts)}"
 
 
 def make_repository(stack: str, service: str) -> str:
@@ -107,6 +103,22 @@ def make_repository(stack: str, service: str) -> str:
         re.sub(r"[^a-z0-9]+", "-", part.lower()).strip("-") for part in (stack, service)
     )
     return name if name == readable else f"{readable}-{_hash([stack, service])}"
+
+
+def find_registry_server(wanted_name: str, name: str, server: str) -> str:
+    """Return the server of a container registry, or an empty string if it is unknown.
+
+    A preview does not know that of a new or changed registry, but Azure derives it from
+    the name. An existing registry may have another name than the wanted one.
+    """
+    if not pulumi.contains_unknowns(server):
+        return server
+    default = os.environ.get("ARM_ENVIRONMENT", "public")
+    domain = _DOMAINS.get(azure_native.config.environment or default, "azurecr.io")
+    for candidate in (name, wanted_name):
+        if not pulumi.contains_unknowns(candidate):
+            return candidate and f"{candidate}.{domain}"
+    return ""
 
 
 def _hash(parts: list[str]) -> str:

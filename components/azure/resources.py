@@ -7,7 +7,7 @@ in annotations, so that an environment without them starts sooner.
 import dataclasses
 import os
 from collections.abc import Sequence
-from typing import Protocol, runtime_checkable
+from typing import Any, Protocol, runtime_checkable
 
 import pulumi
 import pulumi_azure_native.network as azure_network
@@ -20,7 +20,7 @@ Access = ssh.SshAccess[pulumi.Input[str]]
 
 @dataclasses.dataclass(frozen=True, kw_only=True)
 class Place:
-    """Where resources are created: the resource group, the hosts' subnet, and the authority that signs host keys."""
+    """Where resources are created: resource group, subnet, and the authority of host keys."""
 
     group: pulumi.CustomResource
     """The resource group."""
@@ -31,13 +31,17 @@ class Place:
     authority: sdk.SshAuthority
     """The authority that signs host keys."""
     subnet: str
-    """The subnet in plain text, for a host's generation: a preview does not know the id of a new subnet."""
+    """The subnet in plain text, for a host's generation: a preview does not know the id
+    of a new subnet.
+    """
     subnet_id: pulumi.Output[str]
     """The id of the hosts' subnet."""
     interface_group_id: pulumi.Output[str] | None = None
     """The security group for every network interface, if the subnet belongs to somebody else."""
     way_out: pulumi.Output[str] | None = None
-    """The public address from which hosts reach the internet; None if the subnet belongs to somebody else."""
+    """The public address from which hosts reach the internet; None if the subnet
+    belongs to somebody else.
+    """
 
 
 @runtime_checkable
@@ -51,7 +55,7 @@ class Network(Protocol):
 
 
 def runs_on_azure() -> bool:
-    """True if resources are created on Azure itself: neither with mocks, nor in the sandbox or another cloud."""
+    """True on Azure itself; false with mocks, in the sandbox, and in other clouds."""
     return plugins.is_run_by_pulumi() and not os.environ.get("ARM_METADATA_HOSTNAME")
 
 
@@ -84,14 +88,23 @@ def make_options(
     )
 
 
+def make_dependent(value: Any, *others: pulumi.Output[str]) -> pulumi.Output[str]:
+    """Return a value as text that is known only once the others are.
+
+    A resource that uses it depends on their resources, and is deleted before them.
+    """
+    return pulumi.Output.all(value, *others).apply(lambda known: str(known[0]))
+
+
 def create_public_address(
     name: str, place: Place, opts: pulumi.ResourceOptions, zones: Sequence[str] = ()
 ) -> azure_network.PublicIPAddress:
-    """Create a Standard address, the only kind that load balancers, NAT gateways and Bastion accept.
+    """Create a Standard address: load balancers, NAT gateways and Bastion take no other.
 
     Later changes of its zones are ignored: Azure refuses them, and clients would not
     know a new address.
     """
+    fixed = pulumi.ResourceOptions(ignore_changes=["zones"])
     return azure_network.PublicIPAddress(
         name,
         resource_group_name=place.group_name,
@@ -100,7 +113,5 @@ def create_public_address(
         sku={"name": "Standard"},
         public_ip_allocation_method="Static",
         zones=list(zones) or None,
-        opts=pulumi.ResourceOptions.merge(
-            opts, pulumi.ResourceOptions(ignore_changes=["zones"])
-        ),
+        opts=pulumi.ResourceOptions.merge(opts, fixed),
     )

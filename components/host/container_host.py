@@ -53,12 +53,9 @@ class AvailabilitySet(pulumi.ComponentResource):
             checks.check(AvailabilitySetArgs, args)
             checks.require("name", name, validators.host_name()(name))
         fault_domains = args.get("fault_domains", _FAULT_DOMAINS)
-        super().__init__(
-            "azure-swarm:components:AvailabilitySet",
-            name,
-            {"faultDomains": fault_domains},
-            opts,
-        )
+        facts = {"faultDomains": fault_domains}
+        super().__init__("azure-swarm:components:AvailabilitySet", name, facts, opts)
+
         place = args["network"].place
         # Azure cannot change the number while the set has members, so it is part of the name.
         self.set_name = f"{name}-{fault_domains}"
@@ -112,14 +109,18 @@ class ContainerHostArgs(TypedDict):
     that take over may still have to boot.
     """
     protect: NotRequired[bool]
-    """Whether the machine, and with it the volumes on its disk, is protected from deletion; default no."""
+    """Whether the machine, and with it the volumes on its disk, is protected from
+    deletion; default no.
+    """
 
 
 class ContainerHost(pulumi.ComponentResource):
     """An immutable host; its name ends in its generation."""
 
     host_name: str
-    """The name with its generation, known in previews: DNS name, computer name and principal of the certificate."""
+    """The name with its generation, known in previews: DNS name, computer name and
+    principal of the certificate.
+    """
     zone: str
     """The availability zone; empty for none."""
     docker_version: str
@@ -145,7 +146,14 @@ class ContainerHost(pulumi.ComponentResource):
     ) -> None:
         size = args.get("size", plans.SIZE)
         host_options = args.get("host_options", options.HostOptions())
-        _check(name, args, size, host_options)
+        with inputs.Checks(f"ContainerHost '{name}'") as checks:
+            checks.check(ContainerHostArgs, args)
+            checks.require("name", name, validators.host_name()(name))
+            checks.require("size", size, host_options.check_size(size))
+            if "availability_set" in args and args.get("zone"):
+                expected = "absent if there is a zone"
+                checks.require("availability_set", args["availability_set"], expected)
+
         image = images.get_image(host_options.host_image)
         software = boot.Software(
             host_options.docker_version,
@@ -155,18 +163,20 @@ class ContainerHost(pulumi.ComponentResource):
         )
         facts = {"size": size, "image": image.text, "zone": args.get("zone", "")}
         super().__init__("azure-swarm:components:ContainerHost", name, facts, opts)
+
         place = args["network"].place
         availability_set = args.get("availability_set")
-        pool_ids = [args["ingress"].pool_id] if "ingress" in args else []
+        pool_ids: list[pulumi.Output[str]] | None = []
+        if "ingress" in args:
+            pool_ids = None if args.get("standby") else [args["ingress"].pool_id]
+        user_data = boot.container_host_facts(ssh.ADMIN_USER, software, image.user_data)
         spec = machine.Machine(
             name=name,
             size=size,
             image=image,
             disk_gib=host_options.host_disk_gib,
             host_options=host_options,
-            user_data=boot.container_host_facts(
-                ssh.ADMIN_USER, software, image.user_data
-            ),
+            user_data=user_data,
             zone=args.get("zone", ""),
             availability_set=availability_set.set_name if availability_set else "",
         )
@@ -177,18 +187,19 @@ class ContainerHost(pulumi.ComponentResource):
             lambda keys: boot.make_container_host(
                 keys, ssh.ADMIN_USER, software, image.user_data
             ),
-            backend_pool_ids=None if pool_ids and args.get("standby") else pool_ids,
+            backend_pool_ids=pool_ids,
             availability_set_id=availability_set.id if availability_set else None,
             identity_id=args.get("identity_id"),
             protect=args.get("protect", False),
         )
+
         self.host_name = spec.make_host_name(place)
         # Set after super().__init__(), which sets an attribute for each fact, and so for the zone.
         self.zone = spec.zone
         self.docker_version = host_options.docker_version
-        self.platform = os.environ.get(_PLATFORM) or images.find_platform(
-            size, host_options.host_image
-        )
+        self.platform = os.environ.get(_PLATFORM, "")
+        if not self.platform:
+            self.platform = images.find_platform(size, host_options.host_image)
         self._software = software
         self._is_flatcar = image.is_flatcar
         self.private_ip = interface.ip_configurations.apply(
@@ -217,22 +228,6 @@ class ContainerHost(pulumi.ComponentResource):
             "metadata_for_containers": self._software.metadata_for_containers,
         }
         # An older release, which does not know the type, forgets it without a request.
-        opts = pulumi.ResourceOptions.merge(
-            opts, pulumi.ResourceOptions(retain_on_delete=True)
-        )
+        kept = pulumi.ResourceOptions(retain_on_delete=True)
+        opts = pulumi.ResourceOptions.merge(opts, kept)
         return sdk.HostSoftware(f"{self.host_name}-software", args, opts)
-
-
-def _check(
-    name: str, args: ContainerHostArgs, size: str, host_options: options.HostOptions
-) -> None:
-    with inputs.Checks(f"ContainerHost '{name}'") as checks:
-        checks.check(ContainerHostArgs, args)
-        checks.require("name", name, validators.host_name()(name))
-        checks.require("size", size, host_options.check_size(size))
-        if "availability_set" in args and args.get("zone"):
-            checks.require(
-                "availability_set",
-                args["availability_set"],
-                "absent if there is a zone",
-            )

@@ -1,4 +1,4 @@
-"""A virtual machine with its SSH identity and network interface, as jump hosts and container hosts have it.
+"""A virtual machine with its SSH identity and network interface: the body of every host.
 
 A machine is immutable. What Azure refuses to change, such as user-data, image, zone and
 subnet, is hashed into the generation at the end of its name, so a change creates a new
@@ -28,6 +28,7 @@ _OS_DISK = {
     "delete_option": "Delete",
 }
 _LINUX = {"disable_password_authentication": True, "provision_vm_agent": True}
+_POOLS = "ipConfigurations[0].loadBalancerBackendAddressPools"
 
 
 @dataclasses.dataclass(frozen=True, kw_only=True)
@@ -48,68 +49,16 @@ class Machine:
     @property
     def accelerated_networking(self) -> bool:
         """True if size and image have accelerated networking."""
-        return (
-            sizes.has_accelerated_networking(self.size)
-            and self.image.has_network_drivers
-        )
+        size_has_it = sizes.has_accelerated_networking(self.size)
+        return size_has_it and self.image.has_network_drivers
 
     def make_host_name(self, place: resources.Place) -> str:
-        """Return the name with its generation: that of the present host if it is as planned.
+        """Return the name with its generation: the present host's, if that is as planned.
 
         A new generation is a hash of every value that Azure can change only on a
         stopped machine, or not at all. None of them is an output, since a preview must
         know the name.
         """
-        new_name = self._make_new_name(place)
-        hosts = present.list_hosts(self.name)
-        as_planned = [
-            host.name
-            for host in hosts
-            if host.name == new_name or not self.list_differences(host)
-        ]
-        return next(iter(as_planned), new_name)
-
-    def list_differences(self, host: present.Host) -> list[str]:
-        """List why a host must be replaced.
-
-        Region and subnet are fixed, and its files change in place.
-        """
-        machine = host.machine
-        planned = self.host_options
-        disk = machine["storageProfile"]["osDisk"]
-        image = machine["storageProfile"]["imageReference"]
-        facts = {
-            "another size": (machine["hardwareProfile"]["vmSize"], self.size),
-            "another zone": ((machine.get("zones") or [""])[0], self.zone),
-            "another availability set": (_find_set(machine), self.availability_set),
-            "another image": (
-                {key: image.get(key) for key in self.image.reference},
-                self.image.reference,
-            ),
-            # Azure says neither of a stopped machine.
-            "a disk of another size": (
-                int(disk.get("diskSizeGB") or self.disk_gib),
-                self.disk_gib,
-            ),
-            "a disk of another type": (
-                disk["managedDisk"].get("storageAccountType") or planned.host_disk_type,
-                planned.host_disk_type,
-            ),
-            "other encryption": (
-                bool((machine.get("securityProfile") or {}).get("encryptionAtHost")),
-                planned.encryption_at_host,
-            ),
-            "another version of Docker": (host.docker_version, planned.docker_version),
-        }
-        # Azure returns some ids in capitals.
-        differences = [
-            fact
-            for fact, (actual, plan) in facts.items()
-            if str(actual).lower() != str(plan).lower()
-        ]
-        return [*differences, *boot.BOOT_REASONS[host.boot_version :]]
-
-    def _make_new_name(self, place: resources.Place) -> str:
         facts = {
             "location": place.location,
             "subnet": place.subnet,
@@ -124,7 +73,49 @@ class Machine:
             "plan": self.image.plan,
             "userData": self.user_data,
         }
-        return boot.add_generation(self.name, facts)
+        new_name = boot.add_generation(self.name, facts)
+        for host in present.list_hosts(self.name):
+            if host.name == new_name or not self.list_differences(host):
+                return host.name
+        return new_name
+
+    def list_differences(self, host: present.Host) -> list[str]:
+        """List why a host must be replaced.
+
+        Region and subnet are fixed, and its files change in place.
+        """
+        machine = host.machine
+        planned = self.host_options
+        disk = machine["storageProfile"]["osDisk"]
+        # Azure says neither of a stopped machine.
+        disk_gib = int(disk.get("diskSizeGB") or self.disk_gib)
+        disk_type = (
+            disk["managedDisk"].get("storageAccountType") or planned.host_disk_type
+        )
+        reference = machine["storageProfile"]["imageReference"]
+        image = {key: reference.get(key) for key in self.image.reference}
+        zones = machine.get("zones") or [""]
+        set_id = (machine.get("availabilitySet") or {}).get("id", "")
+        security = machine.get("securityProfile") or {}
+        encrypted = bool(security.get("encryptionAtHost"))
+
+        facts = {
+            "another size": (machine["hardwareProfile"]["vmSize"], self.size),
+            "another zone": (zones[0], self.zone),
+            "another availability set": (set_id.split("/")[-1], self.availability_set),
+            "another image": (image, self.image.reference),
+            "a disk of another size": (disk_gib, self.disk_gib),
+            "a disk of another type": (disk_type, planned.host_disk_type),
+            "other encryption": (encrypted, planned.encryption_at_host),
+            "another version of Docker": (host.docker_version, planned.docker_version),
+        }
+        # Azure returns some ids in capitals.
+        differences = [
+            fact
+            for fact, (actual, plan) in facts.items()
+            if str(actual).lower() != str(plan).lower()
+        ]
+        return [*differences, *boot.BOOT_REASONS[host.boot_version :]]
 
     def make_storage_profile(self) -> dict[str, Any]:
         """Return Azure's storage profile: the image and the OS disk."""
@@ -142,20 +133,13 @@ class Machine:
 
         None if both are off.
         """
-        uefi = {"secure_boot_enabled": True, "v_tpm_enabled": True}
-        trusted = (
-            {"security_type": "TrustedLaunch", "uefi_settings": uefi}
-            if self.image.trusted_launch
-            else {}
-        )
-        return {
-            **trusted,
-            **(
-                {"encryption_at_host": True}
-                if self.host_options.encryption_at_host
-                else {}
-            ),
-        } or None
+        profile: dict[str, Any] = {}
+        if self.image.trusted_launch:
+            uefi = {"secure_boot_enabled": True, "v_tpm_enabled": True}
+            profile |= {"security_type": "TrustedLaunch", "uefi_settings": uefi}
+        if self.host_options.encryption_at_host:
+            profile["encryption_at_host"] = True
+        return profile or None
 
 
 def create_machine(
@@ -172,20 +156,52 @@ def create_machine(
 ) -> tuple[azure_network.NetworkInterface, compute.VirtualMachine]:
     """Create identity, interface and VM.
 
-    A protected VM is never deleted, and so never replaced either.
+    A protected VM is never deleted, and so never replaced either. Without
+    `backend_pool_ids`, an interface that exists already stays in its pools.
     """
     host_name = machine.make_host_name(place)
-    identity = _create_identity(parent, place, host_name)
-    interface = _create_interface(
-        parent, place, machine, public_address_id, backend_pool_ids
+    identity_args: sdk.HostIdentityArgs = {
+        "name": host_name,
+        "principals": [host_name],
+        "ca_private_key": place.authority.ca_private_key,
+    }
+    child = pulumi.ResourceOptions(parent=parent)
+    identity = sdk.HostIdentity(f"{host_name}-identity", identity_args, child)
+
+    interface_options = resources.make_options(parent)
+    if backend_pool_ids is None:
+        interface_options.ignore_changes = [_POOLS]
+    pools = [_refer_to(pool_id) for pool_id in backend_pool_ids or ()]
+    interface = azure_network.NetworkInterface(
+        f"{host_name}-nic",
+        resource_group_name=place.group_name,
+        location=place.location,
+        network_interface_name=f"{host_name}-nic",
+        ip_configurations=[
+            {
+                "name": "primary",
+                "subnet": _refer_to(place.subnet_id),
+                "private_ip_allocation_method": "Dynamic",
+                "public_ip_address": _refer_to(public_address_id),
+                # Not in the pool's own list of addresses, which azure-native returns
+                # empty (pulumi-azure-native#3601).
+                "load_balancer_backend_address_pools": pools or None,
+            }
+        ],
+        network_security_group=_refer_to(place.interface_group_id),
+        enable_ip_forwarding=False,
+        enable_accelerated_networking=machine.accelerated_networking,
+        opts=interface_options,
     )
-    user_data: pulumi.Output[str] = pulumi.Output.all(
+
+    host_keys = pulumi.Output.all(
         name=host_name,
         private=identity.private_key,
         public=identity.public_key,
         certificate=identity.certificate,
         operator=place.authority.operator_public_key,
-    ).apply(
+    )
+    user_data: pulumi.Output[str] = host_keys.apply(
         lambda keys: encode_user_data(host_name, make_user_data(boot.HostKeys(**keys)))
     )
     custom_data: pulumi.Output[str] = pulumi.Output.secret(user_data)
@@ -193,15 +209,16 @@ def create_machine(
         "path": f"/home/{ssh.ADMIN_USER}/.ssh/authorized_keys",
         "key_data": place.authority.operator_public_key,
     }
+    acts_as = None
+    if identity_id:
+        acts_as = {"type": "UserAssigned", "user_assigned_identities": [identity_id]}
     virtual_machine = compute.VirtualMachine(
         host_name,
         resource_group_name=place.group_name,
         location=place.location,
         vm_name=host_name,
         zones=[machine.zone] if machine.zone else None,
-        availability_set={"id": availability_set_id}
-        if availability_set_id is not None
-        else None,
+        availability_set=_refer_to(availability_set_id),
         hardware_profile={"vm_size": machine.size},
         network_profile={"network_interfaces": [{"id": interface.id, "primary": True}]},
         os_profile={
@@ -213,27 +230,19 @@ def create_machine(
         storage_profile=machine.make_storage_profile(),
         security_profile=machine.make_security_profile(),
         plan=machine.image.plan,
-        identity={"type": "UserAssigned", "user_assigned_identities": [identity_id]}
-        if identity_id
-        else None,
+        identity=acts_as,
         diagnostics_profile={"boot_diagnostics": {"enabled": True}},
-        # What hosts boot with is newer than this one. It gets the rest in place.
+        # Newer user-data must not replace a running host, which gets its files in place.
         opts=resources.make_options(
             parent, protect=protect, ignore_changes=["osProfile.customData"]
         ),
     )
-    _explain(machine, virtual_machine, host_name)
-    return interface, virtual_machine
 
-
-def _explain(machine: Machine, created: pulumi.Resource, host_name: str) -> None:
-    """Say why a machine replaces the present one."""
     for host in present.list_hosts(machine.name):
         if host.name != host_name:
-            pulumi.log.info(
-                f"Replaces '{host.name}': {', '.join(machine.list_differences(host))}.",
-                created,
-            )
+            reasons = ", ".join(machine.list_differences(host))
+            pulumi.log.info(f"Replaces '{host.name}': {reasons}.", virtual_machine)
+    return interface, virtual_machine
 
 
 def encode_user_data(host_name: str, text: str) -> str:
@@ -249,65 +258,6 @@ def encode_user_data(host_name: str, text: str) -> str:
     return base64.b64encode(text.encode()).decode()
 
 
-def _find_set(machine: Mapping[str, Any]) -> str:
-    """Return the name of a machine's availability set; empty for none."""
-    found: str = (machine.get("availabilitySet") or {}).get("id", "")
-    return found.rpartition("/")[2]
-
-
-def _create_identity(
-    parent: pulumi.Resource, place: resources.Place, host_name: str
-) -> sdk.HostIdentity:
-    args: sdk.HostIdentityArgs = {
-        "name": host_name,
-        "principals": [host_name],
-        "ca_private_key": place.authority.ca_private_key,
-    }
-    return sdk.HostIdentity(
-        f"{host_name}-identity", args, pulumi.ResourceOptions(parent=parent)
-    )
-
-
-def _create_interface(
-    parent: pulumi.Resource,
-    place: resources.Place,
-    machine: Machine,
-    public_address_id: pulumi.Input[str] | None,
-    backend_pool_ids: Sequence[pulumi.Input[str]] | None,
-) -> azure_network.NetworkInterface:
-    """Create the interface.
-
-    Without `backend_pool_ids`, one that exists already stays in its pools.
-    """
-    opts = resources.make_options(parent)
-    name = f"{machine.make_host_name(place)}-nic"
-    if backend_pool_ids is None:
-        opts.ignore_changes = ["ipConfigurations[0].loadBalancerBackendAddressPools"]
-    return azure_network.NetworkInterface(
-        name,
-        resource_group_name=place.group_name,
-        location=place.location,
-        network_interface_name=name,
-        ip_configurations=[
-            {
-                "name": "primary",
-                "subnet": {"id": place.subnet_id},
-                "private_ip_allocation_method": "Dynamic",
-                "public_ip_address": {"id": public_address_id}
-                if public_address_id is not None
-                else None,
-                # Not in the pool's own list of addresses, which azure-native returns
-                # empty (pulumi-azure-native#3601).
-                "load_balancer_backend_address_pools": [
-                    {"id": pool_id} for pool_id in backend_pool_ids or ()
-                ]
-                or None,
-            }
-        ],
-        network_security_group={"id": place.interface_group_id}
-        if place.interface_group_id is not None
-        else None,
-        enable_ip_forwarding=False,
-        enable_accelerated_networking=machine.accelerated_networking,
-        opts=opts,
-    )
+def _refer_to(resource_id: pulumi.Input[str] | None) -> dict[str, Any] | None:
+    """Return a reference to another resource in Azure's form, or None without an id."""
+    return None if resource_id is None else {"id": resource_id}

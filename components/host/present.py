@@ -39,17 +39,12 @@ class Host:
 def list_hosts(name: str) -> Iterator[Host]:
     """List the hosts with a logical name: more than one if a replacement was interrupted."""
     resources = _read_resources()
-    ready, software = (
-        {state["host"]: state for kind, state in resources if kind == wanted}
-        for wanted in (_READY, _SOFTWARE)
-    )
-    for kind, machine in resources:
+    ready = {state["host"]: state for kind, state in resources if kind == _READY}
+    software = {state["host"]: state for kind, state in resources if kind == _SOFTWARE}
+    machines = [state for kind, state in resources if kind == _MACHINE]
+    for machine in machines:
         host = machine.get("name", "")
-        if (
-            kind == _MACHINE
-            and host in ready
-            and host_names.strip_generation(host) == name
-        ):
+        if host in ready and host_names.strip_generation(host) == name:
             version = int(software.get(host, {}).get("bootVersion", 0))
             yield Host(host, machine, ready[host].get("dockerVersion", ""), version)
 
@@ -65,19 +60,15 @@ def find_disk_gib(name: str) -> int:
 
 
 def _read_resources() -> list[tuple[str, Mapping[str, Any]]]:
-    """Return the types and outputs in the state, as it was when the program began; nothing in unit tests."""
+    """Return the types and outputs in the state before this run; nothing in unit tests."""
     root = pulumi.runtime.get_root_resource()
     if root is None or not plugins.is_run_by_pulumi():
         return []
     if _RESOURCES not in vars(root):
-        stack = (
-            f"{pulumi.get_organization()}/{pulumi.get_project()}/{pulumi.get_stack()}"
-        )
-        answer = pulumi.runtime.invoke(
-            "pulumi:pulumi:readStackResourceOutputs", {"stackName": stack}
-        ).value
-        vars(root)[_RESOURCES] = [
-            (state["type"], state["outputs"]) for state in answer["outputs"].values()
-        ]
+        parts = [pulumi.get_organization(), pulumi.get_project(), pulumi.get_stack()]
+        function = "pulumi:pulumi:readStackResourceOutputs"
+        answer = pulumi.runtime.invoke(function, {"stackName": "/".join(parts)})
+        states = answer.value["outputs"].values()
+        vars(root)[_RESOURCES] = [(state["type"], state["outputs"]) for state in states]
     resources: list[tuple[str, Mapping[str, Any]]] = vars(root)[_RESOURCES]
     return resources

@@ -46,9 +46,28 @@ class Bastion(pulumi.ComponentResource):
         inputs.check(f"Bastion '{name}'", BastionArgs, args)
         super().__init__("azure-swarm:components:Bastion", name, {}, opts)
         place = args["place"]
-        self._options = resources.make_options(self)
-        subnet = self._create_subnet(name, args)
-        address = resources.create_public_address(f"{name}-ip", place, self._options)
+        child = resources.make_options(self)
+
+        security_group = azure_network.NetworkSecurityGroup(
+            f"{name}-nsg",
+            resource_group_name=place.group_name,
+            location=place.location,
+            network_security_group_name=f"{name}-nsg",
+            security_rules=security_rules.make_bastion_rules(args["operator_networks"]),
+            opts=child,
+        )
+        after_hosts = pulumi.ResourceOptions(depends_on=[args["host_subnet"]])
+        subnet = azure_network.Subnet(
+            f"{name}-subnet",
+            resource_group_name=place.group_name,
+            virtual_network_name=args["network_name"],
+            subnet_name=_SUBNET,
+            address_prefix=validators.find_bastion_subnet(args["address_space"]),
+            network_security_group={"id": security_group.id},
+            default_outbound_access=False,
+            opts=pulumi.ResourceOptions.merge(child, after_hosts),
+        )
+        address = resources.create_public_address(f"{name}-ip", place, child)
         bastion = azure_network.BastionHost(
             name,
             resource_group_name=place.group_name,
@@ -64,8 +83,9 @@ class Bastion(pulumi.ComponentResource):
                     "public_ip_address": {"id": address.id},
                 }
             ],
-            opts=self._options,
+            opts=child,
         )
+
         self.resource_id = bastion.id
         group_id = bastion.id.apply(
             lambda resource_id: str(resource_id).partition("/providers/")[0]
@@ -74,26 +94,3 @@ class Bastion(pulumi.ComponentResource):
             _PROXY, " ", name, " ", group_id, " %h %p"
         )
         self.register_outputs({})
-
-    def _create_subnet(self, name: str, args: BastionArgs) -> azure_network.Subnet:
-        place = args["place"]
-        security_group = azure_network.NetworkSecurityGroup(
-            f"{name}-nsg",
-            resource_group_name=place.group_name,
-            location=place.location,
-            network_security_group_name=f"{name}-nsg",
-            security_rules=security_rules.make_bastion_rules(args["operator_networks"]),
-            opts=self._options,
-        )
-        return azure_network.Subnet(
-            f"{name}-subnet",
-            resource_group_name=place.group_name,
-            virtual_network_name=args["network_name"],
-            subnet_name=_SUBNET,
-            address_prefix=validators.find_bastion_subnet(args["address_space"]),
-            network_security_group={"id": security_group.id},
-            default_outbound_access=False,
-            opts=pulumi.ResourceOptions.merge(
-                self._options, pulumi.ResourceOptions(depends_on=[args["host_subnet"]])
-            ),
-        )

@@ -33,9 +33,17 @@ def main(arguments: list[str]) -> int:
     if len(arguments) != 4:
         print(f"Usage: {__doc__.splitlines()[2]}", file=sys.stderr)
         return 2
+
     bastion, group_id, host, port = arguments
-    local_port = _find_free_port()
-    command = _make_command(bastion, group_id, host, port, local_port)
+    with socket.create_server(("127.0.0.1", 0)) as probe:
+        local_port = probe.getsockname()[1]
+    _, _, subscription, _, group = group_id.split("/")
+    target = f"{group_id}/providers/Microsoft.Compute/virtualMachines/{host}"
+    command = ["az", "network", "bastion", "tunnel", "--name", bastion]
+    command += ["--resource-group", group, "--subscription", subscription]
+    command += ["--target-resource-id", target, "--resource-port", port]
+    command += ["--port", str(local_port)]
+
     # In its own process group, since az is a script that starts Python, and both must end.
     tunnel = subprocess.Popen(
         command, stdin=subprocess.DEVNULL, stdout=2, start_new_session=True
@@ -49,45 +57,21 @@ def main(arguments: list[str]) -> int:
                 file=sys.stderr,
             )
             return 1
-        _forward(connection)
+        threading.Thread(target=_send, args=(connection,), daemon=True).start()
+        while chunk := connection.recv(_CHUNK):
+            view = memoryview(chunk)
+            while view:
+                written = os.write(1, view)
+                view = view[written:]
         return 0
     finally:
-        _end(tunnel)
-
-
-def _make_command(
-    bastion: str, group_id: str, host: str, port: str, local_port: int
-) -> list[str]:
-    _, _, subscription, _, group = group_id.split("/")
-    target = f"{group_id}/providers/Microsoft.Compute/virtualMachines/{host}"
-    place = [
-        "--name",
-        bastion,
-        "--resource-group",
-        group,
-        "--subscription",
-        subscription,
-    ]
-    ports = ["--resource-port", port, "--port", str(local_port)]
-    return [
-        "az",
-        "network",
-        "bastion",
-        "tunnel",
-        *place,
-        "--target-resource-id",
-        target,
-        *ports,
-    ]
-
-
-def _find_free_port() -> int:
-    with socket.create_server(("127.0.0.1", 0)) as probe:
-        return int(probe.getsockname()[1])
+        with contextlib.suppress(ProcessLookupError):
+            os.killpg(tunnel.pid, signal.SIGTERM)
+        tunnel.wait()
 
 
 def _connect(tunnel: "subprocess.Popen[bytes]", port: int) -> socket.socket | None:
-    """Return a connection to the tunnel as soon as it listens, or None if az ends or the time is up."""
+    """Connect to the tunnel once it listens. Return None if az ends or the time is up."""
     deadline = time.monotonic() + _OPEN_SECONDS
     while time.monotonic() < deadline:
         try:
@@ -102,25 +86,10 @@ def _connect(tunnel: "subprocess.Popen[bytes]", port: int) -> socket.socket | No
     return None
 
 
-def _forward(connection: socket.socket) -> None:
-    """Forward data in both directions until the host closes the connection."""
-    threading.Thread(target=_send, args=(connection,), daemon=True).start()
-    while chunk := connection.recv(_CHUNK):
-        view = memoryview(chunk)
-        while view:
-            view = view[os.write(1, view) :]
-
-
 def _send(connection: socket.socket) -> None:
     while chunk := os.read(0, _CHUNK):
         connection.sendall(chunk)
     connection.shutdown(socket.SHUT_WR)
-
-
-def _end(tunnel: "subprocess.Popen[bytes]") -> None:
-    with contextlib.suppress(ProcessLookupError):
-        os.killpg(tunnel.pid, signal.SIGTERM)
-    tunnel.wait()
 
 
 if __name__ == "__main__":

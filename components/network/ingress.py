@@ -43,7 +43,9 @@ class IngressArgs(TypedDict):
     private_address: NotRequired[str]
     """A free address in the hosts' subnet, for clients in the network; default a public address."""
     protect: NotRequired[bool]
-    """Whether the public address is protected from deletion, since nobody gets the same one again; default no."""
+    """Whether the public address is protected from deletion, since nobody gets the same
+    one again; default no.
+    """
 
 
 class Ingress(pulumi.ComponentResource):
@@ -69,93 +71,84 @@ class Ingress(pulumi.ComponentResource):
     def __init__(
         self, name: str, args: IngressArgs, opts: pulumi.ResourceOptions | None = None
     ) -> None:
-        _check(name, args)
+        with inputs.Checks(f"Ingress '{name}'") as checks:
+            checks.check(IngressArgs, args)
+            checks.require("name", name, validators.host_name()(name))
+            kind = "inside_ports" if "private_address" in args else "open_ports"
+            open_ports = getattr(args["network"], kind)
+            for port in args["ports"]:
+                if port not in open_ports:
+                    expected = f"among the network's {kind} {open_ports}"
+                    checks.require("ports", port, expected)
         ports = sorted(set(args["ports"]))
-        ready_paths = args.get("ready_paths", {})
         super().__init__("azure-swarm:components:Ingress", name, {"ports": ports}, opts)
+
         place = args["network"].place
-        child = resources.make_options(self)
-        private = args.get("private_address")
-        public = None
-        if private is None:
+        address = args.get("private_address")
+        frontend: dict[str, Any]
+        if address is None:
             kept = resources.make_options(self, protect=args.get("protect", False))
-            public = resources.create_public_address(
-                f"{name}-ip", place, kept, args.get("zones", ())
-            )
+            zones = args.get("zones", ())
+            public = resources.create_public_address(f"{name}-ip", place, kept, zones)
+            address = public.ip_address
+            self.address_id = public.id
+            frontend = {"name": "public", "public_ip_address": {"id": public.id}}
+        else:
+            self.address_id = None
+            frontend = {
+                "name": "private",
+                "subnet": {"id": place.subnet_id},
+                "private_ip_address": address,
+                "private_ip_allocation_method": "Static",
+            }
+
+        ready_paths = args.get("ready_paths", {})
+        probes = [
+            {
+                "name": f"ready-{port}",
+                "protocol": "Http",
+                "port": boot.READINESS_PORT,
+                "request_path": f"/ready/{port}{ready_paths.get(port, '')}",
+                "interval_in_seconds": PROBE_SECONDS,
+                "number_of_probes": PROBE_THRESHOLD,
+                "probe_threshold": PROBE_THRESHOLD,
+            }
+            for port in ports
+        ]
+        frontend_id = f"$self/frontendIPConfigurations/{frontend['name']}"
+        rules = [
+            {
+                "name": f"tcp-{port}",
+                "protocol": "Tcp",
+                "frontend_port": port,
+                "backend_port": port,
+                "frontend_ip_configuration": {"id": frontend_id},
+                "backend_address_pool": {"id": "$self/backendAddressPools/hosts"},
+                "probe": {"id": f"$self/probes/ready-{port}"},
+                # Hosts reach the internet through the NAT gateway.
+                "disable_outbound_snat": True,
+                # Idle connections end with a reset, which clients notice.
+                "enable_tcp_reset": True,
+                "idle_timeout_in_minutes": 4,
+            }
+            for port in ports
+        ]
         balancer = azure_network.LoadBalancer(
             f"{name}-lb",
             resource_group_name=place.group_name,
             location=place.location,
             load_balancer_name=f"{name}-lb",
             sku={"name": "Standard"},
-            frontend_ip_configurations=[_make_frontend(place, public, private)],
+            frontend_ip_configurations=[frontend],
             backend_address_pools=[{"name": "hosts"}],
-            probes=[_make_probe(port, ready_paths.get(port, "")) for port in ports],
-            load_balancing_rules=[
-                _make_rule(port, "private" if private else "public") for port in ports
-            ],
-            opts=child,
+            probes=probes,
+            load_balancing_rules=rules,
+            opts=resources.make_options(self),
         )
+
         self.drain_seconds = NOTICE_SECONDS
         self.ready_seconds = NOTICE_SECONDS
-        address = private if public is None else public.ip_address
-        self.address = pulumi.Output.all(address, balancer.id).apply(
-            lambda values: str(values[0])
-        )
+        self.address = resources.make_dependent(address, balancer.id)
         self.balancer_id = balancer.id
-        self.address_id = None if public is None else public.id
         self.pool_id = pulumi.Output.concat(balancer.id, "/backendAddressPools/hosts")
         self.register_outputs({"address": self.address})
-
-
-def _check(name: str, args: IngressArgs) -> None:
-    with inputs.Checks(f"Ingress '{name}'") as checks:
-        checks.check(IngressArgs, args)
-        checks.require("name", name, validators.host_name()(name))
-        kind = "inside_ports" if "private_address" in args else "open_ports"
-        open_ports = getattr(args["network"], kind)
-        for port in args["ports"]:
-            expected = f"among the network's {kind} {open_ports}"
-            checks.require("ports", port, None if port in open_ports else expected)
-
-
-def _make_probe(port: int, path: str) -> dict[str, Any]:
-    return {
-        "name": f"ready-{port}",
-        "protocol": "Http",
-        "port": boot.READINESS_PORT,
-        "request_path": f"/ready/{port}{path}",
-        "interval_in_seconds": PROBE_SECONDS,
-        "number_of_probes": PROBE_THRESHOLD,
-        "probe_threshold": PROBE_THRESHOLD,
-    }
-
-
-def _make_frontend(
-    place: resources.Place,
-    public: azure_network.PublicIPAddress | None,
-    private: str | None,
-) -> dict[str, Any]:
-    if public is not None:
-        return {"name": "public", "public_ip_address": {"id": public.id}}
-    fixed = {"private_ip_address": private, "private_ip_allocation_method": "Static"}
-    return {"name": "private", "subnet": {"id": place.subnet_id}, **fixed}
-
-
-def _make_rule(port: int, frontend: str) -> dict[str, Any]:
-    return {
-        "name": f"tcp-{port}",
-        "protocol": "Tcp",
-        "frontend_port": port,
-        "backend_port": port,
-        "frontend_ip_configuration": {
-            "id": f"$self/frontendIPConfigurations/{frontend}"
-        },
-        "backend_address_pool": {"id": "$self/backendAddressPools/hosts"},
-        "probe": {"id": f"$self/probes/ready-{port}"},
-        # Hosts reach the internet through the NAT gateway. Idle connections end with a
-        # reset, which clients notice.
-        "disable_outbound_snat": True,
-        "enable_tcp_reset": True,
-        "idle_timeout_in_minutes": 4,
-    }

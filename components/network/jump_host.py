@@ -45,19 +45,13 @@ class JumpHost(pulumi.ComponentResource):
         with inputs.Checks(f"JumpHost '{name}'") as checks:
             checks.check(JumpHostArgs, args)
             checks.require("name", name, validators.host_name()(name))
-            checks.require(
-                "size",
-                args["size"],
-                host_options.check_size(args["size"], options.JUMP_IMAGE),
-            )
+            expected = host_options.check_size(args["size"], options.JUMP_IMAGE)
+            checks.require("size", args["size"], expected)
         image = images.get_image(options.JUMP_IMAGE)
+        facts = {"size": args["size"], "image": image.text}
+        super().__init__("azure-swarm:components:JumpHost", name, facts, opts)
+
         place = args["place"]
-        super().__init__(
-            "azure-swarm:components:JumpHost",
-            name,
-            {"size": args["size"], "image": image.text},
-            opts,
-        )
         software = boot.Software(unattended_upgrades=host_options.unattended_upgrades)
         spec = machine.Machine(
             name=name,
@@ -81,7 +75,5 @@ class JumpHost(pulumi.ComponentResource):
             public_address_id=address.id,
         )
         # Nobody can use the address before the machine exists.
-        self.address = pulumi.Output.all(address.ip_address, virtual_machine.id).apply(
-            lambda values: str(values[0])
-        )
+        self.address = resources.make_dependent(address.ip_address, virtual_machine.id)
         self.register_outputs({"hostName": self.host_name, "address": self.address})

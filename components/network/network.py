@@ -1,4 +1,4 @@
-"""The network of a cluster: its resource group, a new or existing subnet, and the operators' access to it."""
+"""The network of a cluster: resource group, new or existing subnet, and the way in."""
 
 import dataclasses
 from collections.abc import Sequence
@@ -11,7 +11,7 @@ import pulumi_azure_native.resources as azure_resources
 from azure_swarm import ssh
 from azure_swarm.components import inputs, options, validators
 from azure_swarm.components.azure import names, resources
-from azure_swarm.components.network import bastion, jump_host, security_rules
+from azure_swarm.components.network import bastion, fixed, jump_host, security_rules
 from azure_swarm.providers.swarm import sdk
 
 _LONGEST_NAME = validators.LONGEST_HOST_NAME - len("-jump")
@@ -36,11 +36,15 @@ class ClusterNetworkArgs(TypedDict):
     One that runs already keeps what is wrong, with a warning; default nothing.
     """
     protect: NotRequired[bool]
-    """Whether the resource group, and with it everything, is protected from `destroy`; default no."""
+    """Whether the resource group, and with it everything, is protected from `destroy`;
+    default no.
+    """
 
 
 class ClusterNetwork(pulumi.ComponentResource):
-    """Resource group, virtual network, subnet with security group and NAT gateway, SSH authority and access."""
+    """Resource group, virtual network, subnet with security group and NAT gateway, SSH
+    authority and access.
+    """
 
     place: resources.Place
     """Where other components create their resources."""
@@ -63,27 +67,25 @@ class ClusterNetwork(pulumi.ComponentResource):
     ) -> None:
         network = args.get("network_options", options.NetworkOptions())
         access = args["access_options"]
-        _check(name, args, network, access)
+        with inputs.Checks(f"ClusterNetwork '{name}'") as checks:
+            checks.check(ClusterNetworkArgs, args)
+            checks.require("name", name, validators.host_name(_LONGEST_NAME)(name))
+            checks.refuse(options.list_network_conflicts(network, access))
         self.open_ports = sorted(set(args.get("open_ports", ())))
         self.inside_ports = sorted(set(args.get("inside_ports", ())))
-        self._fixed = _list_fixed(network)
+
         refusal = args.get("refusal")
-        wrong = (
-            []
-            if refusal is None
-            else [conflict.field for conflict in refusal.conflicts]
-        )
+        wrong = []
         if refusal is not None:
+            wrong = [conflict.field for conflict in refusal.conflicts]
             pulumi.warn(str(refusal))
-        facts = {**self._fixed, "openPorts": self.open_ports, "wrong": wrong}
-        super().__init__(
-            "azure-swarm:components:ClusterNetwork",
-            name,
-            facts,
-            _add_refusals(name, refusal, opts),
-        )
+        fixed_facts = fixed.make_facts(network)
+        facts = {**fixed_facts, "openPorts": self.open_ports, "wrong": wrong}
+        opts = pulumi.ResourceOptions.merge(opts, fixed.make_options(name, refusal))
+        super().__init__("azure-swarm:components:ClusterNetwork", name, facts, opts)
         self._name = name
         self._network = network
+
         self._group = azure_resources.ResourceGroup(
             f"{name}-group",
             resource_group_name=names.make_group_name(name),
@@ -95,47 +97,18 @@ class ClusterNetwork(pulumi.ComponentResource):
             ),
         )
         self._options = resources.make_options(self)
-        self.security_group_id = self._create_security_group(access).id
-        comment = f"{pulumi.get_project()}-{pulumi.get_stack()}"
-        authority = sdk.SshAuthority(
-            f"{name}-authority",
-            {"comment": comment},
-            pulumi.ResourceOptions(parent=self, ignore_changes=["comment"]),
-        )
-        self.place = self._create_place(authority)
-        self.access = ssh.SshAccess(
-            ca_public_key=authority.ca_public_key,
-            operator_private_key=authority.operator_private_key,
-            # The jump host resolves no names on Azure.
-            addresses={},
-        )
-        self.bastion_id = None
-        self._open_access(access, args.get("host_options", options.HostOptions()))
-        jump_host = self.access.jump_host or ""
-        known = {
-            "resourceGroupName": self._group.name,
-            "jumpHost": jump_host,
-            "wrong": wrong,
-        }
-        self.register_outputs({**known, **self._fixed})
 
-    def _create_security_group(
-        self, access: options.AccessOptions
-    ) -> azure_network.NetworkSecurityGroup:
-        network = self._network
         ssh_subnets = [network.host_subnet]
-        if (
-            not network.subnet_id
-            and validators.room_for_bastion(network.address_space) is None
-        ):
+        space = network.address_space
+        if not network.subnet_id and validators.room_for_bastion(space) is None:
             # Without Azure Bastion, too: all kinds of access have the same rules, so a
             # move from one to another closes no way before the next one works.
-            ssh_subnets.append(validators.find_bastion_subnet(network.address_space))
-        return azure_network.NetworkSecurityGroup(
-            f"{self._name}-nsg",
+            ssh_subnets.append(validators.find_bastion_subnet(space))
+        security_group = azure_network.NetworkSecurityGroup(
+            f"{name}-nsg",
             resource_group_name=self._group.name,
             location=network.location,
-            network_security_group_name=f"{self._name}-nsg",
+            network_security_group_name=f"{name}-nsg",
             security_rules=security_rules.make_host_rules(
                 network.host_subnet,
                 ssh_subnets,
@@ -145,6 +118,25 @@ class ClusterNetwork(pulumi.ComponentResource):
                 self.inside_ports,
             ),
             opts=self._options,
+        )
+        self.security_group_id = security_group.id
+
+        authority = sdk.SshAuthority(
+            f"{name}-authority",
+            {"comment": f"{pulumi.get_project()}-{pulumi.get_stack()}"},
+            pulumi.ResourceOptions(parent=self, ignore_changes=["comment"]),
+        )
+        self.place = self._create_place(authority)
+        self.bastion_id = None
+        host_options = args.get("host_options", options.HostOptions())
+        self.access = self._create_access(access, host_options)
+        self.register_outputs(
+            {
+                "resourceGroupName": self._group.name,
+                "jumpHost": self.access.jump_host or "",
+                "wrong": wrong,
+                **fixed_facts,
+            }
         )
 
     def _create_place(self, authority: sdk.SshAuthority) -> resources.Place:
@@ -156,7 +148,7 @@ class ClusterNetwork(pulumi.ComponentResource):
             group_name=self._group.name,
             location=network.location,
             authority=authority,
-            subnet=self._fixed["subnetId"] or f"{vnet_name}/{network.host_subnet}",
+            subnet=network.subnet_id.lower() or f"{vnet_name}/{network.host_subnet}",
             subnet_id=pulumi.Output.from_input(network.subnet_id),
             # An existing subnet may have a security group of its owner's, or none, so
             # ours is on the interfaces.
@@ -164,6 +156,7 @@ class ClusterNetwork(pulumi.ComponentResource):
         )
         if network.subnet_id:
             return place
+
         vnet = azure_network.VirtualNetwork(
             vnet_name,
             resource_group_name=place.group_name,
@@ -177,6 +170,16 @@ class ClusterNetwork(pulumi.ComponentResource):
         way_out = resources.create_public_address(
             f"{self._name}-nat-ip", place, self._options
         )
+        gateway = azure_network.NatGateway(
+            f"{self._name}-nat",
+            resource_group_name=place.group_name,
+            location=place.location,
+            nat_gateway_name=f"{self._name}-nat",
+            sku={"name": "Standard"},
+            public_ip_addresses=[{"id": way_out.id}],
+            idle_timeout_in_minutes=4,
+            opts=self._options,
+        )
         self._subnet = azure_network.Subnet(
             f"{self._name}-hosts",
             resource_group_name=place.group_name,
@@ -184,7 +187,7 @@ class ClusterNetwork(pulumi.ComponentResource):
             subnet_name=f"{self._name}-hosts",
             address_prefix=network.host_subnet,
             network_security_group={"id": self.security_group_id},
-            nat_gateway={"id": self._create_nat_gateway(place, way_out).id},
+            nat_gateway={"id": gateway.id},
             # On by default at the API version that azure-native sends.
             default_outbound_access=False,
             opts=self._options,
@@ -196,25 +199,18 @@ class ClusterNetwork(pulumi.ComponentResource):
             way_out=way_out.ip_address.apply(str),
         )
 
-    def _create_nat_gateway(
-        self, place: resources.Place, address: azure_network.PublicIPAddress
-    ) -> azure_network.NatGateway:
-        return azure_network.NatGateway(
-            f"{self._name}-nat",
-            resource_group_name=place.group_name,
-            location=place.location,
-            nat_gateway_name=f"{self._name}-nat",
-            sku={"name": "Standard"},
-            public_ip_addresses=[{"id": address.id}],
-            idle_timeout_in_minutes=4,
-            opts=self._options,
-        )
-
-    def _open_access(
+    def _create_access(
         self, access: options.AccessOptions, host_options: options.HostOptions
-    ) -> None:
-        """Create the jump host or Azure Bastion, and add it to the connection settings."""
+    ) -> resources.Access:
+        """Create the jump host or Azure Bastion, and return how to reach the hosts."""
+        direct: resources.Access = ssh.SshAccess(
+            ca_public_key=self.place.authority.ca_public_key,
+            operator_private_key=self.place.authority.operator_private_key,
+            # The jump host resolves no names on Azure.
+            addresses={},
+        )
         child = pulumi.ResourceOptions(parent=self)
+
         if access.kind is options.AccessKind.JUMP:
             jump_args: jump_host.JumpHostArgs = {
                 "place": self.place,
@@ -222,10 +218,11 @@ class ClusterNetwork(pulumi.ComponentResource):
                 "host_options": host_options,
             }
             jump = jump_host.JumpHost(f"{self._name}-jump", jump_args, child)
-            self.access = dataclasses.replace(
-                self.access, jump_host=jump.address, jump_name=jump.host_name
+            return dataclasses.replace(
+                direct, jump_host=jump.address, jump_name=jump.host_name
             )
-        elif access.kind is options.AccessKind.BASTION:
+
+        if access.kind is options.AccessKind.BASTION:
             bastion_args: bastion.BastionArgs = {
                 "place": self.place,
                 "network_name": self._vnet_name,
@@ -235,94 +232,8 @@ class ClusterNetwork(pulumi.ComponentResource):
             }
             host = bastion.Bastion(f"{self._name}-bastion", bastion_args, child)
             self.bastion_id = host.resource_id
-            self.access = dataclasses.replace(
-                self.access, proxy_command=host.proxy_command
-            )
-        elif access.proxy_command:
-            self.access = dataclasses.replace(
-                self.access, proxy_command=access.proxy_command
-            )
+            return dataclasses.replace(direct, proxy_command=host.proxy_command)
 
-
-def _check(
-    name: str,
-    args: ClusterNetworkArgs,
-    network: options.NetworkOptions,
-    access: options.AccessOptions,
-) -> None:
-    with inputs.Checks(f"ClusterNetwork '{name}'") as checks:
-        checks.check(ClusterNetworkArgs, args)
-        checks.require("name", name, validators.host_name(_LONGEST_NAME)(name))
-        checks.refuse(options.list_network_conflicts(network, access))
-
-
-def _list_fixed(network: options.NetworkOptions) -> dict[str, str]:
-    """Return what a running environment cannot change."""
-    fixed = {
-        # Azure ignores the case of ids: another spelling is the same subnet.
-        "subnetId": network.subnet_id.lower(),
-        "location": network.location,
-        # The swarm keeps these. But the security group, which opens the port, would
-        # change before the swarm refuses.
-        "dataPathPort": str(network.data_path_port),
-        "swarmAddressPool": network.swarm_address_pool,
-        "swarmSubnetSize": str(network.swarm_subnet_size),
-    }
-    # A network of somebody else's may have any range.
-    return (
-        fixed if network.subnet_id else {**fixed, "addressSpace": network.address_space}
-    )
-
-
-def _add_refusals(
-    name: str, refusal: inputs.InputError | None, opts: pulumi.ResourceOptions | None
-) -> pulumi.ResourceOptions:
-    """Add to the caller's options the hook that refuses changes of what is fixed, and what is wrong from the start.
-
-    All other resources wait for the network, so nothing has changed yet, with and
-    without a preview.
-    """
-
-    def refuse(args: pulumi.ResourceHookArgs) -> None:
-        _refuse_move(args)
-        _refuse_new(refusal, args)
-
-    hook = pulumi.ResourceHook(
-        f"{name}-refusals", refuse, pulumi.ResourceHookOptions(on_dry_run=True)
-    )
-    binding = pulumi.ResourceHookBinding(before_create=[hook], before_update=[hook])
-    return pulumi.ResourceOptions.merge(opts, pulumi.ResourceOptions(hooks=binding))
-
-
-def _refuse_new(
-    refusal: inputs.InputError | None, args: pulumi.ResourceHookArgs
-) -> None:
-    """Refuse what is wrong, unless the environment runs with it already."""
-    if refusal is None:
-        return
-    kept = [] if args.old_inputs is None else (args.old_outputs or {}).get("wrong")
-    # Without this output, the state is that of an older program, which refused nothing.
-    if kept is not None and any(
-        conflict.field not in kept for conflict in refusal.conflicts
-    ):
-        raise refusal
-
-
-def _refuse_move(args: pulumi.ResourceHookArgs) -> None:
-    """Refuse to change what Azure or the swarm keeps, and a subnet that the present hosts do not reach."""
-    for key, field, what in (
-        ("location", "location", "region"),
-        ("subnetId", "subnet_id", "subnet"),
-        ("addressSpace", "address_space", "address space"),
-        ("dataPathPort", "data_path_port", "port"),
-        ("swarmAddressPool", "swarm_address_pool", "address pool"),
-        ("swarmSubnetSize", "swarm_subnet_size", "subnet size"),
-    ):
-        current = (args.old_outputs or {}).get(key)
-        wanted = (args.new_inputs or {}).get(key)
-        if None not in (current, wanted) and current != wanted:
-            expected = f"{current!r}, where this stack is (another {what} needs a stack of its own)"
-            raise inputs.InputError(
-                f"ClusterNetwork '{args.name}'",
-                [inputs.Conflict(field, expected, wanted)],
-            )
+        if access.proxy_command:
+            return dataclasses.replace(direct, proxy_command=access.proxy_command)
+        return direct

@@ -29,45 +29,29 @@ def make_host_rules(
     what Azure leaves open by default, the load balancer's probes included, so these
     have a rule of their own.
     """
-    published = (
-        [
-            _make_rule(
-                "published", "Tcp", ["Internet"], [str(port) for port in open_ports]
-            )
-        ]
-        if open_ports
-        else []
-    )
-    inside = (
-        [_make_rule("inside", "Tcp", [subnet], [str(port) for port in inside_ports])]
-        if inside_ports
-        else []
-    )
-    return _close(
-        [
-            _make_rule("operator-ssh", "Tcp", operator_networks, ["22"]),
-            _make_rule("inside-ssh", "Tcp", ssh_subnets, ["22"]),
-            _make_rule("swarm-management", "Tcp", [subnet], ["2377", "7946"]),
-            _make_rule(
-                "swarm-gossip-and-overlay",
-                "Udp",
-                [subnet],
-                ["7946", str(data_path_port)],
-            ),
-            _make_rule("swarm-encrypted-overlay", "Esp", [subnet], ["*"]),
-            _make_rule(
-                "probe", "Tcp", ["AzureLoadBalancer"], [str(boot.READINESS_PORT)]
-            ),
-            *published,
-            *inside,
-        ]
-    )
+    overlay_ports = ["7946", str(data_path_port)]
+    rules = [
+        _make_rule("operator-ssh", "Tcp", operator_networks, ["22"]),
+        _make_rule("inside-ssh", "Tcp", ssh_subnets, ["22"]),
+        _make_rule("swarm-management", "Tcp", [subnet], ["2377", "7946"]),
+        _make_rule("swarm-gossip-and-overlay", "Udp", [subnet], overlay_ports),
+        _make_rule("swarm-encrypted-overlay", "Esp", [subnet], ["*"]),
+        _make_rule("probe", "Tcp", ["AzureLoadBalancer"], [str(boot.READINESS_PORT)]),
+    ]
+    if open_ports:
+        ports = [str(port) for port in open_ports]
+        rules.append(_make_rule("published", "Tcp", ["Internet"], ports))
+    if inside_ports:
+        ports = [str(port) for port in inside_ports]
+        rules.append(_make_rule("inside", "Tcp", [subnet], ports))
+    return _close(rules)
 
 
 def make_bastion_rules(operator_networks: Sequence[str]) -> list[dict[str, Any]]:
-    """Return the rules that Azure Bastion needs (https://learn.microsoft.com/azure/bastion/bastion-nsg).
+    """Return the rules that Azure Bastion needs.
 
-    Azure refuses a security group on Bastion's subnet that lacks one of them.
+    Azure refuses a security group on Bastion's subnet that lacks one of them:
+    https://learn.microsoft.com/azure/bastion/bastion-nsg
     """
     network = "VirtualNetwork"
     inbound = [
@@ -96,10 +80,8 @@ def _number(rules: Sequence[dict[str, Any]]) -> list[dict[str, Any]]:
 
 
 def _close(rules: Sequence[dict[str, Any]]) -> list[dict[str, Any]]:
-    closed = _make_rule("closed", "*", ["*"], ["*"]) | {
-        "access": "Deny",
-        "priority": _LAST_PRIORITY,
-    }
+    closed = _make_rule("closed", "*", ["*"], ["*"])
+    closed |= {"access": "Deny", "priority": _LAST_PRIORITY}
     return [*_number(rules), closed]
 
 

@@ -1,4 +1,4 @@
-"""The content of a build context, as Docker sends it to a build: without what .dockerignore excludes."""
+"""The content of a build context, without what .dockerignore excludes."""
 
 import hashlib
 import os
@@ -28,31 +28,25 @@ class Ignored:
     """
 
     def __init__(self, file: pathlib.Path) -> None:
-        lines = (
-            file.read_text(encoding="utf-8-sig").splitlines() if file.is_file() else []
-        )
-        texts = [
-            line.strip() for line in lines if line.strip() and not line.startswith("#")
-        ]
-        self._patterns = [
-            (_compile(file, text.removeprefix("!")), not text.startswith("!"))
-            for text in texts
-        ]
-        exceptions = [
-            _normalize(text.removeprefix("!")) for text in texts if text.startswith("!")
-        ]
-        # Up to the first wildcard.
-        self._exceptions = [re.split(r"[*?[\\]", f"{text}/")[0] for text in exceptions]
+        content = file.read_text(encoding="utf-8-sig") if file.is_file() else ""
+        self._patterns: list[tuple[re.Pattern[str], bool]] = []
+        # How the paths of exceptions begin, up to the first wildcard.
+        self._exceptions: list[str] = []
+        for line in content.splitlines():
+            text = line.strip()
+            if not text or line.startswith("#"):
+                continue
+            is_exception = text.startswith("!")
+            text = text.removeprefix("!")
+            self._patterns.append((_compile(file, text), not is_exception))
+            if is_exception:
+                self._exceptions.append(re.split(r"[*?[\\]", f"{_normalize(text)}/")[0])
 
     def __contains__(self, path: str) -> bool:
-        return next(
-            (
-                ignores
-                for pattern, ignores in reversed(self._patterns)
-                if pattern.fullmatch(path)
-            ),
-            False,
-        )
+        for pattern, ignores in reversed(self._patterns):
+            if pattern.fullmatch(path):
+                return ignores
+        return False
 
     def may_keep_some_of(self, folder: str) -> bool:
         """True if an exception may be for something below an excluded folder.
@@ -73,8 +67,20 @@ def _normalize(text: str) -> str:
 def _compile(file: pathlib.Path, text: str) -> re.Pattern[str]:
     """Return the expression for the paths that a pattern means, and for everything below them."""
     tokens = _TOKEN.findall(_normalize(text))
-    end = ".*" if tokens and tokens[-1] == "**" else ""
-    parts = [_translate(token) for token in (tokens[:-1] if end else tokens)]
+    end = ""
+    if tokens[-1:] == ["**"]:
+        tokens.pop()
+        end = ".*"
+    parts = []
+    for token in tokens:
+        if token in _WILDCARDS:
+            parts.append(_WILDCARDS[token])
+        elif len(token) > 2:
+            # A set of characters.
+            parts.append(token)
+        else:
+            parts.append(re.escape(token[-1]))
+
     try:
         return re.compile("".join(parts) + end + "(/.*)?", re.DOTALL)
     except re.error as error:
@@ -84,18 +90,12 @@ def _compile(file: pathlib.Path, text: str) -> re.Pattern[str]:
         raise inputs.ComponentError(sentence) from error
 
 
-def _translate(token: str) -> str:
-    if token in _WILDCARDS or len(token) > 2:
-        return _WILDCARDS.get(token, token)
-    return re.escape(token[-1])
-
-
 def hash_context(
     context: pathlib.Path,
     extra: Sequence[str] = (),
     dockerfile: pathlib.Path | None = None,
 ) -> str:
-    """Return a hash of a build context (names, contents, executable bits) and of the other inputs in `extra`.
+    """Return a hash of `extra` and of a context's names, contents and executable bits.
 
     As in BuildKit, a .dockerignore file of the Dockerfile's own takes the place of the
     one in the context.
@@ -106,7 +106,15 @@ def hash_context(
     try:
         for name, entry in _list_entries(context, ignored):
             digest.update(f"\0{name}\0".encode())
-            _add_content(digest, entry)
+            if entry.is_symlink():
+                digest.update(f"link\0{os.readlink(entry.path)}".encode())
+            elif entry.is_file():
+                status = entry.stat()
+                executable = status.st_mode & 0o100
+                digest.update(f"file\0{executable}\0{status.st_size}\0".encode())
+                with open(entry.path, "rb", buffering=0) as file:
+                    while block := file.read(_BLOCK):
+                        digest.update(block)
     except OSError as error:
         sentence = (
             f"{error.filename} must be readable, or excluded by .dockerignore; "
@@ -119,7 +127,7 @@ def hash_context(
 def _list_entries(
     folder: str | pathlib.Path, ignored: Ignored, prefix: str = ""
 ) -> Iterator[tuple[str, Entry]]:
-    """List what is in a folder, without the files that Python compiles and that the program writes."""
+    """List what is in a folder, without what Python and this program write there."""
     for entry in sorted(os.scandir(folder), key=lambda entry: entry.name):
         name = f"{prefix}{entry.name}"
         if entry.name in ("__pycache__", FILES):
@@ -130,14 +138,3 @@ def _list_entries(
             continue
         if entry.is_dir(follow_symlinks=False):
             yield from _list_entries(entry.path, ignored, f"{name}/")
-
-
-def _add_content(digest: "hashlib._Hash", entry: Entry) -> None:
-    if entry.is_symlink():
-        digest.update(f"link\0{os.readlink(entry.path)}".encode())
-    elif entry.is_file():
-        status = entry.stat()
-        digest.update(f"file\0{status.st_mode & 0o100}\0{status.st_size}\0".encode())
-        with open(entry.path, "rb", buffering=0) as file:
-            while block := file.read(_BLOCK):
-                digest.update(block)

@@ -18,7 +18,7 @@ _LAST_LINES = 20
 # The engine uses an account for Docker Hub only with this address.
 _DOCKER_HUB = "https://index.docker.io/v1/"
 _FILES = pathlib.Path(build_context.FILES)
-"""The folder for the logs of builds, and for the text of inline Dockerfiles: pulumi-docker reads files only.
+"""The folder for the logs of builds, and for inline Dockerfiles, which must be files.
 
 It is in the project, since a preview compares the paths, which must be the same on every machine.
 """
@@ -34,7 +34,7 @@ class Registry(Protocol):
 
     @property
     def push_login(self) -> Mapping[str, pulumi.Input[str]]:
-        """The account that pushes images, in the format of the Engine API: username, password and serveraddress.
+        """The account that pushes images: username, password and serveraddress.
 
         The address may differ from `server`, if images are pushed by another way than
         hosts pull them.
@@ -49,7 +49,7 @@ class Registry(Protocol):
 
     @property
     def authorities(self) -> Mapping[str, pulumi.Input[str]]:
-        """By server, the certificate authority in PEM form that hosts trust for it; empty if their system does."""
+        """By server, the authority in PEM form to trust; empty if the system trusts it."""
 
     @property
     def docker(self) -> docker.Provider:
@@ -57,7 +57,7 @@ class Registry(Protocol):
 
     @property
     def resource_id(self) -> pulumi.Output[str] | None:
-        """The id of the component's registry on Azure, for logs and locks; None if it is somebody else's."""
+        """The id on Azure, for logs and locks; None if the registry is somebody else's."""
 
 
 class ContainerImageArgs(TypedDict):
@@ -78,7 +78,9 @@ class ContainerImageArgs(TypedDict):
     target: NotRequired[str]
     """The stage to build; default the last one."""
     options: NotRequired[Mapping[str, Any]]
-    """Other arguments of pulumi-docker's build, and the places of `additional_contexts` by name; default none."""
+    """Other arguments of pulumi-docker's build, and the places of `additional_contexts`
+    by name; default none.
+    """
     platform: NotRequired[str]
     """What it is built for, such as linux/amd64, unless `options` say so; default the
     processor of the machine that builds it.
@@ -111,29 +113,51 @@ class ContainerImage(pulumi.ComponentResource):
             context = pathlib.Path(args["context"])
             name_of_file = args.get("dockerfile", "Dockerfile")
             text = args.get("dockerfile_inline")
-            dockerfile = _write_dockerfile(text) if text else context / name_of_file
-            exists = context.is_dir() and dockerfile.is_file()
-            checks.require(
-                "context",
-                args["context"],
-                None if exists else f"a folder with a {name_of_file}",
-            )
-        options = _make_options(args.get("options", {}))
+            dockerfile = context / name_of_file
+            if text:
+                # The name depends on the text, since programs may run at once.
+                digest = hashlib.sha256(text.encode()).hexdigest()
+                dockerfile = _FILES / digest[:_TAG_DIGITS]
+                _FILES.mkdir(exist_ok=True)
+                dockerfile.write_text(text, encoding="utf-8")
+            if not (context.is_dir() and dockerfile.is_file()):
+                expected = f"a folder with a {name_of_file}"
+                checks.require("context", args["context"], expected)
+
+        # Paths are relative to the project, where the plugin runs: two checkouts of one
+        # commit build one image.
+        options = dict(args.get("options", {}))
+        if contexts := options.get("additional_contexts"):
+            options["additional_contexts"] = [
+                f"{key}={_make_relative(place)}" for key, place in contexts.items()
+            ]
+        if secrets := options.get("secrets"):
+            options["secrets"] = [
+                {**secret, "src": _make_relative(secret["src"])} for secret in secrets
+            ]
         content = _hash_content(args, dockerfile, options)
-        super().__init__(
-            "azure-swarm:components:ContainerImage", name, {"content": content}, opts
-        )
-        log = _create_log(name)
-        pushed_to = pulumi.Output.concat(
-            args["registry"].push_login["serveraddress"], "/", args["repository"]
-        )
-        child = pulumi.ResourceOptions(parent=self, provider=args["registry"].docker)
+        facts = {"content": content}
+        super().__init__("azure-swarm:components:ContainerImage", name, facts, opts)
+
+        log = _FILES / f"{name}.log"
+        _FILES.mkdir(exist_ok=True)
+        log.unlink(missing_ok=True)
+
+        def show_log(_failure: pulumi.ErrorHookArgs) -> bool:
+            # The error of a build names only the command.
+            if log.is_file():
+                lines = log.read_text(encoding="utf-8", errors="replace").splitlines()
+                head = f"The build of '{name}' failed. The end of its log:"
+                pulumi.error("\n".join([head, *lines[-_LAST_LINES:]]))
+            return False
+
+        registry = args["registry"]
+        repository = args["repository"]
+        push_server = registry.push_login["serveraddress"]
         built = docker.RemoteImage(
             f"{name}-build",
-            name=pulumi.Output.concat(pushed_to, ":", content),
+            name=pulumi.Output.concat(push_server, "/", repository, ":", content),
             build={
-                # Relative to the project, where the plugin runs: two checkouts of one
-                # commit build one image.
                 "context": os.path.relpath(context),
                 "dockerfile": os.path.relpath(dockerfile, context),
                 "build_args": dict(args.get("build_args", {})),
@@ -143,8 +167,16 @@ class ContainerImage(pulumi.ComponentResource):
                 **options,
             },
             triggers={"content": content},
-            opts=pulumi.ResourceOptions.merge(
-                child, _make_build_options(name, log, args.get("platform"))
+            opts=pulumi.ResourceOptions(
+                parent=self,
+                provider=registry.docker,
+                hooks=pulumi.ResourceHookBinding(
+                    on_error=[pulumi.ErrorHook(f"{name}-log", show_log)]
+                ),
+                # Another platform builds the image anew, unless the state has none. Such
+                # an image was built for the right one, or its hosts could not run it.
+                ignore_changes=["build.platform"],
+                replacement_trigger=args.get("platform"),
             ),
         )
         earlier = [args["after"].pushed] if "after" in args else []
@@ -154,13 +186,13 @@ class ContainerImage(pulumi.ComponentResource):
             # Old digests must stay pullable for a rollback.
             keep_remotely=True,
             triggers={"content": content, "image": built.image_id},
-            opts=pulumi.ResourceOptions.merge(
-                child, pulumi.ResourceOptions(depends_on=earlier)
+            opts=pulumi.ResourceOptions(
+                parent=self, provider=registry.docker, depends_on=earlier
             ),
         )
         self.digest = self.pushed.sha256_digest
         self.reference = pulumi.Output.concat(
-            args["registry"].server, "/", args["repository"], "@", self.digest
+            registry.server, "/", repository, "@", self.digest
         )
         self.register_outputs({"reference": self.reference})
 
@@ -177,11 +209,12 @@ def _hash_content(
         args.get("target", ""),
         repr(sorted(args.get("build_args", {}).items())),
     ]
-    extra += [repr(sorted(options.items()))] if options else []
-    places = map(
-        pathlib.Path, args.get("options", {}).get("additional_contexts", {}).values()
-    )
-    extra += [build_context.hash_context(place) for place in places if place.is_dir()]
+    if options:
+        extra.append(repr(sorted(options.items())))
+    for place in args.get("options", {}).get("additional_contexts", {}).values():
+        folder = pathlib.Path(place)
+        if folder.is_dir():
+            extra.append(build_context.hash_context(folder))
     return build_context.hash_context(pathlib.Path(args["context"]), extra, dockerfile)
 
 
@@ -202,8 +235,12 @@ def create_provider(
     depends_on: Sequence[pulumi.Resource] = (),
 ) -> docker.Provider:
     """Create a Docker provider that is logged in with an account."""
-    password = pulumi.Output.from_input(login["password"]).apply(
-        _fill_in, run_with_unknowns=True
+    # Without some password, a preview that does not know a new one could not compare
+    # the images.
+    given: pulumi.Output[str] = pulumi.Output.from_input(login["password"])
+    password = given.apply(
+        lambda text: "unknown" if pulumi.contains_unknowns(text) else text,
+        run_with_unknowns=True,
     )
     account = {
         "address": login["serveraddress"],
@@ -215,80 +252,6 @@ def create_provider(
     host: Any = pulumi.Output.from_input(None)
     opts = pulumi.ResourceOptions(parent=parent, depends_on=list(depends_on))
     return docker.Provider(name, registry_auth=[account], host=host, opts=opts)
-
-
-def _fill_in(password: str) -> str:
-    """Return the password, or any text if a preview does not know a new one: else it could not compare the images."""
-    return "unknown" if pulumi.contains_unknowns(password) else password
-
-
-def _write_dockerfile(text: str) -> pathlib.Path:
-    """Write an inline Dockerfile, and return the file.
-
-    Its name depends on the text, since programs may run at once.
-    """
-    file = _FILES / hashlib.sha256(text.encode()).hexdigest()[:_TAG_DIGITS]
-    _FILES.mkdir(exist_ok=True)
-    file.write_text(text, encoding="utf-8")
-    return file
-
-
-def _create_log(name: str) -> pathlib.Path:
-    """Create the folder for a build's log, without the log of an earlier build, and return the file."""
-    _FILES.mkdir(exist_ok=True)
-    log = _FILES / f"{name}.log"
-    log.unlink(missing_ok=True)
-    return log
-
-
-def _make_build_options(
-    name: str, log: pathlib.Path, platform: str | None
-) -> pulumi.ResourceOptions:
-    """Return the options of a build.
-
-    Another platform builds the image anew, but not one that had none in the state.
-
-    That image was built for the right one, or its hosts could not run it. Its next
-    build names the platform.
-    """
-    return pulumi.ResourceOptions(
-        hooks=_show_log_of_failure(name, log),
-        ignore_changes=["build.platform"],
-        replacement_trigger=platform,
-    )
-
-
-def _show_log_of_failure(name: str, log: pathlib.Path) -> pulumi.ResourceHookBinding:
-    """Return the hook that prints the end of a build's log if the build fails: the error names only the command."""
-
-    def show(_failure: pulumi.ErrorHookArgs) -> bool:
-        if log.is_file():
-            lines = log.read_text(encoding="utf-8", errors="replace").splitlines()[
-                -_LAST_LINES:
-            ]
-            pulumi.error(
-                "\n".join(
-                    [f"The build of '{name}' failed. The end of its log:", *lines]
-                )
-            )
-        return False
-
-    return pulumi.ResourceHookBinding(on_error=[pulumi.ErrorHook(f"{name}-log", show)])
-
-
-def _make_options(options: Mapping[str, Any]) -> dict[str, Any]:
-    """Return options with paths relative to the project, as that of the context is."""
-    contexts = options.get("additional_contexts", {}).items()
-    made = {
-        "additional_contexts": [
-            f"{name}={_make_relative(place)}" for name, place in contexts
-        ],
-        "secrets": [
-            {**secret, "src": _make_relative(secret["src"])}
-            for secret in options.get("secrets", [])
-        ],
-    }
-    return {**options, **{key: value for key, value in made.items() if value}}
 
 
 def _make_relative(place: str) -> str:

@@ -1,4 +1,4 @@
-"""An image that another cluster has built and runs, copied into the private registry by its digest."""
+"""An image that another cluster runs, copied into the private registry by its digest."""
 
 import dataclasses
 from collections.abc import Mapping
@@ -34,7 +34,9 @@ class CopiedImageArgs(TypedDict):
     repository: Annotated[str, validators.repository]
     """Its name there, such as shop/web."""
     digest: NotRequired[Annotated[str, validators.digest]]
-    """The digest of an image that the registry has, or that the other cluster runs; default what that runs."""
+    """The digest of an image that the registry has, or that the other cluster runs;
+    default what that runs.
+    """
     source: NotRequired[ImageSource]
     """The other cluster; default none, so the registry must have the image."""
 
@@ -58,13 +60,10 @@ class CopiedImage(pulumi.ComponentResource):
     ) -> None:
         with inputs.Checks(f"CopiedImage '{name}'") as checks:
             checks.check(CopiedImageArgs, args)
-            given = "source" in args or "digest" in args
-            checks.require(
-                "digest",
-                None,
-                None if given else "given, since there is no other cluster",
-            )
+            if "source" not in args and "digest" not in args:
+                checks.require("digest", None, "given, since there is no other cluster")
         super().__init__("azure-swarm:components:CopiedImage", name, None, opts)
+
         registry = args["registry"]
         repository = args["repository"]
         digest = args.get("digest", "")
@@ -72,12 +71,13 @@ class CopiedImage(pulumi.ComponentResource):
         present = pulumi.Output.concat(
             registry.push_login["serveraddress"], "/", repository, "@", digest
         )
+        image = pulumi.Output.all(source.images, present).apply(
+            lambda known: _choose(name, source.name, digest, *known)
+        )
         copy = sdk.ImageCopy(
             f"{name}-copy",
             {
-                "source": pulumi.Output.all(source.images, present).apply(
-                    lambda known: _choose(name, source.name, digest, *known)
-                ),
+                "source": image,
                 "source_login": source.login,
                 "repository": repository,
                 "login": registry.push_login,

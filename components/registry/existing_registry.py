@@ -25,7 +25,9 @@ class ExistingRegistry(pulumi.ComponentResource):
     server: pulumi.Output[str]
     """The address that the names of its images begin with."""
     push_login: Mapping[str, pulumi.Input[str]]
-    """The account that pushes images, in the format of the Engine API: username, password and serveraddress."""
+    """The account that pushes images, in the format of the Engine API: username,
+    password and serveraddress.
+    """
     pull_login: Mapping[str, pulumi.Input[str]]
     """The account that nodes pull images with: the same one."""
     authorities: Mapping[str, str]
@@ -42,16 +44,11 @@ class ExistingRegistry(pulumi.ComponentResource):
         opts: pulumi.ResourceOptions | None = None,
     ) -> None:
         inputs.check(f"ExistingRegistry '{name}'", ExistingRegistryArgs, args)
-        super().__init__(
-            "azure-swarm:components:ExistingRegistry",
-            name,
-            {"server": args["server"]},
-            opts,
-        )
+        facts = {"server": args["server"]}
+        super().__init__("azure-swarm:components:ExistingRegistry", name, facts, opts)
         self.server = pulumi.Output.from_input(args["server"])
-        self.push_login = self.pull_login = container_image.make_login(
-            args["server"], args["account"]
-        )
+        self.push_login = container_image.make_login(args["server"], args["account"])
+        self.pull_login = self.push_login
         self.authorities = {}
         self.resource_id = None
         self.docker = container_image.create_provider(

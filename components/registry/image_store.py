@@ -16,7 +16,10 @@ from azure_swarm.components.azure import names, resources
 
 # Storage Blob Data Contributor
 # (https://learn.microsoft.com/azure/role-based-access-control/built-in-roles/storage).
-_ROLE = "ba92f5b4-2d11-453d-a403-e96b0029c9fe"
+_ROLE = (
+    "/providers/Microsoft.Authorization/roleDefinitions/"
+    "ba92f5b4-2d11-453d-a403-e96b0029c9fe"
+)
 _CONTAINER = "images"
 # An account's name has at most 24 characters, with its prefix and the hash.
 _READABLE = 10
@@ -30,7 +33,8 @@ class ImageStore:
     account_id: pulumi.Output[str]
     """The account's id on Azure.
 
-    With it, a lock depends on all parts, and goes first: Azure deletes none under it.
+    It is known once all parts exist. So a lock that uses it is deleted before them, as
+    Azure requires.
     """
     endpoint: pulumi.Output[str]
     """The URL of the account's blobs."""
@@ -62,7 +66,7 @@ def create_store(
     redundant: bool,
     protect: bool,
 ) -> ImageStore:
-    """Create account, container and identity."""
+    """Create account and container, and an identity that may read, write and delete there."""
     # Azure refuses another redundancy, and another account would be empty.
     fixed = resources.make_options(
         parent, protect=protect, ignore_changes=["accountName", "sku"]
@@ -89,27 +93,7 @@ def create_store(
         container_name=_CONTAINER,
         opts=resources.make_options(parent, protect=protect),
     )
-    identity, role = _create_identity(parent, name, place, container)
-    return ImageStore(
-        account_name=account.name,
-        account_id=pulumi.Output.all(account.id, container.id, role.id).apply(
-            lambda known: str(known[0])
-        ),
-        endpoint=account.primary_endpoints.apply(lambda endpoints: str(endpoints.blob)),
-        identity_id=pulumi.Output.all(identity.id, role.id).apply(
-            lambda known: str(known[0])
-        ),
-        client_id=identity.client_id,
-    )
 
-
-def _create_identity(
-    parent: pulumi.Resource,
-    name: str,
-    place: resources.Place,
-    container: storage.BlobContainer,
-) -> tuple[managedidentity.UserAssignedIdentity, authorization.RoleAssignment]:
-    """Create an identity that may read, write and delete the blobs of a container."""
     identity = managedidentity.UserAssignedIdentity(
         f"{name}-identity",
         resource_group_name=place.group_name,
@@ -117,20 +101,25 @@ def _create_identity(
         resource_name_=f"{name}-identity",
         opts=resources.make_options(parent),
     )
+    # Azure wants a UUID. This one is the same in every run.
+    role_name = pulumi.Output.all(container.id, identity.principal_id).apply(
+        lambda known: str(uuid.uuid5(uuid.NAMESPACE_URL, "/".join(known)))
+    )
+    subscription = container.id.apply(lambda known: known.split("/")[2])
     role = authorization.RoleAssignment(
         f"{name}-role",
-        # Azure wants a UUID. This one is the same in every run.
-        role_assignment_name=pulumi.Output.all(
-            container.id, identity.principal_id
-        ).apply(lambda known: str(uuid.uuid5(uuid.NAMESPACE_URL, "/".join(known)))),
+        role_assignment_name=role_name,
         scope=container.id,
         principal_id=identity.principal_id,
         principal_type="ServicePrincipal",
-        role_definition_id=container.id.apply(
-            lambda known: (
-                f"/subscriptions/{known.split('/')[2]}/providers/Microsoft.Authorization/roleDefinitions/{_ROLE}"
-            )
-        ),
+        role_definition_id=pulumi.Output.concat("/subscriptions/", subscription, _ROLE),
         opts=resources.make_options(parent),
     )
-    return identity, role
+
+    return ImageStore(
+        account_name=account.name,
+        account_id=resources.make_dependent(account.id, container.id, role.id),
+        endpoint=account.primary_endpoints.apply(lambda endpoints: str(endpoints.blob)),
+        identity_id=resources.make_dependent(identity.id, role.id),
+        client_id=identity.client_id,
+    )

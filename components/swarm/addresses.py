@@ -1,15 +1,13 @@
-"""Checks whether tasks, services and nodes fit the subnets of their networks, before anything is created.
-
-Pure.
+"""Checks whether tasks, services and nodes fit the subnets of their networks. Pure.
 
 On each network, swarm gives an address to every task, to every service in vip mode, and
 to every node that runs such a task; on the network `ingress`, to every node. Tasks that
 get no address wait for one without an error (swarmkit, manager/allocator/network.go).
 """
 
+import collections
 import dataclasses
 from collections.abc import Iterator, Mapping, Sequence
-from typing import Any
 
 from azure_swarm import compose
 from azure_swarm.components import inputs
@@ -40,7 +38,7 @@ class _Network:
 
     @property
     def available(self) -> int:
-        return (1 << 32 - self.prefix) - _RESERVED
+        return (1 << (32 - self.prefix)) - _RESERVED
 
 
 def refuse_full_networks(
@@ -54,10 +52,9 @@ def refuse_full_networks(
     """
     refusals = [
         f"Network '{network.name}' must have {network.needed} addresses "
-        f"({network.tasks} for tasks, "
-        f"{network.services} for services, {network.nodes} for nodes); its subnet, "
-        f"a /{network.prefix}, has "
-        f"{network.available}."
+        f"({network.tasks} for tasks, {network.services} for services, "
+        f"{network.nodes} for nodes); "
+        f"its subnet, a /{network.prefix}, has {network.available}."
         for network in _list_networks(models, hosts, subnet_size)
         if network.needed > network.available
     ]
@@ -89,19 +86,27 @@ def _list_networks(
     """List the networks that services join. The subnet of one that no file declares is unknown."""
     prefixes = {_INGRESS: subnet_size}
     for model in models.values():
-        overlays = [
-            spec for spec in model.networks.values() if spec["Driver"] == "overlay"
-        ]
-        prefixes |= {
-            f"net:{spec['Name']}": _read_prefix(spec, subnet_size) for spec in overlays
-        }
-    planned = placement.plan_tasks(models, hosts)
+        for spec in model.networks.values():
+            if spec["Driver"] != "overlay":
+                continue
+            pools = (spec.get("IPAM") or {}).get("Config") or []
+            ranges = [pool.get("IPRange") or pool.get("Subnet", "") for pool in pools]
+            sizes = (int(text.partition("/")[2]) for text in ranges if "." in text)
+            prefixes[f"net:{spec['Name']}"] = next(sizes, subnet_size)
+
+    members: dict[str, list[placement.PlannedTasks]] = collections.defaultdict(list)
+    for tasks in placement.plan_tasks(models, hosts):
+        networks = tasks.spec["TaskTemplate"].get("Networks") or []
+        references = {network["Target"] for network in networks}
+        ports = (tasks.spec.get("EndpointSpec") or {}).get("Ports") or []
+        if any(port.get("PublishMode") != "host" for port in ports):
+            references.add(_INGRESS)
+        for reference in references:
+            members[reference].append(tasks)
+
     for reference, prefix in prefixes.items():
-        members = [
-            tasks for tasks in planned if reference in _list_references(tasks.spec)
-        ]
-        if members:
-            yield _count_addresses(reference, prefix, members, hosts)
+        if reference in members:
+            yield _count_addresses(reference, prefix, members[reference], hosts)
 
 
 def _count_addresses(
@@ -110,49 +115,32 @@ def _count_addresses(
     members: Sequence[placement.PlannedTasks],
     hosts: Sequence[plans.HostPlan],
 ) -> _Network:
-    tasks = sum(member.number for member in members)
-    suitable = {host.name for member in members for host in member.hosts}
+    tasks = 0
+    services = 0
+    on_new_hosts = 0
+    started_first = 0
+    suitable = set()
+    for member in members:
+        tasks += member.number
+        suitable |= {host.name for host in member.hosts}
+        endpoint = member.spec.get("EndpointSpec") or {}
+        if endpoint.get("Mode") != "dnsrr":
+            services += 1
+        if member.is_global:
+            # A new host joins before the old one leaves, and runs the global services.
+            on_new_hosts += member.number
+        update = member.spec.get("UpdateConfig") or {}
+        if update.get("Order") == "start-first":
+            # A parallelism of 0 means all at once.
+            at_once = update.get("Parallelism", 1) or member.number
+            started_first = max(started_first, min(at_once, member.number))
+
     nodes = len(hosts) if reference == _INGRESS else min(tasks, len(suitable))
-    # A new host joins before the old one leaves, and runs the global services.
-    on_new_hosts = sum(member.number for member in members if member.is_global)
     return _Network(
         name=reference.partition(":")[2],
         prefix=prefix,
         tasks=tasks,
-        services=sum(
-            (member.spec.get("EndpointSpec") or {}).get("Mode") != "dnsrr"
-            for member in members
-        ),
+        services=services,
         nodes=nodes,
-        successors=nodes
-        + on_new_hosts
-        + max(_count_started_first(member) for member in members),
+        successors=nodes + on_new_hosts + started_first,
     )
-
-
-def _read_prefix(spec: Mapping[str, Any], subnet_size: int) -> int:
-    pools = (spec.get("IPAM") or {}).get("Config") or []
-    ranges = [pool.get("IPRange") or pool.get("Subnet", "") for pool in pools]
-    return next(
-        (int(text.partition("/")[2]) for text in ranges if "." in text), subnet_size
-    )
-
-
-def _list_references(spec: Mapping[str, Any]) -> list[str]:
-    ports = (spec.get("EndpointSpec") or {}).get("Ports") or []
-    ingress = (
-        [_INGRESS] if any(port.get("PublishMode") != "host" for port in ports) else []
-    )
-    return [
-        *ingress,
-        *(network["Target"] for network in spec["TaskTemplate"].get("Networks") or []),
-    ]
-
-
-def _count_started_first(tasks: placement.PlannedTasks) -> int:
-    """Return how many new tasks an update starts before it stops old ones."""
-    update = tasks.spec.get("UpdateConfig") or {}
-    if update.get("Order") != "start-first":
-        return 0
-    # A parallelism of 0 means all at once.
-    return min(update.get("Parallelism", 1) or tasks.number, tasks.number)

@@ -1,4 +1,4 @@
-"""A compose file on a swarm: built images, networks, configs, secrets and services as one component."""
+"""A compose file on a swarm: its images, networks, configs, secrets and services."""
 
 import base64
 import dataclasses
@@ -36,7 +36,37 @@ class ComposeFiles:
     """Secrets whose file (`*.example`) shows only the form of the value."""
 
 
-class ComposeStackArgs(TypedDict):
+class ServiceInputs(TypedDict):
+    """How services run. Each is a setting, and an input of `Cluster` and of `ComposeStack`."""
+
+    mirrored_images: NotRequired[Sequence[Annotated[str, validators.image_pattern]]]
+    """Which images of other registries nodes pull from copies in the private one, such
+    as docker.io/*; default none.
+    """
+    image_digests: NotRequired[Mapping[str, Annotated[str, validators.digest]]]
+    """The digests of images that run in place of builds, by service such as `shop_web`;
+    default none.
+    """
+    tcp_keepalive: NotRequired[bool]
+    """Whether services with a virtual address keep idle connections alive, which Docker
+    forgets; default yes.
+    """
+
+
+class ImageInputs(TypedDict):
+    """Other places that images come from. Each is an input of `Cluster` and of `ComposeStack`."""
+
+    registry_accounts: NotRequired[
+        Mapping[Annotated[str, validators.registry], pulumi.Input[str]]
+    ]
+    """The accounts that nodes pull with from other registries, as user:password by
+    server; default none.
+    """
+    images_from: NotRequired[copied_image.ImageSource]
+    """The cluster whose images run in place of builds; default none."""
+
+
+class ComposeStackArgs(ServiceInputs, ImageInputs):
     """Arguments of a `ComposeStack`."""
 
     cluster: swarm_cluster.SwarmCluster
@@ -48,22 +78,12 @@ class ComposeStackArgs(TypedDict):
 
     Nodes may pull others from it too.
     """
-    registry_accounts: NotRequired[
-        Mapping[Annotated[str, validators.registry], pulumi.Input[str]]
-    ]
-    """The accounts that nodes pull with from other registries, as user:password by server; default none."""
-    mirrored_images: NotRequired[Sequence[Annotated[str, validators.image_pattern]]]
-    """Which images of other registries nodes pull from copies in `registry`, such as docker.io/*; default none."""
-    image_digests: NotRequired[Mapping[str, Annotated[str, validators.digest]]]
-    """The digests of images that run in place of builds, by service such as `shop_web`; default none."""
-    images_from: NotRequired[copied_image.ImageSource]
-    """The cluster whose images run in place of builds; default none."""
     secrets: NotRequired[Mapping[str, pulumi.Input[str]]]
     """Values of secrets by name, in place of their files; default none."""
     external_from: NotRequired[Sequence["ComposeStack"]]
-    """The applications that declare networks, configs and secrets which are external here; default none."""
-    tcp_keepalive: NotRequired[bool]
-    """Whether services with a virtual address keep idle connections alive, which Docker forgets; default yes."""
+    """The applications that declare networks, configs and secrets which are external
+    here; default none.
+    """
 
 
 def read_compose_files(
@@ -76,11 +96,11 @@ def read_compose_files(
 ) -> ComposeFiles:
     """Read compose files, merged as `docker stack deploy -c` merges them.
 
-    The first one's folder is the base.
-
     `${NAME}` stands for the value in `environment`, by default nothing: a preview must
-    not depend on who runs it. Paths stay in the folder of the first file unless
-    `allow_outside`. With the major version of the hosts' engine, there are warnings for
+    not depend on who runs it. Paths start in the folder of the first file, and stay
+    there unless `allow_outside`.
+
+    With the major version of the hosts' engine, there are warnings for
     keys that it would ignore. Raise a `ComponentError` that names file and key.
     """
     owner = f"ComposeStack '{name}'"
@@ -97,11 +117,9 @@ def read_compose_files(
         raise inputs.ComponentError(f"{owner}: {error}") from error
     with inputs.Checks(owner) as checks:
         for port in model.published:
-            checks.require(
-                f"services.{port.service}.ports",
-                port.published,
-                validators.published_port(port.published),
-            )
+            field = f"services.{port.service}.ports"
+            expected = validators.published_port(port.published)
+            checks.require(field, port.published, expected)
     order_services(name, model)
     if engine is not None:
         model.warnings.extend(model.list_too_new(engine))
@@ -115,9 +133,10 @@ def read_compose_files(
 
 def list_ports(model: compose.StackSpec) -> list[tuple[str, int]]:
     """List the published TCP ports, each with the name of its service on the swarm."""
-    published = [port for port in model.published if port.protocol == "tcp"]
     return [
-        (model.services[port.service]["Name"], port.published) for port in published
+        (model.services[port.service]["Name"], port.published)
+        for port in model.published
+        if port.protocol == "tcp"
     ]
 
 
@@ -133,9 +152,7 @@ def list_dependencies(model: compose.StackSpec) -> dict[str, list[str]]:
         service: sorted(set(model.depends_on.get(service, {})) & set(model.services))
         for service in model.services
     }
-    needed = {
-        dependency for dependencies in known.values() for dependency in dependencies
-    }
+    needed = set().union(*known.values())
     published = {port.service for port in model.published} - needed
     entries = {
         service
@@ -152,55 +169,49 @@ def order_services(name: str, model: compose.StackSpec) -> dict[str, list[str]]:
     """
     dependencies = list_dependencies(model)
     try:
-        return {
-            service: dependencies[service]
-            for service in graphlib.TopologicalSorter(dependencies).static_order()
-        }
+        order = list(graphlib.TopologicalSorter(dependencies).static_order())
     except graphlib.CycleError as error:
         cycle = " -> ".join(reversed(error.args[1]))
         raise inputs.ComponentError(
             f"ComposeStack '{name}': depends_on must not form a cycle; got {cycle}."
         ) from error
+    return {service: dependencies[service] for service in order}
 
 
 def order_stacks(models: Mapping[str, compose.StackSpec]) -> dict[str, list[str]]:
-    """Return the applications in order, each with those whose networks, configs and secrets it uses as external.
+    """Return the applications in order, each with those whose objects it uses as external.
 
     Raise a `ComponentError` if there is a cycle.
     """
-    declared = {name: _list_declared(model) for name, model in models.items()}
+    declared: dict[str, set[str]] = {}
+    for name, model in models.items():
+        declared[name] = {f"net:{spec['Name']}" for spec in model.networks.values()}
+        declared[name] |= {f"config:{spec['Name']}" for spec in model.configs.values()}
+        declared[name] |= {f"secret:{spec['Name']}" for spec in model.secrets.values()}
+
     uses = {}
     for name, model in models.items():
-        references = {
-            reference
-            for spec in model.services.values()
-            for reference in engine_names.list_references(spec)
-        }
+        references: set[str] = set()
+        for spec in model.services.values():
+            references.update(engine_names.list_references(spec))
         external = references - declared[name]
-        uses[name] = [
-            other for other in models if other != name and declared[other] & external
-        ]
+        uses[name] = [other for other in models if declared[other] & external]
+
     try:
-        return {
-            name: uses[name] for name in graphlib.TopologicalSorter(uses).static_order()
-        }
+        order = list(graphlib.TopologicalSorter(uses).static_order())
     except graphlib.CycleError as error:
         cycle = " -> ".join(reversed(error.args[1]))
-        expected = "Applications must not use each other's networks, configs and secrets in a cycle"
-        raise inputs.ComponentError(f"{expected}; got {cycle}.") from error
-
-
-def _list_declared(model: compose.StackSpec) -> set[str]:
-    sections = {"net": model.networks, "config": model.configs, "secret": model.secrets}
-    return {
-        f"{kind}:{spec['Name']}"
-        for kind, section in sections.items()
-        for spec in section.values()
-    }
+        raise inputs.ComponentError(
+            "Applications must not use each other's networks, configs and secrets in a "
+            f"cycle; got {cycle}."
+        ) from error
+    return {name: uses[name] for name in order}
 
 
 class ComposeStack(pulumi.ComponentResource):
-    """The objects that `docker stack deploy` would create, each a resource with a diff of its own."""
+    """The objects that `docker stack deploy` would create, each a resource with a diff
+    of its own.
+    """
 
     services: dict[str, sdk.Service]
     """The services, by their names in the file."""
@@ -211,7 +222,9 @@ class ComposeStack(pulumi.ComponentResource):
     ports: list[tuple[str, int]]
     """The published TCP ports, each with the name of its service on the swarm."""
     ids: dict[str, pulumi.Output[str]]
-    """The ids of the networks, configs and secrets that services here can refer to, such as `net:shop_front`."""
+    """The ids of the networks, configs and secrets that services here can refer to,
+    such as `net:shop_front`.
+    """
     object_names: dict[str, pulumi.Output[str]]
     """The names on the swarm of these configs and secrets."""
 
@@ -221,70 +234,86 @@ class ComposeStack(pulumi.ComponentResource):
         args: ComposeStackArgs,
         opts: pulumi.ResourceOptions | None = None,
     ) -> None:
-        _check(f"ComposeStack '{name}'", args)
-        model = args["model"]
-        super().__init__(
-            "azure-swarm:components:ComposeStack",
-            name,
-            {"serviceNames": sorted(model.services)},
-            opts,
-        )
+        with inputs.Checks(f"ComposeStack '{name}'") as checks:
+            checks.check(ComposeStackArgs, args)
+            model = args["model"]
+            if model.builds and "registry" not in args:
+                built = sorted(model.builds)
+                expected = f"given, since the program builds the images of {built}"
+                checks.require("registry", None, expected)
+            if args.get("mirrored_images") and "registry" not in args:
+                expected = "given, since it gets copies of images"
+                checks.require("registry", None, expected)
+            if unknown := sorted(set(args.get("secrets", {})) - set(model.secrets)):
+                expected = f"among the file's secrets {sorted(model.secrets)}"
+                checks.require("secrets", unknown, expected)
+
+        facts = {"serviceNames": sorted(model.services)}
+        super().__init__("azure-swarm:components:ComposeStack", name, facts, opts)
+        self._name = name
+        self._args = args
+        self._cluster = args["cluster"]
         if model.reading:
             pulumi.info(model.reading, self)
         for notice in model.warnings:
             pulumi.warn(str(notice), self)
-        self._name = name
-        self._args = args
-        self._cluster = args["cluster"]
+
         images = self._create_images()
         self.built_images = {
             self._make_name(service): image.reference
             for service, image in images.items()
         }
-        networks = {
-            f"net:{spec['Name']}": self._create_network(key, spec)
-            for key, spec in model.networks.items()
-        }
-        configs = {
-            f"config:{spec['Name']}": self._create_config(key, spec)
-            for key, spec in model.configs.items()
-        }
-        secrets = {
-            f"secret:{spec['Name']}": self._create_secret(key, spec)
-            for key, spec in model.secrets.items()
-        }
+
         self.ids = {}
         self.object_names = {}
         for stack in args.get("external_from", ()):
             self.ids |= stack.ids
             self.object_names |= stack.object_names
-        self.ids |= {
-            reference: network.network_id for reference, network in networks.items()
-        }
-        self.ids |= {
-            reference: config.config_id for reference, config in configs.items()
-        }
-        self.ids |= {
-            reference: secret.secret_id for reference, secret in secrets.items()
-        }
-        self.object_names |= {
-            reference: content.object_name
-            for reference, content in (configs | secrets).items()
-        }
+
+        on_managers = self._make_options(self._cluster.managers)
+        for key, spec in model.networks.items():
+            network_args: sdk.NetworkArgs = {
+                "name": spec["Name"],
+                "spec": _without_name(spec),
+            }
+            network = sdk.Network(self._make_name(key), network_args, on_managers)
+            self.ids[f"net:{spec['Name']}"] = network.network_id
+
+        for key, spec in model.configs.items():
+            config_args: sdk.ConfigArgs = {
+                "name": spec["Name"],
+                "data": spec["Data"],
+                "labels": dict(spec["Labels"]),
+                "templating": spec.get("Templating"),
+            }
+            config = sdk.Config(self._make_name(key), config_args, on_managers)
+            self.ids[f"config:{spec['Name']}"] = config.config_id
+            self.object_names[f"config:{spec['Name']}"] = config.object_name
+
+        for key, spec in model.secrets.items():
+            value = args.get("secrets", {}).get(key)
+            if value is None:
+                data = spec["Data"]
+            else:
+                text: pulumi.Output[str] = pulumi.Output.from_input(value)
+                data = text.apply(lambda text: base64.b64encode(text.encode()).decode())
+            secret_args: sdk.SecretArgs = {
+                "name": spec["Name"],
+                "data": data,
+                "labels": dict(spec["Labels"]),
+                "templating": spec.get("Templating"),
+                "driver": spec.get("Driver"),
+            }
+            secret = sdk.Secret(self._make_name(key), secret_args, on_managers)
+            self.ids[f"secret:{spec['Name']}"] = secret.secret_id
+            self.object_names[f"secret:{spec['Name']}"] = secret.object_name
+
         self.services = {}
         self.images = {}
         for service, dependencies in order_services(name, model).items():
+            built_image = images.get(model.built_by.get(service, service))
             earlier = [self.services[key] for key in dependencies]
-            spec = engine_names.replace_references(
-                model.services[service], self.ids, self.object_names
-            )
-            image = images.get(
-                model.built_by.get(service, service)
-            ) or self._mirror_image(service, _get_image(spec))
-            self.images[service] = (
-                image.reference if image else pulumi.Output.from_input(_get_image(spec))
-            )
-            self.services[service] = self._create_service(service, spec, image, earlier)
+            self._add_service(service, built_image, earlier)
         self.ports = list_ports(model)
         self.register_outputs({"services": sorted(self.services)})
 
@@ -304,60 +333,30 @@ class ComposeStack(pulumi.ComponentResource):
         )
 
     def _create_images(self) -> dict[str, _Image]:
-        """Build the images, or copy those that another cluster has built."""
+        """Copy the images that another cluster has built, and build the others."""
         builds = self._args["model"].builds
         digests = self._args.get("image_digests", {})
-        if "images_from" in self._args:
-            return {service: self._copy_image(service) for service in builds}
-        copied = {
-            service: self._copy_image(service)
-            for service in builds
-            if self._make_name(service) in digests
-        }
-        return {
-            **copied,
-            **self._build_images(
-                {key: build for key, build in builds.items() if key not in copied}
-            ),
-        }
+        child = pulumi.ResourceOptions(parent=self)
+        images: dict[str, _Image] = {}
 
-    def _copy_image(self, service: str) -> copied_image.CopiedImage:
-        name = self._make_name(service)
-        args: copied_image.CopiedImageArgs = {
-            "registry": self._args["registry"],
-            "repository": names.make_repository(self._name, service),
-        }
-        if name in self._args.get("image_digests", {}):
-            args["digest"] = self._args["image_digests"][name]
-        if "images_from" in self._args:
-            args["source"] = self._args["images_from"]
-        return copied_image.CopiedImage(name, args, pulumi.ResourceOptions(parent=self))
+        for service in builds:
+            name = self._make_name(service)
+            if name not in digests and "images_from" not in self._args:
+                continue
+            copy_args: copied_image.CopiedImageArgs = {
+                "registry": self._args["registry"],
+                "repository": names.make_repository(self._name, service),
+            }
+            if name in digests:
+                copy_args["digest"] = digests[name]
+            if "images_from" in self._args:
+                copy_args["source"] = self._args["images_from"]
+            images[service] = copied_image.CopiedImage(name, copy_args, child)
 
-    def _mirror_image(
-        self, service: str, image: str
-    ) -> copied_image.CopiedImage | None:
-        """Copy an image of another registry, or return None if nodes pull it from there."""
-        server, repository, _ = engine_names.split_reference(image)
-        full_name = f"{server}/{repository}"
-        patterns = self._args.get("mirrored_images", ())
-        if not any(fnmatch.fnmatchcase(full_name, pattern) for pattern in patterns):
-            return None
-        name = self._make_name(service)
-        args: copied_image.CopiedImageArgs = {
-            "registry": self._args["registry"],
-            # A port is no part of a repository's name.
-            "repository": f"mirror/{full_name.replace(':', '-')}",
-            "source": copied_image.ImageSource(
-                server, {name: image}, self._find_login(image) or {}
-            ),
-        }
-        return copied_image.CopiedImage(name, args, pulumi.ResourceOptions(parent=self))
-
-    def _build_images(
-        self, builds: Mapping[str, compose.Build]
-    ) -> dict[str, container_image.ContainerImage]:
-        images: dict[str, container_image.ContainerImage] = {}
+        first = None
         for service, build in builds.items():
+            if service in images:
+                continue
             args: container_image.ContainerImageArgs = {
                 "registry": self._args["registry"],
                 "repository": names.make_repository(self._name, service),
@@ -370,71 +369,60 @@ class ComposeStack(pulumi.ComponentResource):
             }
             if self._cluster.platform:
                 args["platform"] = self._cluster.platform
-            if images:
+            if first is not None:
                 # The images of an application usually share a base, which only the
                 # first push has to send.
-                args["after"] = next(iter(images.values()))
-            child = pulumi.ResourceOptions(parent=self)
-            images[service] = container_image.ContainerImage(
-                self._make_name(service), args, child
-            )
+                args["after"] = first
+            name = self._make_name(service)
+            image = container_image.ContainerImage(name, args, child)
+            images[service] = image
+            if first is None:
+                first = image
         return images
 
-    def _create_network(self, key: str, spec: Mapping[str, Any]) -> sdk.Network:
-        args: sdk.NetworkArgs = {"name": spec["Name"], "spec": _without_name(spec)}
-        return sdk.Network(
-            self._make_name(key), args, self._make_options(self._cluster.managers)
-        )
-
-    def _create_config(self, key: str, spec: Mapping[str, Any]) -> sdk.Config:
-        args: sdk.ConfigArgs = {
-            "name": spec["Name"],
-            "data": spec["Data"],
-            "labels": dict(spec["Labels"]),
-        }
-        if "Templating" in spec:
-            args["templating"] = spec["Templating"]
-        return sdk.Config(
-            self._make_name(key), args, self._make_options(self._cluster.managers)
-        )
-
-    def _create_secret(self, key: str, spec: Mapping[str, Any]) -> sdk.Secret:
-        value = self._args.get("secrets", {}).get(key)
-        data = spec["Data"] if value is None else _encode(value)
-        args: sdk.SecretArgs = {
-            "name": spec["Name"],
-            "data": data,
-            "labels": dict(spec["Labels"]),
-        }
-        if "Templating" in spec:
-            args["templating"] = spec["Templating"]
-        if "Driver" in spec:
-            args["driver"] = spec["Driver"]
-        return sdk.Secret(
-            self._make_name(key), args, self._make_options(self._cluster.managers)
-        )
-
-    def _create_service(
-        self,
-        service: str,
-        spec: dict[str, Any],
-        image: _Image | None,
-        earlier: Sequence[sdk.Service],
-    ) -> sdk.Service:
-        program = {
-            engine_names.PROGRAM_LABEL: f"{pulumi.get_project()}/{pulumi.get_stack()}"
-        }
-        if spec.get("EndpointSpec", {}).get("Ports"):
-            # A service takes a port only from services of its own program.
-            spec["Labels"] = {**spec["Labels"], **program}
-        args: sdk.ServiceArgs = {"name": spec["Name"], "spec": _without_name(spec)}
+    def _add_service(
+        self, service: str, image: _Image | None, earlier: Sequence[sdk.Service]
+    ) -> None:
+        """Create a service, after the earlier ones. `image` is its image if that is built."""
+        name = self._make_name(service)
+        written = self._args["model"].services[service]
+        spec = engine_names.replace_references(written, self.ids, self.object_names)
         container = spec["TaskTemplate"]["ContainerSpec"]
-        if self._args.get("tcp_keepalive", True) and _has_virtual_address(spec):
-            container["Sysctls"] = {
-                **comparison.KEEPALIVE,
-                **container.get("Sysctls", {}),
-            }
-        if image is not None:
+        endpoint = spec.get("EndpointSpec", {})
+
+        if endpoint.get("Ports"):
+            # A service takes a port only from services of its own program.
+            program = f"{pulumi.get_project()}/{pulumi.get_stack()}"
+            spec["Labels"] = {**spec["Labels"], engine_names.PROGRAM_LABEL: program}
+
+        # On the network of the host, Docker refuses these sysctls.
+        networks = spec["TaskTemplate"].get("Networks", ())
+        targets = [network["Target"] for network in networks]
+        has_vip = endpoint.get("Mode", "vip") == "vip" and "net:host" not in targets
+        if has_vip and self._args.get("tcp_keepalive", True):
+            own = container.get("Sysctls", {})
+            container["Sysctls"] = {**comparison.KEEPALIVE, **own}
+
+        if image is None:
+            server, repository, _ = engine_names.split_reference(container["Image"])
+            full_name = f"{server}/{repository}"
+            patterns = self._args.get("mirrored_images", ())
+            if any(fnmatch.fnmatchcase(full_name, pattern) for pattern in patterns):
+                account = self._find_login(container["Image"]) or {}
+                images = {name: container["Image"]}
+                copy_args: copied_image.CopiedImageArgs = {
+                    "registry": self._args["registry"],
+                    # A port is no part of a repository's name.
+                    "repository": f"mirror/{full_name.replace(':', '-')}",
+                    "source": copied_image.ImageSource(server, images, account),
+                }
+                child = pulumi.ResourceOptions(parent=self)
+                image = copied_image.CopiedImage(name, copy_args, child)
+
+        if image is None:
+            login = self._find_login(container["Image"])
+        else:
+            login = self._args["registry"].pull_login
             container["Image"] = image.reference
             digest = pulumi.Output.concat("IMAGE_DIGEST=", image.digest)
             if "Env" in container:
@@ -442,82 +430,35 @@ class ComposeStack(pulumi.ComponentResource):
                     digest if entry == _PINNED_DIGEST else entry
                     for entry in container["Env"]
                 ]
-            args["registry_auth"] = self._args["registry"].pull_login
-        elif (login := self._find_login(container["Image"])) is not None:
-            args["registry_auth"] = login
-        if self._cluster.disk_id is not None and disk.follows(spec):
-            args["disk_id"] = self._cluster.disk_id
+        self.images[service] = pulumi.Output.from_input(container["Image"])
+
+        args: sdk.ServiceArgs = {
+            "name": spec["Name"],
+            "spec": _without_name(spec),
+            "registry_auth": login,
+            "disk_id": self._cluster.disk_id if disk.follows(spec) else None,
+        }
         needed = self._cluster.list_needed(spec).apply(lambda nodes: [*nodes, *earlier])
-        return sdk.Service(self._make_name(service), args, self._make_options(needed))
+        self.services[service] = sdk.Service(name, args, self._make_options(needed))
 
     def _find_login(self, image: str) -> pulumi.Input[Any] | None:
-        """Return the account for the registry that an image comes from, or None if no account is known."""
+        """Return the account for the registry of an image, or None if none is known."""
         server = engine_names.get_registry(image)
         accounts = self._args.get("registry_accounts", {})
         if server in accounts:
             return container_image.make_login(server, accounts[server])
-        registry = self._args.get("registry")
-        if registry is None:
+        if "registry" not in self._args:
             return None
+
         # A preview may know the server and not the password, which other images do not need.
-        return pulumi.Output.from_input(registry.pull_login["serveraddress"]).apply(
-            lambda known: (
-                pulumi.Output.all(**registry.pull_login) if server == known else None
-            )
+        login = self._args["registry"].pull_login
+        own_server: pulumi.Output[str] = pulumi.Output.from_input(
+            login["serveraddress"]
         )
-
-
-def refuse_tags(models: Mapping[str, compose.StackSpec]) -> None:
-    """Refuse images without a digest. Those that are built here get theirs."""
-    for stack, model in models.items():
-        with inputs.Checks(f"ComposeStack '{stack}'") as checks:
-            for service, spec in model.services.items():
-                if model.built_by.get(service, service) not in model.builds:
-                    image = _get_image(spec)
-                    checks.require(
-                        f"the image of service '{service}'",
-                        image,
-                        validators.image_with_digest(image),
-                    )
-
-
-def _check(owner: str, args: ComposeStackArgs) -> None:
-    with inputs.Checks(owner) as checks:
-        checks.check(ComposeStackArgs, args)
-        model = args["model"]
-        if model.builds and "registry" not in args:
-            checks.require(
-                "registry",
-                None,
-                f"given, since the program builds the images of {sorted(model.builds)}",
-            )
-        if args.get("mirrored_images") and "registry" not in args:
-            checks.require("registry", None, "given, since it gets copies of images")
-        unknown = sorted(set(args.get("secrets", {})) - set(model.secrets))
-        expected = f"among the file's secrets {sorted(model.secrets)}"
-        checks.require("secrets", unknown, expected if unknown else None)
+        return own_server.apply(
+            lambda known: pulumi.Output.all(**login) if known == server else None
+        )
 
 
 def _without_name(spec: Mapping[str, Any]) -> dict[str, Any]:
     return {field: value for field, value in spec.items() if field != "Name"}
-
-
-def _encode(value: pulumi.Input[str]) -> pulumi.Output[str]:
-    return pulumi.Output.from_input(value).apply(
-        lambda text: base64.b64encode(text.encode()).decode()
-    )
-
-
-def _has_virtual_address(spec: Mapping[str, Any]) -> bool:
-    """True unless the service has the mode `dnsrr`, or the network of its host, where Docker refuses such sysctls."""
-    networks = [
-        network["Target"] for network in spec["TaskTemplate"].get("Networks", ())
-    ]
-    return (
-        spec.get("EndpointSpec", {}).get("Mode", "vip") == "vip"
-        and "net:host" not in networks
-    )
-
-
-def _get_image(spec: Mapping[str, Any]) -> str:
-    return str(spec["TaskTemplate"]["ContainerSpec"]["Image"])

@@ -1,6 +1,7 @@
-"""A Docker swarm over hosts: the provider that reaches them, the swarm, and one membership for each host."""
+"""A Docker swarm: the provider that reaches its hosts, the swarm, and each membership."""
 
 import asyncio
+import collections
 import dataclasses
 from collections.abc import Mapping, Sequence
 from typing import Annotated, Any, NotRequired, Protocol, TypedDict, runtime_checkable
@@ -24,11 +25,11 @@ BOOT_SECONDS = 300.0
 
 @runtime_checkable
 class Host(Protocol):
-    """What a swarm needs from a host, which is an Azure VM or a machine that exists already."""
+    """What a swarm needs from a host: an Azure VM, or a machine that exists already."""
 
     @property
     def host_name(self) -> str:
-        """The name, known in previews: DNS name, computer name and principal of the certificate."""
+        """The DNS name, computer name and principal of the certificate; known in previews."""
 
     @property
     def zone(self) -> str:
@@ -52,7 +53,7 @@ class Host(Protocol):
 
     @property
     def deleted_with(self) -> pulumi.Resource | None:
-        """The resource whose deletion deletes the machine; None if the machine outlives the stack."""
+        """The resource that takes the machine with it; None if that outlives the stack."""
 
 
 @dataclasses.dataclass(frozen=True, kw_only=True)
@@ -80,17 +81,13 @@ class ExistingHost(inputs.Options):
     """The resource whose deletion deletes the machine; None if it outlives the stack."""
 
 
-class SwarmClusterArgs(TypedDict):
-    """Arguments of a `SwarmCluster`."""
+class SwarmInputs(TypedDict):
+    """How a swarm is changed and locked.
 
-    managers: Sequence[Host]
-    """1, 3, 5 or 7 hosts. A new swarm begins on the first one."""
-    workers: NotRequired[Sequence[Host]]
-    """The other hosts; default none."""
-    drain_seconds: NotRequired[Annotated[int, validators.at_least(0)]]
-    """How long a load balancer may still send connections to a host whose probes fail; default 0, as without one."""
-    ready_seconds: NotRequired[Annotated[int, validators.at_least(0)]]
-    """How long a host must be ready until a load balancer sends it connections; default 0, as without one."""
+    Each is a setting, and an input of `Cluster` and of `SwarmCluster`. That hands it to
+    the one of `sdk.Provider` and `sdk.Swarm` that has an input of its name.
+    """
+
     max_unavailable: NotRequired[Annotated[int, validators.at_least(1)]]
     """The number of workers that may leave at the same time; default 4.
 
@@ -102,14 +99,37 @@ class SwarmClusterArgs(TypedDict):
     """When services get the digest that the tag of their image means: at every `up`
     (the default), when their image changes, or never.
     """
-    moving_volumes: NotRequired[Sequence[str]]
-    """The volumes that are on a disk of their own, which follows its host; default none."""
     allow_data_loss: NotRequired[Annotated[Sequence[str], validators.distinct]]
     """The data that a change may take from its service: names of volumes, such as
     shop_data, and paths of folders on hosts, such as /srv/pg; default none.
     """
+    autolock: NotRequired[bool]
+    """Whether managers need a key after a restart; default no. The next `up` unlocks them."""
+    token_rotation: NotRequired[str]
+    """Any string; a change rotates the join tokens and the unlock key."""
+
+
+class SwarmClusterArgs(SwarmInputs):
+    """Arguments of a `SwarmCluster`."""
+
+    managers: Sequence[Host]
+    """1, 3, 5 or 7 hosts. A new swarm begins on the first one."""
+    workers: NotRequired[Sequence[Host]]
+    """The other hosts; default none."""
+    drain_seconds: NotRequired[Annotated[int, validators.at_least(0)]]
+    """How long a load balancer may still send connections to a host whose probes fail;
+    default 0, as without one.
+    """
+    ready_seconds: NotRequired[Annotated[int, validators.at_least(0)]]
+    """How long a host must be ready until a load balancer sends it connections; default
+    0, as without one.
+    """
+    moving_volumes: NotRequired[Sequence[str]]
+    """The volumes that are on a disk of their own, which follows its host; default none."""
     labels: NotRequired[Mapping[str, Labels]]
-    """Node labels by host name, for placement constraints (`node.labels.storage == true`); default none."""
+    """Node labels by host name, for placement constraints (`node.labels.storage ==
+    true`); default none.
+    """
     drained: NotRequired[Sequence[str]]
     """Names of hosts that take no tasks, for example during maintenance; default none.
 
@@ -118,7 +138,9 @@ class SwarmClusterArgs(TypedDict):
     registry_authorities: NotRequired[
         Mapping[Annotated[str, validators.registry], pulumi.Input[str]]
     ]
-    """By registry, the authority in PEM form that all hosts trust for it beside the system's; default none."""
+    """By registry, the authority in PEM form that all hosts trust for it beside the
+    system's; default none.
+    """
     address_pool: NotRequired[Annotated[str, validators.network]]
     """The IPv4 network that holds the subnets of the swarm's networks; default 10.0.0.0/8.
 
@@ -132,10 +154,6 @@ class SwarmClusterArgs(TypedDict):
 
     Hosts must be able to reach each other there.
     """
-    autolock: NotRequired[bool]
-    """Whether managers need a key after a restart; default no. The next `up` unlocks them."""
-    token_rotation: NotRequired[str]
-    """Any string; a change rotates the join tokens and the unlock key."""
 
 
 class SwarmCluster(pulumi.ComponentResource):
@@ -154,7 +172,9 @@ class SwarmCluster(pulumi.ComponentResource):
     members: list[Member]
     """Name, role, privateIp and zone of every host."""
     platform: str
-    """What images are built for, such as linux/amd64; empty if the hosts differ or exist already."""
+    """What images are built for, such as linux/amd64; empty if the hosts differ or
+    exist already.
+    """
     deleted_with: pulumi.Resource | None
     """The resource whose deletion deletes all hosts; None if there is no such resource."""
     disk: sdk.AttachedDisk | None = None
@@ -175,46 +195,14 @@ class SwarmCluster(pulumi.ComponentResource):
         hosts = [*managers, *workers]
         facts = {"managers": len(managers), "workers": len(workers)}
         super().__init__("azure-swarm:components:SwarmCluster", name, facts, opts)
-        self.deleted_with = _find_owner(hosts)
-        self.platform = _find_platform(hosts)
-        manager_names = [host.host_name for host in managers]
-        self.provider = _create_provider(self, name, manager_names, args)
-        ready = self._await_hosts(hosts)
-        self._maintain(hosts, ready)
-        trusts = {
-            host.host_name: self._trust(host, ready[host.host_name], args)
-            for host in hosts
-        }
-        self.swarm = sdk.Swarm(
-            name,
-            _make_swarm_args(manager_names, args),
-            self._make_options([ready[manager] for manager in manager_names]),
-        )
-        self.managers = []
-        self._planned = dict[sdk.SwarmNode, plans.HostPlan]()
-        for host in managers:
-            # Each manager depends on the one before, because the quorum allows only one
-            # change at a time. Pulumi deletes in reverse order.
-            depends_on = [
-                ready[host.host_name],
-                *trusts[host.host_name],
-                self.swarm,
-                *self.managers[-1:],
-            ]
-            self.managers.append(self._create_node(host, "manager", args, depends_on))
-        for host in workers:
-            depends_on = [
-                ready[host.host_name],
-                *trusts[host.host_name],
-                self.swarm,
-                self.managers[0],
-            ]
-            self._create_node(host, "worker", args, depends_on)
-        boots = dict(zip(self._planned, ready.values(), strict=True))
-        joined = _list_joined(self.managers, boots)
-        self._joined: pulumi.Output[list[pulumi.Resource]] = pulumi.Output.from_input(
-            joined
-        )
+        self._args = args
+
+        # If one resource takes all hosts with it, they need not leave the swarm first.
+        owners = {id(host.deleted_with) for host in hosts}
+        self.deleted_with = hosts[0].deleted_with if len(owners) == 1 else None
+        # Only Azure's machines know their platform in a preview.
+        platforms = {getattr(host, "platform", "") for host in hosts}
+        self.platform = platforms.pop() if len(platforms) == 1 else ""
         roles = ["manager"] * len(managers) + ["worker"] * len(workers)
         self.members = [
             {
@@ -225,39 +213,94 @@ class SwarmCluster(pulumi.ComponentResource):
             }
             for host, role in zip(hosts, roles, strict=True)
         ]
+
+        # The addresses are no dependencies of the provider: a host whose network
+        # interface fails must not stop the others.
+        access = managers[0].access
+        addresses: dict[str, Any] | None = None
+        if access.addresses is not None:
+            addresses = dict(access.addresses)
+            for host in hosts:
+                ip: pulumi.Output[Any] = pulumi.Output.from_input(host.private_ip)
+                alone = pulumi.Output(set(), ip.future(), ip.is_known())
+                addresses[host.host_name] = alone
+        shared = inputs.select(SwarmInputs, args)
+        manager_names = [host.host_name for host in managers]
+        settings: Any = {
+            **vars(access),
+            **inputs.select(sdk.ProviderArgs, shared),
+            "addresses": addresses,
+            "managers": manager_names,
+        }
+        child = pulumi.ResourceOptions(parent=self)
+        self.provider = sdk.Provider(f"{name}-provider", settings, child)
+
+        ready, trusts = self._prepare_hosts(hosts)
+
+        labels = args.get("labels", {})
+        nodes = {}
+        for host, role in zip(hosts, roles, strict=True):
+            own_labels = dict(labels.get(host.host_name, {}))
+            nodes[host.host_name] = {"Role": role, "Labels": own_labels}
+        swarm_args = inputs.select(sdk.SwarmArgs, shared)
+        swarm_args["managers"] = manager_names
+        swarm_args["nodes"] = nodes
+        if args.get("moving_volumes"):
+            swarm_args["moving_volumes"] = list(args["moving_volumes"])
+        if "address_pool" in args:
+            swarm_args["default_address_pools"] = [args["address_pool"]]
+        swarm_args["subnet_size"] = args.get("subnet_size")
+        swarm_args["data_path_port"] = args.get("data_path_port")
+        booted = [ready[manager] for manager in manager_names]
+        self.swarm = sdk.Swarm(name, swarm_args, self._make_options(booted))
+
+        self.managers = []
+        self._planned: dict[sdk.SwarmNode, plans.HostPlan] = {}
+        for host in managers:
+            # Each manager depends on the one before, because the quorum allows only one
+            # change at a time. Pulumi deletes in reverse order.
+            needs = [ready[host.host_name], *trusts[host.host_name], self.swarm]
+            node = self._create_node(host, "manager", [*needs, *self.managers[-1:]])
+            self.managers.append(node)
+        for host in workers:
+            needs = [ready[host.host_name], *trusts[host.host_name], self.swarm]
+            self._create_node(host, "worker", [*needs, self.managers[0]])
+
+        boots = dict(zip(self._planned, ready.values(), strict=True))
+        self._joined: pulumi.Output[list[pulumi.Resource]] = pulumi.Output.from_input(
+            _list_joined(self.managers, boots)
+        )
         self.register_outputs({"swarmId": self.swarm.swarm_id})
 
     def find_node(self, host_name: str) -> sdk.SwarmNode:
         """Return the membership of a host."""
-        return next(
-            node for node in self._planned if node.pulumi_resource_name == host_name
-        )
+        nodes = self._planned
+        return next(node for node in nodes if node.pulumi_resource_name == host_name)
 
     def list_needed(
         self, service: Mapping[str, Any]
     ) -> pulumi.Output[list[pulumi.Resource]]:
-        """Return the nodes that a service waits for: those that joined.
+        """Return what a service waits for: the nodes that joined, and its volumes' disk.
 
-        One with volumes also waits for their disk.
-
-        If it can run on none of them, it also waits for the missing ones that it could
-        run on, or fails with them.
+        If it can run on none of these nodes, it also waits for the missing ones that it
+        could run on, or fails with them.
         """
         on_disk = self.disk
         if on_disk is not None and disk.follows(service):
             return self._joined.apply(lambda joined: [*joined, on_disk])
+
         suitable = [
             node
             for node, host in self._planned.items()
             if placement.can_run(service, host)
         ]
-        return self._joined.apply(
-            lambda joined: (
-                joined
-                if any(node in joined for node in suitable)
-                else [*joined, *suitable]
-            )
-        )
+
+        def add_missing(joined: list[pulumi.Resource]) -> list[pulumi.Resource]:
+            if any(node in joined for node in suitable):
+                return joined
+            return [*joined, *suitable]
+
+        return self._joined.apply(add_missing)
 
     def _make_options(
         self, depends_on: Sequence[pulumi.Resource]
@@ -269,106 +312,81 @@ class SwarmCluster(pulumi.ComponentResource):
             deleted_with=self.deleted_with,
         )
 
-    def _await_hosts(self, hosts: Sequence[Host]) -> dict[str, sdk.HostReady]:
-        """Wait until each host has booted."""
+    def _prepare_hosts(
+        self, hosts: Sequence[Host]
+    ) -> tuple[dict[str, sdk.HostReady], dict[str, list[sdk.HostText]]]:
+        """Wait until the hosts have booted, and bring their files up to date.
+
+        Return by host name the wait for its boot, and the authorities that it trusts.
+        """
         access = hosts[0].access
         way = access.proxy_command or access.jump_name or access.jump_host or "direct"
-        return {
-            host.host_name: sdk.HostReady(
-                f"{host.host_name}-ready",
-                {
-                    "host": host.host_name,
-                    "existing": isinstance(host, ExistingHost),
-                    "docker_version": host.docker_version,
-                    # One host is enough to find out whether a new way works.
-                    "access": way if host is hosts[0] else None,
-                },
-                self._make_options(host.machine),
-            )
-            for host in hosts
-        }
+        ready = {}
+        for host in hosts:
+            name = host.host_name
+            ready_args: sdk.HostReadyArgs = {
+                "host": name,
+                "existing": isinstance(host, ExistingHost),
+                "docker_version": host.docker_version,
+                # One host is enough to find out whether a new way works.
+                "access": way if host is hosts[0] else None,
+            }
+            opts = self._make_options(host.machine)
+            ready[name] = sdk.HostReady(f"{name}-ready", ready_args, opts)
 
-    def _maintain(
-        self, hosts: Sequence[Host], ready: Mapping[str, sdk.HostReady]
-    ) -> None:
-        """Bring the files of our own hosts up to date: if the first one fails, the others stay as they are."""
-        first = list[pulumi.Resource]()
+        # If the new files fail on the first host, the other hosts stay as they are.
+        first: list[pulumi.Resource] = []
         for host in hosts:
             if isinstance(host, container_host.ContainerHost):
-                software = host.maintain(
-                    self._make_options([ready[host.host_name], *first])
-                )
-                first = first or [software]
+                opts = self._make_options([ready[host.host_name], *first])
+                software = host.maintain(opts)
+                if not first:
+                    first.append(software)
 
-    def _trust(
-        self, host: Host, ready: sdk.HostReady, args: SwarmClusterArgs
-    ) -> list[sdk.HostText]:
-        """Let a host trust the authorities of registries.
-
-        Docker's engine reads these files whenever it pulls.
-        """
-        opts = self._make_options([ready])
-        # Not deleted one by one if the host is.
-        opts.deleted_with = next(iter(host.machine), None)
-        return [
-            sdk.HostText(
-                f"{host.host_name}-trust-{server}",
-                {
-                    "host": host.host_name,
-                    "path": f"/etc/docker/certs.d/{server}/ca.crt",
-                    "text": authority,
-                },
-                opts,
-            )
-            for server, authority in args.get("registry_authorities", {}).items()
-        ]
+        # Docker's engine reads these files whenever it pulls.
+        authorities = self._args.get("registry_authorities", {})
+        trusts: dict[str, list[sdk.HostText]] = {}
+        for host in hosts:
+            name = host.host_name
+            opts = self._make_options([ready[name]])
+            # Not deleted one by one if the host is.
+            opts.deleted_with = next(iter(host.machine), None)
+            trusts[name] = []
+            for server, authority in authorities.items():
+                path = f"/etc/docker/certs.d/{server}/ca.crt"
+                text: sdk.HostTextArgs = {"host": name, "path": path, "text": authority}
+                trusts[name].append(sdk.HostText(f"{name}-trust-{server}", text, opts))
+        return ready, trusts
 
     def _create_node(
-        self,
-        host: Host,
-        role: str,
-        args: SwarmClusterArgs,
-        depends_on: Sequence[pulumi.Resource],
+        self, host: Host, role: str, depends_on: Sequence[pulumi.Resource]
     ) -> sdk.SwarmNode:
-        node_args: sdk.SwarmNodeArgs = {
-            "host": host.host_name,
+        name = host.host_name
+        labels = self._args.get("labels", {}).get(name)
+        drained = name in self._args.get("drained", ())
+        args: sdk.SwarmNodeArgs = {
+            "host": name,
             "role": role,
-            "drain_seconds": args.get("drain_seconds", 0),
-            "ready_seconds": args.get("ready_seconds", 0),
+            "drain_seconds": self._args.get("drain_seconds", 0),
+            "ready_seconds": self._args.get("ready_seconds", 0),
         }
-        labels = args.get("labels", {}).get(host.host_name)
-        drained = host.host_name in args.get("drained", ())
         if labels is not None:
-            node_args["labels"] = dict(labels)
+            args["labels"] = dict(labels)
         if drained:
-            node_args["availability"] = "drain"
-        node = sdk.SwarmNode(host.host_name, node_args, self._make_options(depends_on))
+            args["availability"] = "drain"
+        node = sdk.SwarmNode(name, args, self._make_options(depends_on))
+
+        logical_name = host_names.strip_generation(name)
         self._planned[node] = plans.HostPlan(
-            host_names.strip_generation(host.host_name),
-            role,
-            size="",
-            labels=labels or {},
-            drained=drained,
+            logical_name, role, size="", labels=labels or {}, drained=drained
         )
         return node
-
-
-def _find_owner(hosts: Sequence[Host]) -> pulumi.Resource | None:
-    """Return the resource whose deletion deletes all hosts, if there is one: they need not leave the swarm first."""
-    owners = {id(host.deleted_with) for host in hosts}
-    return hosts[0].deleted_with if len(owners) == 1 else None
-
-
-def _find_platform(hosts: Sequence[Host]) -> str:
-    """Return the platform that all hosts have, or an empty string: only Azure VMs know theirs in a preview."""
-    platforms = {getattr(host, "platform", "") for host in hosts}
-    return platforms.pop() if len(platforms) == 1 else ""
 
 
 async def _list_joined(
     managers: Sequence[sdk.SwarmNode], boots: Mapping[sdk.SwarmNode, sdk.HostReady]
 ) -> list[pulumi.Resource]:
-    """Return the managers and the workers that joined, once each other worker has failed or had time to boot.
+    """Return the nodes that joined, once every other one has failed or had time to boot.
 
     Pulumi knows the outputs of every resource that did not fail. Changes of existing
     nodes, such as a drain, have no such limit: while a node drains, its services must
@@ -376,6 +394,7 @@ async def _list_joined(
     """
     for node in managers:
         await node.node_id.is_known()
+
     ready = {
         node: asyncio.ensure_future(host.engine_version.is_known())
         for node, host in boots.items()
@@ -385,77 +404,15 @@ async def _list_joined(
     if late:
         names = ", ".join(node.pulumi_resource_name for node in late)
         pulumi.warn(
-            f"Services start without {names}, which did not boot within {BOOT_SECONDS:g} s."
+            f"Services start without {names}, "
+            f"which did not boot within {BOOT_SECONDS:g} s."
         )
+
     return [
         node
         for node in boots
         if node in managers or (node not in late and await node.node_id.is_known())
     ]
-
-
-def _make_swarm_args(managers: Sequence[str], args: SwarmClusterArgs) -> sdk.SwarmArgs:
-    members = {"manager": args["managers"], "worker": args.get("workers", ())}
-    labels = args.get("labels", {})
-    swarm_args: sdk.SwarmArgs = {
-        "managers": managers,
-        "nodes": {
-            host.host_name: {
-                "Role": role,
-                "Labels": dict(labels.get(host.host_name, {})),
-            }
-            for role, hosts in members.items()
-            for host in hosts
-        },
-    }
-    if args.get("moving_volumes"):
-        swarm_args["moving_volumes"] = list(args["moving_volumes"])
-    if "address_pool" in args:
-        swarm_args["default_address_pools"] = [args["address_pool"]]
-    if "subnet_size" in args:
-        swarm_args["subnet_size"] = args["subnet_size"]
-    if "data_path_port" in args:
-        swarm_args["data_path_port"] = args["data_path_port"]
-    if "autolock" in args:
-        swarm_args["autolock"] = args["autolock"]
-    if "token_rotation" in args:
-        swarm_args["token_rotation"] = args["token_rotation"]
-    return swarm_args
-
-
-def _list_addresses(hosts: Sequence[Host]) -> dict[str, pulumi.Output[Any]]:
-    """Return the hosts' addresses by name, for a provider.
-
-    They are no dependencies of it: a host whose network interface fails must not stop the others.
-    """
-    known: dict[str, pulumi.Output[Any]] = {
-        host.host_name: pulumi.Output.from_input(host.private_ip) for host in hosts
-    }
-    return {
-        name: pulumi.Output(set(), address.future(), address.is_known())
-        for name, address in known.items()
-    }
-
-
-def _create_provider(
-    parent: pulumi.Resource, name: str, managers: Sequence[str], args: SwarmClusterArgs
-) -> sdk.Provider:
-    """Create the provider instance of a cluster."""
-    access = args["managers"][0].access
-    hosts = [*args["managers"], *args.get("workers", ())]
-    settings: Any = {
-        **vars(access),
-        "addresses": None
-        if access.addresses is None
-        else {**access.addresses, **_list_addresses(hosts)},
-        "managers": list(managers),
-        "max_unavailable": args.get("max_unavailable"),
-        "resolve_image": args.get("resolve_image"),
-        "allow_data_loss": args.get("allow_data_loss"),
-    }
-    return sdk.Provider(
-        f"{name}-provider", settings, pulumi.ResourceOptions(parent=parent)
-    )
 
 
 def _check(owner: str, args: SwarmClusterArgs) -> None:
@@ -466,33 +423,28 @@ def _check(owner: str, args: SwarmClusterArgs) -> None:
         if expected := validators.manager_count(managers):
             reason = "since an even number tolerates no more failures"
             checks.require("managers", managers, f"{expected} hosts, {reason}")
+
         names = [host.host_name for host in hosts]
-        for host_name in names:
-            checks.require("host_name", host_name, validators.dns_name(host_name))
+        for name in names:
+            checks.require("host_name", name, validators.dns_name(name))
+
         # Docker mostly knows a machine by its name without the domain.
-        short = [host_name.partition(".")[0].lower() for host_name in names]
-        repeated = sorted(
-            {
-                host_name
-                for host_name in names
-                if short.count(host_name.partition(".")[0].lower()) > 1
-            }
-        )
-        expected = "hosts whose names differ before the first dot" if repeated else None
-        checks.require("managers and workers", repeated, expected)
+        short = {name: name.partition(".")[0].lower() for name in names}
+        counts = collections.Counter(short[name] for name in names)
+        if repeated := sorted(name for name in short if counts[short[name]] > 1):
+            expected = "hosts whose names differ before the first dot"
+            checks.require("managers and workers", repeated, expected)
+
         others = [host.host_name for host in hosts if host.access != hosts[0].access]
-        checks.require(
-            "access",
-            others,
-            f"the same for every host as for {names[0]!r}" if others else None,
-        )
-        for field, selected in (
-            ("labels", args.get("labels", {})),
-            ("drained", args.get("drained", ())),
-        ):
-            for host_name in selected:
-                checks.require(
-                    field,
-                    host_name,
-                    None if host_name in names else f"among the hosts {names}",
-                )
+        if others:
+            expected = f"the same for every host as for {names[0]!r}"
+            checks.require("access", others, expected)
+
+        selections = {
+            "labels": args.get("labels", {}),
+            "drained": args.get("drained", ()),
+        }
+        for field, selected in selections.items():
+            for name in selected:
+                if name not in names:
+                    checks.require(field, name, f"among the hosts {names}")

@@ -1,4 +1,4 @@
-"""The managed disk that volumes are on, so that they outlive their host, and which services use it."""
+"""The managed disk on which volumes outlive their host, and which services use it."""
 
 import dataclasses
 from collections.abc import Mapping, Sequence
@@ -40,7 +40,7 @@ def label_host(hosts: Sequence[plans.HostPlan]) -> list[plans.HostPlan]:
 def put_on_disk(
     models: Mapping[str, compose.StackSpec], hosts: Sequence[plans.HostPlan]
 ) -> dict[str, list[str]]:
-    """Let services follow the disk with their volumes if they can, and return these volumes by service.
+    """Let services follow the disk if they can, and return their volumes by service.
 
     The others keep their volumes on their hosts, and `placement` warns of them.
     """
@@ -49,70 +49,48 @@ def put_on_disk(
         return {}
     # A drained host keeps the disk, and its services wait.
     host = dataclasses.replace(found, drained=False)
-    specs = {
-        spec["Name"]: spec
-        for model in models.values()
-        for spec in model.services.values()
-    }
-    used = {
-        name: volumes
-        for name, spec in specs.items()
-        if (volumes := disk.list_volumes(spec))
-    }
-    able = [
-        name
-        for name in used
-        if not disk.find_obstacle(specs[name]) and placement.can_run(specs[name], host)
-    ]
-    others = [
-        spec
-        for spec in specs.values()
-        if "Global" in spec.get("Mode", {}) and placement.can_run(spec, host)
-    ]
-    able = _fill(host, {name: specs[name] for name in able}, others)
-    while shared := [name for name in able if _shares({*used[name]}, used, able)]:
-        able = [name for name in able if name not in shared]
-    for name in able:
+
+    specs = {}
+    used = {}
+    for model in models.values():
+        for spec in model.services.values():
+            specs[spec["Name"]] = spec
+            if volumes := disk.list_volumes(spec):
+                used[spec["Name"]] = volumes
+
+    # What the host has left beside the global services. Nothing limits an unknown size.
+    free = {}
+    if capacity := sizes.find_capacity(host.size):
+        free = {"NanoCPUs": capacity.cpus * 10**9, "MemoryBytes": capacity.memory}
+    for spec in specs.values():
+        if "Global" in spec.get("Mode", {}) and placement.can_run(spec, host):
+            free = _reserve(free, spec)
+
+    followers = []
+    for name in used:
+        if disk.find_obstacle(specs[name]) or not placement.can_run(specs[name], host):
+            continue
+        left = _reserve(free, specs[name])
+        if all(amount >= 0 for amount in left.values()):
+            free = left
+            followers.append(name)
+
+    # A volume stays if any service that uses it stays, and so do its other services.
+    while True:
+        staying = set().union(*(used[name] for name in used if name not in followers))
+        remaining = [name for name in followers if staying.isdisjoint(used[name])]
+        if remaining == followers:
+            break
+        followers = remaining
+
+    for name in followers:
         disk.follow(specs[name])
-    return {name: used[name] for name in able}
+    return {name: used[name] for name in followers}
 
 
-def _shares(
-    volumes: set[str], used: Mapping[str, Sequence[str]], able: Sequence[str]
-) -> bool:
-    """True if a service that does not follow the disk uses one of the volumes, too."""
-    return any(
-        not volumes.isdisjoint(others)
-        for name, others in used.items()
-        if name not in able
-    )
-
-
-def _fill(
-    host: plans.HostPlan,
-    specs: Mapping[str, Mapping[str, Any]],
-    others: Sequence[Mapping[str, Any]],
-) -> list[str]:
-    """Return the services whose reservations fit on a host together, beside the others there."""
-    capacity = sizes.find_capacity(host.size)
-    able = list[str]()
-    if capacity is None:
-        return [*specs]
-    free = {"NanoCPUs": capacity.cpus * 10**9, "MemoryBytes": capacity.memory}
-    free = {
-        key: amount - sum(placement.get_reserved(spec, key) for spec in others)
-        for key, amount in free.items()
-    }
-    for name, spec in specs.items():
-        if all(
-            placement.get_reserved(spec, key) <= amount for key, amount in free.items()
-        ):
-            free = {
-                key: amount - placement.get_reserved(spec, key)
-                for key, amount in free.items()
-            }
-            able.append(name)
-    return able
+def _reserve(free: Mapping[str, float], spec: Mapping[str, Any]) -> dict[str, float]:
+    """Return what is left of processors and memory beside one task of a service."""
+    return {key: free[key] - placement.get_reserved(spec, key) for key in free}
 
 
 class VolumeDiskArgs(TypedDict):
@@ -150,44 +128,37 @@ class VolumeDisk(pulumi.ComponentResource):
         args: VolumeDiskArgs,
         opts: pulumi.ResourceOptions | None = None,
     ) -> None:
-        with inputs.Checks(f"VolumeDisk '{name}'") as checks:
-            checks.check(VolumeDiskArgs, args)
-        super().__init__(
-            "azure-swarm:components:VolumeDisk",
-            name,
-            {"sizeGib": args["size_gib"]},
-            opts,
-        )
+        inputs.check(f"VolumeDisk '{name}'", VolumeDiskArgs, args)
+        facts = {"sizeGib": args["size_gib"]}
+        super().__init__("azure-swarm:components:VolumeDisk", name, facts, opts)
+
         # Azure does not shrink a disk.
         size_gib = max(args["size_gib"], present.find_disk_gib(name))
         place = args["network"].place
         disk_type = args.get("disk_type", "StandardSSD_LRS")
-        kept = pulumi.ResourceOptions(retain_on_delete=True)
-        fixed = resources.make_options(
-            self, ignore_changes=["sku", "zones", "creationData"]
-        )
+        if args.get("zone_redundant"):
+            disk_type = _ZONE_REDUNDANT[disk_type]
+        creation = {"create_option": "Empty"}
+        if args.get("source"):
+            creation = {"create_option": "Copy", "source_resource_id": args["source"]}
+        fixed = ["sku", "zones", "creationData"]
+        on_azure = resources.make_options(self, ignore_changes=fixed)
+        on_azure.retain_on_delete = True
         managed = compute.Disk(
             name,
             resource_group_name=place.group_name,
             location=place.location,
             disk_name=name,
-            sku={
-                "name": _ZONE_REDUNDANT[disk_type]
-                if args.get("zone_redundant")
-                else disk_type
-            },
-            creation_data=(
-                {"create_option": "Copy", "source_resource_id": args["source"]}
-                if args.get("source")
-                else {"create_option": "Empty"}
-            ),
+            sku={"name": disk_type},
+            creation_data=creation,
             disk_size_gb=size_gib,
             # Snapshots and copies work without it.
             network_access_policy="DenyAll",
             public_network_access="Disabled",
-            opts=pulumi.ResourceOptions.merge(fixed, kept),
+            opts=on_azure,
         )
         self.resource_id = managed.id
+
         host = args["host"]
         cluster = args["cluster"]
         place_args: sdk.AttachedDiskArgs = {
@@ -204,10 +175,9 @@ class VolumeDisk(pulumi.ComponentResource):
             parent=self,
             provider=cluster.provider,
             depends_on=[cluster.find_node(host.host_name), managed],
+            retain_on_delete=True,
         )
-        self.place = sdk.AttachedDisk(
-            f"{name}-place", place_args, pulumi.ResourceOptions.merge(on_swarm, kept)
-        )
+        self.place = sdk.AttachedDisk(f"{name}-place", place_args, on_swarm)
         cluster.disk = self.place
         cluster.disk_id = managed.id
         self.register_outputs({"diskId": managed.id})

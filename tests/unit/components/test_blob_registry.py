@@ -181,13 +181,11 @@ def test_a_rotation_adds_accounts_and_changes_no_registry(deployed):
         "dev", registryKind="blob", registryRotation="2027: January"
     )
 
-    before, after = (
-        {text.inputs["text"] for text in found.all(_TEXT)}
-        for found in (deployed, rotated)
-    )
+    before = {text.inputs["text"] for text in deployed.all(_TEXT)}
+    after = {text.inputs["text"] for text in rotated.all(_TEXT)}
     containers = [
-        [container.inputs for container in found.all(_CONTAINER)]
-        for found in (deployed, rotated)
+        [container.inputs for container in deployed.all(_CONTAINER)],
+        [container.inputs for container in rotated.all(_CONTAINER)],
     ]
     assert [
         re.sub("-[0-9a-f]{6}", "", text) for text in sorted(after - before)

@@ -7,7 +7,7 @@ import pytest
 
 from azure_swarm import testing
 from azure_swarm.components import inputs
-from azure_swarm.components.network import network
+from azure_swarm.components.network import fixed, network
 from tests.unit.components import samples
 
 _NSG = "azure-native:network:NetworkSecurityGroup"
@@ -409,7 +409,7 @@ def test_hosts_cannot_move_to_a_subnet_from_which_they_do_not_reach_the_present_
     )
 
     with pytest.raises(inputs.InputError) as refused:
-        network._refuse_move(change)
+        fixed.refuse_move(change)
 
     present = repr(before.get("subnet_id", "").lower())
     expected = (
@@ -425,7 +425,7 @@ def test_another_spelling_of_a_subnet_is_the_same_one():
         for text in (_SUBNET_ID, _SUBNET_ID.replace("corp", "CORP"))
     )
 
-    network._refuse_move(
+    fixed.refuse_move(
         pulumi.ResourceHookArgs("", "", "net", "", new_inputs=after, old_outputs=before)
     )
 
@@ -446,7 +446,7 @@ def test_an_environment_keeps_what_it_runs_with_and_gets_nothing_else_that_is_wr
     )
 
     with pytest.raises(inputs.InputError) if refused else contextlib.nullcontext():
-        network._refuse_new(refusal, change)
+        fixed.refuse_new(refusal, change)
 
 
 def test_a_running_environment_is_warned_of_what_a_new_one_is_refused_for(

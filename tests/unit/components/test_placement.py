@@ -70,7 +70,7 @@ def test_a_drained_node_runs_no_service():
         ).model
     }
 
-    assert _find_refusal(models, settings.cluster.hosts) == (
+    assert _find_refusal(models, settings.plan.hosts) == (
         "ComposeStack 'shop': service 'store' fits on none of 3 nodes: "
         "manager-0: is drained; worker-0, worker-1: label storage is not 'true'."
     )
@@ -115,7 +115,7 @@ def test_a_long_list_of_nodes_is_shortened(tmp_path):
 
 @pytest.mark.parametrize("stack", ["dev", "test", "prod"])
 def test_the_sizes_of_the_environments_are_known(stack):
-    nodes = environments.load_settings(stack).cluster.hosts
+    nodes = environments.load_settings(stack).plan.hosts
 
     assert [node.name for node in nodes if sizes.find_capacity(node.size) is None] == []
 

@@ -5,7 +5,7 @@ import subprocess
 
 import pytest
 
-from azure_swarm.components.registry import blob_registry
+from azure_swarm.components.registry import distribution
 
 # Each sleep moves the clock to the next time in the file `clock`, once the registry
 # runs. The last one ends the script, as Docker does.
@@ -29,7 +29,7 @@ def run(folder, *times):
         (folder / name).chmod(0o755)
     (folder / "clock").write_text("".join(f"{time}\n" for time in times))
     environment = {"PATH": f"{folder}:{os.environ['PATH']}", "FOLDER": str(folder)}
-    command = ["sh", "-euc", blob_registry.SERVE, "sh", "config.yml", "cleaning.yml"]
+    command = ["sh", "-euc", distribution.SERVE, "sh", "config.yml", "cleaning.yml"]
     subprocess.run(command, env=environment, check=True, timeout=30)
     assert not (folder / "up").exists()
     return (folder / "log").read_text().splitlines()

@@ -22,7 +22,7 @@ _SETS = {"zones": [], "availabilitySets": True}
     ],
 )
 def test_managers_in_two_places_are_a_risk(changes, fix):
-    (warning,) = environments.load_settings("prod", **changes).cluster.list_warnings()
+    (warning,) = environments.load_settings("prod", **changes).plan.list_warnings()
 
     assert warning.endswith(fix)
 
@@ -39,8 +39,7 @@ def test_managers_in_two_places_are_a_risk(changes, fix):
 )
 def test_other_plans_give_no_warning(changes):
     assert (
-        list(environments.load_settings("prod", **changes).cluster.list_warnings())
-        == []
+        list(environments.load_settings("prod", **changes).plan.list_warnings()) == []
     )
 
 

@@ -3,7 +3,7 @@
 import pytest
 
 from azure_swarm import compose, testing
-from azure_swarm.components import cluster
+from azure_swarm.components.swarm import applications
 from sandbox import certificates
 from stacks import outputs
 from tests.unit.components import samples
@@ -367,7 +367,7 @@ def test_ports_are_listed_once_and_in_order():
     first = samples.make_model(published=[_publish(443), _publish(80)])
     second = samples.make_model(published=[_publish(8080), _publish(80, "udp")])
 
-    assert cluster.list_published_ports({"first": first, "second": second}) == [
+    assert applications.list_published_ports({"first": first, "second": second}) == [
         80,
         443,
         8080,

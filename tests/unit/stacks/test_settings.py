@@ -110,7 +110,7 @@ def test_every_setting_has_a_type_a_description_and_a_default(key):
         (
             "maxUnavailable",
             0,
-            "maxUnavailable must be a whole number from 1 to 1000; got 0.",
+            "maxUnavailable must be a whole number, 1 or more; got 0.",
         ),
         ("maxUnavailable", "all", "maxUnavailable must be a whole number; got 'all'."),
         ("managerSize", "huge", f"managerSize must be {_SIZE}; got 'huge'."),

@@ -77,7 +77,7 @@ def suggest_size(
     name: str, code: str, loaded: "settings.Settings", commands: messages.MakeCommands
 ) -> str:
     """Return which size to try next for a host without capacity or quota."""
-    host = next((host for host in loaded.cluster.hosts if host.name == name), None)
+    host = next((host for host in loaded.plan.hosts if host.name == name), None)
     if host is not None:
         setting = f"hostSizes.{name}"
         size = host.size

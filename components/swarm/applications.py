@@ -1,0 +1,119 @@
+"""The applications of a cluster together, read and checked before anything is created."""
+
+import dataclasses
+from collections.abc import Iterable, Mapping, Sequence
+
+import pulumi
+
+from azure_swarm import compose
+from azure_swarm.arm import images
+from azure_swarm.components import inputs, options, validators
+from azure_swarm.components.host import plans
+from azure_swarm.components.swarm import (
+    addresses,
+    compose_stack,
+    placement,
+    volume_disk,
+)
+
+_READY_LABEL = "azure-swarm.ready"
+
+
+@dataclasses.dataclass(frozen=True)
+class Applications:
+    """What the compose files of a cluster ask for. Each check raises a `ComponentError`."""
+
+    files: Mapping[str, compose_stack.ComposeFiles]
+    """The files, by application."""
+    models: Mapping[str, compose.StackSpec]
+    """Their objects on the swarm, by application."""
+    on_disk: Mapping[str, Sequence[str]]
+    """The volumes that are on the disk for volumes, by service."""
+    ports: Sequence[int]
+    """The published TCP ports: the source of all balancing rules, openings and probes."""
+
+    @property
+    def ready_paths(self) -> dict[int, str]:
+        """By port, the path that a service names in its label `azure-swarm.ready`."""
+        paths = {}
+        for model in self.models.values():
+            for port in model.published:
+                labels = model.services[port.service].get("Labels", {})
+                if _READY_LABEL in labels:
+                    paths[port.published] = labels[_READY_LABEL]
+        return paths
+
+    def check_fit(
+        self, plan: Sequence[plans.HostPlan], network: options.NetworkOptions
+    ) -> None:
+        """Refuse services that can never run on these hosts, and warn of risks."""
+        hosts = volume_disk.label_host(plan)
+        subnet_size = network.swarm_subnet_size
+        placement.refuse_unplaceable(self.models, hosts)
+        addresses.refuse_full_networks(self.models, hosts, subnet_size)
+
+        warnings = placement.list_warnings(self.models, hosts)
+        warnings += addresses.list_warnings(self.models, hosts, subnet_size)
+        for warning in warnings:
+            pulumi.warn(warning)
+
+    def refuse_tags(self) -> None:
+        """Refuse images without a digest. Those that are built here get theirs."""
+        for name, model in self.models.items():
+            with inputs.Checks(f"ComposeStack '{name}'") as checks:
+                for service, spec in model.services.items():
+                    if model.built_by.get(service, service) in model.builds:
+                        continue
+                    image = spec["TaskTemplate"]["ContainerSpec"]["Image"]
+                    expected = validators.image_with_digest(image)
+                    checks.require(f"the image of service '{service}'", image, expected)
+
+    def refuse_unknown_digests(self, services: Iterable[str], prefix: str) -> None:
+        """Refuse digests for services that build nothing: a typo would have no effect."""
+        built = []
+        for name, model in self.models.items():
+            built += [f"{prefix}{name}_{service}" for service in model.builds]
+
+        for service in services:
+            if service not in built:
+                known = ", ".join(built) or "there is none"
+                raise inputs.ComponentError(
+                    "Each image digest must be that of a service whose image is built "
+                    f"({known}); got '{service}'."
+                )
+
+
+def read(
+    paths: Mapping[str, str],
+    plan: Sequence[plans.HostPlan],
+    hosts: options.HostOptions,
+    *,
+    allow_outside: bool,
+) -> Applications:
+    """Read the compose file of each application, for these hosts."""
+    engine = images.find_engine(hosts.host_image, hosts.docker_version)
+    files = {}
+    for name, path in paths.items():
+        files[name] = compose_stack.read_compose_files(
+            name, [path], allow_outside=allow_outside, engine=engine
+        )
+    models = {name: file.model for name, file in files.items()}
+    on_disk = volume_disk.put_on_disk(models, plan)
+    return Applications(files, models, on_disk, list_published_ports(models))
+
+
+def list_published_ports(models: Mapping[str, compose.StackSpec]) -> list[int]:
+    """List the published TCP ports.
+
+    Raise a `ComponentError` if two services publish one: the second could never start.
+    """
+    publishers: dict[int, str] = {}
+    for model in models.values():
+        for service, port in compose_stack.list_ports(model):
+            if port in publishers:
+                raise inputs.ComponentError(
+                    f"Port {port} must be published by one service; "
+                    f"got {publishers[port]!r} and {service!r}."
+                )
+            publishers[port] = service
+    return sorted(publishers)
