@@ -52,7 +52,22 @@ def install() -> None:
 
     The script starts the provider with this Python.
     """
-    path = _find_pulumi_home() / _PLUGIN
+    # Find Pulumi's own folder, as sdk/go/common/util/pulumihome does.
+    if chosen := os.environ.get("PULUMI_HOME"):
+        pulumi_home = pathlib.Path(chosen)
+    else:
+        # Pulumi takes the user's home from the list of users, and not from HOME.
+        try:
+            import pwd
+
+            user = pwd.getpwuid(os.getuid())
+            home = pathlib.Path(user.pw_dir)
+        except (ImportError, KeyError):
+            # This is Windows, or the user is not in the list.
+            home = pathlib.Path.home()
+        pulumi_home = home / ".pulumi"
+
+    path = pulumi_home / _PLUGIN
     folder = pathlib.Path(sys.executable).parent
     script = _SCRIPT.format(
         folder=shlex.quote(str(folder)),
@@ -67,23 +82,6 @@ def install() -> None:
     temporary.write_text(script, encoding="utf-8")
     temporary.chmod(0o755)
     temporary.replace(path)
-
-
-def _find_pulumi_home() -> pathlib.Path:
-    """Return Pulumi's own folder, as sdk/go/common/util/pulumihome finds it."""
-    if chosen := os.environ.get("PULUMI_HOME"):
-        return pathlib.Path(chosen)
-
-    # Pulumi takes the user's home from the list of users, and not from HOME.
-    try:
-        import pwd
-
-        user = pwd.getpwuid(os.getuid())
-        home = pathlib.Path(user.pw_dir)
-    except (ImportError, KeyError):
-        # This is Windows, or the user is not in the list.
-        home = pathlib.Path.home()
-    return home / ".pulumi"
 
 
 def start(**versions: str) -> None:

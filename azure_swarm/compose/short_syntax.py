@@ -54,7 +54,15 @@ def read_ports(text: str) -> list[dict[str, Any]]:
     """
     host, _, container = text.rpartition(":")
     address, _, published = host.rpartition(":")
-    host_ip = _read_address(address, text)
+
+    in_brackets = address.startswith("[") and address.endswith("]")
+    host_ip = address[1:-1] if in_brackets else address
+    if ":" in host_ip and not in_brackets:
+        raise errors.expected("a port whose IPv6 address is in brackets", text)
+    try:
+        on_every_address = not host_ip or ipaddress.ip_address(host_ip).is_unspecified
+    except ValueError as error:
+        raise errors.expected("a port whose address is an IP address", text) from error
 
     target, _, protocol = container.partition("/")
     protocol = protocol.split("/")[0].lower() or "tcp"
@@ -77,24 +85,10 @@ def read_ports(text: str) -> list[dict[str, Any]]:
         }
         if host_port:
             port["published"] = host_port
-        if host_ip:
+        if not on_every_address:
             port["host_ip"] = host_ip
         ports.append(port)
     return sorted(ports, key=lambda port: f"{port['target']}/{port['protocol']}")
-
-
-def _read_address(address: str, text: str) -> str:
-    """Return a host address without brackets, or an empty text for every address."""
-    in_brackets = address.startswith("[") and address.endswith("]")
-    bare = address[1:-1] if in_brackets else address
-    if not bare:
-        return ""
-    if ":" in bare and not in_brackets:
-        raise errors.expected("a port whose IPv6 address is in brackets", text)
-    try:
-        return "" if ipaddress.ip_address(bare).is_unspecified else bare
-    except ValueError as error:
-        raise errors.expected("a port whose address is an IP address", text) from error
 
 
 def read_range(numbers: str, text: str = "") -> range:
@@ -210,7 +204,19 @@ def shorten_image(image: str) -> str:
         wanted = f"an image reference of at most {_LONGEST_IMAGE} characters"
         raise errors.expected(wanted, image)
 
-    match = _IMAGE.match(_add_domain(image))
+    # Add the registry, which is Docker Hub by default.
+    first, slash, rest = image.partition("/")
+    has_capitals = first != first.lower()
+    if not slash:
+        full = f"{_HUB}/{_OFFICIAL}{image}"
+    elif first in (_HUB, f"index.{_HUB}"):
+        full = f"{_HUB}/{rest}" if "/" in rest else f"{_HUB}/{_OFFICIAL}{rest}"
+    elif first == "localhost" or re.search("[.:]", first) or has_capitals:
+        full = image
+    else:
+        full = f"{_HUB}/{image}"
+
+    match = _IMAGE.match(full)
     if match is None or len(match[2]) > _LONGEST_IMAGE_NAME:
         raise errors.expected(_IMAGE_EXAMPLE, image)
     domain, name, tag, digest = match.groups()
@@ -232,22 +238,6 @@ def shorten_image(image: str) -> str:
     if digest:
         name += f"@{digest}"
     return name
-
-
-def _add_domain(image: str) -> str:
-    """Return an image reference with its registry, which is Docker Hub by default."""
-    first, slash, name = image.partition("/")
-    if not slash:
-        return f"{_HUB}/{_OFFICIAL}{image}"
-    if first in (_HUB, f"index.{_HUB}"):
-        if "/" not in name:
-            name = _OFFICIAL + name
-        return f"{_HUB}/{name}"
-
-    has_capitals = first != first.lower()
-    if first == "localhost" or re.search("[.:]", first) or has_capitals:
-        return image
-    return f"{_HUB}/{image}"
 
 
 def split_command(text: str, comments: bool) -> list[str]:

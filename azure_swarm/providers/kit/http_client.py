@@ -74,9 +74,17 @@ class HttpClient:
                 with contextlib.suppress(ConnectionResetError):
                     while received := await reader.read(_MOST_BYTES):
                         data += received
-                return _read_answer(method, bytes(data))
             finally:
                 writer.close()
+
+        source = _Received(bytes(data))
+        answer = http.client.HTTPResponse(source, method=method)  # type: ignore[arg-type]
+        try:
+            answer.begin()
+            return answer.status, answer.read()
+        except http.client.HTTPException as error:
+            text = "the connection ended before the answer did"
+            raise ConnectionError(text) from error
 
 
 class _Received:
@@ -87,15 +95,6 @@ class _Received:
 
     def makefile(self, _mode: str) -> io.BytesIO:
         return io.BytesIO(self._data)
-
-
-def _read_answer(method: str, data: bytes) -> tuple[int, bytes]:
-    answer = http.client.HTTPResponse(_Received(data), method=method)  # type: ignore[arg-type]
-    try:
-        answer.begin()
-        return answer.status, answer.read()
-    except http.client.HTTPException as error:
-        raise ConnectionError("the connection ended before the answer did") from error
 
 
 def read_message(content: bytes) -> str:

@@ -120,7 +120,20 @@ def _judge_tasks(
         for task in attempts
         if _get_slot(task) not in busy_slots and _is_complete(service, task)
     }
-    missing, wanted = _count_missing(service, [*current, *complete.values()], nodes)
+
+    # Count the tasks that are missing or superfluous.
+    counted = [*current, *complete.values()]
+    mode = service["Spec"]["Mode"]
+    if "Replicated" in mode:
+        replicas = (mode["Replicated"] or {}).get("Replicas")
+        wanted = 1 if replicas is None else int(replicas)
+        missing = abs(wanted - len(counted))
+    else:
+        # A global service needs one on every node that takes tasks.
+        eligible = set(list_eligible(service, nodes))
+        served = {task.get("NodeID") for task in counted}
+        wanted = len(eligible)
+        missing = len(eligible - served)
     outdated = len(running) - len(current)
 
     text = f"{len(current)} of {wanted} tasks run the wanted spec"
@@ -172,25 +185,6 @@ def _is_rejected(failures: Sequence[ApiObject]) -> bool:
 
 def _get_policy(service: ApiObject) -> ApiObject:
     return service["Spec"]["TaskTemplate"].get("RestartPolicy") or {}
-
-
-def _count_missing(
-    service: ApiObject,
-    current: Sequence[ApiObject],
-    nodes: Sequence[ApiObject],
-) -> tuple[int, int]:
-    """Return how many tasks are missing or superfluous, and how many are wanted.
-
-    A global service needs one on every node that takes tasks.
-    """
-    mode = service["Spec"]["Mode"]
-    if "Replicated" in mode:
-        replicas = (mode["Replicated"] or {}).get("Replicas")
-        wanted = 1 if replicas is None else int(replicas)
-        return abs(wanted - len(current)), wanted
-    eligible = set(list_eligible(service, nodes))
-    served = {task.get("NodeID") for task in current}
-    return len(eligible - served), len(eligible)
 
 
 def list_eligible(service: ApiObject, nodes: Sequence[ApiObject]) -> list[str]:

@@ -287,7 +287,22 @@ class Secret(_Content):
 
         wanted = hashlib.sha256(base64.b64decode(inputs["data"])).hexdigest()
         secret_id = existing["ID"]
-        users = await _list_users(client, secret_id)
+        tasks = await convergence.list_tasks(client, {"desired-state": ["running"]})
+        nodes = await client.request("GET", "/nodes")
+        hosts = {node["ID"]: read_hostname(node) for node in nodes}
+
+        # The running tasks that use the secret, as host and container.
+        users = []
+        for task in tasks:
+            if task["Status"]["State"] != "running":
+                continue
+            secrets = (task["Spec"].get("ContainerSpec") or {}).get("Secrets") or []
+            uses_it = any(secret["SecretID"] == secret_id for secret in secrets)
+            if uses_it and hosts.get(task["NodeID"]):
+                status = task["Status"].get("ContainerStatus") or {}
+                container = str(status.get("ContainerID", ""))
+                users.append((hosts[task["NodeID"]], container))
+
         for host, container in users[:_MOST_HOSTS]:
             try:
                 engine = await client.hosts.engine(host)
@@ -302,22 +317,3 @@ class Secret(_Content):
             if digest:
                 return digest == wanted
         return False
-
-
-async def _list_users(client: SwarmClient, secret_id: str) -> list[tuple[str, str]]:
-    """List the running tasks that use a secret, as host and container."""
-    tasks = await convergence.list_tasks(client, {"desired-state": ["running"]})
-    nodes = await client.request("GET", "/nodes")
-    hosts = {node["ID"]: read_hostname(node) for node in nodes}
-
-    users = []
-    for task in tasks:
-        if task["Status"]["State"] != "running":
-            continue
-        secrets = (task["Spec"].get("ContainerSpec") or {}).get("Secrets") or []
-        uses_it = any(secret["SecretID"] == secret_id for secret in secrets)
-        if uses_it and hosts.get(task["NodeID"]):
-            status = task["Status"].get("ContainerStatus") or {}
-            container = str(status.get("ContainerID", ""))
-            users.append((hosts[task["NodeID"]], container))
-    return users

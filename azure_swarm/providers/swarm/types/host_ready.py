@@ -135,8 +135,23 @@ class HostReady(kit.ResourceType):
                 raise kit.ResourceError(failure)
             context.warn(failure)
 
+        async def probe_engine(waiter: waiting.Waiter) -> Plain | None:
+            try:
+                return await self._read_outputs(host)
+            except (HostUnreachable, EngineError) as error:
+                waiter.last_seen = str(error).rstrip(".")
+                # The user may have joined the group docker after this login, and groups
+                # only change with a new one.
+                await self._client.get().hosts.disconnect(host)
+                return None
+
         context.progress("waiting for Docker's engine")
-        outputs = await self._await_engine(host, deadline)
+        outputs = await waiting.wait_for(
+            f"the engine of host '{host}'",
+            probe_engine,
+            seconds=_get_remaining(deadline),
+        )
+
         expected = inputs["dockerVersion"]
         actual = outputs["engineVersion"]
         if expected not in ("", actual):
@@ -180,23 +195,6 @@ class HostReady(kit.ResourceType):
                 return None
 
         return await waiting.wait_for(what, probe, seconds=_get_remaining(deadline))
-
-    async def _await_engine(self, host: str, deadline: float) -> Plain:
-        async def probe(waiter: waiting.Waiter) -> Plain | None:
-            try:
-                return await self._read_outputs(host)
-            except (HostUnreachable, EngineError) as error:
-                waiter.last_seen = str(error).rstrip(".")
-                # The user may have joined the group docker after this login, and groups
-                # only change with a new one.
-                await self._client.get().hosts.disconnect(host)
-                return None
-
-        return await waiting.wait_for(
-            f"the engine of host '{host}'",
-            probe,
-            seconds=_get_remaining(deadline),
-        )
 
     async def _read_outputs(self, host: str) -> Plain:
         engine = await self._client.get().hosts.engine(host)

@@ -293,8 +293,29 @@ class Swarm(kit.ResourceType):
         context.progress("waiting for the managers to answer")
         await unlocking.unlock_all(client, book, state.get("unlockKey", ""))
         await _check_change(client, context, inputs, state)
-        # First, since the unlock key does not change while a manager is missing.
-        await _remove_leftovers(client, context, state, inputs)
+
+        # Remove the nodes whose machines are gone. This comes first, since the unlock
+        # key does not change while a manager is missing.
+        nodes = await client.list_nodes()
+        known = [*_list_hosts(state), *_list_hosts(inputs)]
+        leftovers = planner.list_leftovers(
+            nodes, client.wanted_managers, state.get("managers", []), known
+        )
+        for node in leftovers:
+            host = node.hostname or node.node_id
+            member = membership.Membership(
+                client,
+                planner.NodeSpec(host, node.role, node.availability, node.labels),
+                seconds=_REMOVAL_SECONDS,
+                drain_seconds=0,
+                ready_seconds=0,
+                progress=context.progress,
+                warn=context.warn,
+            )
+            remaining = await client.list_nodes()
+            snapshot = planner.Snapshot("", remaining, None, client.wanted_managers)
+            await member.perform(planner.plan_leave(host, node.node_id, snapshot))
+
         rotates = state.get("tokenRotation", "") != inputs["tokenRotation"]
         await _apply_settings(client, inputs, _ROTATION if rotates else None)
         return await _read_outputs(client, resource_id, inputs["managers"])
@@ -374,33 +395,6 @@ def _read_fixed(swarm: Plain) -> Plain:
     return {
         key: swarm.get(field) or default for key, (field, default) in _FIXED.items()
     }
-
-
-async def _remove_leftovers(
-    client: SwarmClient, context: kit.Context, state: Plain, inputs: Plain
-) -> None:
-    """Remove the nodes whose machines are gone."""
-    nodes = await client.list_nodes()
-    known = [*_list_hosts(state), *_list_hosts(inputs)]
-    leftovers = planner.list_leftovers(
-        nodes, client.wanted_managers, state.get("managers", []), known
-    )
-    for node in leftovers:
-        spec = planner.NodeSpec(
-            node.hostname or node.node_id, node.role, node.availability, node.labels
-        )
-        member = membership.Membership(
-            client,
-            spec,
-            seconds=_REMOVAL_SECONDS,
-            drain_seconds=0,
-            ready_seconds=0,
-            progress=context.progress,
-            warn=context.warn,
-        )
-        remaining = await client.list_nodes()
-        snapshot = planner.Snapshot("", remaining, None, client.wanted_managers)
-        await member.perform(planner.plan_leave(spec.host, node.node_id, snapshot))
 
 
 async def _apply_settings(
