@@ -166,6 +166,10 @@ class ResourceType(abc.ABC):
     For these, the state that `diff` gets has the output, not the old input.
     """
 
+    def pick_inputs(self, state: Plain) -> Plain:
+        """Return the inputs that a state has, without its outputs."""
+        return {key: state[key] for key in self.inputs if key in state}
+
     def check(self, inputs: Plain, old_inputs: Plain) -> CheckResult:
         """Fill in defaults and find invalid inputs.
 

@@ -119,7 +119,7 @@ class AttachedDisk(kit.ResourceType):
         self, context: kit.Context, resource_id: str, state: Plain
     ) -> kit.ReadResult | None:
         """Return the state: `find_drift` looks where the disk is."""
-        inputs = {key: state[key] for key in self.inputs if key in state}
+        inputs = self.pick_inputs(state)
         return kit.ReadResult(resource_id, {}, inputs)
 
     async def update(

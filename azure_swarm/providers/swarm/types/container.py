@@ -105,7 +105,7 @@ class Container(kit.ResourceType):
             if error.status == GONE:
                 return None
             raise
-        inputs = {key: state[key] for key in self.inputs if key in state}
+        inputs = self.pick_inputs(state)
         return kit.ReadResult(container, {"containerId": container}, inputs)
 
     async def update(

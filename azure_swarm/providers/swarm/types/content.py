@@ -180,7 +180,7 @@ class _Content(kit.ResourceType, abc.ABC):
         )
         if existing is None:
             return None
-        inputs = {key: state[key] for key in self.inputs if key in state}
+        inputs = self.pick_inputs(state)
         inputs["labels"] = existing["Spec"].get("Labels") or {}
         return kit.ReadResult(existing["ID"], self._make_outputs(existing), inputs)
 

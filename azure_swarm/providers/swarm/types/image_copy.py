@@ -128,7 +128,7 @@ class ImageCopy(kit.ResourceType):
             if not error.is_passing:
                 raise
             context.warn(str(error))
-        inputs = {key: state[key] for key in self.inputs if key in state}
+        inputs = self.pick_inputs(state)
         return kit.ReadResult(resource_id, state, inputs)
 
     def _copy(self, inputs: Plain) -> str:

@@ -28,7 +28,7 @@ class StateOnly(kit.ResourceType):
         self, context: kit.Context, resource_id: str, state: Plain
     ) -> kit.ReadResult | None:
         """Return the state."""
-        inputs = {key: state[key] for key in self.inputs if key in state}
+        inputs = self.pick_inputs(state)
         return kit.ReadResult(resource_id, state, inputs)
 
 

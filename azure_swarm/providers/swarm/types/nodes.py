@@ -321,7 +321,7 @@ class SwarmNode(kit.ResourceType):
         client = self._client.get()
         host = state.get("host", resource_id)
         node_id = state.get("nodeId", "")
-        kept = {key: state[key] for key in self.inputs if key in state}
+        kept = self.pick_inputs(state)
         try:
             node = await membership.find_member(client, host, node_id)
         except waiting.DeadlineReached as error:

@@ -129,7 +129,7 @@ class RegistryPassword(kit.ResourceType):
         passwords = await self._find_passwords(state)
         if not any(_is_same(password, state) for password in passwords):
             return None
-        inputs = {key: state[key] for key in self.inputs if key in state}
+        inputs = self.pick_inputs(state)
         return kit.ReadResult(resource_id, state, inputs)
 
     async def delete(

@@ -410,7 +410,7 @@ class Service(kit.ResourceType):
         references = {object_id: reference for reference, object_id in ids.items()}
         live = {key: value for key, value in service["Spec"].items() if key != "Name"}
         live = names.replace_references(live, references)
-        inputs = {key: state[key] for key in self.inputs if key in state}
+        inputs = self.pick_inputs(state)
         inputs["name"] = service["Spec"]["Name"]
         inputs["spec"] = comparison.normalize(wanted, live)
 

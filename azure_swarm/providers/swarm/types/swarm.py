@@ -276,7 +276,7 @@ class Swarm(kit.ResourceType):
                 return None
             raise
 
-        inputs = {key: state[key] for key in self.inputs if key in state}
+        inputs = self.pick_inputs(state)
         inputs |= _read_settings(swarm)
         fixed = _read_fixed(swarm)
         inputs |= {key: value for key, value in fixed.items() if key in state}
