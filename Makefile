@@ -117,7 +117,7 @@ check: unit ## Run the linter, the formatter, the type checker and the unit test
 	@$(python) -m mypy --strict $(packages)
 	@.venv/bin/lint-imports >.venv/imports || { cat .venv/imports; exit 1; }
 
-unit: ## Run the unit and provider tests
+unit: ## Run the unit tests
 	@tools/setup/run venv
 	@$(python) -m pytest -q -n auto --dist worksteal $(wildcard tests/unit examples/*/test_*.py)
 

@@ -293,13 +293,13 @@ config:
     type: boolean
     description: >-
       Whether Pulumi refuses to destroy the environment, and to delete the resource group, the registry, the public
-      address and the host that keeps data.
+      address, and the storageHost while volumes are on its own disk.
     default: false
   lock:
     type: boolean
     description: >-
-      Whether Azure refuses to delete the registry and the host that keeps data, whatever tool asks. You need the right
-      to create locks.
+      Whether Azure refuses to delete the registry and the disk with the volumes (without one, the storageHost), whatever
+      tool asks. You need the right to create locks.
     default: false
   monthlyBudget:
     type: integer

@@ -19,7 +19,8 @@ START = (
 ANSWERS = 'curl --silent --insecure --output /dev/null "https://$ADDRESS:$PORT/"'
 _CREATE_CONTAINER = """\
 token=$(curl --silent --fail --header Metadata:true \
-    "http://$ADDRESS:$METADATA_PORT/metadata/identity/oauth2/token?resource=https://storage.azure.com" |
+    "http://$ADDRESS:$METADATA_PORT/metadata/identity/oauth2/token\
+?resource=https://storage.azure.com" |
     sed 's/.*"access_token":"\\([^"]*\\)".*/\\1/')
 status=$(curl --silent --insecure --output /dev/null --write-out '%%{http_code}' \
 --request PUT --data '' \

@@ -64,7 +64,7 @@ _TYPES = {
     bool: "a boolean",
 }
 # The sandbox's operator has an address that no one has on Azure
-# (docs/adr/0005-sandbox-addresses.md).
+# (docs/adr/sandbox.md).
 _SANDBOX_OPERATOR = ipaddress.IPv4Address(home.CLIENT_ADDRESS)
 _SANDBOX_NETWORK = "203.0.113.0/24"
 

@@ -5,7 +5,7 @@ Both cloud-init and Ignition get them from here.
 The engine comes from the distribution, or in a pinned version from Docker's own
 repository. Unattended upgrades come from the distribution's security archive. They
 leave out the engine, since its upgrade restarts every container. They never restart the
-machine: `make reboot` restarts hosts one at a time (docs/adr/0014).
+machine: `make reboot` restarts hosts one at a time (docs/adr/restarts.md).
 
 Each hardening rule has its number in the CIS Docker Benchmark 1.6, if there is one.
 docs/hardening.md has the table, and `make audit` checks a running stack. Left out:

@@ -4,7 +4,7 @@ Its images are blobs, so the host can be replaced at any time.
 
 Hosts pull by a private address, which a load balancer holds, from a registry that is
 read-only. Images are pushed to a second one, which only the host itself can reach: the
-connection goes through SSH (docs/adr/0028).
+connection goes through SSH (docs/adr/registry.md).
 """
 
 import hashlib

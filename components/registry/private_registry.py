@@ -15,7 +15,7 @@ from azure_swarm.components.host import plans
 from azure_swarm.components.registry import container_image
 from azure_swarm.providers.swarm import sdk
 
-# What the accounts may do in every repository (docs/adr/0027-registry-tokens.md).
+# What the accounts may do in every repository (docs/adr/registry.md).
 _PULL = ("content/read", "metadata/read")
 _PUSH = (*_PULL, "content/write", "content/delete")
 

@@ -3,7 +3,8 @@
 import pytest
 
 from examples.shop.api.shop_api import catalog, resp, shop
-from tests.apps import memory_store, shop_containers
+from tests.apps import shop_containers
+from tests.doubles import memory_store
 
 VISITOR = "visitor1234"
 WHERE = {"tier": "api", "node": "worker-0", "task": "1", "digest": "sha256:abc"}

@@ -256,6 +256,11 @@ _MISFITS = (
 )
 
 
+def _list_misfits(findings):
+    pattern = "|".join(map(re.escape, _MISFITS))
+    return [finding for finding in findings if re.search(pattern, finding)]
+
+
 def test_the_models_have_every_property_that_the_sandbox_covers(validate, tmp_path):
     # No program has the others.
     types = [
@@ -280,10 +285,7 @@ def test_the_models_have_every_property_that_the_sandbox_covers(validate, tmp_pa
         [(resource.token, arm.make_body(resource)) for resource in resources]
     )["findings"]
 
-    misfits = [
-        [finding for finding in found if any(word in finding for word in _MISFITS)]
-        for found in findings
-    ]
+    misfits = [_list_misfits(found) for found in findings]
     assert [
         (type_.token, key, found)
         for (type_, key), found in zip(rows, misfits, strict=True)

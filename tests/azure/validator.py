@@ -238,9 +238,8 @@ def main() -> None:
     each type's model.
     """
     requests = json.load(sys.stdin)
-    versions = {
-        token: find_version(token) for token in sorted({token for token, _ in requests})
-    }
+    tokens = sorted({token for token, _ in requests})
+    versions = {token: find_version(token) for token in tokens}
     json.dump(
         {
             "findings": [validate(token, body) for token, body in requests],

@@ -53,13 +53,8 @@ class Ratio:
 def make_table(ratios: Sequence[Ratio], processors: int) -> str:
     """Return a table, and below it an explanation of the figures."""
     rows = [_HEADS, *(_make_row(ratio) for ratio in ratios)]
-    widths = [max(len(row[column]) for row in rows) for column in range(len(_HEADS))]
-    lines = [
-        "  ".join(
-            cell.ljust(width) for cell, width in zip(row, widths, strict=True)
-        ).rstrip()
-        for row in rows
-    ]
+    widths = [max(map(len, column)) for column in zip(*rows, strict=True)]
+    lines = ["  ".join(map(str.ljust, row, widths)).rstrip() for row in rows]
     return "\n".join(
         [
             *lines,

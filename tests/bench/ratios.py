@@ -352,12 +352,9 @@ def _find_space() -> ipaddress.IPv4Network:
         for part in network["IPAM"]["Config"] or ()
     ]
     taken = [ipaddress.ip_network(part["Subnet"]) for part in parts]
-    free = (
-        space
-        for space in _SPACES.subnets(new_prefix=16)
-        if not any(space.overlaps(other) for other in taken if other.version == 4)
-    )
-    return next(free)
+    taken = [other for other in taken if other.version == 4]
+    spaces = _SPACES.subnets(new_prefix=16)
+    return next(space for space in spaces if not any(map(space.overlaps, taken)))
 
 
 def _up(dev: Environment, *arguments: str) -> float:

@@ -36,11 +36,8 @@ def list_commands() -> list[str]:
     ]
     found = [command.split() for text in texts for command in _COMMAND.findall(text)]
     # Sentences also name commands, such as `make up`, which have plain words only.
-    return [
-        " ".join(words)
-        for words in found
-        if not all(re.fullmatch("[a-z][a-z/-]*", word) for word in words)
-    ]
+    plain = re.compile("[a-z][a-z/-]*")
+    return [" ".join(words) for words in found if not all(map(plain.fullmatch, words))]
 
 
 def split(block: str) -> Iterator[tuple[int, str]]:

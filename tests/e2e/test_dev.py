@@ -113,11 +113,8 @@ def test_no_file_has_a_plain_secret(dev):
         if path.is_file()
     }
 
-    assert [
-        path
-        for path, text in texts.items()
-        if any(secret in text for secret in secrets)
-    ] == []
+    for secret in secrets:
+        assert [path for path, text in texts.items() if secret in text] == []
 
 
 @pytest.mark.long

@@ -231,15 +231,15 @@ class MemoryProject:
     def list_tasks(self) -> dict[checks.Name, set[str]]:
         """Return the ids of the running tasks by service."""
         objects = self._machines.swarm.objects
-        return {
-            ("services", service["Spec"]["Name"]): {
+        running = {}
+        for service in objects.stored["services"].values():
+            running["services", service["Spec"]["Name"]] = {
                 task["ID"]
                 for task in objects.tasks.values()
                 if task["ServiceID"] == service["ID"]
                 and task["DesiredState"] == "running"
             }
-            for service in objects.stored["services"].values()
-        }
+        return running
 
     def run(self, *command: str) -> int:
         """See `pulumi_cli.Pulumi`."""

@@ -314,10 +314,11 @@ class _Run:
         (step_generator.go: providerChanged).
         """
         urns = [item["provider"].rpartition("::")[0] for item in (entry, wanted)]
-        old, new = [
-            next(item["inputs"] for item in self._model.resources if item["urn"] == urn)
-            for urn in urns
-        ]
+        # The first entry of a URN is the present one.
+        inputs = {
+            item["urn"]: item["inputs"] for item in reversed(self._model.resources)
+        }
+        old, new = [inputs[urn] for urn in urns]
         return experimental.DiffRequest(
             urns[1], "id", wire.to_wire_map(old), wire.to_wire_map(new), []
         )

@@ -68,11 +68,11 @@ def list_unknown_messages():
         r"^\| `([^`]+)`", (ROOT / "docs/troubleshooting.md").read_text(), re.MULTILINE
     )
     # Values differ from run to run.
-    return [
-        text
-        for text in quoted
-        if any(part.strip() not in source for part in re.split(r"…|[\d./]+", text))
-    ]
+    missing = []
+    for text in quoted:
+        if any(part.strip() not in source for part in re.split(r"…|[\d./]+", text)):
+            missing.append(text)
+    return missing
 
 
 def list_missing_records():

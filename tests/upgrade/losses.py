@@ -129,11 +129,11 @@ def drop_stated(environment: str, losses: Iterable[Loss]) -> list[str]:
         for reason in reasons
         if fnmatch.fnmatch(environment, reason["environment"])
     ]
-    return [
-        f"{name} {fate}."
-        for name, fate in losses
-        if not any(fnmatch.fnmatchcase(name, pattern) for pattern in stated)
-    ]
+    unexplained = []
+    for name, fate in losses:
+        if not any(fnmatch.fnmatchcase(name, pattern) for pattern in stated):
+            unexplained.append(f"{name} {fate}.")
+    return unexplained
 
 
 def explain(environment: str, sentences: Sequence[str]) -> str:

@@ -105,12 +105,12 @@ class Project:
         tasks = [
             task for task in objects.tasks.values() if task["DesiredState"] == "running"
         ]
-        return {
-            service["Spec"]["Name"]: {
+        ids = {}
+        for service in objects.stored["services"].values():
+            ids[service["Spec"]["Name"]] = {
                 task["ID"] for task in tasks if task["ServiceID"] == service["ID"]
             }
-            for service in objects.stored["services"].values()
-        }
+        return ids
 
     def preview(self, *flags: str) -> "Result":
         """Preview an update."""

@@ -40,7 +40,7 @@
     service of the subscription, and its patches would change a host without changing its generation.
 - ids: [CKV2_AZURE_12]
   reason: >-
-    A host is replaced, not restored. Whoever runs an application backs up its data, as docs/adr/0008-store-data.md says.
+    A host is replaced, not restored. `make backup` takes snapshots of the disk with the volumes (docs/adr/volumes.md).
 - ids: [CKV_AZURE_35, CKV_AZURE_36, CKV_AZURE_59, CKV2_AZURE_33]
   reason: >-
     The storage account of a registry answers on the internet, but only to the identity of the registry's host. A rule for the
@@ -60,7 +60,7 @@
   reported: {Microsoft.ContainerRegistry/registries: [test, prod, everything]}
   reason: >-
     It wants no public access at all, but images are pushed from the operator's machine. The rule closed-registries lets only
-    named networks into a Premium registry, as in prod (docs/adr/0027). Other tiers have no network rules.
+    named networks into a Premium registry, as in prod (docs/adr/registry.md). Other tiers have no network rules.
 - ids: [CKV_AZURE_233]
   reported: {Microsoft.ContainerRegistry/registries: [test]}
   reason: >-
@@ -95,4 +95,4 @@
 - ids: [CIS Azure 6.2]
   reason: >-
     With lock, as in prod, the registry, the key vault and the host with the data are locked. A lock on everything would
-    block the replacement of hosts (docs/adr/0015).
+    block the replacement of hosts (docs/adr/defaults.md).

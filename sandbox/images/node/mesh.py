@@ -1,11 +1,13 @@
 """Balances a swarm's virtual addresses and published ports with iptables, on a kernel without IPVS.
 
-Docker's engine does everything except the balancing. Each overlay network has a namespace, where a service's name leads
-to its virtual address, and published ports have one more. There IPVS would choose a task; here iptables does, as
-kube-proxy does for Kubernetes.
+Docker's engine does everything except the balancing. Each overlay network has a
+namespace, where a service's name leads to its virtual address, and published ports have
+one more. There IPVS would choose a task; here iptables does, as kube-proxy does for
+Kubernetes.
 
-The rules must drop a task before it is told to stop, and only managers know in time which tasks will stop. So managers
-write all virtual services to a folder that every host of the sandbox shares (docs/adr/0018).
+The rules must drop a task before it is told to stop, and only managers know in time
+which tasks will stop. So managers write all virtual services to a folder that every
+host of the sandbox shares (docs/adr/sandbox.md).
 """
 
 import dataclasses
@@ -27,13 +29,17 @@ INGRESS = "ingress_sbox"
 # The bridge between the host and the namespace of published ports.
 BRIDGE = "docker_gwbridge"
 SECONDS = 0.5
-# As IPVS does, forget connections that are idle for this many seconds, and refuse what arrives on them later.
-_FORGET = "cd /proc/sys/net/netfilter\necho 900 >nf_conntrack_tcp_timeout_established\necho 0 >nf_conntrack_tcp_loose\n"
+# As IPVS does, forget connections that are idle for this many seconds, and refuse what
+# arrives on them later.
+_FORGET = (
+    "cd /proc/sys/net/netfilter\necho 900 >nf_conntrack_tcp_timeout_established\n"
+    "echo 0 >nf_conntrack_tcp_loose\n"
+)
 
 
 @dataclasses.dataclass(frozen=True)
 class VirtualService:
-    """A service on one network: its virtual address, its tasks' addresses, and the ports that it publishes.
+    """A service on one network: its virtual address, its tasks' addresses, its ports.
 
     A port is the protocol, the published port and the port of the tasks.
     """
@@ -44,14 +50,19 @@ class VirtualService:
     ports: Sequence[tuple[str, int, int]] = ()
 
 
-def list_virtual_services(services: Iterable[Plain], tasks: Iterable[Plain]) -> list[VirtualService]:
+def list_virtual_services(
+    services: Iterable[Plain], tasks: Iterable[Plain]
+) -> list[VirtualService]:
     """Return the virtual services for the services and tasks that the engine's API lists."""
     running: dict[tuple[str, str], list[str]] = {}
     for task in tasks:
-        if (task["DesiredState"], task["Status"]["State"]) == ("running", "running"):
-            for attachment in task.get("NetworksAttachments") or ():
-                key = (task["ServiceID"], attachment["Network"]["ID"])
-                running.setdefault(key, []).extend(map(_without_prefix, attachment.get("Addresses") or ()))
+        if task["DesiredState"] != "running" or task["Status"]["State"] != "running":
+            continue
+        for attachment in task.get("NetworksAttachments") or ():
+            key = (task["ServiceID"], attachment["Network"]["ID"])
+            found = map(_without_prefix, attachment.get("Addresses") or ())
+            running.setdefault(key, []).extend(found)
+
     virtual_services = []
     for service in services:
         ports = [
@@ -61,9 +72,12 @@ def list_virtual_services(services: Iterable[Plain], tasks: Iterable[Plain]) -> 
         ]
         for virtual in service["Endpoint"].get("VirtualIPs") or ():
             if virtual.get("Addr"):
-                network, address = virtual["NetworkID"], _without_prefix(virtual["Addr"])
+                network = virtual["NetworkID"]
+                address = _without_prefix(virtual["Addr"])
                 addresses = sorted(running.get((service["ID"], network), ()))
-                virtual_services.append(VirtualService(network, address, addresses, ports))
+                virtual_services.append(
+                    VirtualService(network, address, addresses, ports)
+                )
     return virtual_services
 
 
@@ -75,40 +89,58 @@ def _without_prefix(address: str) -> str:
 def render_network(services: Sequence[VirtualService]) -> str:
     """Return the script for the namespace of an overlay network."""
     # Tasks look for the virtual address on their network, and only this namespace answers.
-    addresses = "".join(f"ip address replace {service.address}/32 dev eth0\n" for service in services)
-    lines = [line for service in services for line in _balance(f"-d {service.address}", service.tasks, "")]
+    addresses = "".join(
+        f"ip address replace {service.address}/32 dev eth0\n" for service in services
+    )
+    lines: list[str] = []
+    for service in services:
+        lines += _balance(f"-d {service.address}", service.tasks, "")
     return addresses + _render_forwarding(lines)
 
 
 def render_ingress(services: Iterable[VirtualService]) -> str:
-    """Return the script for the namespace of published ports, which sends connections from the host to tasks."""
-    return _render_forwarding(
-        line
-        for service in services
-        for protocol, published, target in service.ports
-        for line in _balance(f"-i eth1 -p {protocol} --dport {published}", service.tasks, f":{target}")
-    )
+    """Return the script for the namespace that sends published ports to tasks."""
+    lines: list[str] = []
+    for service in services:
+        for protocol, published, target in service.ports:
+            match = f"-i eth1 -p {protocol} --dport {published}"
+            lines += _balance(match, service.tasks, f":{target}")
+    return _render_forwarding(lines)
 
 
 def render_host(services: Iterable[VirtualService], ingress: str) -> str:
-    """Return the script for the host, which sends connections to published ports to the address `ingress`."""
-    ports = sorted({(protocol, published) for service in services for protocol, published, _ in service.ports})
-    lines = [f"-A MESH -p {protocol} --dport {port} -j DNAT --to-destination {ingress}" for protocol, port in ports]
+    """Return the script for the host, which sends published ports to `ingress`."""
+    ports = set()
+    for service in services:
+        ports |= {(protocol, published) for protocol, published, _ in service.ports}
+    lines = [
+        f"-A MESH -p {protocol} --dport {port} -j DNAT --to-destination {ingress}"
+        for protocol, port in sorted(ports)
+    ]
     return _render(
         lines,
         ("nat", "-A", "PREROUTING -m addrtype --dst-type LOCAL -j MESH"),
         ("nat", "-A", "OUTPUT -m addrtype --dst-type LOCAL -j MESH"),
-        ("nat", "-A", f"POSTROUTING -o {BRIDGE} -m addrtype --src-type LOCAL -j MASQUERADE"),
+        (
+            "nat",
+            "-A",
+            f"POSTROUTING -o {BRIDGE} -m addrtype --src-type LOCAL -j MASQUERADE",
+        ),
         # Before Docker's own rules, which drop connections that Docker did not set up.
         ("filter", "-I", f"FORWARD -o {BRIDGE} -m conntrack --ctstate DNAT -j ACCEPT"),
     )
 
 
 def _balance(match: str, tasks: Sequence[str], port: str) -> Iterator[str]:
-    """Distribute connections evenly: the first of N tasks gets every Nth, the next one every (N-1)th of the others."""
+    """Distribute connections evenly.
+
+    The first of N tasks gets every Nth, the next one every (N-1)th of the others.
+    """
     for index, task in enumerate(tasks):
         remaining = len(tasks) - index
-        share = f" -m statistic --mode nth --every {remaining} --packet 0" if remaining > 1 else ""
+        share = ""
+        if remaining > 1:
+            share = f" -m statistic --mode nth --every {remaining} --packet 0"
         yield f"-A MESH {match}{share} -j DNAT --to-destination {task}{port}"
 
 
@@ -123,12 +155,13 @@ def _render_forwarding(lines: Iterable[str]) -> str:
 
 
 def _render(lines: Iterable[str], *jumps: tuple[str, str, str]) -> str:
-    """Return the script that replaces the chain MESH in one step and adds the missing rules that jump to it."""
+    """Return the script that replaces the chain MESH in one step, and jumps to it."""
     text = "\n".join(["*nat", ":MESH - [0:0]", *lines, "COMMIT"])
-    return f"iptables-restore -w --noflush <<'RULES'\n{text}\nRULES\n" + "".join(
-        f"iptables -w -t {table} -C {rule} 2>/dev/null || iptables -w -t {table} {option} {rule}\n"
-        for table, option, rule in jumps
-    )
+    script = f"iptables-restore -w --noflush <<'RULES'\n{text}\nRULES\n"
+    for table, option, rule in jumps:
+        command = f"iptables -w -t {table}"
+        script += f"{command} -C {rule} 2>/dev/null || {command} {option} {rule}\n"
+    return script
 
 
 class Engine(http.client.HTTPConnection):
@@ -153,10 +186,15 @@ class Engine(http.client.HTTPConnection):
 def publish(engine: Engine) -> None:
     """Write the virtual services for all hosts if this host is a manager."""
     swarm = engine.get("/swarm")
-    services, tasks = (engine.get(path) if swarm else None for path in ("/services", "/tasks"))
+    if not swarm:
+        return
+    services = engine.get("/services")
+    tasks = engine.get("/tasks")
     if services is None or tasks is None:
         return
-    text = json.dumps([dataclasses.asdict(service) for service in list_virtual_services(services, tasks)])
+
+    virtual_services = list_virtual_services(services, tasks)
+    text = json.dumps([dataclasses.asdict(service) for service in virtual_services])
     file = SHARED / swarm["ID"]
     if not file.exists() or file.read_text() != text:
         temporary = SHARED / f".{swarm['ID']}.{socket.gethostname()}"
@@ -165,21 +203,29 @@ def publish(engine: Engine) -> None:
 
 
 def balance_host(engine: Engine, applied: dict[str, str]) -> None:
-    """Apply the rules of every network on this host. `applied` has the last script of each namespace."""
-    services = [VirtualService(**service) for file in SHARED.glob("[!.]*") for service in json.loads(file.read_text())]
+    """Apply the rules of every network on this host.
+
+    `applied` has the last script of each namespace.
+    """
+    services = []
+    for file in SHARED.glob("[!.]*"):
+        services += [VirtualService(**item) for item in json.loads(file.read_text())]
     for network in {service.network for service in services}:
-        script = render_network([service for service in services if service.network == network])
-        _apply(applied, f"lb_{network[:9]}", script)
+        members = [service for service in services if service.network == network]
+        _apply(applied, f"lb_{network[:9]}", render_network(members))
+
     ingress = engine.get("/networks/ingress")
-    gateway = (engine.get(f"/networks/{BRIDGE}") or {"Containers": {}})["Containers"].get("ingress-sbox")
+    bridge = engine.get(f"/networks/{BRIDGE}")
+    gateway = bridge["Containers"].get("ingress-sbox") if bridge else None
     if ingress and gateway:
-        published = [service for service in services if service.network == ingress["Id"]]
+        published = [item for item in services if item.network == ingress["Id"]]
         _apply(applied, INGRESS, render_ingress(published))
-        _apply(applied, "", render_host(published, _without_prefix(gateway["IPv4Address"])))
+        address = _without_prefix(gateway["IPv4Address"])
+        _apply(applied, "", render_host(published, address))
 
 
 def _apply(applied: dict[str, str], namespace: str, script: str) -> None:
-    """Run a script in a namespace, or on the host if the name is empty, unless it was the last one to run there."""
+    """Run a script in a namespace, unless it ran there last. No name means the host."""
     file = NAMESPACES / namespace
     if not file.exists():
         return
@@ -192,7 +238,11 @@ def _apply(applied: dict[str, str], namespace: str, script: str) -> None:
 
 
 def main() -> None:
-    """Follow the swarm. After an error the next round tries again: engines restart, and namespaces come and go."""
+    """Follow the swarm.
+
+    After an error the next round tries again: engines restart, and namespaces come and
+    go.
+    """
     applied: dict[str, str] = {}
     while True:
         try:
@@ -200,7 +250,12 @@ def main() -> None:
             publish(engine)
             balance_host(engine, applied)
             engine.close()
-        except (OSError, http.client.HTTPException, subprocess.CalledProcessError, ValueError) as error:
+        except (
+            OSError,
+            http.client.HTTPException,
+            subprocess.CalledProcessError,
+            ValueError,
+        ) as error:
             print(error, flush=True)
         time.sleep(SECONDS)
 

@@ -182,8 +182,7 @@ def _inspect(engine):
         identifier: reference for reference, identifier in _map_ids(engine).items()
     }
     objects = {
-        kind: [item for item in engine.get(f"/{kind}") if _is_of_stack(item)]
-        for kind in _KINDS
+        kind: list(filter(_is_of_stack, engine.get(f"/{kind}"))) for kind in _KINDS
     }
     return {
         "services": {

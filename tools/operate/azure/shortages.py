@@ -1,6 +1,6 @@
 """What to do when Azure has no capacity or no quota for a host.
 
-docs/adr/0013 explains why that is not automatic.
+docs/adr/hosts.md explains why that is not automatic.
 """
 
 import re

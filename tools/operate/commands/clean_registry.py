@@ -1,7 +1,7 @@
 """Delete images that no stack runs and that are older than DAYS=30 from the private registry.
 
 Azure has policies for old images, too. They do not know what runs, and services pull by
-digest (docs/adr/0031-old-images.md).
+digest (docs/adr/images.md).
 """
 
 import dataclasses

@@ -3,7 +3,7 @@
 The engine changes no network in place, and services stay attached to the one they have.
 So a network with other options is created beside the old one, the services move, and
 the old one goes last. The new one has the name from the file or, if that is taken, the
-name with a hash of the spec (docs/adr/0010-compose-objects.md).
+name with a hash of the spec (docs/adr/compose-files.md).
 """
 
 import ipaddress
