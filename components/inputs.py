@@ -145,7 +145,8 @@ class Checks:
                 return self.require(field, value, describe(hint))
             valid = []
             for index, item in enumerate(value):
-                valid.append(self._check_value(f"{field}[{index}]", arguments[0], item))
+                place = f"{field}[{index}]"
+                valid.append(self._check_value(place, arguments[0], item))
             return all(valid)
 
         if origin in _MAPS:
@@ -155,7 +156,8 @@ class Checks:
             for key in value:
                 valid.append(self._check_value(field, arguments[0], key))
             for key, item in value.items():
-                valid.append(self._check_value(f"{field}[{key!r}]", arguments[1], item))
+                place = f"{field}[{key!r}]"
+                valid.append(self._check_value(place, arguments[1], item))
             return all(valid)
 
         if origin in (typing.Union, types.UnionType) or hint is Any:

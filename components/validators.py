@@ -263,9 +263,10 @@ def alertmanager_config(text: str) -> str | None:
 
 def tags(values: Mapping[str, str]) -> str | None:
     """Require tags that Azure accepts. It ignores the case of their names."""
-    if len(values) > _MOST_TAGS or len({name.lower() for name in values}) < len(values):
+    different = {name.lower() for name in values}
+    if len(values) > _MOST_TAGS or len(different) < len(values):
         return f"at most {_MOST_TAGS} tags whose names differ in more than case"
-    if any(name.lower().startswith(_RESERVED_TAG_NAMES) for name in values):
+    if any(name.startswith(_RESERVED_TAG_NAMES) for name in different):
         return (
             "tags whose names do not begin with azure, microsoft or windows, "
             "which Azure reserves"

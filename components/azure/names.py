@@ -36,10 +36,13 @@ def make_fresh_name(name: str, ca_public_key: pulumi.Input[str]) -> pulumi.Outpu
     SSH authority is as old as the environment. Mocks have no real one, so the name
     stays as it is.
     """
-    known_key = pulumi.Output.from_input(ca_public_key)
-    return known_key.apply(
-        lambda key: f"{name}-{_hash([key])}" if _REAL_KEY.match(key or "") else name
-    )
+
+    def derive(key: str) -> str:
+        if not _REAL_KEY.match(key or ""):
+            return name
+        return f"{name}-{_hash([key])}"
+
+    return pulumi.Output.from_input(ca_public_key).apply(derive)
 
 
 def make_global_name(
@@ -70,8 +73,9 @@ def make_global_name(
 
 def derive_name(prefix: str, parts: list[str], longest: int = _LONGEST_READABLE) -> str:
     """Join the readable letters of the parts, without the first, and a hash of all of them."""
-    readable = re.sub(r"[^a-z0-9]", "", "".join(parts[1:]).lower())[:longest]
-    return f"{prefix}{readable}{_hash(parts)}"
+    joined = "".join(parts[1:])
+    readable = re.sub(r"[^a-z0-9]", "", joined.lower())
+    return f"{prefix}{readable[:longest]}{_hash(parts)}"
 
 
 def make_group_name(logical_name: str) -> str:

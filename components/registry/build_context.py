@@ -40,7 +40,9 @@ class Ignored:
             text = text.removeprefix("!")
             self._patterns.append((_compile(file, text), not is_exception))
             if is_exception:
-                self._exceptions.append(re.split(r"[*?[\\]", f"{_normalize(text)}/")[0])
+                folder = f"{_normalize(text)}/"
+                start, *_ = re.split(r"[*?[\\]", folder)
+                self._exceptions.append(start)
 
     def __contains__(self, path: str) -> bool:
         for pattern, ignores in reversed(self._patterns):

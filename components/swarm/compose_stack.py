@@ -244,7 +244,8 @@ class ComposeStack(pulumi.ComponentResource):
             if args.get("mirrored_images") and "registry" not in args:
                 expected = "given, since it gets copies of images"
                 checks.require("registry", None, expected)
-            if unknown := sorted(set(args.get("secrets", {})) - set(model.secrets)):
+            given = args.get("secrets", {})
+            if unknown := sorted(given.keys() - model.secrets.keys()):
                 expected = f"among the file's secrets {sorted(model.secrets)}"
                 checks.require("secrets", unknown, expected)
 

@@ -285,7 +285,8 @@ def _find_obstacle(service: _Service, host: plans.HostPlan) -> str:
 
     platforms = service.placement.get("Platforms") or []
     systems = [platform.get("OS") for platform in platforms]
-    if systems and all(str(name or "linux").lower() != "linux" for name in systems):
+    allowed = {str(system or "linux").lower() for system in systems}
+    if allowed and "linux" not in allowed:
         return f"operating system is not '{systems[0]}'"
 
     for text in service.constraints:

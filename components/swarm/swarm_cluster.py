@@ -235,7 +235,7 @@ class SwarmCluster(pulumi.ComponentResource):
         child = pulumi.ResourceOptions(parent=self)
         self.provider = sdk.Provider(f"{name}-provider", settings, child)
 
-        ready, trusts = self._prepare_hosts(hosts)
+        ready, prepared = self._prepare_hosts(hosts)
 
         labels = args.get("labels", {})
         nodes = {}
@@ -259,12 +259,13 @@ class SwarmCluster(pulumi.ComponentResource):
         for host in managers:
             # Each manager depends on the one before, because the quorum allows only one
             # change at a time. Pulumi deletes in reverse order.
-            needs = [ready[host.host_name], *trusts[host.host_name], self.swarm]
-            node = self._create_node(host, "manager", [*needs, *self.managers[-1:]])
-            self.managers.append(node)
+            needs = [*prepared[host.host_name], self.swarm]
+            needs += self.managers[-1:]
+            self.managers.append(self._create_node(host, "manager", needs))
         for host in workers:
-            needs = [ready[host.host_name], *trusts[host.host_name], self.swarm]
-            self._create_node(host, "worker", [*needs, self.managers[0]])
+            needs = [*prepared[host.host_name], self.swarm]
+            needs.append(self.managers[0])
+            self._create_node(host, "worker", needs)
 
         boots = dict(zip(self._planned, ready.values(), strict=True))
         self._joined: pulumi.Output[list[pulumi.Resource]] = pulumi.Output.from_input(
@@ -314,10 +315,10 @@ class SwarmCluster(pulumi.ComponentResource):
 
     def _prepare_hosts(
         self, hosts: Sequence[Host]
-    ) -> tuple[dict[str, sdk.HostReady], dict[str, list[sdk.HostText]]]:
+    ) -> tuple[dict[str, sdk.HostReady], dict[str, list[pulumi.Resource]]]:
         """Wait until the hosts have booted, and bring their files up to date.
 
-        Return by host name the wait for its boot, and the authorities that it trusts.
+        Return by host name the wait for its boot, and all that it needs before it joins.
         """
         access = hosts[0].access
         way = access.proxy_command or access.jump_name or access.jump_host or "direct"
@@ -345,18 +346,22 @@ class SwarmCluster(pulumi.ComponentResource):
 
         # Docker's engine reads these files whenever it pulls.
         authorities = self._args.get("registry_authorities", {})
-        trusts: dict[str, list[sdk.HostText]] = {}
+        prepared: dict[str, list[pulumi.Resource]] = {}
         for host in hosts:
             name = host.host_name
             opts = self._make_options([ready[name]])
             # Not deleted one by one if the host is.
             opts.deleted_with = next(iter(host.machine), None)
-            trusts[name] = []
+            prepared[name] = [ready[name]]
             for server, authority in authorities.items():
-                path = f"/etc/docker/certs.d/{server}/ca.crt"
-                text: sdk.HostTextArgs = {"host": name, "path": path, "text": authority}
-                trusts[name].append(sdk.HostText(f"{name}-trust-{server}", text, opts))
-        return ready, trusts
+                text_args: sdk.HostTextArgs = {
+                    "host": name,
+                    "path": f"/etc/docker/certs.d/{server}/ca.crt",
+                    "text": authority,
+                }
+                trust = sdk.HostText(f"{name}-trust-{server}", text_args, opts)
+                prepared[name].append(trust)
+        return ready, prepared
 
     def _create_node(
         self, host: Host, role: str, depends_on: Sequence[pulumi.Resource]
