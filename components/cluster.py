@@ -117,7 +117,10 @@ class Cluster:
     """The applications, by name."""
 
     def __init__(
-        self, name: str, args: ClusterArgs, opts: pulumi.ResourceOptions | None = None
+        self,
+        name: str,
+        args: ClusterArgs,
+        opts: pulumi.ResourceOptions | None = None,
     ) -> None:
         with inputs.Checks(f"Cluster '{name}'") as checks:
             checks.check(ClusterArgs, args)
@@ -132,7 +135,8 @@ class Cluster:
         self._network_options = args.get("network_options", options.NetworkOptions())
         self._host_options = args.get("host_options", options.HostOptions())
         self._registry_options = args.get(
-            "registry_options", private_registry.RegistryOptions()
+            "registry_options",
+            private_registry.RegistryOptions(),
         )
         self._has_blobs = "registry" not in args and self._registry_options.has_host
         self._protect = args.get("protect", False)
@@ -336,7 +340,8 @@ class Cluster:
         return volume_disk.VolumeDisk(name, args, self._opts)
 
     def _create_applications(
-        self, order: Mapping[str, Sequence[str]]
+        self,
+        order: Mapping[str, Sequence[str]],
     ) -> dict[str, compose_stack.ComposeStack]:
         stacks: dict[str, compose_stack.ComposeStack] = {}
         for application, used in order.items():

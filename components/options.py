@@ -160,7 +160,8 @@ class HostOptions(inputs.Options):
 
 
 def list_network_conflicts(
-    network: NetworkOptions, access: AccessOptions
+    network: NetworkOptions,
+    access: AccessOptions,
 ) -> Iterator[inputs.Conflict]:
     """List why Azure Bastion cannot be in a network."""
     if access.kind is not AccessKind.BASTION:

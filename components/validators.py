@@ -132,7 +132,8 @@ registry = matches(
     "such as 'registry.example.org:5000' or 'docker.io'",
 )
 digest = matches(
-    "sha256:[0-9a-f]{64}", "a digest such as 'sha256:…' with 64 hexadecimal digits"
+    "sha256:[0-9a-f]{64}",
+    "a digest such as 'sha256:…' with 64 hexadecimal digits",
 )
 stack = matches("[A-Za-z0-9._-]*", "the name of a stack such as 'test'")
 image_with_digest = matches(
@@ -150,10 +151,12 @@ vault_name = matches(
     "3 to 24 letters, digits and single '-', a letter first, no '-' last",
 )
 secret_name = matches(
-    "[a-zA-Z0-9-]{1,127}", "letters, digits and '-', such as 'registry-password'"
+    "[a-zA-Z0-9-]{1,127}",
+    "letters, digits and '-', such as 'registry-password'",
 )
 mail_address = matches(
-    r"[^@\s]+@[^@\s]+\.[^@\s]+", "an e-mail address such as 'team@example.org'"
+    r"[^@\s]+@[^@\s]+\.[^@\s]+",
+    "an e-mail address such as 'team@example.org'",
 )
 subnet_id = matches(
     rf"({_PROVIDERS}/Microsoft\.Network/virtualNetworks/[^/]+/subnets/[^/]+)?",

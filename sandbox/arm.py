@@ -172,7 +172,9 @@ class ArmType(azure_native.AzureNativeType):
         except (kit.ResourceError, asyncio.CancelledError) as error:
             reason = str(error) or "The operation was interrupted."
             raise kit.InitializationFailed(
-                reason, resource_id=record.id, outputs=answer
+                reason,
+                resource_id=record.id,
+                outputs=answer,
             ) from error
         return answer
 
@@ -300,7 +302,10 @@ class ArmType(azure_native.AzureNativeType):
         return {}
 
     async def provision(
-        self, record: Record, inputs: kit.Plain, old: Record | None
+        self,
+        record: Record,
+        inputs: kit.Plain,
+        old: Record | None,
     ) -> None:
         """Create the network or container, or change it if `old` is given.
 
@@ -366,7 +371,9 @@ def group_of(resource_id: str) -> str:
     match = _GROUP_ID.match(resource_id)
     if match is None:
         raise ArmError(
-            400, "InvalidScope", f"The id '{resource_id}' is not in a resource group."
+            400,
+            "InvalidScope",
+            f"The id '{resource_id}' is not in a resource group.",
         )
     return match[1]
 

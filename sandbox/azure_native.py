@@ -102,7 +102,10 @@ class AzureNativeType(kit.ResourceType):
         return kit.CreateResult(resource_id, answer)
 
     async def read(
-        self, context: kit.Context, resource_id: str, state: kit.Plain
+        self,
+        context: kit.Context,
+        resource_id: str,
+        state: kit.Plain,
     ) -> kit.ReadResult | None:
         """Return the resource, or None if it is gone.
 
@@ -130,7 +133,10 @@ class AzureNativeType(kit.ResourceType):
         return await self.put(resource_id, _resolve(inputs, resource_id))
 
     async def delete(
-        self, context: kit.Context, resource_id: str, state: kit.Plain
+        self,
+        context: kit.Context,
+        resource_id: str,
+        state: kit.Plain,
     ) -> None:
         """Delete the resource."""
         await self.remove(resource_id)

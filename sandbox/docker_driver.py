@@ -98,7 +98,10 @@ class DockerDriver:
         return True
 
     async def create_machine(
-        self, record: Record, inputs: kit.Plain, interface: Record
+        self,
+        record: Record,
+        inputs: kit.Plain,
+        interface: Record,
     ) -> None:
         """Boot a machine. First remove the container and disk that a killed one left."""
         user_data = machines.decode_user_data(inputs)
@@ -180,7 +183,10 @@ class DockerDriver:
         await self._engine.execute(self._name(record), script)
 
     async def copy_disk(
-        self, source: Record, target: Record, machine: Record | None
+        self,
+        source: Record,
+        target: Record,
+        machine: Record | None,
     ) -> None:
         """Copy the file of a disk.
 
@@ -253,12 +259,20 @@ class DockerDriver:
         await self._start(name, body, files, ready=ready)
 
     async def _start(
-        self, name: str, body: kit.Plain, files: dict[str, bytes], *, ready: str
+        self,
+        name: str,
+        body: kit.Plain,
+        files: dict[str, bytes],
+        *,
+        ready: str,
     ) -> None:
         """Start a container and wait until the command `ready` succeeds in it."""
         await self._require_image(body["Image"])
         await self._engine.request(
-            "POST", "/containers/create", query={"name": name}, body=body
+            "POST",
+            "/containers/create",
+            query={"name": name},
+            body=body,
         )
         await self._engine.put_files(name, files)
         await self._boot(name, ready)
@@ -442,7 +456,10 @@ class DockerDriver:
             script += f"ip address replace {address}/32 dev {self._bridge(subnet)}\n"
         script += balancers.render_reload(forwards)
         script += balancers.render_filter(
-            self._home.chain, layout.published(), bridges, gateway_ports
+            self._home.chain,
+            layout.published(),
+            bridges,
+            gateway_ports,
         )
 
         try:

@@ -20,7 +20,10 @@ class Driver(Protocol):
         """Create a subnet's network. Return False if another network has its range."""
 
     async def create_machine(
-        self, record: Record, inputs: kit.Plain, interface: Record
+        self,
+        record: Record,
+        inputs: kit.Plain,
+        interface: Record,
     ) -> None:
         """Create and start a machine, after removing what an earlier one left."""
 
@@ -34,7 +37,10 @@ class Driver(Protocol):
         """Create a container in a storage account, unless it exists."""
 
     async def copy_disk(
-        self, source: Record, target: Record, machine: Record | None
+        self,
+        source: Record,
+        target: Record,
+        machine: Record | None,
     ) -> None:
         """Copy a disk as it is at one moment, even if a machine has mounted it."""
 
@@ -58,7 +64,10 @@ class NullDriver:
         return True
 
     async def create_machine(
-        self, record: Record, inputs: kit.Plain, interface: Record
+        self,
+        record: Record,
+        inputs: kit.Plain,
+        interface: Record,
     ) -> None:
         return
 
@@ -72,7 +81,10 @@ class NullDriver:
         return
 
     async def copy_disk(
-        self, source: Record, target: Record, machine: Record | None
+        self,
+        source: Record,
+        target: Record,
+        machine: Record | None,
     ) -> None:
         return
 

@@ -68,7 +68,9 @@ class Endpoint(http.server.ThreadingHTTPServer):
         context.load_cert_chain(certificate)
         # The handshake happens in the thread of the connection.
         self.socket = context.wrap_socket(
-            self.socket, server_side=True, do_handshake_on_connect=False
+            self.socket,
+            server_side=True,
+            do_handshake_on_connect=False,
         )
 
     def start(self) -> None:
@@ -169,7 +171,11 @@ class Endpoint(http.server.ThreadingHTTPServer):
         return found
 
     def _change(
-        self, type_: arm.ArmType, method: str, path: str, body: kit.Plain
+        self,
+        type_: arm.ArmType,
+        method: str,
+        path: str,
+        body: kit.Plain,
     ) -> kit.Plain:
         """Create, delete or read a resource."""
         if method == "DELETE":
@@ -194,7 +200,10 @@ class _Handler(http.server.BaseHTTPRequestHandler):
         body = self.rfile.read(length)
         login = self.headers.get("Authorization", "")
         status, headers, answer = self.server.answer(
-            self.command, self.path, body, login
+            self.command,
+            self.path,
+            body,
+            login,
         )
         content = json.dumps(answer).encode()
 

@@ -52,7 +52,8 @@ class LocalEngine:
     def __init__(self, socket: str) -> None:
         self._socket = socket
         self._client = kit.HttpClient(
-            lambda: asyncio.open_unix_connection(socket), seconds=_SECONDS
+            lambda: asyncio.open_unix_connection(socket),
+            seconds=_SECONDS,
         )
 
     async def request(
@@ -88,11 +89,16 @@ class LocalEngine:
                 raise
             # An interrupted run asked for it, and the engine is still busy with it.
             await self._request_existing(
-                "POST", f"/containers/{name}/wait", {"condition": "removed"}
+                "POST",
+                f"/containers/{name}/wait",
+                {"condition": "removed"},
             )
 
     async def _request_existing(
-        self, method: str, path: str, query: Mapping[str, str] | None = None
+        self,
+        method: str,
+        path: str,
+        query: Mapping[str, str] | None = None,
     ) -> Any:
         try:
             return await self.request(method, path, query=query)
@@ -151,11 +157,15 @@ class LocalEngine:
         }
         try:
             execution = await self.request(
-                "POST", f"/containers/{container}/exec", body=body
+                "POST",
+                f"/containers/{container}/exec",
+                body=body,
             )
             path = f"/exec/{execution['Id']}"
             output = await self._send(
-                "POST", f"{path}/start", body={"Detach": False, "Tty": True}
+                "POST",
+                f"{path}/start",
+                body={"Detach": False, "Tty": True},
             )
             result = await self.request("GET", f"{path}/json")
             status = result["ExitCode"]
@@ -198,11 +208,13 @@ class LocalEngine:
             status, content = await self._client.send(method, path, **options)
         except OSError as error:
             raise LocalEngineError(
-                0, f"Docker's engine at {self._socket} does not answer: {error}."
+                0,
+                f"Docker's engine at {self._socket} does not answer: {error}.",
             ) from error
         if status >= http.HTTPStatus.BAD_REQUEST:
             reason = kit.read_message(content)
             raise LocalEngineError(
-                status, f"Docker's engine refused {method} {path}: {reason}."
+                status,
+                f"Docker's engine refused {method} {path}: {reason}.",
             )
         return content

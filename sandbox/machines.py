@@ -156,7 +156,9 @@ def expected_image(reference: Mapping[str, Any]) -> str | None:
 
 
 def seed_files(
-    vm_name: str, os_profile: kit.Plain, user_data: bytes
+    vm_name: str,
+    os_profile: kit.Plain,
+    user_data: bytes,
 ) -> dict[str, bytes]:
     """Return the files that cloud-init reads.
 

@@ -70,7 +70,8 @@ def hash_login(username: str, password: str) -> str:
 
 
 def list_accounts(
-    passwords: Mapping[str, Mapping[str, str]], actions: Iterable[str]
+    passwords: Mapping[str, Mapping[str, str]],
+    actions: Iterable[str],
 ) -> list[str]:
     """List the lines for the passwords of a token, whose scope map has `actions`."""
     rights = {action.rpartition("/")[2] for action in actions}

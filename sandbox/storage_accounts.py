@@ -31,7 +31,10 @@ case $status in 201 | 409) ;; *) echo "Azurite answered $status"; exit 1 ;; esac
 
 
 def make_environment(
-    account: str, address: str, port: int, metadata_port: int
+    account: str,
+    address: str,
+    port: int,
+    metadata_port: int,
 ) -> list[str]:
     """Return the variables that the scripts need."""
     variables = {

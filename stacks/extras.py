@@ -47,7 +47,8 @@ def create_extras(settings: Settings, deployed: cluster.Cluster) -> None:
             content_type="OpenSSH private key",
         )
         password = key_vault.VaultSecret(
-            value=registry.push_login["password"], content_type="password"
+            value=registry.push_login["password"],
+            content_type="password",
         )
         vault_args: key_vault.KeyVaultArgs = {
             "network": network,
@@ -82,7 +83,8 @@ def create_extras(settings: Settings, deployed: cluster.Cluster) -> None:
 
 
 def _list_sources(
-    deployed: cluster.Cluster, vault: key_vault.KeyVault | None
+    deployed: cluster.Cluster,
+    vault: key_vault.KeyVault | None,
 ) -> dict[str, logs.Source]:
     """Return the resources whose logs are kept, by the name of their diagnostic setting."""
     network = deployed.network

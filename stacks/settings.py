@@ -205,7 +205,10 @@ def list_unknown_keys(project: str, keys: Iterable[str]) -> list[inputs.Conflict
 
 
 def _read_value(
-    field: str, hint: Any, config: pulumi.Config, checks: inputs.Checks
+    field: str,
+    hint: Any,
+    config: pulumi.Config,
+    checks: inputs.Checks,
 ) -> object:
     """Return the value of a setting, or None if it has the wrong type."""
     key = make_key(field)

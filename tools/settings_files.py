@@ -205,7 +205,10 @@ def find_subscription(stack: str) -> str | None:
     command = ["az", "account", "show", "--query", "id", "--output", "tsv"]
     try:
         done = subprocess.run(
-            command, capture_output=True, encoding="utf-8", check=True
+            command,
+            capture_output=True,
+            encoding="utf-8",
+            check=True,
         )
     except (OSError, subprocess.CalledProcessError):
         return None
@@ -213,7 +216,9 @@ def find_subscription(stack: str) -> str | None:
 
 
 def require_declared(
-    where: str, keys: Iterable[str], folder: pathlib.Path = ROOT
+    where: str,
+    keys: Iterable[str],
+    folder: pathlib.Path = ROOT,
 ) -> None:
     """Raise a `ToolError`, beginning with `where`, for a key that the schema lacks."""
     declared = read_schema(folder)
@@ -224,7 +229,9 @@ def require_declared(
 
 
 def _require_types(
-    where: str, settings: Mapping[str, Any], folder: pathlib.Path
+    where: str,
+    settings: Mapping[str, Any],
+    folder: pathlib.Path,
 ) -> None:
     """Refuse a value that is not the number or boolean that the schema wants.
 
@@ -285,7 +292,8 @@ def require_operator(stack: str, cloud: str, folder: pathlib.Path = ROOT) -> Non
 
 
 def _read_config(
-    file: pathlib.Path, content: str
+    file: pathlib.Path,
+    content: str,
 ) -> tuple[dict[str, Any], dict[str, Any]]:
     """Return the sections of a file, and the settings in its section config.
 
@@ -318,7 +326,10 @@ def _open(stack: str, folder: pathlib.Path, expected: str) -> dict[str, Any]:
     command = ["pulumi", "config", *options]
     try:
         done = subprocess.run(
-            command, cwd=folder, capture_output=True, encoding="utf-8"
+            command,
+            cwd=folder,
+            capture_output=True,
+            encoding="utf-8",
         )
     except OSError as error:
         raise tools.ToolError(f"{expected}; the program pulumi is missing.") from error

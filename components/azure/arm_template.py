@@ -106,7 +106,8 @@ def read_template(file: str) -> dict[str, Any]:
 
 
 def list_conflicts(
-    template: Mapping[str, Any], parameters: Mapping[str, Any]
+    template: Mapping[str, Any],
+    parameters: Mapping[str, Any],
 ) -> Iterator[inputs.Conflict]:
     """List unknown parameters, and missing ones that have no default."""
     declared: Mapping[str, Mapping[str, Any]] = template.get("parameters") or {}

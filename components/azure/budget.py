@@ -37,7 +37,9 @@ class BudgetOptions(inputs.Options):
         if self.monthly_budget and not self.budget_contacts:
             expected = "at least one e-mail address if monthlyBudget is not 0"
             yield inputs.Conflict(
-                "budget_contacts", expected, list(self.budget_contacts)
+                "budget_contacts",
+                expected,
+                list(self.budget_contacts),
             )
 
 
@@ -56,7 +58,10 @@ class Budget(pulumi.ComponentResource):
     """The budget, with one notification when 80% is spent and one when the forecast exceeds it."""
 
     def __init__(
-        self, name: str, args: BudgetArgs, opts: pulumi.ResourceOptions | None = None
+        self,
+        name: str,
+        args: BudgetArgs,
+        opts: pulumi.ResourceOptions | None = None,
     ) -> None:
         inputs.check(f"Budget '{name}'", BudgetArgs, args)
         budget = args["budget_options"]

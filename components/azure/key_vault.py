@@ -80,7 +80,10 @@ class KeyVault(pulumi.ComponentResource):
     """The vault's id on Azure."""
 
     def __init__(
-        self, name: str, args: KeyVaultArgs, opts: pulumi.ResourceOptions | None = None
+        self,
+        name: str,
+        args: KeyVaultArgs,
+        opts: pulumi.ResourceOptions | None = None,
     ) -> None:
         with inputs.Checks(f"KeyVault '{name}'") as checks:
             checks.check(KeyVaultArgs, args)

@@ -56,7 +56,8 @@ class StackLock(pulumi.ComponentResource):
     ) -> None:
         protected = bool(protect or (opts and opts.protect))
         own = pulumi.ResourceOptions(
-            depends_on=list(resources) if protected else None, protect=protected
+            depends_on=list(resources) if protected else None,
+            protect=protected,
         )
         # Without outputs: Pulumi cannot register any if a resource has failed.
         opts = pulumi.ResourceOptions.merge(opts, own)

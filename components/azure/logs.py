@@ -56,7 +56,10 @@ class Logs(pulumi.ComponentResource):
     """Azure cannot delete these while their source is locked: pass them to `lock.create_lock`."""
 
     def __init__(
-        self, name: str, args: LogsArgs, opts: pulumi.ResourceOptions | None = None
+        self,
+        name: str,
+        args: LogsArgs,
+        opts: pulumi.ResourceOptions | None = None,
     ) -> None:
         inputs.check(f"Logs '{name}'", LogsArgs, args)
         facts = {"retentionDays": args["retention_days"]}
@@ -68,7 +71,8 @@ class Logs(pulumi.ComponentResource):
             resource_group_name=place.group_name,
             location=place.location,
             workspace_name=names.make_fresh_name(
-                f"{name}-workspace", place.authority.ca_public_key
+                f"{name}-workspace",
+                place.authority.ca_public_key,
             ),
             sku={"name": "PerGB2018"},
             retention_in_days=args["retention_days"],

@@ -97,7 +97,10 @@ def make_dependent(value: Any, *others: pulumi.Output[str]) -> pulumi.Output[str
 
 
 def create_public_address(
-    name: str, place: Place, opts: pulumi.ResourceOptions, zones: Sequence[str] = ()
+    name: str,
+    place: Place,
+    opts: pulumi.ResourceOptions,
+    zones: Sequence[str] = (),
 ) -> azure_network.PublicIPAddress:
     """Create a Standard address: load balancers, NAT gateways and Bastion take no other.
 

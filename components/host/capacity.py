@@ -14,7 +14,8 @@ from azure_swarm.components.azure import resources
 
 
 def warn_of_refusals(
-    place: resources.Place, declared: Sequence[pulumi.Resource]
+    place: resources.Place,
+    declared: Sequence[pulumi.Resource],
 ) -> None:
     """Print why Azure will refuse some of the declared machines, as far as its CLI knows.
 
@@ -29,7 +30,8 @@ def warn_of_refusals(
 
 
 async def _ask_and_warn(
-    place: resources.Place, machines: Sequence[compute.VirtualMachine]
+    place: resources.Place,
+    machines: Sequence[compute.VirtualMachine],
 ) -> None:
     default = os.environ.get("ARM_SUBSCRIPTION_ID", "")
     subscription = azure_native.config.subscription_id or default

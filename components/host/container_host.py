@@ -185,7 +185,10 @@ class ContainerHost(pulumi.ComponentResource):
             place,
             spec,
             lambda keys: boot.make_container_host(
-                keys, ssh.ADMIN_USER, software, image.user_data
+                keys,
+                ssh.ADMIN_USER,
+                software,
+                image.user_data,
             ),
             backend_pool_ids=pool_ids,
             availability_set_id=availability_set.id if availability_set else None,

@@ -234,7 +234,9 @@ def create_machine(
         diagnostics_profile={"boot_diagnostics": {"enabled": True}},
         # Newer user-data must not replace a running host, which gets its files in place.
         opts=resources.make_options(
-            parent, protect=protect, ignore_changes=["osProfile.customData"]
+            parent,
+            protect=protect,
+            ignore_changes=["osProfile.customData"],
         ),
     )
 

@@ -53,7 +53,11 @@ class HostPlan(inputs.Options):
 
 
 def make_plan(
-    managers: int = 1, workers: int = 0, *, size: str = SIZE, zones: Sequence[str] = ()
+    managers: int = 1,
+    workers: int = 0,
+    *,
+    size: str = SIZE,
+    zones: Sequence[str] = (),
 ) -> list[HostPlan]:
     """Return manager-0, …, worker-0, …, spread over the zones."""
     hosts = []
@@ -80,7 +84,9 @@ def list_idle_entries(hosts: Sequence[HostPlan]) -> list[str]:
 
 
 def list_conflicts(
-    hosts: Sequence[HostPlan], *, has_traffic: bool
+    hosts: Sequence[HostPlan],
+    *,
+    has_traffic: bool,
 ) -> Iterator[inputs.Conflict]:
     """List unknown roles, and a drain of all hosts that receive traffic."""
     for host in hosts:

@@ -41,7 +41,10 @@ class Bastion(pulumi.ComponentResource):
     """The Bastion's id on Azure."""
 
     def __init__(
-        self, name: str, args: BastionArgs, opts: pulumi.ResourceOptions | None = None
+        self,
+        name: str,
+        args: BastionArgs,
+        opts: pulumi.ResourceOptions | None = None,
     ) -> None:
         inputs.check(f"Bastion '{name}'", BastionArgs, args)
         super().__init__("azure-swarm:components:Bastion", name, {}, opts)
@@ -91,6 +94,11 @@ class Bastion(pulumi.ComponentResource):
             lambda resource_id: str(resource_id).partition("/providers/")[0]
         )
         self.proxy_command = pulumi.Output.concat(
-            _PROXY, " ", name, " ", group_id, " %h %p"
+            _PROXY,
+            " ",
+            name,
+            " ",
+            group_id,
+            " %h %p",
         )
         self.register_outputs({})

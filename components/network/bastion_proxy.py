@@ -46,7 +46,10 @@ def main(arguments: list[str]) -> int:
 
     # In its own process group, since az is a script that starts Python, and both must end.
     tunnel = subprocess.Popen(
-        command, stdin=subprocess.DEVNULL, stdout=2, start_new_session=True
+        command,
+        stdin=subprocess.DEVNULL,
+        stdout=2,
+        start_new_session=True,
     )
     try:
         connection = _connect(tunnel, local_port)

@@ -38,7 +38,8 @@ def make_facts(network: options.NetworkOptions) -> dict[str, str]:
 
 
 def make_options(
-    name: str, refusal: inputs.InputError | None
+    name: str,
+    refusal: inputs.InputError | None,
 ) -> pulumi.ResourceOptions:
     """Return the options with the hook. It also raises `refusal` for a new environment."""
 
@@ -67,7 +68,8 @@ def refuse_move(args: pulumi.ResourceHookArgs) -> None:
 
 
 def refuse_new(
-    refusal: inputs.InputError | None, args: pulumi.ResourceHookArgs
+    refusal: inputs.InputError | None,
+    args: pulumi.ResourceHookArgs,
 ) -> None:
     """Refuse what is wrong, unless the environment runs with it already."""
     if refusal is None:

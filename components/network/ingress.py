@@ -69,7 +69,10 @@ class Ingress(pulumi.ComponentResource):
     """How long a host must be ready until it gets connections."""
 
     def __init__(
-        self, name: str, args: IngressArgs, opts: pulumi.ResourceOptions | None = None
+        self,
+        name: str,
+        args: IngressArgs,
+        opts: pulumi.ResourceOptions | None = None,
     ) -> None:
         with inputs.Checks(f"Ingress '{name}'") as checks:
             checks.check(IngressArgs, args)

@@ -39,7 +39,10 @@ class JumpHost(pulumi.ComponentResource):
     """The public address."""
 
     def __init__(
-        self, name: str, args: JumpHostArgs, opts: pulumi.ResourceOptions | None = None
+        self,
+        name: str,
+        args: JumpHostArgs,
+        opts: pulumi.ResourceOptions | None = None,
     ) -> None:
         host_options = args.get("host_options", options.HostOptions())
         with inputs.Checks(f"JumpHost '{name}'") as checks:
@@ -65,7 +68,9 @@ class JumpHost(pulumi.ComponentResource):
         # The address has a generation too: while a host is replaced, the old and the
         # new machine cannot share one.
         address = resources.create_public_address(
-            f"{self.host_name}-ip", place, resources.make_options(self)
+            f"{self.host_name}-ip",
+            place,
+            resources.make_options(self),
         )
         _, virtual_machine = machine.create_machine(
             self,

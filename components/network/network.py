@@ -168,7 +168,9 @@ class ClusterNetwork(pulumi.ComponentResource):
         )
         self._vnet_name = vnet.name
         way_out = resources.create_public_address(
-            f"{self._name}-nat-ip", place, self._options
+            f"{self._name}-nat-ip",
+            place,
+            self._options,
         )
         gateway = azure_network.NatGateway(
             f"{self._name}-nat",
@@ -200,7 +202,9 @@ class ClusterNetwork(pulumi.ComponentResource):
         )
 
     def _create_access(
-        self, access: options.AccessOptions, host_options: options.HostOptions
+        self,
+        access: options.AccessOptions,
+        host_options: options.HostOptions,
     ) -> resources.Access:
         """Create the jump host or Azure Bastion, and return how to reach the hosts."""
         direct: resources.Access = ssh.SshAccess(
@@ -219,7 +223,9 @@ class ClusterNetwork(pulumi.ComponentResource):
             }
             jump = jump_host.JumpHost(f"{self._name}-jump", jump_args, child)
             return dataclasses.replace(
-                direct, jump_host=jump.address, jump_name=jump.host_name
+                direct,
+                jump_host=jump.address,
+                jump_name=jump.host_name,
             )
 
         if access.kind is options.AccessKind.BASTION:

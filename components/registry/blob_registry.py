@@ -84,7 +84,9 @@ class BlobRegistry(pulumi.ComponentResource):
         self._child = pulumi.ResourceOptions(parent=self)
 
         certificate = sdk.ServerCertificate(
-            f"{name}-certificate", {"address": address}, self._child
+            f"{name}-certificate",
+            {"address": address},
+            self._child,
         )
         self.server = pulumi.Output.from_input(address)
         self.authorities = {address: certificate.authority}
@@ -99,7 +101,8 @@ class BlobRegistry(pulumi.ComponentResource):
         self.resource_id = self._store.account_id
 
         registry_options = args.get(
-            "registry_options", private_registry.RegistryOptions()
+            "registry_options",
+            private_registry.RegistryOptions(),
         )
         self._rotation = registry_options.registry_rotation
         balancer_args: ingress.IngressArgs = {
@@ -163,12 +166,17 @@ class BlobRegistry(pulumi.ComponentResource):
         plain_address = pulumi.Output.concat("http://", local_address)
         login = {**self.push_login, "serveraddress": plain_address}
         self.docker = container_image.create_provider(
-            f"{name}-docker", login, self, [reader, writer, *servers]
+            f"{name}-docker",
+            login,
+            self,
+            [reader, writer, *servers],
         )
         self.register_outputs({"server": self.server})
 
     def _create_account(
-        self, account: str, server: pulumi.Input[str]
+        self,
+        account: str,
+        server: pulumi.Input[str],
     ) -> tuple[dict[str, pulumi.Input[str]], sdk.HostText]:
         """Create an account, and return its login and its line in the registry's file.
 
@@ -192,7 +200,10 @@ class BlobRegistry(pulumi.ComponentResource):
         return login, line
 
     def _run(
-        self, account: str, line: sdk.HostText, tls: Mapping[str, pulumi.Output[str]]
+        self,
+        account: str,
+        line: sdk.HostText,
+        tls: Mapping[str, pulumi.Output[str]],
     ) -> sdk.Container:
         """Run the registry for an account.
 

@@ -127,7 +127,9 @@ def hash_context(
 
 
 def _list_entries(
-    folder: str | pathlib.Path, ignored: Ignored, prefix: str = ""
+    folder: str | pathlib.Path,
+    ignored: Ignored,
+    prefix: str = "",
 ) -> Iterator[tuple[str, Entry]]:
     """List what is in a folder, without what Python and this program write there."""
     for entry in sorted(os.scandir(folder), key=lambda entry: entry.name):

@@ -187,18 +187,26 @@ class ContainerImage(pulumi.ComponentResource):
             keep_remotely=True,
             triggers={"content": content, "image": built.image_id},
             opts=pulumi.ResourceOptions(
-                parent=self, provider=registry.docker, depends_on=earlier
+                parent=self,
+                provider=registry.docker,
+                depends_on=earlier,
             ),
         )
         self.digest = self.pushed.sha256_digest
         self.reference = pulumi.Output.concat(
-            registry.server, "/", repository, "@", self.digest
+            registry.server,
+            "/",
+            repository,
+            "@",
+            self.digest,
         )
         self.register_outputs({"reference": self.reference})
 
 
 def _hash_content(
-    args: ContainerImageArgs, dockerfile: pathlib.Path, options: Mapping[str, Any]
+    args: ContainerImageArgs,
+    dockerfile: pathlib.Path,
+    options: Mapping[str, Any],
 ) -> str:
     """Return a hash of all that an image is built from.
 

@@ -69,7 +69,11 @@ class CopiedImage(pulumi.ComponentResource):
         digest = args.get("digest", "")
         source = args.get("source", ImageSource("", {}, {}))
         present = pulumi.Output.concat(
-            registry.push_login["serveraddress"], "/", repository, "@", digest
+            registry.push_login["serveraddress"],
+            "/",
+            repository,
+            "@",
+            digest,
         )
         image = pulumi.Output.all(source.images, present).apply(
             lambda known: _choose(name, source.name, digest, *known)
@@ -85,18 +89,28 @@ class CopiedImage(pulumi.ComponentResource):
             },
             # Once it can be reached.
             pulumi.ResourceOptions(
-                parent=self, depends_on=[registry.docker], provider=source.connection
+                parent=self,
+                depends_on=[registry.docker],
+                provider=source.connection,
             ),
         )
         self.digest = copy.digest
         self.reference = pulumi.Output.concat(
-            registry.server, "/", repository, "@", copy.digest
+            registry.server,
+            "/",
+            repository,
+            "@",
+            copy.digest,
         )
         self.register_outputs({"reference": self.reference})
 
 
 def _choose(
-    service: str, source: str, digest: str, images: Mapping[str, str], present: str
+    service: str,
+    source: str,
+    digest: str,
+    images: Mapping[str, str],
+    present: str,
 ) -> str:
     """Return the image to copy.
 

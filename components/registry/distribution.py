@@ -71,7 +71,9 @@ def choose_push_address(environment: str) -> str:
 
 
 def make_spec(
-    store: image_store.ImageStore, account: str, tls: Mapping[str, pulumi.Output[str]]
+    store: image_store.ImageStore,
+    account: str,
+    tls: Mapping[str, pulumi.Output[str]],
 ) -> dict[str, Any]:
     """Return the container for an account. With `tls` it is for hosts, and read-only."""
     for_hosts = bool(tls)
@@ -79,7 +81,10 @@ def make_spec(
     def configure(*, read_only: bool) -> pulumi.Output[str]:
         def write(driver: Mapping[str, Any]) -> str:
             config = make_config(
-                driver, account, for_hosts=for_hosts, read_only=read_only
+                driver,
+                account,
+                for_hosts=for_hosts,
+                read_only=read_only,
             )
             return json.dumps(config)
 
@@ -109,7 +114,11 @@ def make_spec(
 
 
 def make_config(
-    driver: Mapping[str, Any], account: str, *, for_hosts: bool, read_only: bool
+    driver: Mapping[str, Any],
+    account: str,
+    *,
+    for_hosts: bool,
+    read_only: bool,
 ) -> dict[str, Any]:
     """Return a registry's configuration.
 

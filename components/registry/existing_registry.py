@@ -52,6 +52,8 @@ class ExistingRegistry(pulumi.ComponentResource):
         self.authorities = {}
         self.resource_id = None
         self.docker = container_image.create_provider(
-            f"{name}-docker", self.push_login, self
+            f"{name}-docker",
+            self.push_login,
+            self,
         )
         self.register_outputs({"server": self.server})

@@ -69,7 +69,9 @@ def create_store(
     """Create account and container, and an identity that may read, write and delete there."""
     # Azure refuses another redundancy, and another account would be empty.
     fixed = resources.make_options(
-        parent, protect=protect, ignore_changes=["accountName", "sku"]
+        parent,
+        protect=protect,
+        ignore_changes=["accountName", "sku"],
     )
     account = storage.StorageAccount(
         f"{name}-store",

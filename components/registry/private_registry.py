@@ -163,13 +163,17 @@ class PrivateRegistry(pulumi.ComponentResource):
             admin_user_enabled=False,
             **firewall,
             opts=resources.make_options(
-                self, protect=args.get("protect", False), ignore_changes=fixed
+                self,
+                protect=args.get("protect", False),
+                ignore_changes=fixed,
             ),
         )
 
         login_server = self._registry.login_server
         names_so_far = pulumi.Output.all(
-            registry_name, self._registry.name, login_server
+            registry_name,
+            self._registry.name,
+            login_server,
         )
         self.server = names_so_far.apply(
             lambda known: names.find_registry_server(*known) or login_server,
@@ -181,7 +185,9 @@ class PrivateRegistry(pulumi.ComponentResource):
         self.resource_id = resources.make_dependent(self._registry.id, push_id, pull_id)
         self.authorities = {}
         self.docker = container_image.create_provider(
-            f"{name}-docker", self.push_login, self
+            f"{name}-docker",
+            self.push_login,
+            self,
         )
         self.register_outputs({"server": self.server})
 

@@ -44,7 +44,9 @@ class Applications:
         return paths
 
     def check_fit(
-        self, plan: Sequence[plans.HostPlan], network: options.NetworkOptions
+        self,
+        plan: Sequence[plans.HostPlan],
+        network: options.NetworkOptions,
     ) -> None:
         """Refuse services that can never run on these hosts, and warn of risks."""
         hosts = volume_disk.label_host(plan)
@@ -95,7 +97,10 @@ def read(
     files = {}
     for name, path in paths.items():
         files[name] = compose_stack.read_compose_files(
-            name, [path], allow_outside=allow_outside, engine=engine
+            name,
+            [path],
+            allow_outside=allow_outside,
+            engine=engine,
         )
     models = {name: file.model for name, file in files.items()}
     on_disk = volume_disk.put_on_disk(models, plan)

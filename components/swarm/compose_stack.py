@@ -382,7 +382,10 @@ class ComposeStack(pulumi.ComponentResource):
         return images
 
     def _add_service(
-        self, service: str, image: _Image | None, earlier: Sequence[sdk.Service]
+        self,
+        service: str,
+        image: _Image | None,
+        earlier: Sequence[sdk.Service],
     ) -> None:
         """Create a service, after the earlier ones. `image` is its image if that is built."""
         name = self._make_name(service)

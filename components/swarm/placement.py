@@ -89,7 +89,8 @@ class PlannedTasks:
 
 
 def plan_tasks(
-    models: Mapping[str, compose.StackSpec], hosts: Sequence[plans.HostPlan]
+    models: Mapping[str, compose.StackSpec],
+    hosts: Sequence[plans.HostPlan],
 ) -> list[PlannedTasks]:
     """Return the tasks of every service."""
     planned = []
@@ -101,7 +102,8 @@ def plan_tasks(
 
 
 def refuse_unplaceable(
-    models: Mapping[str, compose.StackSpec], hosts: Sequence[plans.HostPlan]
+    models: Mapping[str, compose.StackSpec],
+    hosts: Sequence[plans.HostPlan],
 ) -> None:
     """Raise a `ComponentError` with every service that these hosts can never run."""
     services = _list_services(models)
@@ -116,7 +118,8 @@ def refuse_unplaceable(
 
 
 def list_warnings(
-    models: Mapping[str, compose.StackSpec], hosts: Sequence[plans.HostPlan]
+    models: Mapping[str, compose.StackSpec],
+    hosts: Sequence[plans.HostPlan],
 ) -> list[str]:
     """List what may go wrong with the services on these hosts."""
     warnings: list[str] = []
@@ -168,7 +171,9 @@ def _list_services(models: Mapping[str, compose.StackSpec]) -> list[_Service]:
 
 
 def _check_service(
-    service: _Service, services: Sequence[_Service], hosts: Sequence[plans.HostPlan]
+    service: _Service,
+    services: Sequence[_Service],
+    hosts: Sequence[plans.HostPlan],
 ) -> list[str]:
     """Refuse a service if no host is suitable, or there is no room for all its tasks."""
     reasons = {host: _find_obstacle(service, host) for host in hosts}
@@ -210,7 +215,8 @@ def _check_service(
 
 
 def _check_total(
-    services: Sequence[_Service], hosts: Sequence[plans.HostPlan]
+    services: Sequence[_Service],
+    hosts: Sequence[plans.HostPlan],
 ) -> list[str]:
     """Refuse reservations that exceed what all hosts have together."""
     hosts = [host for host in hosts if not host.drained]
@@ -243,7 +249,8 @@ def _check_total(
 
 
 def _check_ports(
-    services: Sequence[_Service], hosts: Sequence[plans.HostPlan]
+    services: Sequence[_Service],
+    hosts: Sequence[plans.HostPlan],
 ) -> list[str]:
     """Refuse a port that two services publish, unless each can have it on other hosts.
 

@@ -279,7 +279,8 @@ class SwarmCluster(pulumi.ComponentResource):
         return next(node for node in nodes if node.pulumi_resource_name == host_name)
 
     def list_needed(
-        self, service: Mapping[str, Any]
+        self,
+        service: Mapping[str, Any],
     ) -> pulumi.Output[list[pulumi.Resource]]:
         """Return what a service waits for: the nodes that joined, and its volumes' disk.
 
@@ -304,7 +305,8 @@ class SwarmCluster(pulumi.ComponentResource):
         return self._joined.apply(add_missing)
 
     def _make_options(
-        self, depends_on: Sequence[pulumi.Resource]
+        self,
+        depends_on: Sequence[pulumi.Resource],
     ) -> pulumi.ResourceOptions:
         return pulumi.ResourceOptions(
             parent=self,
@@ -314,7 +316,8 @@ class SwarmCluster(pulumi.ComponentResource):
         )
 
     def _prepare_hosts(
-        self, hosts: Sequence[Host]
+        self,
+        hosts: Sequence[Host],
     ) -> tuple[dict[str, sdk.HostReady], dict[str, list[pulumi.Resource]]]:
         """Wait until the hosts have booted, and bring their files up to date.
 
@@ -364,7 +367,10 @@ class SwarmCluster(pulumi.ComponentResource):
         return ready, prepared
 
     def _create_node(
-        self, host: Host, role: str, depends_on: Sequence[pulumi.Resource]
+        self,
+        host: Host,
+        role: str,
+        depends_on: Sequence[pulumi.Resource],
     ) -> sdk.SwarmNode:
         name = host.host_name
         labels = self._args.get("labels", {}).get(name)
@@ -383,13 +389,18 @@ class SwarmCluster(pulumi.ComponentResource):
 
         logical_name = host_names.strip_generation(name)
         self._planned[node] = plans.HostPlan(
-            logical_name, role, size="", labels=labels or {}, drained=drained
+            logical_name,
+            role,
+            size="",
+            labels=labels or {},
+            drained=drained,
         )
         return node
 
 
 async def _list_joined(
-    managers: Sequence[sdk.SwarmNode], boots: Mapping[sdk.SwarmNode, sdk.HostReady]
+    managers: Sequence[sdk.SwarmNode],
+    boots: Mapping[sdk.SwarmNode, sdk.HostReady],
 ) -> list[pulumi.Resource]:
     """Return the nodes that joined, once every other one has failed or had time to boot.
 

@@ -38,7 +38,8 @@ def label_host(hosts: Sequence[plans.HostPlan]) -> list[plans.HostPlan]:
 
 
 def put_on_disk(
-    models: Mapping[str, compose.StackSpec], hosts: Sequence[plans.HostPlan]
+    models: Mapping[str, compose.StackSpec],
+    hosts: Sequence[plans.HostPlan],
 ) -> dict[str, list[str]]:
     """Let services follow the disk if they can, and return their volumes by service.
 

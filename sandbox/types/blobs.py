@@ -19,11 +19,14 @@ class StorageAccount(arm.ArmType):
         **arm.tracked_resource("accountName"),
         "kind": arm.string("StorageV2.", required=True),
         "sku": kit.Property(
-            "object", "Fixed at creation; without effect here.", required=True
+            "object",
+            "Fixed at creation; without effect here.",
+            required=True,
         ),
         "allowSharedKeyAccess": kit.Property("boolean", "Whether keys are accepted."),
         "allowBlobPublicAccess": kit.Property(
-            "boolean", "Whether anonymous clients are."
+            "boolean",
+            "Whether anonymous clients are.",
         ),
         "allowCrossTenantReplication": kit.Property("boolean", "Without effect here."),
         "minimumTlsVersion": arm.string("Without effect here."),
@@ -64,7 +67,10 @@ class StorageAccount(arm.ArmType):
         return {"address": address}
 
     async def provision(
-        self, record: Record, inputs: kit.Plain, old: Record | None
+        self,
+        record: Record,
+        inputs: kit.Plain,
+        old: Record | None,
     ) -> None:
         await self._driver.create_storage(record)
 
@@ -91,7 +97,10 @@ class BlobContainer(arm.ArmType):
         return self.require(record.id.partition("/blobServices/")[0])
 
     async def provision(
-        self, record: Record, inputs: kit.Plain, old: Record | None
+        self,
+        record: Record,
+        inputs: kit.Plain,
+        old: Record | None,
     ) -> None:
         account = self._require_account(record)
         await self._driver.create_blob_container(account, record.name)
@@ -131,7 +140,8 @@ class RoleAssignment(arm.ArmType):
     )
     inputs = {
         "scope": arm.string(
-            "The id of the resource that the role is for.", required=True
+            "The id of the resource that the role is for.",
+            required=True,
         ),
         "roleAssignmentName": arm.string("A UUID.", required=True),
         "principalId": arm.string("Who gets the role.", required=True),

@@ -42,11 +42,14 @@ class AvailabilitySet(arm.ArmType):
         **arm.tracked_resource("availabilitySetName"),
         "platformFaultDomainCount": kit.Property("integer", "Racks.", required=True),
         "platformUpdateDomainCount": kit.Property(
-            "integer", "Groups that Azure restarts in turn.", required=True
+            "integer",
+            "Groups that Azure restarts in turn.",
+            required=True,
         ),
         "sku": kit.Property("object", "name: Aligned.", required=True),
         "virtualMachines": kit.Property(
-            "array", "The machines in the set; Azure maintains it."
+            "array",
+            "The machines in the set; Azure maintains it.",
         ),
     }
     covered_values = {"sku": {"name": "Aligned"}}
@@ -93,12 +96,15 @@ class VirtualMachine(arm.ArmType):
         "hardwareProfile": kit.Property("object", "vmSize.", required=True),
         "networkProfile": kit.Property("object", "networkInterfaces.", required=True),
         "osProfile": kit.Property(
-            "object", "Names, keys and custom data.", required=True
+            "object",
+            "Names, keys and custom data.",
+            required=True,
         ),
         "storageProfile": kit.Property("object", "Image and OS disk.", required=True),
         "securityProfile": kit.Property("object", "Without effect here."),
         "identity": kit.Property(
-            "object", "userAssignedIdentities: who its programs can act as."
+            "object",
+            "userAssignedIdentities: who its programs can act as.",
         ),
         "diagnosticsProfile": kit.Property("object", "Without effect here."),
     }
@@ -236,7 +242,10 @@ class VirtualMachine(arm.ArmType):
         return {"identity": {**identity, "userAssignedIdentities": by_id}}
 
     async def provision(
-        self, record: Record, inputs: kit.Plain, old: Record | None
+        self,
+        record: Record,
+        inputs: kit.Plain,
+        old: Record | None,
     ) -> None:
         """Boot a new machine. Updates of a running one have no effect here."""
         if old is not None:

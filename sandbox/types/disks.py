@@ -46,7 +46,10 @@ class _Copied(arm.ArmType):
         return {"timeCreated": record.facts["created"]}
 
     async def provision(
-        self, record: Record, inputs: kit.Plain, old: Record | None
+        self,
+        record: Record,
+        inputs: kit.Plain,
+        old: Record | None,
     ) -> None:
         """Copy the source, if there is one."""
         if old is None and inputs["creationData"]["createOption"] == "Copy":
@@ -67,7 +70,9 @@ class Snapshot(_Copied):
     inputs = {
         **arm.tracked_resource("snapshotName"),
         "creationData": kit.Property(
-            "object", "createOption and sourceResourceId.", required=True
+            "object",
+            "createOption and sourceResourceId.",
+            required=True,
         ),
         "incremental": kit.Property("boolean", "Without effect here."),
         "networkAccessPolicy": arm.string("Without effect here."),
@@ -87,10 +92,13 @@ class Disk(_Copied):
         **arm.tracked_resource("diskName"),
         "sku": kit.Property("object", "name, such as StandardSSD_LRS."),
         "zones": kit.Property(
-            "array", "The zone of its machines; none for a zone-redundant disk."
+            "array",
+            "The zone of its machines; none for a zone-redundant disk.",
         ),
         "creationData": kit.Property(
-            "object", "createOption, and sourceResourceId of a copy.", required=True
+            "object",
+            "createOption, and sourceResourceId of a copy.",
+            required=True,
         ),
         "diskSizeGB": kit.Property("integer", "The size."),
         "networkAccessPolicy": arm.string("Without effect here."),
@@ -103,7 +111,9 @@ class Disk(_Copied):
             return
         if inputs["diskSizeGB"] < old.inputs["diskSizeGB"]:
             raise arm.ArmError(
-                400, "ResizeDiskError", "Disk size can only be increased."
+                400,
+                "ResizeDiskError",
+                "Disk size can only be increased.",
             )
         path = arm.find_change(old.inputs, inputs, ("sku", "zones", "creationData"))
         if path is not None:

@@ -21,7 +21,8 @@ class PublicIPAddress(arm.ArmType):
         # azure-native sends a change as an update, which Azure refuses.
         "zones": kit.Property("array", "Availability zones."),
         "natGateway": kit.Property(
-            "object", "The NAT gateway that uses it; Azure maintains it."
+            "object",
+            "The NAT gateway that uses it; Azure maintains it.",
         ),
     }
     covered_values = {"publicIPAddressVersion": "IPv4"}
@@ -92,10 +93,12 @@ class LoadBalancer(arm.ArmType):
         **arm.tracked_resource("loadBalancerName"),
         "sku": kit.Property("object", "name: Standard."),
         "frontendIPConfigurations": kit.Property(
-            "array", "A public address, or a private one and its subnet."
+            "array",
+            "A public address, or a private one and its subnet.",
         ),
         "backendAddressPools": kit.Property(
-            "array", "Pools; interfaces name the pools that they are in."
+            "array",
+            "Pools; interfaces name the pools that they are in.",
         ),
         "probes": kit.Property("array", "HTTP and TCP probes."),
         "loadBalancingRules": kit.Property("array", "TCP rules."),
@@ -200,10 +203,12 @@ class NetworkInterface(arm.ArmType):
         **arm.tracked_resource("networkInterfaceName"),
         "ipConfigurations": kit.Property("array", "One configuration.", required=True),
         "networkSecurityGroup": kit.Property(
-            "object", "The id of a security group, if the subnet has none."
+            "object",
+            "The id of a security group, if the subnet has none.",
         ),
         "enableIPForwarding": kit.Property(
-            "boolean", "Whether it forwards packets to other hosts."
+            "boolean",
+            "Whether it forwards packets to other hosts.",
         ),
         "enableAcceleratedNetworking": kit.Property("boolean", "Without effect here."),
     }

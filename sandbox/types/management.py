@@ -69,10 +69,13 @@ class Budget(ExtensionType):
         "category": arm.string("Cost.", required=True),
         "timeGrain": arm.string("Monthly.", required=True),
         "timePeriod": kit.Property(
-            "object", "startDate, the first of a month.", required=True
+            "object",
+            "startDate, the first of a month.",
+            required=True,
         ),
         "notifications": kit.Property(
-            "object", "Whom Azure notifies at which threshold."
+            "object",
+            "Whom Azure notifies at which threshold.",
         ),
     }
     covered_values = {"category": "Cost", "timeGrain": "Monthly"}
@@ -107,7 +110,8 @@ class Workspace(arm.ArmType):
         **arm.tracked_resource("workspaceName"),
         "sku": arm.SKU,
         "retentionInDays": kit.Property(
-            "integer", "How long the workspace keeps logs."
+            "integer",
+            "How long the workspace keeps logs.",
         ),
         "workspaceCapping": kit.Property("object", "dailyQuotaGb."),
         "features": kit.Property("object", "disableLocalAuth."),
@@ -125,7 +129,9 @@ class Workspace(arm.ArmType):
             return
         if deleted.inputs["location"] != inputs["location"]:
             raise arm.ArmError(
-                409, "Conflict", f"The workspace name '{record.name}' is not unique"
+                409,
+                "Conflict",
+                f"The workspace name '{record.name}' is not unique",
             )
 
 
@@ -136,7 +142,8 @@ class DiagnosticSetting(ExtensionType):
     path = "{resourceUri}/providers/Microsoft.Insights/diagnosticSettings/{name}"
     inputs = {
         "resourceUri": arm.string(
-            "The id of the resource that reports.", required=True
+            "The id of the resource that reports.",
+            required=True,
         ),
         "name": arm.string("The name.", required=True),
         "workspaceId": arm.string("The id of a workspace.", required=True),

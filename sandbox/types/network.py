@@ -20,10 +20,13 @@ class VirtualNetwork(arm.ArmType):
     inputs = {
         **arm.tracked_resource("virtualNetworkName"),
         "addressSpace": kit.Property(
-            "object", "addressPrefixes in CIDR form.", required=True
+            "object",
+            "addressPrefixes in CIDR form.",
+            required=True,
         ),
         "enableDdosProtection": kit.Property(
-            "boolean", "Whether Azure absorbs floods."
+            "boolean",
+            "Whether Azure absorbs floods.",
         ),
         "enableVmProtection": kit.Property("boolean", "Without effect, on Azure too."),
         "privateEndpointVNetPolicies": arm.string("Without effect here."),
@@ -85,7 +88,9 @@ class Subnet(arm.ArmType):
         if network is None:
             name = f"Microsoft.Network/virtualNetworks/{inputs['virtualNetworkName']}"
             raise arm.ArmError(
-                404, "ResourceNotFound", f"The Resource '{name}' was not found."
+                404,
+                "ResourceNotFound",
+                f"The Resource '{name}' was not found.",
             )
         if not _contains(network, inputs["addressPrefix"]):
             raise arm.ArmError(
@@ -115,7 +120,10 @@ class Subnet(arm.ArmType):
             )
 
     async def provision(
-        self, record: Record, inputs: kit.Plain, old: Record | None
+        self,
+        record: Record,
+        inputs: kit.Plain,
+        old: Record | None,
     ) -> None:
         """Create the network in the first free range. Replace it if its range changed."""
         if old is not None and _is_moved(old, inputs):

@@ -82,7 +82,10 @@ class VaultSecret(arm.ArmType):
         "vaultName": arm.string("The vault's name.", required=True),
         "secretName": arm.string("The name.", required=True),
         "properties": kit.Property(
-            "object", "Value, content type, attributes.", required=True, secret=True
+            "object",
+            "Value, content type, attributes.",
+            required=True,
+            secret=True,
         ),
     }
 
@@ -102,10 +105,13 @@ class Registry(arm.ArmType):
     inputs = {
         **arm.tracked_resource("registryName"),
         "sku": kit.Property(
-            "object", "name: Basic, Standard or Premium.", required=True
+            "object",
+            "name: Basic, Standard or Premium.",
+            required=True,
         ),
         "adminUserEnabled": kit.Property(
-            "boolean", "Whether there is an account with all rights."
+            "boolean",
+            "Whether there is an account with all rights.",
         ),
         "zoneRedundancy": arm.string("Fixed at creation; without effect here."),
         "networkRuleSet": kit.Property(
@@ -115,7 +121,8 @@ class Registry(arm.ArmType):
         "networkRuleBypassOptions": arm.string("Without effect here."),
         "publicNetworkAccess": arm.string("Whether the internet can reach it."),
         "anonymousPullEnabled": kit.Property(
-            "boolean", "Whether images can be pulled without an account."
+            "boolean",
+            "Whether images can be pulled without an account.",
         ),
     }
     covered_values = {
@@ -174,7 +181,10 @@ class Registry(arm.ArmType):
         return facts
 
     async def provision(
-        self, record: Record, inputs: kit.Plain, old: Record | None
+        self,
+        record: Record,
+        inputs: kit.Plain,
+        old: Record | None,
     ) -> None:
         await self._driver.create_registry(record)
 
@@ -196,7 +206,9 @@ class ScopeMap(arm.ArmType):
         "registryName": arm.string("The registry's name.", required=True),
         "scopeMapName": arm.string("The name.", required=True),
         "actions": kit.Property(
-            "array", "Such as repositories/*/content/read.", required=True
+            "array",
+            "Such as repositories/*/content/read.",
+            required=True,
         ),
         "description": arm.string("For people."),
     }
@@ -207,7 +219,9 @@ class ScopeMap(arm.ArmType):
         for action in inputs["actions"]:
             if not _ACTION.fullmatch(action):
                 raise arm.ArmError(
-                    400, "InvalidScopeMapAction", f"The action '{action}' is invalid."
+                    400,
+                    "InvalidScopeMapAction",
+                    f"The action '{action}' is invalid.",
                 )
 
 

@@ -34,7 +34,8 @@ def main(arguments: Sequence[str]) -> int:
     """
     # Each command has a parser of its own, which refuses the options of others.
     parser = argparse.ArgumentParser(
-        prog="python -m tools.operate", description=__doc__
+        prog="python -m tools.operate",
+        description=__doc__,
     )
     parsers = parser.add_subparsers(dest="command", required=True, metavar="COMMAND")
     for name in commands.list_names():
@@ -42,10 +43,15 @@ def main(arguments: Sequence[str]) -> int:
         summary = (module.__doc__ or "").partition("\n")[0]
         own = parsers.add_parser(name, help=summary, description=summary)
         own.add_argument(
-            "--stack", required=True, help="an environment with a Pulumi.<stack>.yaml"
+            "--stack",
+            required=True,
+            help="an environment with a Pulumi.<stack>.yaml",
         )
         own.add_argument(
-            "--cloud", type=Cloud, default=Cloud.SANDBOX, help="sandbox or azure"
+            "--cloud",
+            type=Cloud,
+            default=Cloud.SANDBOX,
+            help="sandbox or azure",
         )
         for option in module.COMMAND.options:
             option.add_to(own)
@@ -83,7 +89,8 @@ def main(arguments: Sequence[str]) -> int:
 
 
 def expand_variables(
-    arguments: Sequence[str], variables: Mapping[str, str]
+    arguments: Sequence[str],
+    variables: Mapping[str, str],
 ) -> list[str]:
     """Replace a final `--make-variables` by options: JSON=1 becomes `--json`.
 

@@ -64,7 +64,9 @@ def closed_by_default(inputs: rule.Inputs) -> Iterator[str]:
         if _has_word(entry, "direction", "Inbound")
     ]
     last: rule.Inputs = max(
-        inbound, key=lambda entry: entry.get("priority", 0), default={}
+        inbound,
+        key=lambda entry: entry.get("priority", 0),
+        default={},
     )
     keys = ("protocol", "sourceAddressPrefix", "destinationPortRange")
     matches_everything = all(_has_word(last, key, "*", "any") for key in keys)
@@ -191,7 +193,9 @@ def parts_in_their_whole(resources: Sequence[arm.Resource]) -> Iterator[str]:
 
 
 def _list_public(
-    inputs: rule.Inputs, protocol: str, port: int | None = None
+    inputs: rule.Inputs,
+    protocol: str,
+    port: int | None = None,
 ) -> Iterator[tuple[str, str]]:
     """List name and source of each inbound rule that admits strangers to a port.
 

@@ -95,7 +95,9 @@ def main(arguments: Sequence[str]) -> int:
         command = commands.add_parser(name, help=show.__doc__, description=show.__doc__)
         command.set_defaults(show=show)
         command.add_argument(
-            "--stack", default="dev", help="an environment with a Pulumi.<stack>.yaml"
+            "--stack",
+            default="dev",
+            help="an environment with a Pulumi.<stack>.yaml",
         )
         command.add_argument(
             "settings",
@@ -107,7 +109,9 @@ def main(arguments: Sequence[str]) -> int:
 
     listing = add_command("list", print_resources)
     listing.add_argument(
-        "--azure", action="store_true", help="only the resources of azure-native"
+        "--azure",
+        action="store_true",
+        help="only the resources of azure-native",
     )
     listing.add_argument("--json", action="store_true", help="print JSON")
 

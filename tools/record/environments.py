@@ -80,7 +80,8 @@ def dry_run(stack: str, changes: Mapping[str, Any] | None = None) -> testing.Dep
 
 
 def load_settings(
-    stack: str, changes: Mapping[str, Any] | None = None
+    stack: str,
+    changes: Mapping[str, Any] | None = None,
 ) -> settings.Settings:
     """Read the settings of a stack. Raise a `SettingError`."""
     loaded: list[settings.Settings] = []

@@ -51,7 +51,8 @@ class VirtualService:
 
 
 def list_virtual_services(
-    services: Iterable[Plain], tasks: Iterable[Plain]
+    services: Iterable[Plain],
+    tasks: Iterable[Plain],
 ) -> list[VirtualService]:
     """Return the virtual services for the services and tasks that the engine's API lists."""
     running: dict[tuple[str, str], list[str]] = {}

@@ -18,7 +18,8 @@ __all__ = ["forward_ports"]
 
 @contextlib.contextmanager
 def forward_ports(
-    export: Mapping[str, Any], connect: connections.Connect = connections.connect
+    export: Mapping[str, Any],
+    connect: connections.Connect = connections.connect,
 ) -> Iterator[None]:
     """Forward local addresses to the registry's host until the block ends.
 

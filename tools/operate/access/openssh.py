@@ -104,7 +104,10 @@ def has_terminal() -> bool:
 
 
 def read_lines(
-    environment: Environment, host: str, command: str, use: Callable[[str], object]
+    environment: Environment,
+    host: str,
+    command: str,
+    use: Callable[[str], object],
 ) -> int:
     """Run a command on a host, pass its lines to `use`, and return its exit code."""
     # The guard kills the command when this process ends. sshd only closes the command's
@@ -128,7 +131,10 @@ def read_lines(
 
 
 def forward(
-    environment: Environment, host: str, container: str, ports: tuple[str, str]
+    environment: Environment,
+    host: str,
+    container: str,
+    ports: tuple[str, str],
 ) -> int:
     """Forward a loopback port to a container until Ctrl-C, and return the exit code.
 

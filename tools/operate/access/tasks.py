@@ -21,7 +21,9 @@ class Container(NamedTuple):
 
 
 def find_container(
-    environment: openssh.Environment, service: str, connect: connections.Connect
+    environment: openssh.Environment,
+    service: str,
+    connect: connections.Connect,
 ) -> Container:
     """Return a running container of a service. Raise a `ToolError` if there is none."""
     name = state.require_service(service, environment.swarm.services)
@@ -35,7 +37,9 @@ def find_container(
 
 
 def locate(
-    environment: openssh.Environment, service: str, connect: connections.Connect
+    environment: openssh.Environment,
+    service: str,
+    connect: connections.Connect,
 ) -> tuple[str, list[Container]]:
     """Return the host of the swarm's leader, and the running containers of a service."""
 

@@ -161,7 +161,9 @@ def list_findings(rows: Sequence[Row]) -> list[Row]:
 
 
 def make_text(
-    hosts: Sequence[Host], rows: Sequence[Row], outdated: Sequence[str]
+    hosts: Sequence[Host],
+    rows: Sequence[Row],
+    outdated: Sequence[str],
 ) -> str:
     """Return a table of all rules, then the failures and the outdated acceptances."""
     table = [[row.rule, row.result, row.title] for row in rows]
@@ -194,7 +196,9 @@ def make_text(
 
 
 def make_json(
-    hosts: Sequence[Host], rows: Sequence[Row], outdated: Sequence[str]
+    hosts: Sequence[Host],
+    rows: Sequence[Row],
+    outdated: Sequence[str],
 ) -> str:
     """Return the JSON that `make audit JSON=1` prints."""
     rules = []

@@ -29,7 +29,8 @@ def require_disk(pulumi: pulumi_cli.Pulumi) -> dict[str, Any]:
 
 
 async def list_all(
-    azure: resource_manager.ResourceManager, group_id: str
+    azure: resource_manager.ResourceManager,
+    group_id: str,
 ) -> list[snapshots.Snapshot]:
     """List the backups of an environment, and the snapshots that its updates took."""
     backup_group_id = snapshots.make_backup_group(group_id)

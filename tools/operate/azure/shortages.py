@@ -36,7 +36,8 @@ _REGISTRY = "registry"
 
 
 def suggest_sizes(
-    errors: Sequence[pulumi_cli.Error], commands: messages.MakeCommands
+    errors: Sequence[pulumi_cli.Error],
+    commands: messages.MakeCommands,
 ) -> Iterator[str]:
     """Yield what to do about each host that Azure had no capacity or quota for."""
     others = [error for error in errors if not _REGIONAL_QUOTA.search(error.message)]
@@ -74,7 +75,10 @@ def find_shortages(errors: Iterable[pulumi_cli.Error]) -> dict[str, str]:
 
 
 def suggest_size(
-    name: str, code: str, loaded: "settings.Settings", commands: messages.MakeCommands
+    name: str,
+    code: str,
+    loaded: "settings.Settings",
+    commands: messages.MakeCommands,
 ) -> str:
     """Return which size to try next for a host without capacity or quota."""
     host = next((host for host in loaded.plan.hosts if host.name == name), None)

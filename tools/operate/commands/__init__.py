@@ -59,7 +59,10 @@ class Switch(Option):
     def add_to(self, parser: argparse.ArgumentParser) -> None:
         """Let a parser accept the switch."""
         parser.add_argument(
-            self.flag, dest=self.parameter, action="store_true", help=self.help
+            self.flag,
+            dest=self.parameter,
+            action="store_true",
+            help=self.help,
         )
 
     def make_arguments(self, value: str) -> list[str]:

@@ -114,7 +114,9 @@ def _list_needed(stack: pulumi_cli.Pulumi, limit: datetime.datetime) -> set[str]
 
 
 def _list_old(
-    repository: Repository, needed: Collection[str], limit: datetime.datetime
+    repository: Repository,
+    needed: Collection[str],
+    limit: datetime.datetime,
 ) -> list[_Image]:
     """List the images older than a moment, with their parts, except what is needed."""
     manifests = {}

@@ -33,7 +33,10 @@ COMMAND = Command(
 
 
 def run(
-    pulumi: pulumi_cli.Pulumi, cloud: Cloud, source: pulumi_cli.Pulumi, as_json: bool
+    pulumi: pulumi_cli.Pulumi,
+    cloud: Cloud,
+    source: pulumi_cli.Pulumi,
+    as_json: bool,
 ) -> int:
     """Plan to run the images of the source, and apply that plan."""
     configured = promotion.read_settings(pulumi.stack)[promotion.FROM]
@@ -87,7 +90,10 @@ def run(
 
 
 def apply(
-    pulumi: pulumi_cli.Pulumi, cloud: Cloud, plan: promotion.Plan, as_json: bool
+    pulumi: pulumi_cli.Pulumi,
+    cloud: Cloud,
+    plan: promotion.Plan,
+    as_json: bool,
 ) -> int:
     """Show a plan and deploy it. As JSON, only show it."""
     running = _list_running(pulumi.read("stack", "output", "--json") or {})

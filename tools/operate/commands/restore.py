@@ -116,7 +116,10 @@ async def _fetch(
 
 
 async def _swap(
-    client: SwarmClient, host: str, volume: str, users: Sequence[str]
+    client: SwarmClient,
+    host: str,
+    volume: str,
+    users: Sequence[str],
 ) -> str:
     """Stop the services of a volume, and start them with its copy.
 

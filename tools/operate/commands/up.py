@@ -69,7 +69,10 @@ def run(pulumi: pulumi_cli.Pulumi, cloud: Cloud, *, ask: bool = True) -> int:
 
 
 def _update(
-    pulumi: pulumi_cli.Pulumi, cloud: Cloud, *, ask: bool = False
+    pulumi: pulumi_cli.Pulumi,
+    cloud: Cloud,
+    *,
+    ask: bool = False,
 ) -> pulumi_cli.Report:
     """Run `pulumi up`. If the state lacks resources that exist, add them and repeat."""
     adopted: set[str] = set()
@@ -90,7 +93,10 @@ def _update(
         try:
             plan = pulumi.read_plan()
             pending = takeover.add_existing(
-                export, plan, sorted(existing), subscription
+                export,
+                plan,
+                sorted(existing),
+                subscription,
             )
         except tools.ToolError:
             changed = {change.urn for change in report.changes}

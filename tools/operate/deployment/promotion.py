@@ -62,7 +62,9 @@ class Plan:
         return f"{table}\n{self.remark}." if self.remark else table
 
     def make_report(
-        self, running: Mapping[str, str], steps: Iterable[Mapping[str, str]]
+        self,
+        running: Mapping[str, str],
+        steps: Iterable[Mapping[str, str]],
     ) -> dict[str, Any]:
         """Return the plan as JSON, with the changes among the steps of a preview."""
         images = {
@@ -140,7 +142,9 @@ def list_built(stack: str) -> list[str]:
     built = []
     for name, file in applications.items():
         application = compose_stack.read_compose_files(
-            name, [file], allow_outside=allow_outside
+            name,
+            [file],
+            allow_outside=allow_outside,
         )
         built += [f"{name}_{service}" for service in application.model.builds]
     return built

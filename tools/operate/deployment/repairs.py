@@ -14,7 +14,9 @@ __all__ = ["confirm_marked", "replace_state", "resolve_interruption"]
 
 
 def resolve_interruption(
-    pulumi: pulumi_cli.Pulumi, cloud: Cloud, export: Mapping[str, Any]
+    pulumi: pulumi_cli.Pulumi,
+    cloud: Cloud,
+    export: Mapping[str, Any],
 ) -> int:
     """Find out what an interrupted run did to the resources that it was working on."""
     if not takeover.was_interrupted(export):
@@ -39,7 +41,9 @@ def resolve_interruption(
 
 
 def confirm_marked(
-    pulumi: pulumi_cli.Pulumi, export: Mapping[str, Any], marked: Mapping[str, Any]
+    pulumi: pulumi_cli.Pulumi,
+    export: Mapping[str, Any],
+    marked: Mapping[str, Any],
 ) -> int:
     """Write a state with marked resources, and refresh those to see if they exist."""
     replace_state(pulumi, export, marked)
@@ -59,7 +63,9 @@ def confirm_marked(
 
 
 def replace_state(
-    pulumi: pulumi_cli.Pulumi, before: Mapping[str, Any], after: Mapping[str, Any]
+    pulumi: pulumi_cli.Pulumi,
+    before: Mapping[str, Any],
+    after: Mapping[str, Any],
 ) -> None:
     """Write a state, unless somebody else has written one.
 

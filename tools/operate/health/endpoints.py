@@ -72,7 +72,8 @@ async def probe(url: str, seconds: float = TIMEOUT_SECONDS) -> Answer:
 
 
 async def probe_all(
-    urls: Mapping[str, str], probe_once: Probe = probe
+    urls: Mapping[str, str],
+    probe_once: Probe = probe,
 ) -> dict[str, Answer]:
     """Probe addresses by name, all at once."""
     answers = await asyncio.gather(*map(probe_once, urls.values()))
@@ -103,7 +104,8 @@ async def wait_for_answers(
 
 @contextlib.asynccontextmanager
 async def _connect(
-    parts: urllib.parse.SplitResult, seconds: float
+    parts: urllib.parse.SplitResult,
+    seconds: float,
 ) -> "AsyncIterator[_Connection]":
     started = time.monotonic()
     port = parts.port or (443 if parts.scheme == "https" else 80)

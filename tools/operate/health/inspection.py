@@ -167,7 +167,9 @@ def make_collector(
             # The jump host runs no other command than this one.
             with contextlib.suppress(HostUnreachable):
                 output = await hosts.run(
-                    access.jump_name, host_ready.CLOUD_INIT, seconds=_REPORT_SECONDS
+                    access.jump_name,
+                    host_ready.CLOUD_INIT,
+                    seconds=_REPORT_SECONDS,
                 )
                 jump_failure = host_ready.find_failure(access.jump_name, output)
 
@@ -226,7 +228,8 @@ async def read_swarm(hosts: Hosts, manager: str) -> Swarm:
 
 
 async def _query_swarm(
-    hosts: Hosts, inspected: Sequence[Host]
+    hosts: Hosts,
+    inspected: Sequence[Host],
 ) -> tuple[Swarm | None, str]:
     """Return the swarm as the first manager that answers describes it.
 
@@ -258,7 +261,8 @@ async def _query_swarm(
 
 
 def make_script_command(
-    arguments: str, without_python: str = f"echo {shlex.quote(_NO_PYTHON)} >&2; exit 1"
+    arguments: str,
+    without_python: str = f"echo {shlex.quote(_NO_PYTHON)} >&2; exit 1",
 ) -> str:
     """Return the shell command that runs `host_script.py` as root.
 
@@ -273,7 +277,9 @@ def make_script_command(
 
 
 async def collect_reports(
-    hosts: Hosts, inspected: Sequence[Host], ports: Sequence[int]
+    hosts: Hosts,
+    inspected: Sequence[Host],
+    ports: Sequence[int],
 ) -> list[Host]:
     """Return the hosts with their reports, or with the reason for a missing report."""
     # The readiness responder checks ports at the address of the request, so send it to
@@ -333,7 +339,9 @@ def find_expiry(certificate: str) -> float | None:
 
 
 async def read_logs(
-    hosts: Hosts, manager: str, tasks: Iterable[str]
+    hosts: Hosts,
+    manager: str,
+    tasks: Iterable[str],
 ) -> dict[str, list[str]]:
     """Return the last lines of tasks by id. Tasks on unreachable nodes have none."""
 
@@ -353,7 +361,9 @@ async def read_logs(
 
 
 async def _list_refused_logins(
-    hosts: Hosts, manager: str, logins: Iterable[Mapping[str, str]]
+    hosts: Hosts,
+    manager: str,
+    logins: Iterable[Mapping[str, str]],
 ) -> dict[str, str]:
     """Try registry logins on a manager, and return the refusals by server."""
     refusals: dict[str, str] = {}
@@ -370,7 +380,10 @@ async def _list_refused_logins(
 
 
 async def probe_ssh(
-    address: str, port: int, seconds: float = CONNECT_SECONDS, attempts: int = _ATTEMPTS
+    address: str,
+    port: int,
+    seconds: float = CONNECT_SECONDS,
+    attempts: int = _ATTEMPTS,
 ) -> str:
     """Return why an SSH server does not answer, or an empty string if it does.
 

@@ -19,7 +19,9 @@ _START_ANEW = (
 
 
 def explain_lost_quorum(
-    observation: Observation, alive: Sequence[Host], expired: Sequence[Host]
+    observation: Observation,
+    alive: Sequence[Host],
+    expired: Sequence[Host],
 ) -> messages.Finding:
     """Return how a swarm continues without a majority.
 

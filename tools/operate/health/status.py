@@ -53,7 +53,8 @@ def make_status(stack: str, outputs: Mapping[str, Any]) -> Status:
             services[f"{application}_{service}"] = image
 
     nodes = sorted(
-        outputs.get("nodes", []), key=lambda node: (node["role"], node["name"])
+        outputs.get("nodes", []),
+        key=lambda node: (node["role"], node["name"]),
     )
     urls = dict(sorted(outputs.get("ingress", {}).items()))
     return Status(stack, nodes, services, urls, outputs.get("registry", ""))

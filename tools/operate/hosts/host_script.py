@@ -74,7 +74,11 @@ def run(*command: str) -> str | None:
     """Return the output of a command, or None if it failed or is missing."""
     try:
         done = subprocess.run(
-            command, capture_output=True, text=True, timeout=30, check=False
+            command,
+            capture_output=True,
+            text=True,
+            timeout=30,
+            check=False,
         )
     except OSError:
         return None

@@ -134,7 +134,12 @@ async def _run_az(*arguments: str) -> tuple[bytes, str]:
     pipe = asyncio.subprocess.PIPE
     try:
         process = await asyncio.create_subprocess_exec(
-            "az", *arguments, "--output", "json", stdout=pipe, stderr=pipe
+            "az",
+            *arguments,
+            "--output",
+            "json",
+            stdout=pipe,
+            stderr=pipe,
         )
     except OSError as error:
         raise tools.ToolError(
@@ -169,7 +174,8 @@ class Stopped:
 
 
 def find_stopped(
-    export: Mapping[str, Any] | None, commands: messages.MakeCommands
+    export: Mapping[str, Any] | None,
+    commands: messages.MakeCommands,
 ) -> Stopped:
     """Return the stopped machines of a stack; none if Azure's CLI does not answer."""
     names = []

@@ -119,7 +119,10 @@ class Managers:
         await hosts.run(manager, command, seconds=_RENEWAL_SECONDS)
 
     async def await_nodes(
-        self, hosts: Hosts, nodes: Sequence[str], seconds: float
+        self,
+        hosts: Hosts,
+        nodes: Sequence[str],
+        seconds: float,
     ) -> None:
         """Wait until nodes are back in the swarm."""
         client = SwarmClient(hosts, self.names)

@@ -69,7 +69,10 @@ class Boot:
 
 
 async def restart_hosts(
-    hosts: Hosts, desired: state.DesiredSwarm, only: str, report: Callable[[str], None]
+    hosts: Hosts,
+    desired: state.DesiredSwarm,
+    only: str,
+    report: Callable[[str], None],
 ) -> Sequence[str]:
     """Restart the host `only`, or all that need it, and return their names in order.
 
@@ -113,7 +116,10 @@ class _Run:
     """One run of `make reboot`. `left_out` maps hosts that are down to the reasons."""
 
     def __init__(
-        self, hosts: Hosts, desired: state.DesiredSwarm, report: Callable[[str], None]
+        self,
+        hosts: Hosts,
+        desired: state.DesiredSwarm,
+        report: Callable[[str], None],
     ) -> None:
         self.client = SwarmClient(hosts, desired.managers)
         self.left_out: dict[str, str] = {}
@@ -163,7 +169,12 @@ class _Run:
         return Boot(boot_id, required == "yes", *marker)
 
     async def _wait_for_answer(
-        self, host: str, command: str, what: str, seconds: float, old: str = ""
+        self,
+        host: str,
+        command: str,
+        what: str,
+        seconds: float,
+        old: str = "",
     ) -> str:
         """Repeat a command until the host's answer is not `old`, and return it."""
 
@@ -299,7 +310,9 @@ class _Run:
 
 
 async def plan_service(
-    client: SwarmClient, desired: state.DesiredSwarm, name: str
+    client: SwarmClient,
+    desired: state.DesiredSwarm,
+    name: str,
 ) -> str:
     """Return what a restart of a service does, in one sentence."""
     service, tasks, nodes = await _read_service(client, name)
@@ -334,7 +347,9 @@ async def plan_service(
 
 
 async def restart_service(
-    client: SwarmClient, name: str, report: Callable[[str], None]
+    client: SwarmClient,
+    name: str,
+    report: Callable[[str], None],
 ) -> None:
     """Replace the tasks of a service as an update does, and wait until it is complete.
 

@@ -87,7 +87,8 @@ class Collector:
             observe = inspection.make_collector(self._commands, outputs, export, access)
             make_view = view.Maker(self._pulumi.stack, outputs, export)
             self._connect(
-                access, lambda hosts: self._follow(hosts, observe, make_view, run)
+                access,
+                lambda hosts: self._follow(hosts, observe, make_view, run),
             )
         except Exception as error:
             # Whatever it is, the page must not go on showing what was true before.
@@ -132,7 +133,9 @@ class Collector:
                     manager = observation.swarm.manager
                     swarm = await inspection.read_swarm(hosts, manager)
                     observation = dataclasses.replace(
-                        observation, swarm=swarm, now=time.time()
+                        observation,
+                        swarm=swarm,
+                        now=time.time(),
                     )
             self._environment = make_view(observation)
 

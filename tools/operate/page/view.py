@@ -29,7 +29,10 @@ class Maker:
     """Makes views from observations of an environment with known outputs and state."""
 
     def __init__(
-        self, stack: str, outputs: Mapping[str, Any], export: Mapping[str, Any]
+        self,
+        stack: str,
+        outputs: Mapping[str, Any],
+        export: Mapping[str, Any],
     ) -> None:
         self._deployed = status.make_status(stack, outputs)
         resources = state.list_resources(export)
@@ -66,7 +69,8 @@ class Maker:
 
 
 def _list_costs(
-    resources: Sequence[arm.Resource], machines: Sequence[arm.Resource]
+    resources: Sequence[arm.Resource],
+    machines: Sequence[arm.Resource],
 ) -> dict[str, Any] | None:
     """Return the monthly costs of all resources, and of each machine.
 

@@ -198,7 +198,10 @@ class Cli:
             self._require_success(self._capture(arguments, json.dumps(data)), arguments)
 
     def _capture(
-        self, arguments: tuple[str, ...], data: str, files: Sequence[int] = ()
+        self,
+        arguments: tuple[str, ...],
+        data: str,
+        files: Sequence[int] = (),
     ) -> subprocess.CompletedProcess[str]:
         """Run a command, which inherits `files`."""
         pipe = subprocess.PIPE
@@ -219,11 +222,16 @@ class Cli:
                 process.terminate()
                 raise
         return subprocess.CompletedProcess(
-            process.args, process.returncode, output, errors
+            process.args,
+            process.returncode,
+            output,
+            errors,
         )
 
     def _require_success(
-        self, done: subprocess.CompletedProcess[str], arguments: tuple[str, ...]
+        self,
+        done: subprocess.CompletedProcess[str],
+        arguments: tuple[str, ...],
     ) -> str:
         if done.returncode == 0:
             return done.stdout
@@ -344,7 +352,9 @@ def read_report(path: pathlib.Path, code: int = 0) -> Report:
 
 
 def run_attached(
-    command: Sequence[str], environment: Mapping[str, str], output: int | None = None
+    command: Sequence[str],
+    environment: Mapping[str, str],
+    output: int | None = None,
 ) -> int:
     """Run a command on the user's terminal and return its exit code.
 
@@ -372,7 +382,8 @@ def run_attached(
 
 @contextlib.contextmanager
 def _postpone(
-    *numbers: signal.Signals, pass_on: Callable[[], None] = lambda: None
+    *numbers: signal.Signals,
+    pass_on: Callable[[], None] = lambda: None,
 ) -> Iterator[list[int]]:
     """Let signals wait until the end of the block.
 
@@ -414,7 +425,8 @@ def find_lock_folder(environment: Mapping[str, str], stack: str) -> pathlib.Path
 
 
 def remove_stale_locks(
-    folder: pathlib.Path | None, processes: pathlib.Path = pathlib.Path("/proc")
+    folder: pathlib.Path | None,
+    processes: pathlib.Path = pathlib.Path("/proc"),
 ) -> int:
     """Remove the locks that killed runs left, and return their number.
 

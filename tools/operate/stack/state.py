@@ -185,7 +185,9 @@ def list_lost_nodes(export: _Export | None, outputs: Mapping[str, Any]) -> list[
 
 
 def explain_absence(
-    stack: str, outputs: Mapping[str, Any] | None, export: _Export | None
+    stack: str,
+    outputs: Mapping[str, Any] | None,
+    export: _Export | None,
 ) -> str:
     """Explain why a stack has no outputs, or no hosts."""
     up = "'make up' with the same STACK and CLOUD"
@@ -249,7 +251,8 @@ def list_forwards(export: _Export) -> dict[str, str]:
 
 
 def make_access(
-    outputs: Mapping[str, Any], export: _Export | None = None
+    outputs: Mapping[str, Any],
+    export: _Export | None = None,
 ) -> ssh.SshAccess[str]:
     """Return the connection settings, from an export and outputs that show secrets.
 

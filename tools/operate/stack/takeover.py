@@ -120,7 +120,9 @@ def list_new_groups(export: Mapping[str, Any], subscription: str | None) -> list
 
 
 def mark_unconfirmed(
-    export: Mapping[str, Any], subscription: str | None, foreign: Collection[str] = ()
+    export: Mapping[str, Any],
+    subscription: str | None,
+    foreign: Collection[str] = (),
 ) -> dict[str, Any]:
     """Return the state with marks on resources in place of its pending operations.
 
@@ -227,7 +229,9 @@ def _add_managers(resources: list[_Resource]) -> None:
 
 
 def _make_id(
-    resource: _Resource, export: Mapping[str, Any], subscription: str | None
+    resource: _Resource,
+    export: Mapping[str, Any],
+    subscription: str | None,
 ) -> str | None:
     """Return the id by which a refresh finds a resource that was being created.
 
@@ -380,7 +384,9 @@ def forget(export: Mapping[str, Any], created: Collection[str]) -> dict[str, Any
 
 
 def _find_refusal(
-    resource: _Resource, resource_id: str, resources: list[_Resource]
+    resource: _Resource,
+    resource_id: str,
+    resources: list[_Resource],
 ) -> str:
     """Return why the state must not take over a resource on Azure; empty if it may."""
     ids = _index_ids(resources)
@@ -411,7 +417,9 @@ def _find_refusal(
 
 
 def _find_move(
-    old: _Resource, new: _Resource, resources: list[_Resource]
+    old: _Resource,
+    new: _Resource,
+    resources: list[_Resource],
 ) -> tuple[str, str]:
     """Return the URNs of the outermost resource that has moved.
 
