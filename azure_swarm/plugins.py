@@ -101,7 +101,8 @@ def start(**versions: str) -> None:
             # resource.
             with contextlib.suppress(Exception):
                 request = resource_pb2.ResourceInvokeRequest(
-                    tok=f"{name}:index:none", version=version
+                    tok=f"{name}:index:none",
+                    version=version,
                 )
                 monitor.Invoke(request)
 

@@ -190,7 +190,8 @@ def _read_project(folder: pathlib.Path) -> tuple[str, dict[str, str]]:
 
 
 def _run_and_read_outputs(
-    program: Callable[[], object], deployment: Deployment
+    program: Callable[[], object],
+    deployment: Deployment,
 ) -> pulumi.Output[Any]:
     # The root of `set_mocks` has ended already, so it refuses `pulumi.run`.
     pulumi.runtime.settings.set_root_resource(None)  # type: ignore[arg-type]
@@ -253,7 +254,8 @@ class _Monitor(mocks.MockMonitor):
             self._failed.add(request.name)
             urn = self.make_urn(request.parent, request.type, request.name)
             return resource_pb2.RegisterResourceResponse(
-                urn=urn, result=resource_pb2.Result.FAIL
+                urn=urn,
+                result=resource_pb2.Result.FAIL,
             )
 
         response = super().RegisterResource(request)  # type: ignore[no-untyped-call]
@@ -359,7 +361,8 @@ class Mocks(mocks.Mocks):
         self._answers = answers or {}
 
     def new_resource(
-        self, args: mocks.MockResourceArgs
+        self,
+        args: mocks.MockResourceArgs,
     ) -> tuple[str | None, dict[str, Any]]:
         """Answer the registration of a resource with its id and its outputs."""
         inputs = unwrap(args.inputs)
@@ -389,7 +392,8 @@ class Mocks(mocks.Mocks):
         return id_, {"name": name, **inputs, **computed, **chosen}
 
     def call(
-        self, args: mocks.MockCallArgs
+        self,
+        args: mocks.MockCallArgs,
     ) -> tuple[dict[str, Any], list[tuple[str, str]]]:
         """Answer a function call."""
         if args.token in self._answers:

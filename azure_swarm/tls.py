@@ -29,7 +29,10 @@ class Authority:
     """
 
     def __init__(
-        self, name: str, key: ec.EllipticCurvePrivateKey, until: datetime.datetime
+        self,
+        name: str,
+        key: ec.EllipticCurvePrivateKey,
+        until: datetime.datetime,
     ) -> None:
         self._name = name
         self._key = key

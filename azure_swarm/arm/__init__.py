@@ -84,7 +84,11 @@ def format_snapshot(resources: Iterable[Resource]) -> str:
         "resources": _replace_names(described, names),
     }
     return yaml.dump(
-        document, Dumper=_Dumper, sort_keys=False, width=120, allow_unicode=True
+        document,
+        Dumper=_Dumper,
+        sort_keys=False,
+        width=120,
+        allow_unicode=True,
     )
 
 

@@ -289,7 +289,9 @@ TYPES: Mapping[str, ResourceType] = {
             "disks/beginGetAccess/action",
         ),
         price=lambda inputs, prices: _price_disk(
-            inputs["sku"]["name"], inputs["diskSizeGB"], prices
+            inputs["sku"]["name"],
+            inputs["diskSizeGB"],
+            prices,
         ),
     ),
     MACHINE: ResourceType(
@@ -454,7 +456,9 @@ def find_type(token: str) -> ResourceType:
 
 
 def make_id(
-    token: str, inputs: _Inputs, subscription: str = SUBSCRIPTION
+    token: str,
+    inputs: _Inputs,
+    subscription: str = SUBSCRIPTION,
 ) -> str | None:
     """Return a resource's id on Azure, or None if its type or its names are unknown."""
     type_ = TYPES.get(token)

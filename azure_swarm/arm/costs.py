@@ -22,7 +22,8 @@ class Cost:
 
 
 def list_costs(
-    resources: Iterable[arm.Resource], prices: Mapping[str, Any]
+    resources: Iterable[arm.Resource],
+    prices: Mapping[str, Any],
 ) -> list[Cost]:
     """List the costs by item."""
     charges: dict[str, list[float | None]] = {}

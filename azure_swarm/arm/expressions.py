@@ -26,7 +26,9 @@ def get_parameter(name: str) -> str:
 
 
 def declare(
-    description: str, default: Any = None, kind: str = "string"
+    description: str,
+    default: Any = None,
+    kind: str = "string",
 ) -> dict[str, Any]:
     """Return the declaration of a parameter. Without a default it is required."""
     declaration: dict[str, Any] = {"type": kind}

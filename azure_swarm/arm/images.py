@@ -217,5 +217,10 @@ def _make_marketplace_image(text: str) -> Image:
     if offer in _OFFERS_WITH_PLAN:
         plan = {"name": sku, "product": offer, "publisher": publisher}
     return Image(
-        text, reference, boot.Format.IGNITION, trusted_launch=False, plan=plan, arm=arm
+        text,
+        reference,
+        boot.Format.IGNITION,
+        trusted_launch=False,
+        plan=plan,
+        arm=arm,
     )

@@ -168,7 +168,8 @@ def strip_identity(custom_data: str) -> str:
 
 
 def _declare_parameters(
-    resources: Sequence[arm.Resource], names: expressions.Names
+    resources: Sequence[arm.Resource],
+    names: expressions.Names,
 ) -> dict[str, Any]:
     declare = expressions.declare
     tokens = {resource.token for resource in resources}

@@ -39,7 +39,9 @@ class Format(enum.Enum):
 
 
 def container_host_facts(
-    user: str, software: Software = PLAIN, form: Format = Format.CLOUD_CONFIG
+    user: str,
+    software: Software = PLAIN,
+    form: Format = Format.CLOUD_CONFIG,
 ) -> dict[str, Any]:
     """Return the part of the user-data that all container hosts share.
 

@@ -61,7 +61,10 @@ def _make_parser() -> argparse.ArgumentParser:
         "print the Engine API specs as JSON; status 1 on a refusal",
     )
     convert.add_argument(
-        "--stack", required=True, type=_read_stack, help="name of the stack"
+        "--stack",
+        required=True,
+        type=_read_stack,
+        help="name of the stack",
     )
 
     check = _add_command(
@@ -92,7 +95,10 @@ def _make_parser() -> argparse.ArgumentParser:
         )
     for command in (check, diff):
         command.add_argument(
-            "--stack", default="stack", type=_read_stack, help="name of the stack"
+            "--stack",
+            default="stack",
+            type=_read_stack,
+            help="name of the stack",
         )
         command.add_argument("--json", action="store_true", help="print JSON")
     return parser
@@ -122,7 +128,10 @@ def _add_command(
         help="more variables",
     )
     command.add_argument(
-        "--profile", action="append", default=[], help="a profile to activate"
+        "--profile",
+        action="append",
+        default=[],
+        help="a profile to activate",
     )
     command.add_argument(
         "--as-deployed",
@@ -140,7 +149,9 @@ def _add_command(
         ),
     )
     command.add_argument(
-        "--strict", action="store_true", help="refuse keys without effect"
+        "--strict",
+        action="store_true",
+        help="refuse keys without effect",
     )
     command.add_argument(
         "--allow-outside",
@@ -167,7 +178,8 @@ def _read_engine(text: str) -> int:
 
 
 def _load(
-    options: argparse.Namespace, paths: list[pathlib.Path]
+    options: argparse.Namespace,
+    paths: list[pathlib.Path],
 ) -> conversion.StackSpec:
     """Load and convert files as the options say."""
     files = loader.read_files(paths)
@@ -211,14 +223,19 @@ def _get_dialect(options: argparse.Namespace) -> model.Dialect | None:
 
 
 def _find_refusals(
-    options: argparse.Namespace, paths: list[pathlib.Path], error: errors.ComposeError
+    options: argparse.Namespace,
+    paths: list[pathlib.Path],
+    error: errors.ComposeError,
 ) -> list[errors.ComposeError]:
     """List all refusals in the files, beginning with `error`, which `convert` reports."""
     # Imported here because `convert` does not need it, and spends most of its time on imports.
     from azure_swarm.compose import refusals
 
     listed = refusals.find_refusals(
-        paths, options.stack, _make_options(options), _get_dialect(options)
+        paths,
+        options.stack,
+        _make_options(options),
+        _get_dialect(options),
     )
     if not listed:
         return [error]

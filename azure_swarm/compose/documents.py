@@ -155,7 +155,9 @@ def read_file(file: pathlib.Path) -> list[Document]:
 
 
 def read_values(
-    data: bytes, file: pathlib.Path, resolve: Callable[[str], Any] = scalars.resolve
+    data: bytes,
+    file: pathlib.Path,
+    resolve: Callable[[str], Any] = scalars.resolve,
 ) -> list[Any]:
     """Return the value of each YAML document.
 

@@ -47,7 +47,9 @@ _ESCAPES = {
 
 
 def resolve(
-    service: dict[str, Any], environment: Mapping[str, str], literal: bool
+    service: dict[str, Any],
+    environment: Mapping[str, str],
+    literal: bool,
 ) -> None:
     """Replace a service's `env_file` by the variables in those files.
 
@@ -81,7 +83,8 @@ def resolve(
 
 
 def _read_literal(
-    file: pathlib.Path, environment: Mapping[str, str]
+    file: pathlib.Path,
+    environment: Mapping[str, str],
 ) -> Iterator[tuple[str, str]]:
     """Read `NAME=value` lines, without removing quotes or replacing variables."""
     lines = _read(file).split("\n")
@@ -101,7 +104,9 @@ def _read_literal(
 
 
 def read_dotenv(
-    file: pathlib.Path, variables: dict[str, str], environment: Mapping[str, str]
+    file: pathlib.Path,
+    variables: dict[str, str],
+    environment: Mapping[str, str],
 ) -> None:
     """Add the variables of a file to `variables`.
 

@@ -55,7 +55,9 @@ def explain_unset(text: str, raw: Any, environment: Mapping[str, str]) -> str:
 
 
 def interpolate(
-    value: Any, replace: Callable[[errors.Path, str], str], path: errors.Path = ()
+    value: Any,
+    replace: Callable[[errors.Path, str], str],
+    path: errors.Path = (),
 ) -> Any:
     """Return a mapping or list in which each text with a `$` went through `replace`.
 

@@ -125,18 +125,20 @@ def choose_dialect(files: list[documents.Document]) -> tuple[model.Dialect, str]
 
 def _find_new(files: list[documents.Document]) -> Iterator[errors.Path]:
     """Find the keys and tags that `docker stack deploy` does not support."""
+    build = schema.SERVICE.keys["build"]
     for file in files:
         yield from file.replaced
-        for path, _, _ in readers.find_keys(schema.FILE, file.value, _is_new):
-            yield path
-
-
-def _is_new(key: readers.Key) -> bool:
-    return key.new or key is schema.SERVICE.keys["build"]
+        found = readers.find_keys(
+            schema.FILE,
+            file.value,
+            lambda key: key.new or key is build,
+        )
+        yield from (path for path, _, _ in found)
 
 
 def _add_variables(
-    files: list[pathlib.Path], environment: Mapping[str, str]
+    files: list[pathlib.Path],
+    environment: Mapping[str, str],
 ) -> dict[str, str]:
     """Return the variables of the files that exist, overridden by `environment`."""
     variables: dict[str, str] = {}
@@ -201,7 +203,10 @@ class _Loader:
         return merged
 
     def _merge(
-        self, document: documents.Document, base: _Sections, over: _Sections
+        self,
+        document: documents.Document,
+        base: _Sections,
+        over: _Sections,
     ) -> _Sections:
         """Merge a document's sections over others. Its tags say what it replaces."""
         for path in document.replaced:
@@ -220,7 +225,10 @@ class _Loader:
                         line = document.line_of((section, name))
                         self.notices.append(model.Notice(file, line, name, key, reason))
                 known[name] = merging.merge_entry(
-                    section, earlier, entry, self._dialect
+                    section,
+                    earlier,
+                    entry,
+                    self._dialect,
                 )
             merged[section] = known
         return merged
@@ -245,12 +253,18 @@ class _Loader:
 
             try:
                 return interpolation.replace_variables(
-                    text, environment, on_unset, literal=is_stack
+                    text,
+                    environment,
+                    on_unset,
+                    literal=is_stack,
                 )
             except errors.Refusal as refusal:
                 line = document.line_of(path)
                 raise errors.KeyRefused(
-                    document.file, refusal.text, line, path
+                    document.file,
+                    refusal.text,
+                    line,
+                    path,
                 ) from refusal
 
         value = interpolation.interpolate(document.value, replace)
@@ -309,7 +323,9 @@ class _Loader:
 
         base = self._extend(base_source, services, base_name, (*chain, link))
         merged = self._merge(
-            source.document, {"services": {name: base}}, {"services": {name: service}}
+            source.document,
+            {"services": {name: base}},
+            {"services": {name: service}},
         )
         service = merged["services"][name]
 
@@ -348,7 +364,9 @@ class _Loader:
         directory = files[0].file.parent
         if "project_directory" in entry:
             directory = self._locate(
-                source, (*path, "project_directory"), entry["project_directory"]
+                source,
+                (*path, "project_directory"),
+                entry["project_directory"],
             )
         named = [
             self._locate_file(source, (*path, "env_file"), file)
@@ -358,7 +376,10 @@ class _Loader:
         return self.load_files(files, directory, environment, (*chain, link))
 
     def _open(
-        self, source: sections.SourceFile, path: errors.Path, file: str
+        self,
+        source: sections.SourceFile,
+        path: errors.Path,
+        file: str,
     ) -> list[documents.Document]:
         """Return the documents of the file that the key at `path` names; read it once."""
         located = self._locate_file(source, path, file)
@@ -369,7 +390,10 @@ class _Loader:
         return known
 
     def _locate_file(
-        self, source: sections.SourceFile, path: errors.Path, file: str
+        self,
+        source: sections.SourceFile,
+        path: errors.Path,
+        file: str,
     ) -> pathlib.Path:
         located = self._locate(source, path, file)
         if not user_files.is_file(located):
@@ -377,7 +401,10 @@ class _Loader:
         return located
 
     def _locate(
-        self, source: sections.SourceFile, path: errors.Path, file: str
+        self,
+        source: sections.SourceFile,
+        path: errors.Path,
+        file: str,
     ) -> pathlib.Path:
         try:
             return sections.locate(source, file, self._options)

@@ -62,7 +62,9 @@ def attach(project: model.Project) -> None:
 
 
 def _replace_mount(
-    project: model.Project, service: dict[str, Any], volume: dict[str, Any]
+    project: model.Project,
+    service: dict[str, Any],
+    volume: dict[str, Any],
 ) -> list[dict[str, Any]]:
     """Add a mount's files to a service's configs; return the volumes that remain."""
     source = pathlib.Path(volume["source"])

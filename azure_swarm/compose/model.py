@@ -112,7 +112,8 @@ class Project:
     reading: str = dataclasses.field(default="", init=False)
     """A sentence that names the dialect and the reason; empty if the caller chose it."""
     dependencies: dict[str, dict[str, str]] = dataclasses.field(
-        default_factory=dict, init=False
+        default_factory=dict,
+        init=False,
     )
     """For each service, the services that it waits for, with the condition."""
 

@@ -100,7 +100,9 @@ def _move_to_deploy(project: model.Project, name: str, service: dict[str, Any]) 
 
 
 def _count_devices(
-    project: model.Project, path: errors.Path, requests: list[dict[str, Any]]
+    project: model.Project,
+    path: errors.Path,
+    requests: list[dict[str, Any]],
 ) -> list[dict[str, Any]]:
     """Return generic resources, by which a swarm counts devices.
 

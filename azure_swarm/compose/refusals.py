@@ -91,7 +91,10 @@ class _Search:
             try:
                 files = [file.document for file in self._files]
                 project = loader.load_documents(
-                    files, self._stack, self._options, self._dialect
+                    files,
+                    self._stack,
+                    self._options,
+                    self._dialect,
                 )
                 local_files.attach(project)
                 self.warnings = conversion.convert(project).warnings

@@ -194,7 +194,8 @@ _DEVICE = Table(
     form="a mapping with a count",
 )
 _DISCRETE = Table(
-    "a discrete resource", _keys(text, "kind") | _keys(readers.number, "value")
+    "a discrete resource",
+    _keys(text, "kind") | _keys(readers.number, "value"),
 )
 _GENERIC = Table("a generic resource", _keys(_DISCRETE, "discrete_resource_spec"))
 _AMOUNTS = _keys(readers.cpus, "cpus") | _keys(size, "memory")
@@ -245,7 +246,9 @@ _ENV_FILE = Table(
 )
 
 _CONDITIONS = readers.one_of(
-    "service_started", "service_healthy", "service_completed_successfully"
+    "service_started",
+    "service_healthy",
+    "service_completed_successfully",
 )
 _DEPENDENCY = Table(
     "a dependency",
@@ -331,7 +334,9 @@ SERVICE = Table(
         **_ignored("it is meant for a developer's machine", "develop", new=True),
         **_ignored("write labels in the compose file", "label_file", new=True),
         **_ignored(
-            "a swarm uses the default runtime of each node", "runtime", new=True
+            "a swarm uses the default runtime of each node",
+            "runtime",
+            new=True,
         ),
         **_ignored(
             _NO_SETTING,
@@ -350,10 +355,12 @@ SERVICE = Table(
             new=True,
         ),
         "volume_driver": Key(
-            refused="set the driver where the volume is declared", new=True
+            refused="set the driver where the volume is declared",
+            new=True,
         ),
         "volumes_from": Key(
-            refused="declare a shared volume at the top level", new=True
+            refused="declare a shared volume at the top level",
+            new=True,
         ),
     },
 )
@@ -419,7 +426,9 @@ FILE = Table(
         **_keys(Named(Table("a config", _CONFIG)), "configs"),
         **_new(INCLUDES, "include"),
         **_ignored(
-            "a swarm does not run models; run one as a service", "models", new=True
+            "a swarm does not run models; run one as a service",
+            "models",
+            new=True,
         ),
         **_ignored(_JOB, "jobs", new=True),
     },

@@ -51,7 +51,9 @@ class SourceFile:
 
 
 def read(
-    source: SourceFile, dialect: model.Dialect, options: model.Options
+    source: SourceFile,
+    dialect: model.Dialect,
+    options: model.Options,
 ) -> dict[str, model.Section]:
     """Return the sections of a file, with absolute paths.
 
@@ -100,20 +102,16 @@ def read(
 def find_ignored(source: SourceFile, dialect: model.Dialect) -> Iterator[model.Notice]:
     """Find the keys without effect."""
     is_stack = dialect is model.Dialect.STACK
-    has_no_effect = _is_ignored_by_stack if is_stack else _is_ignored
     file = str(source.document.file)
-    for path, key, _ in readers.find_keys(schema.FILE, source.value, has_no_effect):
+    found = readers.find_keys(
+        schema.FILE,
+        source.value,
+        lambda key: bool(key.ignored or (is_stack and key.stack)),
+    )
+    for path, key, _ in found:
         line = source.document.line_of(path)
         reason = f"has no effect: {key.ignored or key.stack}"
         yield model.Notice.at(file, line, path, reason)
-
-
-def _is_ignored(key: readers.Key) -> bool:
-    return bool(key.ignored)
-
-
-def _is_ignored_by_stack(key: readers.Key) -> bool:
-    return bool(key.ignored or key.stack)
 
 
 def locate(source: SourceFile, path: str, options: model.Options) -> pathlib.Path:
@@ -155,7 +153,9 @@ def check_inside(
 
 
 def locate_device(
-    directory: pathlib.Path, volume: dict[str, Any], options: model.Options
+    directory: pathlib.Path,
+    volume: dict[str, Any],
+    options: model.Options,
 ) -> None:
     """Mark the relative path of a volume that binds a folder.
 
@@ -183,7 +183,9 @@ def _join(directory: pathlib.Path, path: str, options: model.Options) -> pathlib
 
 
 def _resolve_paths(
-    source: SourceFile, service: dict[str, Any], options: model.Options
+    source: SourceFile,
+    service: dict[str, Any],
+    options: model.Options,
 ) -> None:
     """Make the paths in a service absolute: of binds, env files and its build."""
     for index, volume in enumerate(service.get("volumes", [])):

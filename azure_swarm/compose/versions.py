@@ -16,10 +16,6 @@ class Need(model.Notice):
     engine: int
 
 
-def _has_engine(key: readers.Key) -> bool:
-    return bool(key.engine)
-
-
 def list_engine_needs(project: model.Project) -> list[Need]:
     """List the keys that need a newer engine than the oldest supported one.
 
@@ -28,7 +24,8 @@ def list_engine_needs(project: model.Project) -> list[Need]:
     without_effect = {(notice.service, notice.key) for notice in project.notices}
     file_value = {"services": project.services}
     needs = []
-    for path, key, value in readers.find_keys(schema.FILE, file_value, _has_engine):
+    found = readers.find_keys(schema.FILE, file_value, lambda key: bool(key.engine))
+    for path, key, value in found:
         engine = key.engine.get(value) if isinstance(key.engine, dict) else key.engine
         if not engine:
             continue

@@ -120,9 +120,14 @@ def compare(old: Any, new: Any, path: str, key: str = "") -> _Changes:
         for name in sorted(old.keys() | new.keys()):
             before = old.get(name)
             after = new.get(name)
-            if key in _FREE_KEYS or not _only_states_default(name, before, after):
-                place = values.join_path(path, name)
-                changes |= compare(before, after, place, name)
+            has_default = key not in _FREE_KEYS and name not in _AMBIGUOUS
+            one_is_absent = (before is None) != (after is None)
+            if has_default and one_is_absent:
+                # The other side may only state the engine's default.
+                stated = after if before is None else before
+                if stated in _FILLED.get(name, ()):
+                    continue
+            changes |= compare(before, after, values.join_path(path, name), name)
         return changes
 
     unordered = isinstance(old, list) and isinstance(new, list) and key in KEYED
@@ -151,15 +156,6 @@ def compare(old: Any, new: Any, path: str, key: str = "") -> _Changes:
     before = None if is_empty(old) else old
     after = None if is_empty(new) else new
     return values.changed_paths(before, after, path)
-
-
-def _only_states_default(key: str, old: Any, new: Any) -> bool:
-    """True if one side is absent and the other states the engine's default."""
-    one_is_absent = (old is None) != (new is None)
-    if not one_is_absent or key in _AMBIGUOUS:
-        return False
-    stated = new if old is None else old
-    return stated in _FILLED.get(key, ())
 
 
 def is_empty(value: Any) -> bool:

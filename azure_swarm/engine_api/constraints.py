@@ -16,7 +16,8 @@ from typing import Any
 from azure_swarm.engine_api import ApiObject
 
 _CONSTRAINT = re.compile(
-    r"\s*([A-Za-z_][\w.\-]+)\s*(==|!=)\s*([\w:\-\s.*()?+\[\]\\^$|/]+?)\s*", re.ASCII
+    r"\s*([A-Za-z_][\w.\-]+)\s*(==|!=)\s*([\w:\-\s.*()?+\[\]\\^$|/]+?)\s*",
+    re.ASCII,
 )
 # The prefixes of keys that end with the name of a label.
 _NODE_LABEL = "node.labels."

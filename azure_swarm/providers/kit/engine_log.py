@@ -105,7 +105,10 @@ class EngineLog:
         if not self._address:
             return
         request = engine_pb2.LogRequest(
-            severity=severity, message=message, urn=urn, ephemeral=ephemeral
+            severity=severity,
+            message=message,
+            urn=urn,
+            ephemeral=ephemeral,
         )
         self._last = asyncio.ensure_future(self._deliver(request, self._last))
 

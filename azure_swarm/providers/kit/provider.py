@@ -234,7 +234,8 @@ class Provider(experimental.Provider):
             for failure in checked.failures
         ]
         return experimental.CheckResponse(
-            inputs=wire.to_wire_map(checked.inputs), failures=failures
+            inputs=wire.to_wire_map(checked.inputs),
+            failures=failures,
         )
 
     async def diff(self, request: Any) -> Any:
@@ -267,7 +268,9 @@ class Provider(experimental.Provider):
             # A resource that is gone need not be deleted first.
             deletes_first = False
         answer = _make_diff(
-            changes | drift, request.ignore_changes, deletes_first=deletes_first
+            changes | drift,
+            request.ignore_changes,
+            deletes_first=deletes_first,
         )
         # A refresh also compares resources that the program no longer declares.
         if request.urn in self._declared and not answer.replaces:
@@ -291,14 +294,16 @@ class Provider(experimental.Provider):
             resource_id = created.id
             outputs = created.outputs
         return experimental.CreateResponse(
-            resource_id=resource_id, properties=_wire_state(type_, inputs | outputs)
+            resource_id=resource_id,
+            properties=_wire_state(type_, inputs | outputs),
         )
 
     async def read(self, request: Any) -> Any:
         type_ = self._find_type(request)
         state = wire.to_plain_map(request.properties)
         context = dataclasses.replace(
-            self._make_context(request), inputs=wire.to_plain_map(request.inputs)
+            self._make_context(request),
+            inputs=wire.to_plain_map(request.inputs),
         )
         try:
             observed = await _read(type_, context, request.resource_id, state)
@@ -323,7 +328,10 @@ class Provider(experimental.Provider):
             context = self._make_context(request, request.timeout)
             try:
                 outputs = await type_.update(
-                    context, request.resource_id, state, inputs
+                    context,
+                    request.resource_id,
+                    state,
+                    inputs,
                 )
             except InitializationFailed as error:
                 raise _add_state(error, type_, inputs) from error
@@ -362,7 +370,10 @@ async def _read(
             # An import, or an interrupted create: the state has no id to keep.
             raise ResourceError(reason) from error
         raise InitializationFailed(
-            reason, resource_id=resource_id, outputs=state, inputs=context.inputs
+            reason,
+            resource_id=resource_id,
+            outputs=state,
+            inputs=context.inputs,
         ) from error
 
 

@@ -145,5 +145,8 @@ def _end(sentence: str) -> str:
 def _quote(text: str) -> list[str]:
     """Return a docstring, indented and wrapped."""
     return textwrap.wrap(
-        f'"""{text}"""', _WIDTH, initial_indent="    ", subsequent_indent="    "
+        f'"""{text}"""',
+        _WIDTH,
+        initial_indent="    ",
+        subsequent_indent="    ",
     )

@@ -97,7 +97,8 @@ def _make_guarded(call: Callable[[_Servicer, Any, Any], Awaitable[Any]]) -> Any:
                 self._running.discard(task)
         except asyncio.CancelledError:
             return await context.abort(
-                grpc.StatusCode.CANCELLED, "The operation was interrupted."
+                grpc.StatusCode.CANCELLED,
+                "The operation was interrupted.",
             )
         except Exception as error:
             # Pulumi's module raises an error with a traceback in its text; the original

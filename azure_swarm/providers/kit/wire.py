@@ -80,7 +80,8 @@ def to_wire(value: Any) -> Any:
 
 
 def to_wire_map(
-    values: Mapping[str, Any], secret_keys: Iterable[str] = ()
+    values: Mapping[str, Any],
+    secret_keys: Iterable[str] = (),
 ) -> dict[str, Any]:
     """Return a plain dict as `PropertyValue`s; those under `secret_keys` are secret."""
     secrets = frozenset(secret_keys)

@@ -35,11 +35,13 @@ if TYPE_CHECKING:
 
 CONFIG = {
     "jumpHost": kit.Property(
-        "string", "The jump host's address; without it, hosts are reached directly."
+        "string",
+        "The jump host's address; without it, hosts are reached directly.",
     ),
     "jumpPort": kit.Property("integer", "The jump host's SSH port.", default=ssh.PORT),
     "jumpName": kit.Property(
-        "string", "The principal in the jump host's certificate; default its address."
+        "string",
+        "The principal in the jump host's certificate; default its address.",
     ),
     "proxyCommand": kit.Property(
         "string",

@@ -235,7 +235,11 @@ async def _move(
         await client.change(f"/services/{service_id}", exclude)
         baseline = judgement.make_baseline(tasks)
         move = await moves.wait_until_moved(
-            client, service_id, node_id, baseline, seconds=seconds
+            client,
+            service_id,
+            node_id,
+            baseline,
+            seconds=seconds,
         )
         return presence, move
     except EngineError as error:

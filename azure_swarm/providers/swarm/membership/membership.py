@@ -98,7 +98,9 @@ class Membership:
 
         try:
             return await waiting.wait_for(
-                "the host and the managers to agree", probe, seconds=_SETTLE_SECONDS
+                "the host and the managers to agree",
+                probe,
+                seconds=_SETTLE_SECONDS,
             )
         except waiting.DeadlineReached:
             if last is None:
@@ -177,7 +179,10 @@ class Membership:
                     await self._evacuate(argument, returns=True)
                 case Verb.EVACUATE_GLOBAL:
                     await evacuation.evacuate_global(
-                        client, argument, seconds=seconds, progress=self._progress
+                        client,
+                        argument,
+                        seconds=seconds,
+                        progress=self._progress,
                     )
                 case Verb.RELEASE:
                     await evacuation.release(client, argument, seconds)
@@ -255,7 +260,9 @@ class Membership:
             return True
 
         await waiting.wait_for(
-            f"node '{self._host}' to leave", probe, seconds=self._seconds
+            f"node '{self._host}' to leave",
+            probe,
+            seconds=self._seconds,
         )
 
     async def _await_managers(self, is_safe: Callable[[Sequence[Node]], bool]) -> None:
@@ -275,7 +282,9 @@ class Membership:
             return is_safe(nodes) or None
 
         await waiting.wait_for(
-            "an elected leader and reachable managers", probe, seconds=self._seconds
+            "an elected leader and reachable managers",
+            probe,
+            seconds=self._seconds,
         )
 
     async def _await_member(self) -> None:
@@ -290,7 +299,9 @@ class Membership:
             return is_back or None
 
         await waiting.wait_for(
-            f"node '{self._host}' to be listed as ready", probe, seconds=self._seconds
+            f"node '{self._host}' to be listed as ready",
+            probe,
+            seconds=self._seconds,
         )
 
     async def _await_gone(self, node_id: str) -> None:
@@ -329,7 +340,9 @@ class Membership:
 
         # It must leave the managers' consensus before it can leave the swarm.
         await waiting.wait_for(
-            f"node '{self._host}' to be a worker", probe, seconds=self._seconds
+            f"node '{self._host}' to be a worker",
+            probe,
+            seconds=self._seconds,
         )
 
     async def _await_services(self, leaving: str) -> None:

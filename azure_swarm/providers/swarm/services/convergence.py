@@ -39,7 +39,8 @@ _CONTROLS = re.compile(
 
 
 async def read_service(
-    client: SwarmClient, service_id: str
+    client: SwarmClient,
+    service_id: str,
 ) -> tuple[ApiObject, list[ApiObject], Sequence[ApiObject]]:
     """Return a service, its tasks and the nodes."""
     service = await client.request("GET", f"/services/{service_id}")
@@ -49,7 +50,8 @@ async def read_service(
 
 
 async def list_tasks(
-    client: SwarmClient, filters: Mapping[str, Sequence[str]]
+    client: SwarmClient,
+    filters: Mapping[str, Sequence[str]],
 ) -> list[ApiObject]:
     """List the tasks that match filters of the Engine API."""
     query = {"filters": json.dumps(filters)}

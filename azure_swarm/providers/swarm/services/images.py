@@ -80,7 +80,10 @@ class Images:
         return {**spec, "TaskTemplate": {**template, "ContainerSpec": container}}
 
     async def _find_digest(
-        self, client: SwarmClient, image: str, account: Any
+        self,
+        client: SwarmClient,
+        image: str,
+        account: Any,
     ) -> tuple[str, str]:
         """Return the digest of a tag and an error text; one of the two is empty."""
         if image not in self._answers:
@@ -90,7 +93,10 @@ class Images:
         return await asyncio.shield(self._answers[image])
 
     async def _ask_registry(
-        self, client: SwarmClient, image: str, account: Any
+        self,
+        client: SwarmClient,
+        image: str,
+        account: Any,
     ) -> tuple[str, str]:
         registry = names.get_registry(image)
         if registry in self._silent:

@@ -56,7 +56,9 @@ class Baseline:
 
 
 def make_baseline(
-    tasks: Iterable[ApiObject], *, changes_endpoint: bool = False
+    tasks: Iterable[ApiObject],
+    *,
+    changes_endpoint: bool = False,
 ) -> Baseline:
     """Return the tasks of a service before a write."""
     states = {str(task["ID"]): task["Status"]["State"] for task in tasks}
@@ -203,7 +205,8 @@ def suits(service: ApiObject, node: ApiObject) -> bool:
 
 
 def list_alive(
-    tasks: Sequence[ApiObject], nodes: Sequence[ApiObject]
+    tasks: Sequence[ApiObject],
+    nodes: Sequence[ApiObject],
 ) -> list[ApiObject]:
     """List the tasks that have not ended. On a node that is down, all tasks have."""
     ready = {node["ID"] for node in nodes if constraints.is_ready(node)}

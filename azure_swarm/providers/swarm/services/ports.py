@@ -86,8 +86,13 @@ def find_moves(
         held = read_ports(holder["Spec"])
         given_up = held.keys() - set(wanted.get(holder_name, ()))
         for port in sorted(gained & given_up):
+            # A port changes hands only inside one application, or one program.
+            labels = spec.get("Labels") or {}
+            others = holder["Spec"].get("Labels") or {}
+            keys = labels.keys() & {names.STACK_LABEL, names.PROGRAM_LABEL}
+            is_ours = any(labels[key] == others.get(key) for key in keys)
+
             of_nodes = published[port] and held[port]
-            is_ours = _belong_together(spec, holder["Spec"])
             if of_nodes:
                 # Two services can have the same port on different nodes.
                 if not is_ours:
@@ -104,15 +109,6 @@ def find_moves(
                 )
             moves.append(Move(port, holder, of_nodes))
     return moves
-
-
-def _belong_together(first: ApiObject, second: ApiObject) -> bool:
-    """True if two services are of one application or of one program."""
-    labels = first.get("Labels") or {}
-    others = second.get("Labels") or {}
-    keys = (names.STACK_LABEL, names.PROGRAM_LABEL)
-    shared = [key for key in keys if key in labels]
-    return any(labels[key] == others.get(key) for key in shared)
 
 
 def remove_ports(spec: ApiObject, ports: Container[Port]) -> dict[str, Any]:

@@ -34,7 +34,8 @@ def make_no_manager(states: Mapping[str, str], causes: Mapping[str, str]) -> NoM
 
 
 def make_quorum_lost(
-    states: Mapping[str, str], leaderless: Mapping[str, str]
+    states: Mapping[str, str],
+    leaderless: Mapping[str, str],
 ) -> QuorumLost:
     """Return the error for hosts in these states.
 

@@ -119,7 +119,10 @@ def _read_account(subscription: str) -> dict[str, str] | None:
         command += ["--subscription", subscription]
     try:
         done = subprocess.run(
-            command, capture_output=True, timeout=_CLI_SECONDS, check=True
+            command,
+            capture_output=True,
+            timeout=_CLI_SECONDS,
+            check=True,
         )
         account: dict[str, str] = json.loads(done.stdout)
     except (OSError, subprocess.SubprocessError, ValueError):
@@ -156,20 +159,31 @@ def make_credential(
     if login is Login.CERTIFICATE:
         password = read("ARM_CLIENT_CERTIFICATE_PASSWORD")
         return identity.CertificateCredential(
-            tenant, client, read(login), password=password, **options
+            tenant,
+            client,
+            read(login),
+            password=password,
+            **options,
         )
     if login is Login.SECRET:
         return identity.ClientSecretCredential(
-            tenant, client, read(login, ""), **options
+            tenant,
+            client,
+            read(login, ""),
+            **options,
         )
     if login is Login.ASSERTION:
         return identity.ClientAssertionCredential(
-            tenant, client, lambda: _read_assertion(fetch), **options
+            tenant,
+            client,
+            lambda: _read_assertion(fetch),
+            **options,
         )
     if login is Login.IDENTITY:
         return identity.ManagedIdentityCredential(client_id=client or None)
     return identity.AzureCliCredential(
-        subscription=subscription, process_timeout=_CLI_SECONDS
+        subscription=subscription,
+        process_timeout=_CLI_SECONDS,
     )
 
 

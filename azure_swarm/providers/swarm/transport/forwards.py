@@ -63,7 +63,8 @@ class Forwards:
         host, _, port = end.partition(":")
 
         async def forward(
-            reader: asyncio.StreamReader, writer: asyncio.StreamWriter
+            reader: asyncio.StreamReader,
+            writer: asyncio.StreamWriter,
         ) -> None:
             with (
                 contextlib.closing(writer),
@@ -72,7 +73,8 @@ class Forwards:
                 far_reader, far_writer = await self._open(host, int(port))
                 with contextlib.closing(far_writer):
                     await asyncio.gather(
-                        _copy(reader, far_writer), _copy(far_reader, writer)
+                        _copy(reader, far_writer),
+                        _copy(far_reader, writer),
                     )
 
         server = await asyncio.start_server(forward, sock=listener, limit=_BLOCK)

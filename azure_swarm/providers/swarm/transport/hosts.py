@@ -77,7 +77,10 @@ class Engine(Protocol):
         """
 
     async def fetch(
-        self, path: str, *, query: Mapping[str, str] | None = None
+        self,
+        path: str,
+        *,
+        query: Mapping[str, str] | None = None,
     ) -> bytes:
         """Return an answer that is not JSON, such as a log. Raises as `request` does."""
 

@@ -301,7 +301,8 @@ class Repository:
                     0,
                 ) from error
             raise RegistryError(
-                f"Registry {self.server} does not answer: {reason}.", 0
+                f"Registry {self.server} does not answer: {reason}.",
+                0,
             ) from error
 
     def _open(
@@ -316,7 +317,8 @@ class Repository:
             # The registry may send clients to a storage account, which refuses its login.
             request.add_unredirected_header("Authorization", self._authorization)
         answer: http.client.HTTPResponse = self._opener.open(
-            request, timeout=self._seconds
+            request,
+            timeout=self._seconds,
         )
         return answer
 

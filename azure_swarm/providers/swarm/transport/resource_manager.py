@@ -56,13 +56,18 @@ class ResourceManager:
         url = f"{path}?api-version={version}"
         async with asyncio.timeout(_OPERATION_SECONDS):
             status, headers, answer = await asyncio.to_thread(
-                self._ask, method, url, body
+                self._ask,
+                method,
+                url,
+                body,
             )
             while status == 202 and "Location" in headers:
                 seconds = float(headers.get("Retry-After", 1))
                 await asyncio.sleep(seconds)
                 status, headers, answer = await asyncio.to_thread(
-                    self._ask, "GET", headers["Location"]
+                    self._ask,
+                    "GET",
+                    headers["Location"],
                 )
         return answer
 

@@ -71,7 +71,9 @@ class SshHosts:
         return SocketEngine(host, await self._connect(host), self._docker_socket)
 
     async def open(
-        self, host: str, port: int
+        self,
+        host: str,
+        port: int,
     ) -> tuple[asyncssh.SSHReader[bytes], asyncssh.SSHWriter[bytes]]:
         """Connect to a port on a host's loopback address."""
         connection = await self._connect(host)
@@ -144,7 +146,9 @@ class SshHosts:
         return await asyncio.shield(self._dials[host])
 
     def _keep(
-        self, host: str, dial: "asyncio.Task[asyncssh.SSHClientConnection]"
+        self,
+        host: str,
+        dial: "asyncio.Task[asyncssh.SSHClientConnection]",
     ) -> None:
         del self._dials[host]
         if not dial.cancelled() and dial.exception() is None:
@@ -213,7 +217,8 @@ class SocketEngine:
         self._host = host
         # Each request is a channel of the connection.
         self._client = kit.HttpClient(
-            lambda: connection.open_unix_connection(path), seconds=REQUEST_SECONDS
+            lambda: connection.open_unix_connection(path),
+            seconds=REQUEST_SECONDS,
         )
 
     async def request(
@@ -237,12 +242,19 @@ class SocketEngine:
             encoded = base64.urlsafe_b64encode(text.encode())
             headers["X-Registry-Auth"] = encoded.decode()
         content = await self._send(
-            method, path, query=query, body=body, headers=headers
+            method,
+            path,
+            query=query,
+            body=body,
+            headers=headers,
         )
         return json.loads(content) if content.strip() else None
 
     async def fetch(
-        self, path: str, *, query: Mapping[str, str] | None = None
+        self,
+        path: str,
+        *,
+        query: Mapping[str, str] | None = None,
     ) -> bytes:
         """Return an answer that is not JSON; see `Engine.fetch`."""
         return await self._send("GET", path, query=query)

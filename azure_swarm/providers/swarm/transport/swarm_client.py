@@ -227,7 +227,9 @@ class SwarmClient:
 
         with contextlib.suppress(waiting.DeadlineReached):
             host = await waiting.wait_for(
-                "a leader", attempt, seconds=_ELECTION_SECONDS
+                "a leader",
+                attempt,
+                seconds=_ELECTION_SECONDS,
             )
             if host:
                 return host
@@ -315,7 +317,9 @@ class SwarmClient:
 
         with contextlib.suppress(waiting.DeadlineReached):
             return await waiting.wait_for(
-                "a manager that answers", attempt, seconds=remaining
+                "a manager that answers",
+                attempt,
+                seconds=remaining,
             )
         return False
 
@@ -351,7 +355,9 @@ class SwarmClient:
             return None if unheard else listed
 
         return await waiting.wait_for(
-            "the new leader to hear from all nodes", attempt, seconds=_ELECTION_SECONDS
+            "the new leader to hear from all nodes",
+            attempt,
+            seconds=_ELECTION_SECONDS,
         )
 
     async def cluster_id(self) -> str:

@@ -68,7 +68,11 @@ class AttachedDisk(kit.ResourceType):
         self._precaution = precaution
 
     async def find_drift(
-        self, context: kit.Context, resource_id: str, state: Plain, inputs: Plain
+        self,
+        context: kit.Context,
+        resource_id: str,
+        state: Plain,
+        inputs: Plain,
     ) -> dict[str, kit.Change]:
         """Find out whether the disk is away from its host.
 
@@ -83,7 +87,10 @@ class AttachedDisk(kit.ResourceType):
         return {}
 
     def _make_move(
-        self, client: SwarmClient, context: kit.Context, inputs: Plain
+        self,
+        client: SwarmClient,
+        context: kit.Context,
+        inputs: Plain,
     ) -> DiskMove:
         return DiskMove(client, self._azure, context, inputs)
 
@@ -100,7 +107,10 @@ class AttachedDisk(kit.ResourceType):
         return self.predict_create(inputs)
 
     async def preview_update(
-        self, context: kit.Context, state: Plain, inputs: Plain
+        self,
+        context: kit.Context,
+        state: Plain,
+        inputs: Plain,
     ) -> Plain:
         """Say which services stop. Refuse volumes that do not fit."""
         _warn_of_new_names(context, state, inputs)
@@ -116,14 +126,21 @@ class AttachedDisk(kit.ResourceType):
         return kit.CreateResult(inputs["diskId"], {})
 
     async def read(
-        self, context: kit.Context, resource_id: str, state: Plain
+        self,
+        context: kit.Context,
+        resource_id: str,
+        state: Plain,
     ) -> kit.ReadResult | None:
         """Return the state: `find_drift` looks where the disk is."""
         inputs = self.pick_inputs(state)
         return kit.ReadResult(resource_id, {}, inputs)
 
     async def update(
-        self, context: kit.Context, resource_id: str, state: Plain, inputs: Plain
+        self,
+        context: kit.Context,
+        resource_id: str,
+        state: Plain,
+        inputs: Plain,
     ) -> Plain:
         """Bring the disk to its host, as `create` does."""
         _warn_of_new_names(context, state, inputs)
@@ -132,7 +149,10 @@ class AttachedDisk(kit.ResourceType):
         return {}
 
     async def delete(
-        self, context: kit.Context, resource_id: str, state: Plain
+        self,
+        context: kit.Context,
+        resource_id: str,
+        state: Plain,
     ) -> None:
         """Leave the disk where it is: services that have used it go on."""
 

@@ -94,7 +94,10 @@ class Container(kit.ResourceType):
         return kit.CreateResult(created["Id"], {"containerId": created["Id"]})
 
     async def read(
-        self, context: kit.Context, resource_id: str, state: Plain
+        self,
+        context: kit.Context,
+        resource_id: str,
+        state: Plain,
     ) -> kit.ReadResult | None:
         """Return what is in the state, unless somebody has deleted the container."""
         container = state["containerId"]
@@ -109,7 +112,11 @@ class Container(kit.ResourceType):
         return kit.ReadResult(container, {"containerId": container}, inputs)
 
     async def update(
-        self, context: kit.Context, resource_id: str, state: Plain, inputs: Plain
+        self,
+        context: kit.Context,
+        resource_id: str,
+        state: Plain,
+        inputs: Plain,
     ) -> Plain:
         """Start the container again if it is gone.
 
@@ -122,7 +129,10 @@ class Container(kit.ResourceType):
         return created.outputs
 
     async def delete(
-        self, context: kit.Context, resource_id: str, state: Plain
+        self,
+        context: kit.Context,
+        resource_id: str,
+        state: Plain,
     ) -> None:
         """Stop and delete the container. It is gone with its host."""
         with contextlib.suppress(HostUnreachable):

@@ -75,11 +75,19 @@ class _Content(kit.ResourceType, abc.ABC):
         return checked.refuse(*failures)
 
     async def find_drift(
-        self, context: kit.Context, resource_id: str, state: Plain, inputs: Plain
+        self,
+        context: kit.Context,
+        resource_id: str,
+        state: Plain,
+        inputs: Plain,
     ) -> dict[str, kit.Change]:
         """Find out whether somebody has deleted it."""
         return await objects.find_deletion(
-            self._client, context, self.path, resource_id, self.identifier
+            self._client,
+            context,
+            self.path,
+            resource_id,
+            self.identifier,
         )
 
     def predict_create(self, inputs: Plain) -> Plain:
@@ -111,7 +119,10 @@ class _Content(kit.ResourceType, abc.ABC):
                 if key in inputs:
                     body[field] = inputs[key]
             answer = await objects.create_or_find(
-                client, self.path, body, lambda: self._find_adopted(client, inputs)
+                client,
+                self.path,
+                body,
+                lambda: self._find_adopted(client, inputs),
             )
             adopted = {"Spec": {"Name": name, "Labels": inputs["labels"]}, **answer}
 
@@ -127,7 +138,9 @@ class _Content(kit.ResourceType, abc.ABC):
         return adopted
 
     async def _find(
-        self, client: SwarmClient, inputs: Plain
+        self,
+        client: SwarmClient,
+        inputs: Plain,
     ) -> tuple[Plain | None, Plain | None]:
         """Return the object to adopt, and the stack's object with the plain name.
 
@@ -164,7 +177,10 @@ class _Content(kit.ResourceType, abc.ABC):
 
     @abc.abstractmethod
     async def _has_data(
-        self, client: SwarmClient, existing: Plain, inputs: Plain
+        self,
+        client: SwarmClient,
+        existing: Plain,
+        inputs: Plain,
     ) -> bool:
         """True if an object has the wanted data."""
 
@@ -172,11 +188,18 @@ class _Content(kit.ResourceType, abc.ABC):
         return {self.identifier: existing["ID"], "objectName": existing["Spec"]["Name"]}
 
     async def read(
-        self, context: kit.Context, resource_id: str, state: Plain
+        self,
+        context: kit.Context,
+        resource_id: str,
+        state: Plain,
     ) -> kit.ReadResult | None:
         """Return the object with its labels; nothing else can change."""
         existing = await objects.read_object(
-            self._client, self.path, resource_id, state, self._find_adopted
+            self._client,
+            self.path,
+            resource_id,
+            state,
+            self._find_adopted,
         )
         if existing is None:
             return None
@@ -185,7 +208,11 @@ class _Content(kit.ResourceType, abc.ABC):
         return kit.ReadResult(existing["ID"], self._make_outputs(existing), inputs)
 
     async def update(
-        self, context: kit.Context, resource_id: str, state: Plain, inputs: Plain
+        self,
+        context: kit.Context,
+        resource_id: str,
+        state: Plain,
+        inputs: Plain,
     ) -> Plain:
         """Change the labels, which is all that the engine changes in place."""
         await self._relabel(resource_id, inputs["labels"])
@@ -193,11 +220,15 @@ class _Content(kit.ResourceType, abc.ABC):
 
     async def _relabel(self, object_id: str, labels: Plain) -> None:
         await self._client.get().change(
-            f"{self.path}/{object_id}", lambda spec: spec.update(Labels=labels)
+            f"{self.path}/{object_id}",
+            lambda spec: spec.update(Labels=labels),
         )
 
     async def delete(
-        self, context: kit.Context, resource_id: str, state: Plain
+        self,
+        context: kit.Context,
+        resource_id: str,
+        state: Plain,
     ) -> None:
         """Delete the object; the engine refuses while a service uses it."""
         client = self._client.get()
@@ -233,7 +264,10 @@ class Config(_Content):
     }
 
     async def _has_data(
-        self, client: SwarmClient, existing: Plain, inputs: Plain
+        self,
+        client: SwarmClient,
+        existing: Plain,
+        inputs: Plain,
     ) -> bool:
         data = base64.b64decode(existing["Spec"].get("Data") or "")
         return data == base64.b64decode(inputs["data"])
@@ -274,7 +308,10 @@ class Secret(_Content):
     }
 
     async def _has_data(
-        self, client: SwarmClient, existing: Plain, inputs: Plain
+        self,
+        client: SwarmClient,
+        existing: Plain,
+        inputs: Plain,
     ) -> bool:
         """Compare hashes on a host that has the secret: the engine never returns data.
 

@@ -96,7 +96,11 @@ class HostReady(kit.ResourceType):
         }
 
     async def find_drift(
-        self, context: kit.Context, resource_id: str, state: Plain, inputs: Plain
+        self,
+        context: kit.Context,
+        resource_id: str,
+        state: Plain,
+        inputs: Plain,
     ) -> dict[str, kit.Change]:
         """Find out whether no host answers by a new access.
 
@@ -126,7 +130,10 @@ class HostReady(kit.ResourceType):
 
         context.progress("waiting for cloud-init")
         status = await self._await_output(
-            host, CLOUD_INIT, f"cloud-init of host '{host}'", deadline
+            host,
+            CLOUD_INIT,
+            f"cloud-init of host '{host}'",
+            deadline,
         )
         failure = find_failure(host, status)
         if failure:
@@ -206,7 +213,10 @@ class HostReady(kit.ResourceType):
         }
 
     async def read(
-        self, context: kit.Context, resource_id: str, state: Plain
+        self,
+        context: kit.Context,
+        resource_id: str,
+        state: Plain,
     ) -> kit.ReadResult | None:
         """Return the engine's facts."""
         try:
@@ -224,7 +234,11 @@ class HostReady(kit.ResourceType):
         return kit.ReadResult(resource_id, outputs, inputs)
 
     async def update(
-        self, context: kit.Context, resource_id: str, state: Plain, inputs: Plain
+        self,
+        context: kit.Context,
+        resource_id: str,
+        state: Plain,
+        inputs: Plain,
     ) -> Plain:
         """Wait until a host answers by a new access.
 
@@ -272,7 +286,10 @@ class HostReady(kit.ResourceType):
         return True
 
     async def delete(
-        self, context: kit.Context, resource_id: str, state: Plain
+        self,
+        context: kit.Context,
+        resource_id: str,
+        state: Plain,
     ) -> None:
         """Stop the traffic to a host that serves outside the swarm.
 

@@ -79,7 +79,10 @@ class HostSoftware(kit.ResourceType):
         return kit.CreateResult(inputs["host"], {})
 
     async def read(
-        self, context: kit.Context, resource_id: str, state: Plain
+        self,
+        context: kit.Context,
+        resource_id: str,
+        state: Plain,
     ) -> kit.ReadResult | None:
         """Return the state. The next change undoes any edits by somebody else."""
         inputs = {
@@ -88,12 +91,19 @@ class HostSoftware(kit.ResourceType):
         return kit.ReadResult(resource_id, {}, inputs)
 
     async def update(
-        self, context: kit.Context, resource_id: str, state: Plain, inputs: Plain
+        self,
+        context: kit.Context,
+        resource_id: str,
+        state: Plain,
+        inputs: Plain,
     ) -> Plain:
         """Write the files that differ, as `create` does."""
         return (await self.create(context, inputs)).outputs
 
     async def delete(
-        self, context: kit.Context, resource_id: str, state: Plain
+        self,
+        context: kit.Context,
+        resource_id: str,
+        state: Plain,
     ) -> None:
         """Do nothing: the files go with their host."""

@@ -73,7 +73,10 @@ class HostText(kit.ResourceType):
         return kit.CreateResult(resource_id, {})
 
     async def read(
-        self, context: kit.Context, resource_id: str, state: Plain
+        self,
+        context: kit.Context,
+        resource_id: str,
+        state: Plain,
     ) -> kit.ReadResult | None:
         """Return the state, or None if the text is gone."""
         try:
@@ -86,7 +89,11 @@ class HostText(kit.ResourceType):
         return kit.ReadResult(resource_id, state, inputs)
 
     async def update(
-        self, context: kit.Context, resource_id: str, state: Plain, inputs: Plain
+        self,
+        context: kit.Context,
+        resource_id: str,
+        state: Plain,
+        inputs: Plain,
     ) -> Plain:
         """Add the text again.
 
@@ -95,7 +102,10 @@ class HostText(kit.ResourceType):
         return (await self.create(context, inputs)).outputs
 
     async def delete(
-        self, context: kit.Context, resource_id: str, state: Plain
+        self,
+        context: kit.Context,
+        resource_id: str,
+        state: Plain,
     ) -> None:
         """Remove the text. It is gone with its host."""
         try:

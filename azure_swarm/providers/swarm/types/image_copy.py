@@ -75,7 +75,11 @@ class ImageCopy(kit.ResourceType):
         }
 
     async def find_drift(
-        self, context: kit.Context, resource_id: str, state: Plain, inputs: Plain
+        self,
+        context: kit.Context,
+        resource_id: str,
+        state: Plain,
+        inputs: Plain,
     ) -> dict[str, kit.Change]:
         """Find out whether the tag has moved."""
         moved = await self._resolve(inputs) not in ("", state["digest"])
@@ -89,7 +93,10 @@ class ImageCopy(kit.ResourceType):
         return {"digest": digest or kit.UNKNOWN}
 
     async def preview_update(
-        self, context: kit.Context, state: Plain, inputs: Plain
+        self,
+        context: kit.Context,
+        state: Plain,
+        inputs: Plain,
     ) -> Plain:
         """Say where a tag has moved."""
         if inputs["source"] != state["source"]:
@@ -108,13 +115,20 @@ class ImageCopy(kit.ResourceType):
         return kit.CreateResult(inputs["repository"], {"digest": digest})
 
     async def update(
-        self, context: kit.Context, resource_id: str, state: Plain, inputs: Plain
+        self,
+        context: kit.Context,
+        resource_id: str,
+        state: Plain,
+        inputs: Plain,
     ) -> Plain:
         """Copy what the registry lacks."""
         return {"digest": await asyncio.to_thread(self._copy, inputs)}
 
     async def read(
-        self, context: kit.Context, resource_id: str, state: Plain
+        self,
+        context: kit.Context,
+        resource_id: str,
+        state: Plain,
     ) -> kit.ReadResult | None:
         """Return the state, or None if the registry says that the copy is gone."""
         if not state:
@@ -153,7 +167,8 @@ class ImageCopy(kit.ResourceType):
 
 
 def _open_source(
-    inputs: Plain, seconds: float | None = None
+    inputs: Plain,
+    seconds: float | None = None,
 ) -> tuple[image_registry.Repository, str]:
     """Return where the source is, and its tag or digest there."""
     server, name, reference = names.split_reference(inputs["source"])
@@ -166,7 +181,10 @@ def _open_source(
 def _open_copies(inputs: Plain) -> image_registry.Repository:
     login = inputs["login"]
     return image_registry.Repository(
-        login["serveraddress"], inputs["repository"], login, inputs["authorities"]
+        login["serveraddress"],
+        inputs["repository"],
+        login,
+        inputs["authorities"],
     )
 
 

@@ -25,7 +25,10 @@ class StateOnly(kit.ResourceType):
     """A resource that exists only in the state."""
 
     async def read(
-        self, context: kit.Context, resource_id: str, state: Plain
+        self,
+        context: kit.Context,
+        resource_id: str,
+        state: Plain,
     ) -> kit.ReadResult | None:
         """Return the state."""
         inputs = self.pick_inputs(state)

@@ -98,11 +98,19 @@ class Network(kit.ResourceType):
         return replacements
 
     async def find_drift(
-        self, context: kit.Context, resource_id: str, state: Plain, inputs: Plain
+        self,
+        context: kit.Context,
+        resource_id: str,
+        state: Plain,
+        inputs: Plain,
     ) -> dict[str, kit.Change]:
         """Find out whether somebody has deleted it."""
         return await objects.find_deletion(
-            self._client, context, "/networks", resource_id, "networkId"
+            self._client,
+            context,
+            "/networks",
+            resource_id,
+            "networkId",
         )
 
     async def preview_create(self, context: kit.Context, inputs: Plain) -> Plain:
@@ -128,7 +136,10 @@ class Network(kit.ResourceType):
                 name = names.add_hash(name, inputs["spec"])
             body = {**add_mtu(inputs["spec"]), "Name": name, "CheckDuplicate": True}
             answer = await objects.create_or_find(
-                client, "/networks", body, lambda: self._find_adopted(client, inputs)
+                client,
+                "/networks",
+                body,
+                lambda: self._find_adopted(client, inputs),
             )
             adopted = {"Name": name, **answer}
         if plain is not None and plain["Id"] != adopted["Id"]:
@@ -152,7 +163,9 @@ class Network(kit.ResourceType):
         return adopted
 
     async def _find(
-        self, client: SwarmClient, inputs: Plain
+        self,
+        client: SwarmClient,
+        inputs: Plain,
     ) -> tuple[Plain | None, Plain | None]:
         """Return the network to adopt, and the one with the plain name.
 
@@ -167,7 +180,10 @@ class Network(kit.ResourceType):
             if candidate in existing:
                 network = existing[candidate]
                 objects.refuse_foreign(
-                    "Network", candidate, network.get("Labels"), spec.get("Labels")
+                    "Network",
+                    candidate,
+                    network.get("Labels"),
+                    spec.get("Labels"),
                 )
                 if adopted is None and _matches(network, spec):
                     adopted = network
@@ -178,11 +194,18 @@ class Network(kit.ResourceType):
         return adopted, existing.get(name)
 
     async def read(
-        self, context: kit.Context, resource_id: str, state: Plain
+        self,
+        context: kit.Context,
+        resource_id: str,
+        state: Plain,
     ) -> kit.ReadResult | None:
         """Return the network, with those parts of its spec that were changed."""
         network = await objects.read_object(
-            self._client, "/networks", resource_id, state, self._find_adopted
+            self._client,
+            "/networks",
+            resource_id,
+            state,
+            self._find_adopted,
         )
         if network is None:
             return None
@@ -199,7 +222,10 @@ class Network(kit.ResourceType):
         return kit.ReadResult(network["Id"], outputs, inputs)
 
     async def delete(
-        self, context: kit.Context, resource_id: str, state: Plain
+        self,
+        context: kit.Context,
+        resource_id: str,
+        state: Plain,
     ) -> None:
         """Delete the network as soon as no task is attached to it."""
         client = self._client.get()

@@ -189,7 +189,11 @@ class SwarmNode(kit.ResourceType):
         return checked.refuse(*objects.check_labels(checked.inputs.get("labels")))
 
     async def find_drift(
-        self, context: kit.Context, resource_id: str, state: Plain, inputs: Plain
+        self,
+        context: kit.Context,
+        resource_id: str,
+        state: Plain,
+        inputs: Plain,
     ) -> dict[str, kit.Change]:
         """Find out whether the host cannot rejoin, or has the wrong availability.
 
@@ -216,7 +220,9 @@ class SwarmNode(kit.ResourceType):
         return {"availability": kit.Change(kit.ChangeKind.UPDATE)} if drifts else {}
 
     def _make_membership(
-        self, context: kit.Context, inputs: Plain
+        self,
+        context: kit.Context,
+        inputs: Plain,
     ) -> membership.Membership:
         return membership.Membership(
             self._client.get(),
@@ -234,7 +240,11 @@ class SwarmNode(kit.ResourceType):
         return kit.CreateResult(outputs["nodeId"], outputs)
 
     async def _apply(
-        self, context: kit.Context, node_id: str, state: Plain, inputs: Plain
+        self,
+        context: kit.Context,
+        node_id: str,
+        state: Plain,
+        inputs: Plain,
     ) -> Plain:
         """Make the host the wanted node, and return the outputs.
 
@@ -286,7 +296,10 @@ class SwarmNode(kit.ResourceType):
             limit = self._enter_managers(context)
         elif drains:
             limit = self._queue.enter(
-                self._client.get(), inputs["host"], node_id, context.progress
+                self._client.get(),
+                inputs["host"],
+                node_id,
+                context.progress,
             )
 
         async with limit:
@@ -302,14 +315,18 @@ class SwarmNode(kit.ResourceType):
         return {"nodeId": node.node_id, "address": node.address}
 
     def _enter_managers(
-        self, context: kit.Context
+        self,
+        context: kit.Context,
     ) -> contextlib.AbstractAsyncContextManager[None]:
         if self._managers.locked():
             context.progress("waiting for another manager to change")
         return self._managers
 
     async def read(
-        self, context: kit.Context, resource_id: str, state: Plain
+        self,
+        context: kit.Context,
+        resource_id: str,
+        state: Plain,
     ) -> kit.ReadResult | None:
         """Return the node; None if host or managers say that it has left.
 
@@ -351,26 +368,38 @@ class SwarmNode(kit.ResourceType):
         return kit.ReadResult(node.node_id, outputs, inputs)
 
     async def preview_update(
-        self, context: kit.Context, state: Plain, inputs: Plain
+        self,
+        context: kit.Context,
+        state: Plain,
+        inputs: Plain,
     ) -> Plain:
         """Refuse to drain a node on which a service would leave its data behind."""
         was_drained = state.get("availability") == "drain"
         if inputs.get("availability") == "drain" and not was_drained:
             await self._client.try_read(
                 lambda client: evacuation.refuse_lost_data(
-                    client, state["nodeId"], context.warn
+                    client,
+                    state["nodeId"],
+                    context.warn,
                 )
             )
         return self.predict_update(state, inputs)
 
     async def update(
-        self, context: kit.Context, resource_id: str, state: Plain, inputs: Plain
+        self,
+        context: kit.Context,
+        resource_id: str,
+        state: Plain,
+        inputs: Plain,
     ) -> Plain:
         """Change role, labels or availability in place; a host that left rejoins."""
         return await self._apply(context, resource_id, state, inputs)
 
     async def delete(
-        self, context: kit.Context, resource_id: str, state: Plain
+        self,
+        context: kit.Context,
+        resource_id: str,
+        state: Plain,
     ) -> None:
         """Remove the node without losing requests or the quorum."""
         node_id = state.get("nodeId", resource_id)
@@ -399,7 +428,10 @@ class SwarmNode(kit.ResourceType):
             await member.perform(planner.plan_leave(host, node_id, snapshot))
 
     async def _leave_without_managers(
-        self, context: kit.Context, state: Plain, node_id: str
+        self,
+        context: kit.Context,
+        state: Plain,
+        node_id: str,
     ) -> None:
         """Make the host leave by force if its engine still reports this node.
 

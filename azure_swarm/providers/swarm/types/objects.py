@@ -189,7 +189,11 @@ def _warn_of_leftovers(
 
 
 async def find_deletion(
-    source: SwarmClientSource, context: kit.Context, path: str, object_id: str, key: str
+    source: SwarmClientSource,
+    context: kit.Context,
+    path: str,
+    object_id: str,
+    key: str,
 ) -> dict[str, kit.Change]:
     """Return a change at `key` that creates an object again if it has been deleted.
 

@@ -114,14 +114,21 @@ class RegistryPassword(kit.ResourceType):
         return kit.CreateResult(f"{token_id}/{name}", outputs)
 
     async def update(
-        self, context: kit.Context, resource_id: str, state: Plain, inputs: Plain
+        self,
+        context: kit.Context,
+        resource_id: str,
+        state: Plain,
+        inputs: Plain,
     ) -> Plain:
         """Keep the password, and wait until new rules of the firewall take effect."""
         await _wait_for_firewall(context, inputs, state["value"])
         return self.predict_update(state, inputs)
 
     async def read(
-        self, context: kit.Context, resource_id: str, state: Plain
+        self,
+        context: kit.Context,
+        resource_id: str,
+        state: Plain,
     ) -> kit.ReadResult | None:
         """Return the state, or None if the password was deleted or replaced."""
         if not state:
@@ -133,7 +140,10 @@ class RegistryPassword(kit.ResourceType):
         return kit.ReadResult(resource_id, state, inputs)
 
     async def delete(
-        self, context: kit.Context, resource_id: str, state: Plain
+        self,
+        context: kit.Context,
+        resource_id: str,
+        state: Plain,
     ) -> None:
         """Delete the password, but not a later one in its place."""
         passwords = await self._find_passwords(state)
@@ -159,7 +169,9 @@ class RegistryPassword(kit.ResourceType):
 
 
 async def _wait_for_firewall(
-    context: kit.Context, inputs: Plain, password: str
+    context: kit.Context,
+    inputs: Plain,
+    password: str,
 ) -> None:
     """Wait until the registry lets this machine in, so that images can be pushed."""
     if not inputs.get("sources"):

@@ -76,7 +76,9 @@ class Service(kit.ResourceType):
     applied = ("spec",)
 
     def __init__(
-        self, client: SwarmClientSource, precaution: snapshots.Precaution
+        self,
+        client: SwarmClientSource,
+        precaution: snapshots.Precaution,
     ) -> None:
         self._client = client
         self._precaution = precaution
@@ -127,7 +129,11 @@ class Service(kit.ResourceType):
         return bool(state.get("name") == inputs.get("name"))
 
     async def find_drift(
-        self, context: kit.Context, resource_id: str, state: Plain, inputs: Plain
+        self,
+        context: kit.Context,
+        resource_id: str,
+        state: Plain,
+        inputs: Plain,
     ) -> dict[str, kit.Change]:
         """Find a deleted service, a moved tag, and ports or nodes lost to a successor.
 
@@ -148,14 +154,21 @@ class Service(kit.ResourceType):
             return changed | ports.find_losses(inputs["spec"], live, nodes)
 
         deletion = await objects.find_deletion(
-            self._client, context, "/services", resource_id, "serviceId"
+            self._client,
+            context,
+            "/services",
+            resource_id,
+            "serviceId",
         )
         if deletion:
             return deletion
         return await self._client.try_read(read) or {}
 
     async def _refuse_other_swarm(
-        self, context: kit.Context, resource_id: str, state: Plain
+        self,
+        context: kit.Context,
+        resource_id: str,
+        state: Plain,
     ) -> None:
         """Refuse to start the service in a new swarm if the old one has its data."""
         client = self._client.find()
@@ -179,7 +192,9 @@ class Service(kit.ResourceType):
             data = constraints.list_local_volumes(state["spec"])
             losses = [data_loss.SwarmMove(state["name"], name) for name in data]
             data_loss.refuse_losses(
-                losses, client.options.allow_data_loss, context.warn
+                losses,
+                client.options.allow_data_loss,
+                context.warn,
             )
 
     async def preview_create(self, context: kit.Context, inputs: Plain) -> Plain:
@@ -226,7 +241,10 @@ class Service(kit.ResourceType):
         return self.predict_create(inputs)
 
     async def preview_update(
-        self, context: kit.Context, state: Plain, inputs: Plain
+        self,
+        context: kit.Context,
+        state: Plain,
+        inputs: Plain,
     ) -> Plain:
         """Report the digests behind a new image. Refuses missing external objects."""
 
@@ -255,19 +273,26 @@ class Service(kit.ResourceType):
         return self.predict_update(state, inputs)
 
     async def _warn_of_moves(
-        self, client: SwarmClient, context: kit.Context, inputs: Plain
+        self,
+        client: SwarmClient,
+        context: kit.Context,
+        inputs: Plain,
     ) -> None:
         for move in await self._find_moves(client, inputs["name"], inputs["spec"]):
             context.warn(move.describe(inputs["name"]))
 
     async def _find_moves(
-        self, client: SwarmClient, name: str, spec: Plain
+        self,
+        client: SwarmClient,
+        name: str,
+        spec: Plain,
     ) -> list[ports.Move]:
         """List the published ports that the service takes from others."""
         if not ports.read_ports(spec):
             return []
         services, nodes = await asyncio.gather(
-            client.request("GET", "/services"), client.request("GET", "/nodes")
+            client.request("GET", "/services"),
+            client.request("GET", "/nodes"),
         )
         return ports.find_moves(name, spec, services or [], nodes, self._ports)
 
@@ -361,7 +386,11 @@ class Service(kit.ResourceType):
         baseline = judgement.Baseline()
         if "Spec" in service:
             baseline = await _update(
-                client, service_id, inputs, spec, self._client.replaced_networks
+                client,
+                service_id,
+                inputs,
+                spec,
+                self._client.replaced_networks,
             )
 
         try:
@@ -391,7 +420,10 @@ class Service(kit.ResourceType):
         return str(service_id)
 
     async def read(
-        self, context: kit.Context, resource_id: str, state: Plain
+        self,
+        context: kit.Context,
+        resource_id: str,
+        state: Plain,
     ) -> kit.ReadResult | None:
         """Return the service in the state's notation, so only manual changes show.
 
@@ -399,7 +431,11 @@ class Service(kit.ResourceType):
         interrupted, or else the next `up` would take it for complete.
         """
         service = await objects.read_object(
-            self._client, "/services", resource_id, state, _find_existing
+            self._client,
+            "/services",
+            resource_id,
+            state,
+            _find_existing,
         )
         if service is None:
             return None
@@ -431,7 +467,11 @@ class Service(kit.ResourceType):
         return kit.ReadResult(service_id, outputs, inputs)
 
     async def update(
-        self, context: kit.Context, resource_id: str, state: Plain, inputs: Plain
+        self,
+        context: kit.Context,
+        resource_id: str,
+        state: Plain,
+        inputs: Plain,
     ) -> Plain:
         """Write the spec and the registry's account, and wait for the tasks.
 
@@ -453,7 +493,10 @@ class Service(kit.ResourceType):
         }
 
     async def delete(
-        self, context: kit.Context, resource_id: str, state: Plain
+        self,
+        context: kit.Context,
+        resource_id: str,
+        state: Plain,
     ) -> None:
         """Delete the service, and wait until its tasks have ended.
 
@@ -515,7 +558,8 @@ async def _update(
 
     def alter(present: dict[str, Any]) -> None:
         template = comparison.merge_template(
-            wanted["TaskTemplate"], present["TaskTemplate"]
+            wanted["TaskTemplate"],
+            present["TaskTemplate"],
         )
         present.clear()
         present.update(wanted, TaskTemplate=template)

@@ -27,7 +27,8 @@ _HOUR = 3_600 * 10**9
 _CERTIFICATE_HOURS = 2_160
 _REMOVAL_SECONDS = 180
 _ROTATION = dict.fromkeys(
-    ("rotateWorkerToken", "rotateManagerToken", "rotateManagerUnlockKey"), "true"
+    ("rotateWorkerToken", "rotateManagerToken", "rotateManagerUnlockKey"),
+    "true",
 )
 # The inputs that only `swarm init` takes, each with its field and its default (Engine
 # API: ClusterInfo, where no pool means the default one).
@@ -135,7 +136,11 @@ class Swarm(kit.ResourceType):
         return super().diff(state, inputs)
 
     async def find_drift(
-        self, context: kit.Context, resource_id: str, state: Plain, inputs: Plain
+        self,
+        context: kit.Context,
+        resource_id: str,
+        state: Plain,
+        inputs: Plain,
     ) -> dict[str, kit.Change]:
         """Find what `update` repairs.
 
@@ -207,7 +212,10 @@ class Swarm(kit.ResourceType):
         return self.predict_create(inputs)
 
     async def preview_update(
-        self, context: kit.Context, state: Plain, inputs: Plain
+        self,
+        context: kit.Context,
+        state: Plain,
+        inputs: Plain,
     ) -> Plain:
         """Refuse to change a fixed value, or to lose volumes or a locked manager."""
 
@@ -261,7 +269,10 @@ class Swarm(kit.ResourceType):
         return kit.CreateResult(swarm_id, outputs)
 
     async def read(
-        self, context: kit.Context, resource_id: str, state: Plain
+        self,
+        context: kit.Context,
+        resource_id: str,
+        state: Plain,
     ) -> kit.ReadResult | None:
         """Return the swarm; None if its managers say that they have all left.
 
@@ -284,7 +295,11 @@ class Swarm(kit.ResourceType):
         return kit.ReadResult(resource_id, outputs, inputs)
 
     async def update(
-        self, context: kit.Context, resource_id: str, state: Plain, inputs: Plain
+        self,
+        context: kit.Context,
+        resource_id: str,
+        state: Plain,
+        inputs: Plain,
     ) -> Plain:
         """Unlock managers, change settings, rotate tokens, renew the address book."""
         client = self._client.get()
@@ -299,7 +314,10 @@ class Swarm(kit.ResourceType):
         nodes = await client.list_nodes()
         known = [*_list_hosts(state), *_list_hosts(inputs)]
         leftovers = planner.list_leftovers(
-            nodes, client.wanted_managers, state.get("managers", []), known
+            nodes,
+            client.wanted_managers,
+            state.get("managers", []),
+            known,
         )
         for node in leftovers:
             host = node.hostname or node.node_id
@@ -328,7 +346,9 @@ def _list_hosts(inputs: Plain) -> list[str]:
 
 
 async def _refuse_second(
-    client: SwarmClient, context: kit.Context, inputs: Plain
+    client: SwarmClient,
+    context: kit.Context,
+    inputs: Plain,
 ) -> None:
     """Raise `Refused` if the program has a swarm, but no wanted manager is in it.
 
@@ -385,7 +405,12 @@ async def _check_change(
     moves = []
     for service in services:
         moves += data_loss.list_node_moves(
-            service, tasks, nodes, before, wanted, moving
+            service,
+            tasks,
+            nodes,
+            before,
+            wanted,
+            moving,
         )
     data_loss.refuse_losses(moves, client.options.allow_data_loss, context.warn)
 

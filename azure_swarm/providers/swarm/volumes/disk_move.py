@@ -166,7 +166,10 @@ class DiskMove:
             service for service in stopping if service["Spec"]["Name"] in self._services
         ]
         await data_loss.check_disk_host(
-            self._client, self._context, following, self._host
+            self._client,
+            self._context,
+            following,
+            self._host,
         )
         if moves or copied:
             await self._refuse_strangers(users, route)

@@ -42,7 +42,8 @@ def make_backup_group(group_id: str) -> str:
 
 
 async def list_snapshots(
-    azure: resource_manager.ResourceManager, *group_ids: str
+    azure: resource_manager.ResourceManager,
+    *group_ids: str,
 ) -> list[Snapshot]:
     """List the snapshots in resource groups, the newest first."""
     found = []
