@@ -146,6 +146,7 @@ def test_a_service_without_tasks_has_no_shell():
         ("pg_dump --format=c app", "pg_dump --format=c app"),
         ("cd /tmp; ls *", "sh -c cd /tmp; ls *"),
         ("cd /tmp", "sh -c cd /tmp"),
+        ("umask", "sh -c umask"),
         ("DEBUG=1 node app.js", "sh -c DEBUG=1 node app.js"),
         ("a\nb", "sh -c a\nb"),
     ],
@@ -263,6 +264,18 @@ def test_logs_as_json_have_what_a_service_writes_to_stderr_and_the_rest_is_said(
     )
 
 
+@pytest.mark.parametrize("as_json", [False, True])
+def test_logs_fail_if_docker_refuses_the_time(home, as_json):
+    write_program(home, "ssh", RUN_HERE)
+    write_program(home, "docker", "echo 'invalid value for since' >&2; exit 1")
+
+    code = logs.run(
+        make_stack(), Cloud.SANDBOX, "web", "yesterday", False, as_json, deploy()
+    )
+
+    assert code == 1
+
+
 def test_the_configuration_of_ssh_keeps_what_was_there(home, capsys):
     own = (home / ".ssh/config").read_text()
     for _ in range(2):
@@ -288,6 +301,7 @@ def test_a_configuration_of_ssh_in_another_encoding_keeps_its_lines(home):
     (home / ".ssh/config").write_bytes(own)
 
     ssh_config.run(make_stack(), Cloud.SANDBOX)
+    ssh_config.update(make_stack())
     assert (home / ".ssh/config").read_bytes().endswith(own)
 
     context_rm.run(make_stack(), Cloud.SANDBOX)

@@ -241,6 +241,18 @@ def test_a_manager_that_boots_late_is_unlocked_too(switch):
     assert list_states(machines) == {"active"}
 
 
+def test_managers_are_unlocked_with_a_key_that_a_failed_up_has_rotated(switch):
+    machines = start("manager-0", key="NEW")
+    switch.stopped = {*machines.all}
+    swarm = {"type": "swarm:index:Swarm", "inputs": {}, "outputs": {"unlockKey": "NEW"}}
+    # The stack's outputs are those of the last `up` that succeeded.
+    stack = make_stack(swarm, outputs={"nodes": [], "ingress": {}, "unlockKey": "OLD"})
+
+    commands.load("wake").run(stack, Cloud.SANDBOX, connect_to(machines))
+
+    assert list_states(machines) == {"active"}
+
+
 def test_a_host_that_does_not_come_back_is_named(switch):
     machines = start("manager-0")
     machines.kill("worker-1")

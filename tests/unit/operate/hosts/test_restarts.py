@@ -75,10 +75,14 @@ def _make_machines(*names):
     provider.join_all()
     provider.create("Service", {"name": "shop_web", "spec": _SPEC})
     provider.create("Service", {"name": "shop_edge", "spec": _GLOBAL})
+    return _add_disks(provider)
+
+
+def _add_disks(provider):
+    """Return the provider's machines as ones that can restart."""
     machines = _Machines()
-    vars(machines).update(
-        {**vars(provider.machines), "disks": {name: _Disk() for name in names}}
-    )
+    vars(machines).update(vars(provider.machines))
+    machines.disks = {name: _Disk() for name in machines.all}
     for swarm in machines.swarms:
         swarm.machines = machines
     machines.changes.clear()
@@ -339,3 +343,30 @@ def test_an_interrupted_run_can_continue(machines, change, before):
 
     assert machines.disks["worker-0"].boot == 2
     assert _list_leftovers(machines) == []
+
+
+def test_an_up_repairs_a_run_that_was_killed_while_a_host_restarted(monkeypatch):
+    provider = swarm_provider.SwarmProvider("manager-0", "worker-0", "worker-1")
+    node = provider.join_all()["worker-0"]
+    machines = _add_disks(provider)
+    worker = machines.all["worker-0"]
+    run = machines.run
+
+    async def run_until_restart(host, command, *, seconds=60):
+        if machines.disks["worker-0"].boot > 1:
+            raise asyncio.CancelledError
+        if f"tee {memory_swarm.RESTARTING} " in command:
+            worker.restarting = True
+        return await run(host, command, seconds=seconds)
+
+    monkeypatch.setattr(machines, "run", run_until_restart)
+    with pytest.raises(asyncio.CancelledError):
+        _restart(machines, "worker-0")
+    worker.booted_at = 0
+    assert provider.names("worker") == ["worker-1"]
+
+    drift = provider.find_drift(node)
+    provider.update(node)
+
+    assert list(drift) == ["availability"]
+    assert provider.names("worker") == ["worker-0", "worker-1"]

@@ -208,7 +208,7 @@ def test_a_stack_that_is_not_deployed_says_so(monkeypatch):
     )
 
 
-def test_an_unexpected_error_is_shown_until_it_is_over(monkeypatch):
+def test_an_unexpected_error_is_shown(monkeypatch):
     class Broken(FakePulumi):
         def read(self, *arguments):
             raise BlockingIOError(11, "Resource temporarily unavailable", "pulumi")
@@ -218,6 +218,25 @@ def test_an_unexpected_error_is_shown_until_it_is_over(monkeypatch):
     shown = collect(Broken(), make_machines())
 
     assert shown["error"] == "[Errno 11] Resource temporarily unavailable: 'pulumi'"
+
+
+def test_the_swarm_is_shown_again_once_an_error_is_over(monkeypatch):
+    def fail(*_arguments):
+        raise BlockingIOError(11, "Resource temporarily unavailable", "pulumi")
+
+    pulumi = make_unfinished()
+    connect = test_inspection.connect_to(make_machines())
+    collector = Collector(pulumi, test_inspection.COMMANDS, connect)
+    with monkeypatch.context() as trouble:
+        trouble.setattr(time, "sleep", lambda _seconds: None)
+        trouble.setattr(pulumi, "read", fail)
+        collector.collect()
+
+    collector.collect()
+
+    shown = collector.read()
+    assert "error" not in shown
+    assert len(shown["status"]["swarm"]["nodes"]) == 3
 
 
 class Seen(BaseException):

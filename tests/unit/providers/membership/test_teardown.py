@@ -157,3 +157,23 @@ def test_a_manager_never_leaves_by_force_while_others_may_be_alive(state):
         provider.delete(node)
 
     assert "POST /swarm/leave" not in provider.machines.changes
+
+
+def test_a_replaced_manager_stays_in_the_state_while_no_host_answers():
+    """Otherwise Pulumi would delete its machine, and the swarm would lose a vote."""
+    provider = swarm_provider.SwarmProvider("manager-0-aaaaaa")
+    old = provider.join_all()["manager-0-aaaaaa"]
+    provider.machines.boot("manager-0-bbbbbb")
+    provider.managers = ["manager-0-bbbbbb"]
+
+    async def replace(type_):
+        new = type_.check({"host": "manager-0-bbbbbb", "role": "manager"}, {})
+        await type_.create(provider.context(), new.inputs)
+        for machine in provider.machines.all.values():
+            machine.booted_at = virtual_time.get_time() + 600
+        await type_.delete(provider.context(), old.id, old.state)
+
+    with pytest.raises(kit.NoAnswer):
+        provider.run("SwarmNode", replace, book=["manager-0-aaaaaa"])
+
+    assert provider.names("manager") == ["manager-0-aaaaaa", "manager-0-bbbbbb"]
