@@ -2,10 +2,12 @@
 service gets them.
 """
 
+import asyncio
+
 import pytest
 
 from azure_swarm.providers import kit
-from tests.doubles import swarm_provider
+from tests.doubles import swarm_provider, virtual_time
 
 _UPDATE = kit.Change(kit.ChangeKind.UPDATE)
 
@@ -23,9 +25,9 @@ def _spec(*ports, image="web@sha256:1", **more):
     }
 
 
-def _edge(image="edge@sha256:1"):
-    """Return a service that publishes port 80 on every node."""
-    spec = _spec(80, image=image, Mode={"Global": {}})
+def _edge(image="edge@sha256:1", port=80):
+    """Return a service that publishes a port on every node."""
+    spec = _spec(port, image=image, Mode={"Global": {}})
     spec["EndpointSpec"]["Ports"][0]["PublishMode"] = "host"
     return spec
 
@@ -167,6 +169,39 @@ def test_a_port_of_the_nodes_moves_from_node_to_node():
 
     assert _list_nodes(provider, old) == set()
     assert len(_list_nodes(provider, new)) == 3
+
+
+@pytest.mark.xfail(
+    strict=True,
+    raises=AssertionError,
+    reason="A service is kept off the nodes although it gives their port up by itself.",
+)
+def test_a_service_that_gives_a_port_of_the_nodes_away_stays_on_every_node(monkeypatch):
+    provider = _shop()
+    old = _create(provider, "shop_edge", _edge())
+    orchestrator = provider.swarm.objects.orchestrator
+    replace = orchestrator._replace
+    resumes_at = virtual_time.get_time() + 60
+
+    def replace_later(service, *rest):
+        # This stands for the delay of an update, which the swarm in memory ignores.
+        if service["ID"] != old.id or virtual_time.get_time() >= resumes_at:
+            replace(service, *rest)
+
+    monkeypatch.setattr(orchestrator, "_replace", replace_later)
+
+    async def deploy_both(type_):
+        door = type_.check({"name": "shop_door", "spec": _edge()}, {}).inputs
+        edge = type_.check({"name": "shop_edge", "spec": _edge(port=82)}, {}).inputs
+        creation = asyncio.ensure_future(type_.create(provider.context(), door))
+        await asyncio.sleep(1)
+        await type_.update(provider.context(), old.id, old.state, edge)
+        return await creation
+
+    new = provider.run("Service", deploy_both)
+
+    assert _list_nodes(provider, new) == set(provider.swarm.nodes)
+    assert _list_nodes(provider, old) == set(provider.swarm.nodes)
 
 
 def test_services_on_different_nodes_share_a_port():

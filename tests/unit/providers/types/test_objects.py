@@ -1,10 +1,12 @@
 """Network, Config and Secret on a swarm in memory."""
 
+import asyncio
 import base64
 from typing import Any
 
 import pytest
 
+from azure_swarm import compose
 from azure_swarm.providers import kit
 from azure_swarm.providers.kit import UNKNOWN
 from tests.doubles import swarm_provider
@@ -240,6 +242,35 @@ def test_a_network_spec_with_the_same_meaning_has_no_changes():
         )
         == {}
     )
+
+
+@pytest.mark.xfail(
+    strict=True,
+    raises=pytest.fail.Exception,
+    reason="Networks that are created at the same time may have subnets that overlap.",
+)
+def test_two_new_networks_whose_subnets_overlap_are_refused(tmp_path):
+    provider = _manager()
+    file = tmp_path / "compose.yaml"
+    file.write_text(
+        "services: {web: {image: nginx, networks: [front, back]}}\n"
+        "networks:\n"
+        "  front: {ipam: {config: [{subnet: 10.0.9.0/24}]}}\n"
+        "  back: {ipam: {config: [{subnet: 10.0.9.0/25}]}}\n"
+    )
+
+    async def create(type_, network):
+        spec = {key: value for key, value in network.items() if key != "Name"}
+        checked = type_.check({"name": network["Name"], "spec": spec}, {})
+        await type_.create(provider.context(), checked.inputs)
+
+    async def deploy(type_):
+        stack = compose.convert(compose.load([file], "shop", environment={}))
+        networks = stack.networks.values()
+        await asyncio.gather(*(create(type_, network) for network in networks))
+
+    with pytest.raises((compose.ComposeError, kit.ResourceError), match=r"10\.0\.9\.0"):
+        provider.run("Network", deploy)
 
 
 def test_a_network_in_use_says_what_to_do():

@@ -2,9 +2,11 @@
 
 import asyncio
 import base64
+import contextlib
 
 import pytest
 
+from azure_swarm.providers import kit
 from azure_swarm.providers.swarm.transport.absence import NoManager
 from azure_swarm.providers.swarm.transport.hosts import EngineError
 from azure_swarm.providers.swarm.transport.swarm_client import (
@@ -13,6 +15,7 @@ from azure_swarm.providers.swarm.transport.swarm_client import (
 )
 from azure_swarm.providers.swarm.types import objects
 from tests.doubles import swarm_provider, virtual_time
+from tests.doubles.provider_process import ProviderProcess
 
 _LABELS = {"com.docker.stack.namespace": "shop"}
 _CONTENT = {
@@ -91,3 +94,87 @@ def test_replaced_objects_are_deleted_in_parallel():
     assert 30 <= seconds < 60
     assert client.superseded == set(_HELD)
     assert provider.warnings == []
+
+
+def _service(name, kind, object_id, image="web@sha256:1"):
+    """Return the inputs of a service with one config or secret."""
+    file = {"File": {"Name": "motd"}, f"{kind}ID": object_id, f"{kind}Name": "motd"}
+    container = {"Image": image, f"{kind}s": [file]}
+    spec = {
+        "Labels": _LABELS,
+        "TaskTemplate": {"ContainerSpec": container},
+        "Mode": {"Replicated": {"Replicas": 1}},
+    }
+    return {"name": name, "spec": spec}
+
+
+def _deploy_with_docker(kind, *names):
+    """Return a swarm whose services share an old config or secret, and its id."""
+    provider = swarm_provider.SwarmProvider("manager-0")
+    provider.join_all()
+    data = base64.b64encode(b"old").decode()
+    body = {"Name": "shop_motd", "Data": data, "Labels": _LABELS}
+
+    async def create():
+        engine = await provider.machines.engine("manager-0")
+        return await engine.request("POST", f"/{kind.lower()}s/create", body=body)
+
+    old = virtual_time.run(create())["ID"]
+    for name in names:
+        provider.create("Service", _service(name, kind, old))
+    return provider, old
+
+
+@pytest.mark.xfail(
+    strict=True,
+    raises=AssertionError,
+    reason="A replaced object is deleted although a service may roll back to it.",
+)
+@pytest.mark.parametrize("kind", ["Config", "Secret"])
+def test_a_replaced_object_stays_while_a_service_may_roll_back_to_it(kind):
+    provider, old = _deploy_with_docker(kind, "shop_web", "shop_api")
+    stored = provider.swarm.objects.stored
+    # An engine keeps the spec from before an update. The swarm in memory does not.
+    for service in stored["services"].values():
+        service["PreviousSpec"] = service["Spec"]
+
+    async def adopt():
+        process = ProviderProcess(provider._make_client())
+        new = await process.create(kind, _CONTENT)
+        web = _service("shop_web", kind, new.id, "broken@sha256:2")
+        with contextlib.suppress(kit.InitializationFailed):
+            await process.create("Service", web, "web")
+        await process.create("Service", _service("shop_api", kind, new.id), "api")
+
+    virtual_time.run(adopt())
+
+    assert old in stored[f"{kind.lower()}s"]
+
+
+@pytest.mark.xfail(
+    strict=True,
+    raises=AssertionError,
+    reason="Only the run that creates an object knows which one it replaces.",
+)
+def test_the_run_after_an_interrupted_adoption_deletes_or_names_the_replaced_object():
+    provider, old = _deploy_with_docker("Config", "shop_web")
+    new = provider.create("Config", _CONTENT)
+    web = _service("shop_web", "Config", new.id)
+    provider.warnings.clear()
+    context = provider.context()
+
+    async def keep_config(type_):
+        inputs = type_.check(_CONTENT, new.inputs).inputs
+        changes = type_.diff(new.state, inputs)
+        changes |= await type_.find_drift(context, new.id, new.state, inputs)
+        if changes:
+            await type_.update(context, new.id, new.state, inputs)
+
+    async def adopt_service(type_):
+        await type_.create(context, type_.check(web, {}).inputs)
+
+    provider.run_all([("Config", keep_config), ("Service", adopt_service)])
+
+    is_deleted = old not in provider.swarm.objects.stored["configs"]
+    is_named = any("shop_motd" in text for text in provider.warnings + provider.infos)
+    assert is_deleted or is_named
