@@ -163,8 +163,9 @@ def replace(file: pathlib.Path, settings: Mapping[str, Any]) -> str:
         if key.rpartition(":")[2] not in settings
     }
     replaced = {f"{PROJECT}:{key}": value for key, value in settings.items()}
+    sections["config"] = others | replaced
     # JSON is valid YAML.
-    return json.dumps({**sections, "config": {**others, **replaced}})
+    return json.dumps(sections)
 
 
 def decrypt(value: Any) -> Any:
@@ -244,7 +245,9 @@ def _require_types(
         if kind not in _SCALARS or isinstance(value, dict | None):
             continue
         pattern, expected = _SCALARS[kind]
-        text = str(value).lower() if isinstance(value, bool) else str(value)
+        text = str(value)
+        if isinstance(value, bool):
+            text = text.lower()
         if not pattern.fullmatch(text):
             raise tools.ToolError(f"{where}{key} must be {expected}; got {text!r}.")
 

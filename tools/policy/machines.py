@@ -20,7 +20,8 @@ def keys_only(inputs: rule.Inputs) -> Iterator[str]:
     """Machines accept SSH keys and no passwords (CKV_AZURE_1, 149, 178)."""
     linux = rule.look_up(inputs, "osProfile.linuxConfiguration")
     has_password = rule.look_up(inputs, "osProfile.adminPassword")
-    if rule.look_up(linux, "disablePasswordAuthentication") is not True or has_password:
+    refuses_passwords = rule.look_up(linux, "disablePasswordAuthentication") is True
+    if has_password or not refuses_passwords:
         yield "Set disablePasswordAuthentication, and no adminPassword."
     if not rule.look_up(linux, "ssh.publicKeys"):
         yield "Give the machine an SSH key in linuxConfiguration.ssh.publicKeys."

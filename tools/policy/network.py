@@ -172,9 +172,13 @@ def interfaces_behind_a_security_group(
             continue
 
         configurations = rule.list_of(resource.inputs, "ipConfigurations")
-        ids = [str(rule.look_up(entry, "subnet.id")) for entry in configurations]
-        # In a preview, an unknown id does not begin with a slash.
-        subnet_names = {id_.rpartition("/")[2] for id_ in ids if id_.startswith("/")}
+        subnet_names = set()
+        for entry in configurations:
+            subnet_id = str(rule.look_up(entry, "subnet.id"))
+            # In a preview, an unknown id does not begin with a slash.
+            if subnet_id.startswith("/"):
+                subnet_names.add(subnet_id.rpartition("/")[2])
+
         if subnet_names - guarded:
             yield (
                 f"Give interface '{resource.name}' a networkSecurityGroup: "
@@ -208,7 +212,8 @@ def _list_public(
             continue
 
         ports = _list_words(entry, "destinationPortRange", "destinationPortRanges")
-        if port is not None and not any(_includes(range_, port) for range_ in ports):
+        has_port = port is None or any(_includes(range_, port) for range_ in ports)
+        if not has_port:
             continue
 
         sources = _list_words(entry, "sourceAddressPrefix", "sourceAddressPrefixes")
@@ -218,7 +223,8 @@ def _list_public(
 
 
 def _has_word(entry: rule.Inputs, key: str, *words: str) -> bool:
-    return _fold(entry.get(key)) in [word.casefold() for word in words]
+    value = _fold(entry.get(key))
+    return any(value == word.casefold() for word in words)
 
 
 def _fold(value: Any) -> str:
@@ -228,7 +234,8 @@ def _fold(value: Any) -> str:
 def _list_words(entry: rule.Inputs, singular: str, plural: str) -> Iterator[str]:
     for text in [entry.get(singular), *rule.list_of(entry, plural)]:
         if text is not None:
-            yield from (word.strip() for word in str(text).split(","))
+            for word in str(text).split(","):
+                yield word.strip()
 
 
 def _includes(port_range: str, port: int) -> bool:

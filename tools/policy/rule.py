@@ -10,6 +10,8 @@ from typing import Any
 from azure_swarm import arm
 
 Inputs = Mapping[str, Any]
+_Find = Callable[[Inputs], Iterable[str]]
+_FindInStack = Callable[[Sequence[arm.Resource]], Iterable[str]]
 
 
 @dataclasses.dataclass(frozen=True)
@@ -22,7 +24,7 @@ class Rule:
     name: str
     description: str
     tokens: Sequence[str]
-    find: Callable[[Inputs], Iterable[str]]
+    find: _Find
 
 
 @dataclasses.dataclass(frozen=True)
@@ -31,7 +33,7 @@ class StackRule:
 
     name: str
     description: str
-    find: Callable[[Sequence[arm.Resource]], Iterable[str]]
+    find: _FindInStack
 
 
 @dataclasses.dataclass(frozen=True)
@@ -47,12 +49,12 @@ class Breach:
         return f"[{self.rule}]{resource} {self.sentence}"
 
 
-def for_types(*tokens: str) -> Callable[[Callable[[Inputs], Iterable[str]]], Rule]:
+def for_types(*tokens: str) -> Callable[[_Find], Rule]:
     """Make a function a rule about each resource of these types."""
     return lambda find: Rule(_get_name(find), _get_description(find), tokens, find)
 
 
-def for_stack(find: Callable[[Sequence[arm.Resource]], Iterable[str]]) -> StackRule:
+def for_stack(find: _FindInStack) -> StackRule:
     """Make a function a rule about all resources of a stack."""
     return StackRule(_get_name(find), _get_description(find), find)
 
@@ -69,7 +71,9 @@ def _get_description(function: Callable[..., object]) -> str:
 def look_up(inputs: Any, path: str) -> Any:
     """Return the value at a dotted path, or None."""
     for key in path.split("."):
-        inputs = inputs.get(key) if isinstance(inputs, Mapping) else None
+        if not isinstance(inputs, Mapping):
+            return None
+        inputs = inputs.get(key)
     return inputs
 
 

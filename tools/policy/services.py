@@ -86,7 +86,8 @@ def no_engine_in_containers(inputs: rule.Inputs) -> Iterator[str]:
         if mount.get("Source") in ("/var/run/docker.sock", "/run/docker.sock"):
             yield "Do not mount the engine's socket: it gives root access to the host."
     capabilities = rule.list_of(inputs, f"{_CONTAINER}.CapabilityAdd")
-    if "ALL" in [str(capability).removeprefix("CAP_") for capability in capabilities]:
+    names = [str(capability).removeprefix("CAP_") for capability in capabilities]
+    if "ALL" in names:
         yield "Add only the capabilities that the service needs, not ALL."
 
 
@@ -116,7 +117,8 @@ def nothing_is_purged(inputs: rule.Inputs) -> Iterator[str]:
     """Key vaults keep deleted secrets for a while (CKV_AZURE_42, 110, 111)."""
     is_protected = rule.look_up(inputs, "properties.enablePurgeProtection") is True
     # Soft delete is on by default, and Azure no longer lets anyone turn it off.
-    if not is_protected or rule.look_up(inputs, "properties.enableSoftDelete") is False:
+    deletes_at_once = rule.look_up(inputs, "properties.enableSoftDelete") is False
+    if not is_protected or deletes_at_once:
         yield "Set enablePurgeProtection, and leave enableSoftDelete on."
 
 

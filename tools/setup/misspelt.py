@@ -44,7 +44,10 @@ def find_setting(name: str, settings: list[str]) -> str:
     word = name.upper()
     if word in _SYNONYMS:
         return _SYNONYMS[word]
-    return next((setting for setting in settings if looks_like(word, setting)), "")
+    for setting in settings:
+        if looks_like(word, setting):
+            return setting
+    return ""
 
 
 def main(arguments: list[str]) -> None:

@@ -84,7 +84,8 @@ def read(pulumi: pulumi_cli.Pulumi) -> Environment:
         raise tools.ToolError(state.explain_absence(pulumi.stack, outputs, export))
 
     domain = name_domain(pulumi.stack)
-    return Environment(domain, hosts, access, state.read_swarm(export))
+    swarm = state.read_swarm(export)
+    return Environment(domain, hosts, access, swarm)
 
 
 def run(environment: Environment, host: str, command: str) -> int:

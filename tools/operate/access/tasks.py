@@ -45,7 +45,8 @@ def locate(
 
     async def ask_swarm(hosts: Hosts) -> tuple[str, list[Container]]:
         client = SwarmClient(hosts, environment.swarm.managers)
-        nodes = {node["ID"]: node for node in await client.request("GET", "/nodes")}
+        listed = await client.request("GET", "/nodes")
+        nodes = {node["ID"]: node for node in listed}
         leader = next(
             node
             for node in nodes.values()
@@ -55,9 +56,10 @@ def locate(
         services = await client.request("GET", "/services")
         ids = [found["ID"] for found in services if found["Spec"]["Name"] == service]
         filters = json.dumps({"service": ids, "desired-state": ["running"]})
+        tasks = await client.request("GET", "/tasks", query={"filters": filters})
 
         containers = []
-        for task in await client.request("GET", "/tasks", query={"filters": filters}):
+        for task in tasks:
             if task["Status"]["State"] == "running":
                 host = _get_host(nodes[task["NodeID"]])
                 container_id = task["Status"]["ContainerStatus"]["ContainerID"]

@@ -224,12 +224,15 @@ def _check_files(host: Host) -> Results:
 
     certificates = [path for path in files if path.startswith("/etc/docker/certs.d/")]
     if certificates:
-        by_owner = _forbid(
-            path for path in certificates if files[path]["owner"] != "root:root"
-        )
-        by_mode = _forbid(
-            path for path in certificates if int(files[path]["mode"], 8) & ~0o444
-        )
+        wrong_owner = []
+        wrong_mode = []
+        for path in certificates:
+            if files[path]["owner"] != "root:root":
+                wrong_owner.append(path)
+            if int(files[path]["mode"], 8) & ~0o444:
+                wrong_mode.append(path)
+        by_owner = _forbid(wrong_owner)
+        by_mode = _forbid(wrong_mode)
     else:
         by_owner = by_mode = _inform("there are no registry certificates")
     yield "3.7", "Registry certificates are owned by root", by_owner
@@ -255,7 +258,7 @@ def _check_engine(host: Host) -> Results:
     level = daemon.get("log-level", "info")
     addresses = [*daemon.get("hosts", ()), *arguments]
     ports = [address for address in addresses if address.startswith("tcp")]
-    plugins = (info.get("Plugins") or {}).get("Authorization")
+    plugins = info.get("Plugins") or {}
     # Swarm mode excludes live restore. Accept that, as docker-bench-security does.
     in_swarm = host.swarm.get("LocalNodeState") == "active"
     restores = info.get("LiveRestoreEnabled") or in_swarm
@@ -319,7 +322,7 @@ def _check_engine(host: Host) -> Results:
     yield (
         "2.12",
         "Client commands are authorized",
-        _require(plugins, "no authorization plugin"),
+        _require(plugins.get("Authorization"), "no authorization plugin"),
     )
     yield (
         "2.13",
@@ -358,13 +361,15 @@ def _check_containers(host: Host) -> Results:
     for number, title in _CONTAINERS.items():
         yield number, title, _forbid(failures[number])
 
+    in_swarm = host.swarm.get("LocalNodeState") == "active"
     yield (
         "5.1",
         "Swarm mode is off, if not needed",
-        _require(host.swarm.get("LocalNodeState") != "active", "swarm mode is on"),
+        _require(not in_swarm, "swarm mode is on"),
     )
 
-    if "selinux" in " ".join(host.info.get("SecurityOptions") or ()):
+    options = " ".join(host.info.get("SecurityOptions") or ())
+    if "selinux" in options:
         unlabelled = [item for item in containers if not item.get("ProcessLabel")]
         selinux = _forbid(map(_name, unlabelled))
     else:
@@ -388,11 +393,15 @@ def _check_containers(host: Host) -> Results:
     restarts = _forbid(endless) if services else _inform("checked on managers")
     yield "5.15", "Restarts end after five", restarts
 
-    names = {_name(item) for item in containers if item["HostConfig"].get("Ulimits")}
+    overriding = set()
+    for container in containers:
+        if container["HostConfig"].get("Ulimits"):
+            overriding.add(_name(container))
+    names = ", ".join(sorted(overriding)) or "none"
     yield (
         "5.19",
         "Ulimits are overridden where needed",
-        _inform(f"overridden by: {', '.join(sorted(names)) or 'none'}"),
+        _inform(f"overridden by: {names}"),
     )
     yield (
         "5.23",
@@ -426,6 +435,8 @@ def _find_problems(container: Plain, host: Host) -> dict[str, object]:
     networks = container["NetworkSettings"]["Networks"]
     is_pinned = "@sha256:" in container["Config"]["Image"]
     limits_cpu = any(map(settings.get, ("CpuShares", "NanoCpus", "CpuQuota")))
+    process_limit = settings.get("PidsLimit") or 0
+    runs_sshd = any("sshd" in process for process in processes)
 
     mounts = container["Mounts"]
     binds = [mount["Source"] for mount in mounts if mount["Type"] == "bind"]
@@ -450,7 +461,7 @@ def _find_problems(container: Plain, host: Host) -> dict[str, object]:
         "5.4": " ".join(settings.get("CapAdd") or ()),
         "5.5": settings.get("Privileged") and "privileged",
         "5.6": " ".join(source for source in binds if source in _SYSTEM_FOLDERS),
-        "5.7": any("sshd" in process for process in processes) and "runs sshd",
+        "5.7": runs_sshd and "runs sshd",
         "5.8": " ".join(sorted(privileged_ports)),
         "5.10": settings.get("NetworkMode") == "host" and "uses the host's network",
         "5.11": not settings.get("Memory") and "no memory limit",
@@ -467,7 +478,7 @@ def _find_problems(container: Plain, host: Host) -> dict[str, object]:
         "5.26": gains_privileges and "may gain privileges",
         "5.27": not container["State"].get("Health") and "no health check",
         "5.28": not is_pinned and "the image has no digest",
-        "5.29": (settings.get("PidsLimit") or 0) <= 0 and "no process limit",
+        "5.29": process_limit <= 0 and "no process limit",
         "5.30": "bridge" in networks and "uses the default bridge",
         "5.31": settings.get("UsernsMode") == "host" and "uses the host's users",
         "5.32": " ".join(mount["Source"] for mount in sockets),

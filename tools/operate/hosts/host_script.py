@@ -123,8 +123,9 @@ def query_readiness(address: str, port: str) -> str:
 
 def report_health(address: str, *ports: str) -> dict[str, object]:
     """Return what `make doctor` checks."""
+    leaving_since = os.stat(LEAVING).st_mtime if os.path.exists(LEAVING) else 0
     return {
-        "leaving_since": os.stat(LEAVING).st_mtime if os.path.exists(LEAVING) else 0,
+        "leaving_since": leaving_since,
         "restart": find_restart(),
         "disks": measure_disks(),
         "certificates": {name: read_text(path) for name, path in CERTIFICATES.items()},
@@ -173,22 +174,35 @@ def report_audit() -> dict[str, object]:
             for path in (*AUDITED_FILES, *certificates)
             if os.path.exists(path)
         },
-        "mounts": [line.split()[1] for line in read_text("/proc/mounts").splitlines()],
+        "mounts": list_mounts(),
         "docker_users": grp.getgrnam("docker").gr_mem,
         "containers": list(containers.values()),
-        "processes": {
-            key: (run("docker", "top", key, "-o", "pid,comm") or "").splitlines()[1:]
-            for key in containers
-        },
+        "processes": {key: list_processes(key) for key in containers},
         "networks": query_engine("/networks"),
         "services": query_engine("/services"),
         "secrets": len(secrets) if isinstance(secrets, list) else None,
         "swarm": swarm,
-        "listening": [
-            line.split()[3]
-            for line in (run("ss", "-H", "-l", "-n", "-t") or "").splitlines()
-        ],
+        "listening": list_listening(),
     }
+
+
+def list_mounts() -> list[str]:
+    """List the mount points."""
+    table = read_text("/proc/mounts")
+    return [line.split()[1] for line in table.splitlines()]
+
+
+def list_processes(container: str) -> list[str]:
+    """List the processes of a container, each as its id and its command."""
+    table = run("docker", "top", container, "-o", "pid,comm") or ""
+    # The first line is the heading.
+    return table.splitlines()[1:]
+
+
+def list_listening() -> list[str]:
+    """List the TCP addresses on which the host listens."""
+    table = run("ss", "-H", "-l", "-n", "-t") or ""
+    return [line.split()[3] for line in table.splitlines()]
 
 
 def describe_file(path: str) -> dict[str, str]:
@@ -202,6 +216,7 @@ def describe_file(path: str) -> dict[str, str]:
 
 if __name__ == "__main__":
     if sys.argv[1] == "doctor":
-        print(json.dumps(report_health(*sys.argv[2:])))
+        report = report_health(*sys.argv[2:])
     else:
-        print(json.dumps(report_audit()))
+        report = report_audit()
+    print(json.dumps(report))

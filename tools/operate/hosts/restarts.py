@@ -36,6 +36,7 @@ from tools.operate.stack import state
 __all__ = ["Boot", "plan_service", "restart_hosts", "restart_service"]
 
 _MARKER = host_script.RESTARTING
+_MARKER_FOLDER = _MARKER.rpartition("/")[0]
 # The kernel's boot id and the start time of process 1: only the latter changes when a
 # sandbox's container restarts.
 _BOOT = "$(cat /proc/sys/kernel/random/boot_id)/$(cut -d' ' -f22 /proc/1/stat)"
@@ -44,8 +45,7 @@ _INSPECT = (
     f"test ! -e {_MARKER} || {{ cat {_MARKER}; stat -c %Y {_MARKER}; }}"
 )
 _MARK = (
-    f"sudo mkdir -p {_MARKER.rpartition('/')[0]} && "
-    f'echo "{_BOOT}" | sudo tee {_MARKER} >/dev/null'
+    f'sudo mkdir -p {_MARKER_FOLDER} && echo "{_BOOT}" | sudo tee {_MARKER} >/dev/null'
 )
 _REBOOT = "sudo systemctl reboot"
 _BOOT_SECONDS = 600.0
@@ -88,8 +88,12 @@ async def restart_hosts(
 
     selected = []
     for name, boot in zip(names, boots, strict=True):
-        if boot is None or not (only or boot.needs_restart or boot.marked_id):
+        if boot is None:
             continue
+        is_due = only or boot.needs_restart or boot.marked_id
+        if not is_due:
+            continue
+
         is_ready = any(host_names.matches(hostname, name) for hostname in ready)
         if name in desired.workers and not boot.marked_id and not is_ready:
             run.left_out[name] = "The managers do not hear from it."
@@ -195,7 +199,8 @@ class _Run:
         node = self._nodes[host]
         role = Role(node.get("role", "worker"))
         availability = str(node.get("availability", "active"))
-        return planner.NodeSpec(host, role, availability, node.get("labels", {}))
+        labels = node.get("labels", {})
+        return planner.NodeSpec(host, role, availability, labels)
 
     def _make_member(self, host: str) -> membership.Membership:
         node = self._nodes[host]

@@ -44,6 +44,7 @@ __all__ = [
 ]
 
 _Export = Mapping[str, Any]
+_Inputs = Mapping[str, Any]
 
 _NODE = "swarm:index:SwarmNode"
 _SERVICE = "swarm:index:Service"
@@ -67,9 +68,9 @@ class DesiredSwarm:
     name, and `disk` the inputs of the `AttachedDisk`.
     """
 
-    nodes: Mapping[str, Mapping[str, Any]] = dataclasses.field(default_factory=dict)
-    services: Mapping[str, Mapping[str, Any]] = dataclasses.field(default_factory=dict)
-    disk: Mapping[str, Any] | None = None
+    nodes: Mapping[str, _Inputs] = dataclasses.field(default_factory=dict)
+    services: Mapping[str, _Inputs] = dataclasses.field(default_factory=dict)
+    disk: _Inputs | None = None
     is_protected: bool = False
 
     @property
@@ -107,7 +108,12 @@ def read_swarm(export: _Export | None) -> DesiredSwarm:
     }
     # A spec that is secret as a whole cannot be compared.
     specs = {name: spec for name, spec in services.items() if "TaskTemplate" in spec}
-    return DesiredSwarm(nodes, specs, find_disk(export), has_protected(export))
+    return DesiredSwarm(
+        nodes=nodes,
+        services=specs,
+        disk=find_disk(export),
+        is_protected=has_protected(export),
+    )
 
 
 def list_hosts(export: _Export | None) -> list[str]:
@@ -216,10 +222,10 @@ def explain_absence(
 
 def list_registry_logins(export: _Export | None) -> list[dict[str, str]]:
     """List the services' registry logins, each once. The export must show secrets."""
-    logins = [
-        reveal(inputs.get("registryAuth")) for inputs in _list_inputs(export, _SERVICE)
-    ]
-    unique = {str(login): login for login in logins if login}
+    unique = {}
+    for inputs in _list_inputs(export, _SERVICE):
+        if login := reveal(inputs.get("registryAuth")):
+            unique[str(login)] = login
     return list(unique.values())
 
 
@@ -229,7 +235,8 @@ def find_push_login(export: _Export) -> dict[str, str] | None:
     The export must show secrets.
     """
     for inputs in _list_inputs(export, "pulumi:providers:docker"):
-        for account in json.loads(reveal(inputs.get("registryAuth")) or "[]"):
+        accounts = reveal(inputs.get("registryAuth")) or "[]"
+        for account in json.loads(accounts):
             address = account["address"].rpartition("//")[2]
             return {
                 "username": account["username"],

@@ -96,7 +96,8 @@ def was_interrupted(export: Mapping[str, Any]) -> bool:
 
 def list_unconfirmed(export: Mapping[str, Any]) -> list[str]:
     """List the URNs of the resources that a refresh must check."""
-    resources = (export.get("deployment") or {}).get("resources") or []
+    deployment = export.get("deployment") or {}
+    resources = deployment.get("resources") or []
     sent = _find_sent(resources)
     urns = []
     for item in resources:
@@ -108,7 +109,8 @@ def list_unconfirmed(export: Mapping[str, Any]) -> list[str]:
 
 def list_new_groups(export: Mapping[str, Any], subscription: str | None) -> list[str]:
     """List the ids of the resource groups that an interrupted run was creating."""
-    operations = (export.get("deployment") or {}).get("pending_operations") or []
+    deployment = export.get("deployment") or {}
+    operations = deployment.get("pending_operations") or []
     groups = []
     for operation in operations:
         if operation["type"] != "creating":
@@ -178,11 +180,11 @@ def _keep_sent(resources: list[_Resource]) -> None:
 
     They are saved in the state, so they survive any number of further interruptions.
     """
-    marked = [
-        item
-        for item in resources
-        if (item.get("outputs") or {}).get(_UNCONFIRMED) == _CREATED
-    ]
+    marked = []
+    for item in resources:
+        outputs = item.get("outputs") or {}
+        if outputs.get(_UNCONFIRMED) == _CREATED:
+            marked.append(item)
     if not marked:
         return
 
@@ -285,9 +287,8 @@ def restore_inputs(export: Mapping[str, Any]) -> dict[str, Any]:
     result = copy.deepcopy(dict(export))
     resources = result["deployment"]["resources"]
     sent = _find_sent(resources)
-    known = {
-        (item["type"], item.get("id")) for item in resources if item["urn"] not in sent
-    }
+    others = [item for item in resources if item["urn"] not in sent]
+    known = {(item["type"], item.get("id")) for item in others}
 
     kept = []
     for resource in resources:
@@ -377,7 +378,8 @@ def forget(export: Mapping[str, Any], created: Collection[str]) -> dict[str, Any
         provider_urn, _, _id = resource.get("provider", "").rpartition("::")
         needed.add(provider_urn)
         needed.update(resource.get("dependencies") or ())
-        for urns in (resource.get("propertyDependencies") or {}).values():
+        by_property = resource.get("propertyDependencies") or {}
+        for urns in by_property.values():
             needed.update(urns or ())
     result["deployment"]["resources"] = kept
     return result
