@@ -61,7 +61,10 @@ def _takes_tags(args: pulumi.ResourceTransformationArgs) -> bool:
     return "Mapping[str, str]" in str(annotations)
 
 
-def _merge_tags(tags: Mapping[str, str], more: Mapping[str, str]) -> dict[str, str]:
+def _merge_tags(
+    tags: Mapping[str, str],
+    more: Mapping[str, str],
+) -> dict[str, str]:
     """Return both sets of tags; `more` wins. Azure ignores the case of a tag's name."""
     overridden = {name.lower() for name in more}
     merged = {}

@@ -185,7 +185,10 @@ def distinct(values: Collection[object]) -> str | None:
     return None if len(set(values)) == len(values) else "a list without repetitions"
 
 
-def at_most(count: int, what: str) -> Callable[[Collection[object]], str | None]:
+def at_most(
+    count: int,
+    what: str,
+) -> Callable[[Collection[object]], str | None]:
     """Return the rule that a list is no longer than this."""
     return lambda values: None if len(values) <= count else f"at most {count} {what}"
 

@@ -192,7 +192,10 @@ def render_filter(rules: Iterable[Rule], routes: Routes) -> str:
     return render_script(lines, jumps)
 
 
-def render_script(lines: Iterable[str], jumps: Iterable[tuple[str, str, str]]) -> str:
+def render_script(
+    lines: Iterable[str],
+    jumps: Iterable[tuple[str, str, str]],
+) -> str:
     """Return the shell script that replaces chains and adds missing jumps to them.
 
     A jump is a table, the option that adds it (`-A` last, `-I` first) and the rule.

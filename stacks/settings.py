@@ -195,7 +195,10 @@ def make_key(field: str) -> str:
     return re.sub("_([a-z])", lambda match: match[1].upper(), field)
 
 
-def list_unknown_keys(project: str, keys: Iterable[str]) -> list[inputs.Conflict]:
+def list_unknown_keys(
+    project: str,
+    keys: Iterable[str],
+) -> list[inputs.Conflict]:
     """List the keys that no setting has: a misspelt one would have no effect."""
     prefix = f"{project}:"
     given = {key.removeprefix(prefix) for key in keys if key.startswith(prefix)}

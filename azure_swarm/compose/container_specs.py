@@ -215,7 +215,10 @@ def _identify_object(
     }
 
 
-def _make_mount(project: model.Project, volume: dict[str, Any]) -> dict[str, Any]:
+def _make_mount(
+    project: model.Project,
+    volume: dict[str, Any],
+) -> dict[str, Any]:
     """Return the `Mount` for one entry of a service's `volumes`."""
     kind = volume.get("type") or "volume"
     source = volume.get("source")

@@ -66,7 +66,10 @@ def make_markdown() -> str:
     return "\n".join(lines)
 
 
-def _walk(read: readers.Reader, prefix: str) -> Iterator[tuple[str, readers.Key]]:
+def _walk(
+    read: readers.Reader,
+    prefix: str,
+) -> Iterator[tuple[str, readers.Key]]:
     if isinstance(read, readers.Listed):
         yield from _walk(read.read, f"{prefix}[].")
     elif isinstance(read, readers.Named):

@@ -129,7 +129,10 @@ def _make_resources(amounts: dict[str, Any]) -> dict[str, Any]:
     )
 
 
-def _make_attachments(project: model.Project, name: str) -> list[dict[str, Any]]:
+def _make_attachments(
+    project: model.Project,
+    name: str,
+) -> list[dict[str, Any]]:
     service = project.services[name]
     networks = service.get("networks") or {model.DEFAULT_NETWORK: None}
     attachments = []

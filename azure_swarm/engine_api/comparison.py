@@ -166,7 +166,11 @@ def is_empty(value: Any) -> bool:
     return value is None or value == {} or value == []
 
 
-def flatten(value: Any, path: str = "", key: str = "") -> Iterator[tuple[str, Any]]:
+def flatten(
+    value: Any,
+    path: str = "",
+    key: str = "",
+) -> Iterator[tuple[str, Any]]:
     """Yield the leaves of a spec by path.
 
     In unordered lists, the path has an item's identity in place of its index.

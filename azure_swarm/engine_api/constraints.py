@@ -262,7 +262,11 @@ def free_from_node(spec: dict[str, Any], node_id: str) -> None:
     _set_constraint(spec, node_id, [])
 
 
-def _set_constraint(spec: dict[str, Any], node_id: str, wanted: Sequence[str]) -> None:
+def _set_constraint(
+    spec: dict[str, Any],
+    node_id: str,
+    wanted: Sequence[str],
+) -> None:
     about_node = (f"{EXCLUSION}{node_id}", f"{_HOLD}{node_id}")
     replace_constraints(spec, about_node, wanted)
 

@@ -20,7 +20,10 @@ def make_wire_name(name: str) -> str:
     return first + "".join(word.capitalize() for word in others)
 
 
-def make_inputs(args: Mapping[str, Any], secrets: Sequence[str]) -> dict[str, Any]:
+def make_inputs(
+    args: Mapping[str, Any],
+    secrets: Sequence[str],
+) -> dict[str, Any]:
     """Return the arguments by wire name; those in `secrets` become secret."""
     inputs = {}
     for name, value in args.items():

@@ -89,7 +89,11 @@ class Budget(pulumi.ComponentResource):
         self.register_outputs({})
 
 
-def _make_notification(kind: str, percent: int, contacts: list[str]) -> dict[str, Any]:
+def _make_notification(
+    kind: str,
+    percent: int,
+    contacts: list[str],
+) -> dict[str, Any]:
     return {
         "enabled": True,
         "operator": "GreaterThan",

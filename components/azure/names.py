@@ -29,7 +29,10 @@ _SUBSCRIPTION = re.compile(r"/subscriptions/([^/]+)/")
 _DOMAINS = {"usgovernment": "azurecr.us", "china": "azurecr.cn"}
 
 
-def make_fresh_name(name: str, ca_public_key: pulumi.Input[str]) -> pulumi.Output[str]:
+def make_fresh_name(
+    name: str,
+    ca_public_key: pulumi.Input[str],
+) -> pulumi.Output[str]:
     """Return a name that is another one whenever the environment is created again.
 
     Azure keeps the names of deleted key vaults and workspaces for weeks. The key of the

@@ -88,7 +88,10 @@ def make_options(
     )
 
 
-def make_dependent(value: Any, *others: pulumi.Output[str]) -> pulumi.Output[str]:
+def make_dependent(
+    value: Any,
+    *others: pulumi.Output[str],
+) -> pulumi.Output[str]:
     """Return a value as text that is known only once the others are.
 
     A resource that uses it depends on their resources, and is deleted before them.

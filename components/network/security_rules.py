@@ -104,6 +104,10 @@ def _make_rule(
     }
 
 
-def _one_or_many(singular: str, plural: str, values: Sequence[str]) -> dict[str, Any]:
+def _one_or_many(
+    singular: str,
+    plural: str,
+    values: Sequence[str],
+) -> dict[str, Any]:
     # Azure accepts a service tag or `*` in the singular form only.
     return {singular: values[0]} if len(values) == 1 else {plural: list(values)}

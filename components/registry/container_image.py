@@ -226,7 +226,10 @@ def _hash_content(
     return build_context.hash_context(pathlib.Path(args["context"]), extra, dockerfile)
 
 
-def make_login(server: str, account: pulumi.Input[str]) -> dict[str, pulumi.Input[str]]:
+def make_login(
+    server: str,
+    account: pulumi.Input[str],
+) -> dict[str, pulumi.Input[str]]:
     """Return an account, given as user:password, in the format of the Engine API."""
     secret = pulumi.Output.secret(account)
     return {

@@ -89,7 +89,10 @@ def put_on_disk(
     return {name: used[name] for name in followers}
 
 
-def _reserve(free: Mapping[str, float], spec: Mapping[str, Any]) -> dict[str, float]:
+def _reserve(
+    free: Mapping[str, float],
+    spec: Mapping[str, Any],
+) -> dict[str, float]:
     """Return what is left of processors and memory beside one task of a service."""
     return {key: free[key] - placement.get_reserved(spec, key) for key in free}
 

@@ -48,7 +48,10 @@ def list_stacks() -> list[str]:
     )
 
 
-def make_config(stack: str, changes: Mapping[str, Any] | None = None) -> dict[str, str]:
+def make_config(
+    stack: str,
+    changes: Mapping[str, Any] | None = None,
+) -> dict[str, str]:
     """Return a stack's config: Pulumi.yaml, then Pulumi.<stack>.yaml, then the changes.
 
     Raise a `StackError`, or a `ToolError` for a file that Pulumi would refuse or ignore

@@ -149,7 +149,10 @@ def examine(hosts: Sequence[Host], accepted: Sequence[Accepted]) -> list[Row]:
     return rows
 
 
-def list_outdated(rows: Sequence[Row], accepted: Sequence[Accepted]) -> list[str]:
+def list_outdated(
+    rows: Sequence[Row],
+    accepted: Sequence[Accepted],
+) -> list[str]:
     """List the rules that are accepted although they do not fail."""
     failing = {row.rule for row in rows if row.failures}
     return sorted({rule for entry in accepted for rule in entry.rules} - failing)

@@ -76,7 +76,10 @@ def _read_digests(update: Mapping[str, Any]) -> dict[str, str]:
     return promotion.parse_digests(setting.get("value", "{}"))
 
 
-def _list_volumes(export: Mapping[str, Any], services: Collection[str]) -> list[str]:
+def _list_volumes(
+    export: Mapping[str, Any],
+    services: Collection[str],
+) -> list[str]:
     """List the names of the volumes that these services mount."""
     volumes = set()
     for name, spec in state.read_swarm(export).services.items():

@@ -183,7 +183,10 @@ def require_service(name: str, services: Iterable[str]) -> str:
     return matches[0]
 
 
-def list_lost_nodes(export: _Export | None, outputs: Mapping[str, Any]) -> list[str]:
+def list_lost_nodes(
+    export: _Export | None,
+    outputs: Mapping[str, Any],
+) -> list[str]:
     """List the nodes that are in the outputs but not in the state."""
     members = read_swarm(export).nodes
     names = [node["name"] for node in outputs.get("nodes") or []]

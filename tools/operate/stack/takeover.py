@@ -107,7 +107,10 @@ def list_unconfirmed(export: Mapping[str, Any]) -> list[str]:
     return urns
 
 
-def list_new_groups(export: Mapping[str, Any], subscription: str | None) -> list[str]:
+def list_new_groups(
+    export: Mapping[str, Any],
+    subscription: str | None,
+) -> list[str]:
     """List the ids of the resource groups that an interrupted run was creating."""
     deployment = export.get("deployment") or {}
     operations = deployment.get("pending_operations") or []
@@ -356,7 +359,10 @@ def add_existing(
     return result
 
 
-def forget(export: Mapping[str, Any], created: Collection[str]) -> dict[str, Any]:
+def forget(
+    export: Mapping[str, Any],
+    created: Collection[str],
+) -> dict[str, Any]:
     """Return the state without the entries that a refused run has `created` only there.
 
     Components and keys are such entries. If a component that has moved stayed in the

@@ -10,7 +10,10 @@ _TEMPLATE = "TaskTemplate"
 _LONGEST_VALUE = 120
 
 
-def list_changes(wanted: Mapping[str, Any], live: Mapping[str, Any]) -> list[str]:
+def list_changes(
+    wanted: Mapping[str, Any],
+    live: Mapping[str, Any],
+) -> list[str]:
     """List the paths at which two ServiceSpecs differ, as "path: live -> wanted"."""
     template = comparison.merge_template(wanted[_TEMPLATE], live[_TEMPLATE])
     after = {**wanted, _TEMPLATE: {"ForceUpdate": 0, **template}}

@@ -21,7 +21,10 @@ class SwarmLocked(QuorumLost, kit.NoAnswer):
     may_be_gone = False
 
 
-def make_no_manager(states: Mapping[str, str], causes: Mapping[str, str]) -> NoManager:
+def make_no_manager(
+    states: Mapping[str, str],
+    causes: Mapping[str, str],
+) -> NoManager:
     """Return the error for hosts in these states; `causes` say why some do not answer."""
     listed = ", ".join(f"{host}: {state}" for host, state in states.items())
     reasons = dict.fromkeys(

@@ -55,7 +55,10 @@ async def find_by_name(client: SwarmClient, path: str, prefix: str) -> dict[str,
     return found
 
 
-async def find_ids(client: SwarmClient, references: list[str]) -> dict[str, str]:
+async def find_ids(
+    client: SwarmClient,
+    references: list[str],
+) -> dict[str, str]:
     """Return the ids behind references, without those of missing objects."""
     ids = await asyncio.gather(
         *(_find_id(client, reference) for reference in references)
