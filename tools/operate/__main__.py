@@ -37,7 +37,11 @@ def main(arguments: Sequence[str]) -> int:
         prog="python -m tools.operate",
         description=__doc__,
     )
-    parsers = parser.add_subparsers(dest="command", required=True, metavar="COMMAND")
+    parsers = parser.add_subparsers(
+        dest="command",
+        required=True,
+        metavar="COMMAND",
+    )
     for name in commands.list_names():
         module = commands.load(name)
         summary = (module.__doc__ or "").partition("\n")[0]

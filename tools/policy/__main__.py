@@ -34,7 +34,11 @@ def _make_policy(rule: policy.Rule) -> pulumi_policy.ResourceValidationPolicy:
 def _make_stack_policy(rule: policy.StackRule) -> pulumi_policy.StackValidationPolicy:
     def validate(args: pulumi_policy.StackValidationArgs, report: _Report) -> None:
         resources = [
-            arm.Resource(token=item.resource_type, name=item.name, inputs=item.props)
+            arm.Resource(
+                token=item.resource_type,
+                name=item.name,
+                inputs=item.props,
+            )
             for item in args.resources
         ]
         for sentence in rule.find(resources):

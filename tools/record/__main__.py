@@ -57,7 +57,12 @@ def print_costs(options: argparse.Namespace, resources: _Resources) -> int:
         source = {key: str(prices[key]) for key in ("currency", "date", "region")}
         month = costs.add_up(cost.month for cost in month_costs)
         rows = [dataclasses.asdict(cost) for cost in month_costs]
-        report = {"stack": options.stack, **source, "month": month, "costs": rows}
+        report = {
+            "stack": options.stack,
+            **source,
+            "month": month,
+            "costs": rows,
+        }
         print(json.dumps(report, indent=2))
         return 0
 
@@ -88,11 +93,18 @@ def print_breaches(options: argparse.Namespace, resources: _Resources) -> int:
 
 def main(arguments: Sequence[str]) -> int:
     """Run one command and return its exit code."""
-    parser = argparse.ArgumentParser(prog="python -m tools.record", description=__doc__)
+    parser = argparse.ArgumentParser(
+        prog="python -m tools.record",
+        description=__doc__,
+    )
     commands = parser.add_subparsers(dest="command", required=True)
 
     def add_command(name: str, show: _Show) -> argparse.ArgumentParser:
-        command = commands.add_parser(name, help=show.__doc__, description=show.__doc__)
+        command = commands.add_parser(
+            name,
+            help=show.__doc__,
+            description=show.__doc__,
+        )
         command.set_defaults(show=show)
         command.add_argument(
             "--stack",

@@ -5,7 +5,11 @@ from tools.operate.commands import Command
 from tools.operate.deployment import runs
 from tools.operate.stack import pulumi_cli
 
-COMMAND = Command(announces_stack=True, needs_settings=True, needs_full_setup=True)
+COMMAND = Command(
+    announces_stack=True,
+    needs_settings=True,
+    needs_full_setup=True,
+)
 
 
 def run(pulumi: pulumi_cli.Pulumi, cloud: Cloud) -> int:

@@ -144,7 +144,10 @@ class _Connection:
             if parts.scheme == "https":
                 async with asyncio.timeout(self._seconds):
                     await self._writer.start_tls(_make_context())
-            request = _REQUEST.format(path=parts.path or "/", host=parts.netloc)
+            request = _REQUEST.format(
+                path=parts.path or "/",
+                host=parts.netloc,
+            )
             self._writer.write(request.encode())
         except (ConnectionError, ssl.SSLEOFError):
             return None

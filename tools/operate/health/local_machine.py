@@ -308,5 +308,9 @@ def _run(program: str, *arguments: str) -> str:
     path = shutil.which(program, path=_PATH)
     if not path:
         return ""
-    done = subprocess.run([path, *arguments], capture_output=True, encoding="utf-8")
+    done = subprocess.run(
+        [path, *arguments],
+        capture_output=True,
+        encoding="utf-8",
+    )
     return done.stdout

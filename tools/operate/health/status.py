@@ -87,7 +87,12 @@ def list_changes(changes: Sequence[pulumi_cli.Change]) -> list[dict[str, Any]]:
         services = _list_names(urns, "Service")
         others = len(urns) - len(hosts) - len(services)
         rows.append(
-            {"change": verb, "hosts": hosts, "services": services, "others": others}
+            {
+                "change": verb,
+                "hosts": hosts,
+                "services": services,
+                "others": others,
+            }
         )
     return rows
 
@@ -146,7 +151,13 @@ def make_text(
         services = []
         for name, reference in status.services.items():
             image, _, digest = reference.partition("@")
-            services.append({"service": name, "image": image, "digest": digest})
+            services.append(
+                {
+                    "service": name,
+                    "image": image,
+                    "digest": digest,
+                }
+            )
         if error:
             parts.append(
                 f"No manager answers, so these are the outputs of the last up. {error}."
@@ -186,7 +197,11 @@ def make_report(
     if swarm:
         quorum = {**dataclasses.asdict(swarm.quorum), "spare": swarm.quorum.spare}
         drift = [dataclasses.asdict(item) for item in list_drift(desired, swarm)]
-        details = {**_list_rows(status, swarm), "quorum": quorum, "drift": drift}
+        details = {
+            **_list_rows(status, swarm),
+            "quorum": quorum,
+            "drift": drift,
+        }
 
     return {
         **dataclasses.asdict(status),

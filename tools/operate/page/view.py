@@ -89,7 +89,11 @@ def _list_costs(
     by_machine = {
         machine.name: costs.add_up(list_prices([machine])) for machine in machines
     }
-    return {**source, "month": costs.add_up(all_prices), "machines": by_machine}
+    return {
+        **source,
+        "month": costs.add_up(all_prices),
+        "machines": by_machine,
+    }
 
 
 def find_run(events: pathlib.Path) -> Run:
@@ -129,4 +133,8 @@ def _read_report(events: pathlib.Path, _run: Run) -> pulumi_cli.Report:
 def _describe(event: pulumi_cli.Step | pulumi_cli.Error) -> dict[str, str]:
     """Return a message with its resource's name and type: worker-0, SwarmNode."""
     rest, _, name = event.urn.rpartition("::")
-    return {"name": name, "type": rest.rpartition(":")[2], "message": event.message}
+    return {
+        "name": name,
+        "type": rest.rpartition(":")[2],
+        "message": event.message,
+    }

@@ -372,7 +372,13 @@ def run_attached(
     handler = signal.signal(signal.SIGINT, lambda *_: None)
     try:
         with _postpone(signal.SIGTERM, signal.SIGHUP, pass_on=end) as received:
-            started.append(subprocess.Popen(command, env=environment, stdout=output))
+            started.append(
+                subprocess.Popen(
+                    command,
+                    env=environment,
+                    stdout=output,
+                )
+            )
             if received:
                 end()
             return started[0].wait()
