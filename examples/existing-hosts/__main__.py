@@ -17,16 +17,14 @@ def read_hosts(key: str) -> list[swarm_cluster.ExistingHost]:
     """Return the machines in a setting."""
     addresses = config.require_object(key)
     return [
-        swarm_cluster.ExistingHost(
-            host_name=name, private_ip=addresses[name], access=access
-        )
-        for name in addresses
+        swarm_cluster.ExistingHost(host_name=name, private_ip=address, access=access)
+        for name, address in addresses.items()
     ]
 
 
-swarm = swarm_cluster.SwarmCluster(
-    "swarm", {"managers": read_hosts("managers"), "workers": read_hosts("workers")}
-)
+managers = read_hosts("managers")
+workers = read_hosts("workers")
+swarm = swarm_cluster.SwarmCluster("swarm", {"managers": managers, "workers": workers})
 site = compose_stack.read_compose_files("site", ["compose.yaml"])
 compose_stack.ComposeStack("site", {"cluster": swarm, "model": site.model})
 
