@@ -195,7 +195,7 @@ class SwarmNode(kit.ResourceType):
         state: Plain,
         inputs: Plain,
     ) -> dict[str, kit.Change]:
-        """Find out whether the host cannot rejoin, or has the wrong availability.
+        """Find out whether the host must join again, or has the wrong availability.
 
         A run that failed may have drained it, and a restart may have ended its drain.
         """
@@ -208,7 +208,11 @@ class SwarmNode(kit.ResourceType):
             node = next((node for node in nodes if node.node_id == node_id), None)
             if node is None:
                 await _refuse_other_swarm(client, state["host"], nodes)
-                return False
+                # The managers may have removed it while it was silent.
+                engine = await client.inspect(state["host"])
+                if engine is None:
+                    return False
+                return engine.node_id == node_id or engine.state is LocalState.ERROR
             if not node.ready:
                 engine = await client.inspect(state["host"])
                 return engine is not None and engine.state is LocalState.ERROR

@@ -142,3 +142,21 @@ def test_the_successor_of_a_node_that_died_while_it_was_emptied_frees_the_servic
     provider.join("worker-1")
 
     assert node.id not in str(provider.swarm.objects.stored["services"])
+
+
+def test_a_worker_that_was_removed_while_silent_joins_again_if_it_is_still_wanted():
+    provider = swarm_provider.SwarmProvider("manager-0", "worker-0-aaaaaa")
+    node = provider.join_all()["worker-0-aaaaaa"]
+    # Its replacement has failed, so that only the swarm's state has forgotten it.
+    successor = {"worker-0-bbbbbb": {"Role": "worker", "Labels": {}}}
+    swarm = provider.make_swarm(nodes=successor)
+    _cut_off(provider, "worker-0-aaaaaa")
+    provider.update(swarm)
+    assert provider.names("worker") == []
+    provider.machines.all["worker-0-aaaaaa"].reaches_managers = True
+
+    drift = provider.find_drift(node)
+    provider.update(node)
+
+    assert list(drift) == ["availability"]
+    assert provider.names("worker") == ["worker-0-aaaaaa"]
