@@ -6,6 +6,7 @@ kit.ResourceError
 """
 
 import asyncio
+import contextlib
 import http
 import io
 import json
@@ -20,6 +21,7 @@ from azure_swarm.providers import kit
 _KILLED = 137
 _NOT_STARTED = 126
 _LAST_LINES = 5
+_END_SECONDS = 10.0
 _RESTART_SECONDS = 2.0
 _SECONDS = 120.0
 
@@ -190,6 +192,11 @@ class LocalEngine:
     async def _read_last_lines(self, container: str) -> str:
         query = {"stdout": "true", "stderr": "true", "tail": str(_LAST_LINES)}
         try:
+            # The engine reports the end of a step before the log is whole. The wait has
+            # a limit, since a container that restarts may be running again.
+            with contextlib.suppress(TimeoutError):
+                async with asyncio.timeout(_END_SECONDS):
+                    await self._send("POST", f"/containers/{container}/wait")
             log = await self._send("GET", f"/containers/{container}/logs", query=query)
         except LocalEngineError as error:
             # The container is being removed, and its log with it.

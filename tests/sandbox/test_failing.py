@@ -3,7 +3,6 @@
 import asyncio
 import os
 import pathlib
-from typing import TypeVar
 
 import pytest
 
@@ -13,8 +12,6 @@ from sandbox.local_engine import ContainerEnded, LocalEngine, LocalEngineError
 from tests.doubles import virtual_time
 from tests.sandbox import docker
 from tests.waiting import wait_for
-
-_T = TypeVar("_T")
 
 NAME = f"azure-swarm-test-failing-{os.getpid()}"
 
@@ -95,6 +92,14 @@ def test_the_error_about_a_container_that_ends_during_a_step_has_its_last_lines(
         LocalEngineError, match=r"does not keep running; its last lines: no room$"
     ):
         call(lambda engine: engine.execute(NAME, "sleep 30"))
+
+
+def test_the_error_has_lines_that_reach_the_log_after_the_step_was_killed():
+    # A busy engine reports the end of the step before it has logged the last lines.
+    start(script="until test -e /step; do sleep 0.1; done; sleep 1; echo no room")
+
+    with pytest.raises(ContainerEnded, match=r"its last lines: no room$"):
+        call(lambda engine: engine.execute(NAME, "touch /step; kill -9 $$"))
 
 
 def test_the_error_about_a_failed_step_has_its_output():
