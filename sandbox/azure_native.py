@@ -117,8 +117,8 @@ class AzureNativeType(kit.ResourceType):
         if answer is None:
             return None
 
-        found = {key: answer[key] for key in self.inputs if key in answer}
-        known = {key: state[key] for key in self.inputs if key in state}
+        found = self.pick_inputs(answer)
+        known = self.pick_inputs(state)
         inputs = _apply_changes(context.inputs, known, found) if state else found
         return kit.ReadResult(resource_id, answer, inputs)
 

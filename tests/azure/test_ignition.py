@@ -3,7 +3,6 @@
 import copy
 import json
 import subprocess
-from collections.abc import Callable
 from typing import Any
 
 import pytest
@@ -11,8 +10,6 @@ import pytest
 from azure_swarm import boot
 from tests import judges
 from tests.doubles import host_keys
-
-_Validate = Callable[[dict[str, Any]], list[str]]
 
 
 @pytest.fixture(scope="session")

@@ -7,7 +7,6 @@ import json
 import pathlib
 import re
 import subprocess
-from collections.abc import Callable
 from typing import Any
 
 import pytest
@@ -37,7 +36,6 @@ _OTHER_VERSIONS = {
     "azure-native:consumption:Budget": ("2024-08-01", "2021-10-01"),
     "azure-native:operationalinsights:Workspace": ("2023-09-01", "2025-07-01"),
 }
-_Validate = Callable[[list[tuple[str, Any]]], dict[str, Any]]
 
 
 @pytest.fixture(scope="session")

@@ -10,11 +10,6 @@ import pathlib
 from collections.abc import Sequence
 from typing import Any
 
-REFUSAL = (
-    'ERROR: Forbidden({"error":{"code":"AuthorizationFailed","message":"The client '
-    'does not have authorization"}})'
-)
-
 
 def make_sku(
     name: str,

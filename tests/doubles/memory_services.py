@@ -13,7 +13,6 @@ from azure_swarm.providers.swarm.transport.hosts import EngineError
 from tests.doubles import memory_engine, memory_swarm, memory_tasks
 
 _KINDS = ("networks", "configs", "secrets", "services")
-_ENDED = ("shutdown", "failed", "rejected", "complete")
 
 
 class Objects:

@@ -140,9 +140,7 @@ class _Image(kit.ResourceType):
     async def read(
         self, context: kit.Context, resource_id: str, state: kit.Plain
     ) -> kit.ReadResult | None:
-        return kit.ReadResult(
-            resource_id, state, {key: state[key] for key in self.inputs if key in state}
-        )
+        return kit.ReadResult(resource_id, state, self.pick_inputs(state))
 
 
 class _RemoteImage(_Image):

@@ -9,7 +9,6 @@ from stacks import outputs
 from tests.unit.components import samples
 from tests.unit.stacks import environments
 
-_VM = "azure-native:compute:VirtualMachine"
 _NIC = "azure-native:network:NetworkInterface"
 _NODE = "swarm:index:SwarmNode"
 _WEB = """

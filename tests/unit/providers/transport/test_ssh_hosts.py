@@ -8,8 +8,6 @@ import pathlib
 import shlex
 import subprocess
 import sys
-from collections.abc import Callable, Coroutine
-from typing import Any
 
 import asyncssh
 import pytest
@@ -34,8 +32,6 @@ threading.Thread(target=send, daemon=True).start()
 while chunk := connection.recv(65536):
     os.write(1, chunk)
 """
-
-GiveUp = Callable[[ssh_hosts.SshHosts, str, pathlib.Path], Coroutine[Any, Any, None]]
 
 
 async def _time_out(hosts, command, _mark):

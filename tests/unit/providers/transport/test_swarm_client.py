@@ -2,7 +2,6 @@
 
 import asyncio
 import math
-from typing import TypeVar
 
 import pytest
 
@@ -12,8 +11,6 @@ from azure_swarm.providers.swarm.transport.absence import NoManager, QuorumLost
 from azure_swarm.providers.swarm.transport.hosts import EngineError
 from azure_swarm.providers.swarm.transport.swarm_client import SwarmClient
 from tests.doubles import memory_engine, memory_swarm, swarm_provider, virtual_time
-
-_T = TypeVar("_T")
 
 
 class _CountingMachines(memory_swarm.Machines):
