@@ -31,6 +31,9 @@ list_devices() {{ # FILE
 """
 _ATTACH = f"""\
 attach() {{ # LUN FILE GIB
+    # systemd does this on a virtual machine, but not in a container. Without it a unit
+    # with its own view of the mounts would keep the disk after `umount`.
+    mount --make-rshared /
     truncate -s "$3G" "{FOLDER}/$2.img"
     while device=$(list_devices "$2") && [ -z "$device" ]; do
         # Another machine may take the same one.

@@ -233,6 +233,20 @@ def test_a_volume_of_a_host_takes_the_place_of_an_empty_folder_and_of_nothing_el
     assert front.run(f"cat /var/lib/docker/volumes/{left['used']}/_data/file") == "host"
 
 
+def test_the_disk_grows_although_a_unit_began_while_it_was_mounted(environment):
+    front = environment.front
+    rows = environment.read_rows(front)
+    # It has its own view of the mounts, and starts when the load balancer first asks.
+    front.run("systemctl restart swarm-ready.service")
+    environment.azure.update(environment.disk, diskSizeGB=2)
+
+    environment.bring(front)
+
+    size = front.run(f"df --block-size 1G --output=size {disk.FOLDER}")
+    assert size.split()[-1] == "2"
+    assert environment.read_rows(front)[: len(rows)] == rows
+
+
 def test_the_disk_follows_its_host(environment):
     before = environment.read_rows(environment.front)
 
