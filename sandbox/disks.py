@@ -53,6 +53,9 @@ def render_attachments(disks: Mapping[int, tuple[str, int]]) -> str:
 
     `disks` has the file and its size in GiB, by LUN. Azure would take a disk away while
     it is mounted. Here that fails, since data could be lost.
+
+    A file keeps its loop device until it is deleted. Linux would free a device that is
+    in use only later, when another machine has it.
     """
     links = " ".join(f"{_LINKS}/{lun}" for lun in disks)
     lines = [
@@ -63,7 +66,6 @@ def render_attachments(disks: Mapping[int, tuple[str, int]]) -> str:
         '    [ -L "$link" ] || continue',
         '    device=$(readlink "$link")',
         '    if grep -q "^$device " /proc/mounts; then echo "$link is mounted"; exit 1; fi',
-        '    losetup -d "$device"',
         '    rm "$link"',
         "done",
     ]

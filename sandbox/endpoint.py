@@ -109,6 +109,9 @@ class Endpoint(http.server.ThreadingHTTPServer):
             return self._manage(method, target, json.loads(body or b"{}"))
         except arm.ArmError as error:
             return error.status, {}, _describe_error(error.code, error.message)
+        except kit.ResourceError as error:
+            # Not 500, which a client would repeat in silence.
+            return 409, {}, _describe_error("SandboxFailure", str(error))
 
     def _manage(self, method: str, target: str, body: kit.Plain) -> _Answer:
         """Answer a request about resources, from a client that has logged in."""

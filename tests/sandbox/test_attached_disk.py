@@ -29,6 +29,7 @@ _WRITE = (
     "i=0; while :; do i=$((i+1)); echo $(hostname) $i >>/data/rows; usleep 50000; done"
 )
 _SERVICE = "shop_store"
+_SNAPSHOT = "taking a snapshot of the volumes"
 
 
 class _Engine:
@@ -196,6 +197,7 @@ def test_nothing_stops_if_the_disk_is_there(environment):
     environment.bring(environment.front)
 
     assert environment.find_task() == before
+    assert _SNAPSHOT not in environment.messages
 
 
 def test_nothing_stops_while_another_container_uses_the_disk(environment):
@@ -247,11 +249,27 @@ def test_the_disk_grows_although_a_unit_began_while_it_was_mounted(environment):
     assert environment.read_rows(front)[: len(rows)] == rows
 
 
+def test_the_disk_moves_on_after_a_host_kept_it_mounted_for_a_while(environment):
+    front = environment.front
+    rows = environment.read_rows(front)
+    front.run(
+        "systemd-run --unit keeper --property Type=exec unshare --mount sleep 600"
+    )
+    environment.bring(environment.back)
+    front.run("systemctl stop keeper")
+
+    environment.bring(front)
+
+    assert environment.read_rows(front)[: len(rows)] == rows
+
+
 def test_the_disk_follows_its_host(environment):
     before = environment.read_rows(environment.front)
+    snapshots = environment.messages.count(_SNAPSHOT)
 
     environment.bring(environment.back)
 
+    assert environment.messages.count(_SNAPSHOT) == snapshots + 1
     assert environment.find_task()[1] == "back"
     assert environment.read_rows(environment.back)[: len(before)] == before
 
@@ -261,6 +279,7 @@ def test_the_disk_leaves_a_host_that_hangs_and_one_that_is_lost(environment):
     front = environment.front
     back = environment.back
     rows = environment.read_rows(back)
+    snapshots = environment.messages.count(_SNAPSHOT)
     docker.check_output("pause", back.container)
     wait_for(
         lambda: "Down" in front.run("docker node ls --format '{{.Status}}'"),
@@ -270,7 +289,7 @@ def test_the_disk_leaves_a_host_that_hangs_and_one_that_is_lost(environment):
 
     environment.bring(front)
 
-    assert environment.messages.count("taking a snapshot of the volumes") == 2
+    assert environment.messages.count(_SNAPSHOT) == snapshots + 1
     assert [
         message for message in environment.messages if "without a snapshot" in message
     ] == []

@@ -246,6 +246,16 @@ def test_azures_refusal_is_one_sentence(cloud):
     assert "\n" not in str(caught.value)
 
 
+def test_a_step_that_fails_in_the_sandbox_is_named(cloud, monkeypatch):
+    async def fail(*_arguments):
+        raise kit.ResourceError("A step in container 'registry' failed.")
+
+    monkeypatch.setattr(cloud.azure.types["Token"], "generate_password", fail)
+
+    with pytest.raises(kit.ResourceError, match="A step in container 'registry'"):
+        cloud.run(lambda type_, _server: _create(type_))
+
+
 def test_a_request_is_repeated_while_azure_is_busy(cloud):
     async def scenario(type_, server):
         server.refusals = [429]
