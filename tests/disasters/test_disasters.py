@@ -3,8 +3,6 @@
 Each is met as that page says.
 """
 
-import json
-
 from azure_swarm.engine_api import disk
 from tests.day_two import runbooks
 from tests.e2e import environment, mishaps
@@ -100,7 +98,7 @@ def test_a_new_environment_begins_with_a_snapshot(ledger):
         ledger.back_up()
         env.make("down")
         assert env.containers() == []
-        newest = json.loads(env.make("backups", "JSON=1"))[0]
+        newest = env.make_json("backups")[0]
         env.pulumi("stack", "init")
         env.configure(storageSource=newest["id"], protect=True, lock=True)
         env.make("up")

@@ -45,16 +45,17 @@ class Environment:
 
     def make(self, *arguments: str, check: bool = True) -> str:
         """Run `make …` and return its output."""
-        return self._run(
-            [
-                "make",
-                "--no-print-directory",
-                *arguments,
-                f"STACK={self.stack}",
-                f"CLOUD={self.cloud}",
-            ],
-            check,
-        )
+        return self._run(self._call_make(arguments), check)
+
+    def make_json(self, target: str) -> Any:
+        """Run `make … JSON=1` and return its result, without the progress on stderr."""
+        done = self._execute(self._call_make([target, "JSON=1"]))
+        assert done.returncode == 0, done.stdout + done.stderr
+        return json.loads(done.stdout)
+
+    def _call_make(self, arguments: Iterable[str]) -> list[str]:
+        where = [f"STACK={self.stack}", f"CLOUD={self.cloud}"]
+        return ["make", "--no-print-directory", *arguments, *where]
 
     def pulumi(self, *arguments: str, check: bool = True) -> str:
         """Run `sandbox/run pulumi … --stack …` and return its output."""

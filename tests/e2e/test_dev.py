@@ -335,7 +335,7 @@ def test_data_follows_another_storage_host(dev):
 
 def test_a_volume_comes_back_from_a_snapshot(dev):
     orders = dev.count_orders()
-    (taken,) = json.loads(dev.make("backup", "JSON=1"))
+    (taken,) = dev.make_json("backup")
     assert dev.count_orders("PUT", "orders/customer/later-order") == orders + 1
 
     refused = dev.make("restore", "VOLUME=shop_date", check=False)

@@ -5,7 +5,6 @@ deployed it can have it back.
 on a laptop where somebody updates the checkout.
 """
 
-import json
 import shutil
 
 import pytest
@@ -33,6 +32,8 @@ class Laptop:
         shutil.move(folder / "release/examples", self._examples)
         environment.check_health_seldom(self._examples)
         self._program = folder / "release"
+        # It gets the packages of this checkout, which other tests are using meanwhile.
+        (self._program / "tools/setup/venv").write_text("#!/bin/sh\n")
         self.env = Environment(self._files, folder / "sandbox", "azsw-upgrade", "prod")
 
     def check_out(self, *, release):
@@ -65,7 +66,7 @@ def laptop(request, tmp_path_factory):
     try:
         env.pulumi("stack", "init")
         env.configure(**_SMALL)
-        env.make("up")
+        assert "Installing the pinned Python packages" not in env.make("up")
         assert env.count_orders("PUT", "orders/customer/first-order") == 1
         yield laptop
     finally:
@@ -120,6 +121,6 @@ def test_a_killed_update_that_replaces_the_host_with_the_data_continues(laptop):
     env.make("up")
 
     assert env.count_orders() == 1
-    nodes = json.loads(env.pulumi("stack", "output", "nodes", "--json"))
+    nodes = env.outputs["nodes"]
     assert [task["Node"] for task in env.tasks("shop_store")] == [nodes[1]["name"]]
     assert env.changes() == {}
