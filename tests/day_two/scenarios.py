@@ -107,7 +107,7 @@ class Scenarios:
         with mesh, self.env.load() as tally:
             yield tally
         self.keep(scenario, tally, mesh.tally, time.monotonic() - began)
-        if table.ALLOWED[scenario] == "0":
+        if table.ALLOWED[scenario] in ("0", table.VOLUME):
             lost = mesh.tally.failures
             requests = mesh.tally.requests
             assert lost == [], (
@@ -125,7 +125,8 @@ class Scenarios:
         """Run a scenario in which no request may fail."""
         with self.under_load(scenario) as tally:
             change()
-        assert tally.failures == [], f"{len(tally.failures)} of {tally.requests} {LOST}"
+        lost = tally.failures
+        assert lost == [], f"{len(lost)} of {tally.requests} {LOST}: {lost[:10]}"
 
     def list_nodes(self) -> list[tuple[str, str]]:
         """List the swarm's nodes with their states."""
@@ -136,6 +137,18 @@ class Scenarios:
     def list_hosts(self) -> list[tuple[str, str]]:
         """List the nodes that should exist: every host of the outputs, ready."""
         return sorted((node["name"], "Ready") for node in self.env.outputs["nodes"])
+
+
+def list_others(tally: load.Tally, since: float = 0) -> list[str]:
+    """List the failures that have another reason than the store, as the API gives it,
+    and were sent after a moment.
+    """
+    failures = zip(tally.failures, tally.lost_at, strict=True)
+    return [
+        failure
+        for failure, sent in failures
+        if """503 b'{"error":""" not in failure and sent > since
+    ]
 
 
 @contextlib.contextmanager

@@ -8,6 +8,7 @@ from collections.abc import Mapping
 from tests import load
 
 _NOTICED = "what was sent there until the probe noticed, none after"
+VOLUME = "what needs the volume"
 ALLOWED: Mapping[str, str] = {
     "new image digest, start-first": "0",
     "configuration file of a service changes": "0",
@@ -19,12 +20,12 @@ ALLOWED: Mapping[str, str] = {
     "the edge is renamed, and gets its old name back": "0",
     "workers 2 to 4, 4 to 2": "0",
     "workers 2 to 0, 0 to 1, 1 to 0": "0",
-    "every worker and the single manager replaced (new host image)": "0",
+    "every worker and the single manager replaced (new host image)": VOLUME,
     "managers 1 to 3": "0",
     "managers 3 to 5": "0",
     "managers 5 to 3": "0",
     "managers 3 to 1": "0",
-    "all three managers and every worker replaced in one up, quorum polled": "0",
+    "all three managers and every worker replaced in one up, quorum polled": VOLUME,
     "managers 1 to 3, one dies while it joins, then refresh and up": "0",
     "the single manager's replacement killed once the new one is listed, and taken back": "0",
     "the single manager's replacement killed once the new one is a manager, and taken back": "0",
@@ -41,14 +42,14 @@ ALLOWED: Mapping[str, str] = {
     "bad image: never healthy": "0",
     "up killed at 20 random moments, each time refresh and up": "0",
     "network between operator and hosts cut in mid-up, then up": "0",
-    "the VPN lost for a minute while all three managers are replaced, then up": "0",
+    "the VPN lost for a minute while all three managers are replaced, then up": VOLUME,
     "sshd restarted on every host in mid-up": "0",
-    "the engine of the only manager restarts during a refresh, then every host replaced": _NOTICED,
+    "the engine of the only manager restarts during a refresh, then every host replaced": f"{VOLUME}, and {_NOTICED}",
     "all resources moved into a component, up refused, then taken back": "0",
     "disk of a node full, up fails, then up": "0",
     "every host restarted, one at a time, drained": "0",
-    "runbook: every host replaced, the volume moved": "what needs the volume",
-    "the host with the volume lost, then refresh and up": f"what needs the volume, and {_NOTICED}",
+    "runbook: every host replaced, the volume moved": VOLUME,
+    "the host with the volume lost, then refresh and up": f"{VOLUME}, and {_NOTICED}",
     "runbook: a state restored that is older than a host": "0",
     "runbook: jump host lost": "0",
     "runbook: an application and the program rolled back": "0",
@@ -64,6 +65,9 @@ Each row changes something in the sandbox while ten clients send requests throug
 the shop, whose edge publishes its port in `host` mode. Four of these open a new connection for each request. The other
 two use an application with a port in `ingress` mode, and always open new connections. `make test-day-two` writes this
 page: after each scenario that succeeds, its row.
+
+The shop's store stops while the disk with its volume moves to a new host. The API waits 20 seconds for it, and then
+answers 503.
 
 | scenario | `host`: failures | of requests | `ingress`: failures | of requests | allowed | seconds |
 | --- | ---: | ---: | ---: | ---: | --- | ---: |

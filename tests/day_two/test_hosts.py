@@ -5,7 +5,7 @@ import time
 import pytest
 
 from tests.day_two import runbooks
-from tests.day_two.scenarios import MESH, WORKERS, Quorum
+from tests.day_two.scenarios import MESH, WORKERS, Quorum, list_others
 from tests.e2e import environment
 
 COMPOSE = "examples/shop/compose.yaml"
@@ -56,11 +56,12 @@ def test_every_host_is_replaced_including_the_only_manager(scenarios, version):
     before = scenarios.env.swarm_id()
     scenarios.env.configure(hostImage=version)
 
-    scenarios.lossless(
-        "every worker and the single manager replaced (new host image)",
-        scenarios.env.up,
-    )
+    with scenarios.under_load(
+        "every worker and the single manager replaced (new host image)"
+    ) as tally:
+        scenarios.env.up()
 
+    assert list_others(tally) == []
     assert scenarios.env.swarm_id() == before
 
 
@@ -108,12 +109,15 @@ def test_all_three_managers_are_replaced_in_one_up(scenarios, version):
     before = scenarios.env.swarm_id()
     scenarios.env.configure(hostImage=version)
 
-    with Quorum(scenarios.env) as quorum:
-        scenarios.lossless(
-            "all three managers and every worker replaced in one up, quorum polled",
-            scenarios.env.up,
-        )
+    with (
+        Quorum(scenarios.env) as quorum,
+        scenarios.under_load(
+            "all three managers and every worker replaced in one up, quorum polled"
+        ) as tally,
+    ):
+        scenarios.env.up()
 
+    assert list_others(tally) == []
     assert quorum.polls > 0
     assert quorum.lost == []
     assert scenarios.env.swarm_id() == before

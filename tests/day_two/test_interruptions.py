@@ -10,7 +10,7 @@ import time
 import pytest
 
 from tests import waiting
-from tests.day_two.scenarios import LOST, WORKERS, Quorum
+from tests.day_two.scenarios import LOST, WORKERS, Quorum, list_others
 from tests.e2e import mishaps
 
 COMPOSE = "examples/shop/compose.yaml"
@@ -194,7 +194,7 @@ def test_the_vpn_is_lost_for_a_minute_while_managers_are_replaced(scenarios, ver
             run.finish()
         env.make("up")
 
-    _assert_lossless(tally)
+    assert list_others(tally) == []
     assert quorum.lost == []
     _check_swarm(scenarios, swarm_id)
     env.up("--expect-no-changes")
