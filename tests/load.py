@@ -32,6 +32,14 @@ class Tally:
     nodes: set[str] = dataclasses.field(default_factory=set)
     slowest: float = 0.0
 
+    def list_lost_beside_store(self) -> list[str]:
+        """List the failures, without those in which the API waited for its store."""
+        return [
+            failure
+            for failure in self.failures
+            if "The store did not answer" not in failure
+        ]
+
 
 class Load:
     """A load from `fresh` clients that connect for every request and `kept` ones that

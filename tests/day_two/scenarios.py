@@ -20,7 +20,6 @@ WORKERS = 2
 # The application with a port in `ingress` mode.
 MESH = "examples/shop/mesh.yaml"
 MESH_PORT = 8080
-LOST = "requests were lost"
 
 
 @dataclasses.dataclass
@@ -125,8 +124,7 @@ class Scenarios:
         """Run a scenario in which no request may fail."""
         with self.under_load(scenario) as tally:
             change()
-        lost = tally.failures
-        assert lost == [], f"{len(lost)} of {tally.requests} {LOST}: {lost[:10]}"
+        assert_lossless(tally)
 
     def list_nodes(self) -> list[tuple[str, str]]:
         """List the swarm's nodes with their states."""
@@ -139,16 +137,10 @@ class Scenarios:
         return sorted((node["name"], "Ready") for node in self.env.outputs["nodes"])
 
 
-def list_others(tally: load.Tally, since: float = 0) -> list[str]:
-    """List the failures that have another reason than the store, as the API gives it,
-    and were sent after a moment.
-    """
-    failures = zip(tally.failures, tally.lost_at, strict=True)
-    return [
-        failure
-        for failure, sent in failures
-        if """503 b'{"error":""" not in failure and sent > since
-    ]
+def assert_lossless(tally: load.Tally) -> None:
+    """Fail with the first of the lost requests, if there are any."""
+    lost = tally.failures
+    assert lost == [], f"{len(lost)} of {tally.requests} were lost: {lost[:10]}"
 
 
 @contextlib.contextmanager

@@ -5,7 +5,7 @@ import time
 import pytest
 
 from tests.day_two import runbooks
-from tests.day_two.scenarios import MESH, WORKERS, Quorum, list_others
+from tests.day_two.scenarios import MESH, WORKERS, Quorum
 from tests.e2e import environment
 
 COMPOSE = "examples/shop/compose.yaml"
@@ -61,7 +61,7 @@ def test_every_host_is_replaced_including_the_only_manager(scenarios, version):
     ) as tally:
         scenarios.env.up()
 
-    assert list_others(tally) == []
+    assert tally.list_lost_beside_store() == []
     assert scenarios.env.swarm_id() == before
 
 
@@ -117,7 +117,7 @@ def test_all_three_managers_are_replaced_in_one_up(scenarios, version):
     ):
         scenarios.env.up()
 
-    assert list_others(tally) == []
+    assert tally.list_lost_beside_store() == []
     assert quorum.polls > 0
     assert quorum.lost == []
     assert scenarios.env.swarm_id() == before

@@ -10,7 +10,7 @@ import time
 import pytest
 
 from tests import waiting
-from tests.day_two.scenarios import LOST, WORKERS, Quorum, list_others
+from tests.day_two.scenarios import WORKERS, Quorum, assert_lossless
 from tests.e2e import mishaps
 
 COMPOSE = "examples/shop/compose.yaml"
@@ -64,7 +64,7 @@ def test_an_up_that_was_killed_at_any_moment_can_continue(scenarios):
             env.make("up")
             _check_swarm(scenarios, swarm_id)
 
-    assert tally.failures == [], f"{len(tally.failures)} of {tally.requests} {LOST}"
+    assert_lossless(tally)
     env.up("--expect-no-changes")
 
 
@@ -99,7 +99,7 @@ def test_the_replacement_of_the_only_manager_is_killed_and_taken_back(
         env.clear("unattendedUpgrades")
         env.make("up")
 
-    _assert_lossless(tally)
+    assert_lossless(tally)
     assert quorum.lost == []
     _check_swarm(scenarios, swarm_id)
     env.up("--expect-no-changes")
@@ -165,14 +165,10 @@ def test_the_network_to_the_hosts_fails_during_an_up(scenarios):
                 code, output = run.finish()
         env.up()
 
-    _assert_lossless(tally)
+    assert_lossless(tally)
     assert code != 0
     assert "cannot be reached over SSH" in output
     assert "Traceback" not in output
-
-
-def _assert_lossless(tally):
-    assert tally.failures == [], f"{len(tally.failures)} of {tally.requests} {LOST}"
 
 
 def test_the_vpn_is_lost_for_a_minute_while_managers_are_replaced(scenarios, version):
@@ -194,7 +190,7 @@ def test_the_vpn_is_lost_for_a_minute_while_managers_are_replaced(scenarios, ver
             run.finish()
         env.make("up")
 
-    assert list_others(tally) == []
+    assert tally.list_lost_beside_store() == []
     assert quorum.lost == []
     _check_swarm(scenarios, swarm_id)
     env.up("--expect-no-changes")
@@ -235,7 +231,7 @@ def test_all_resources_are_moved_into_a_component(scenarios):
         env.edit(PROGRAM, lambda text: text.replace(MOVED, DECLARED))
         env.make("up")
 
-    _assert_lossless(tally)
+    assert_lossless(tally)
     assert "aliases" in output
     _check_swarm(scenarios, swarm_id)
     env.up("--expect-no-changes")
@@ -254,7 +250,7 @@ def test_sshd_restarts_during_an_up(scenarios):
         mishaps.restart_sshd(env)
         code, output = run.finish()
 
-    _assert_lossless(tally)
+    assert_lossless(tally)
     assert code == 0, output
 
 
@@ -274,7 +270,7 @@ def test_the_disk_of_a_node_is_full(scenarios):
             output = env.up(check=False)
         env.up()
 
-    _assert_lossless(tally)
+    assert_lossless(tally)
     assert "Service 'shop_api' failed: the update is rollback_" in output
     assert f"Host '{idle}' could not pull it: " in output
     assert "no space left on device" in output

@@ -9,7 +9,7 @@ import pytest
 import yaml
 
 from tests.day_two import runbooks
-from tests.day_two.scenarios import create, list_others
+from tests.day_two.scenarios import create
 from tests.day_two.test_hosts import NOTICED_SECONDS
 from tests.e2e import environment, mishaps
 
@@ -26,6 +26,18 @@ def session(tmp_path_factory):
         yield scenarios
         # A failed test may leave protected hosts, which `make down` keeps.
         runbooks.run(scenarios.env, "sandbox/run .venv/bin/python -m sandbox.sweep")
+
+
+def list_others(tally, since=0):
+    """List the failures that have another reason than the store, as the API gives it,
+    and were sent after a moment.
+    """
+    failures = zip(tally.failures, tally.lost_at, strict=True)
+    return [
+        failure
+        for failure, sent in failures
+        if """503 b'{"error":""" not in failure and sent > since
+    ]
 
 
 def test_every_host_is_replaced_and_the_volume_moves(scenarios, version):

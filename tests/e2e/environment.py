@@ -49,9 +49,7 @@ class Environment:
 
     def make_json(self, target: str) -> Any:
         """Run `make … JSON=1` and return its result, without the progress on stderr."""
-        done = self._execute(self._call_make([target, "JSON=1"]))
-        assert done.returncode == 0, done.stdout + done.stderr
-        return json.loads(done.stdout)
+        return self._read(self._call_make([target, "JSON=1"]))
 
     def _call_make(self, arguments: Iterable[str]) -> list[str]:
         where = [f"STACK={self.stack}", f"CLOUD={self.cloud}"]
@@ -117,7 +115,10 @@ class Environment:
 
     def read(self, *arguments: str) -> Any:
         """Run pulumi and return the JSON that it prints."""
-        done = self._execute(self._make_command(arguments))
+        return self._read(self._make_command(arguments))
+
+    def _read(self, command: list[str]) -> Any:
+        done = self._execute(command)
         done.check_returncode()
         return json.loads(done.stdout)
 

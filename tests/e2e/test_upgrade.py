@@ -75,24 +75,13 @@ def laptop(request, tmp_path_factory):
         env.shell("sandbox/run .venv/bin/python -m sandbox.sweep")
 
 
-def list_lost(tally):
-    """List the requests that got no answer for another reason than the store, which the
-    API then names.
-    """
-    return [
-        failure
-        for failure in tally.failures
-        if "The store did not answer" not in failure
-    ]
-
-
 def update(env):
     """Run `make up` under load, and return the lost requests."""
     with env.load() as tally:
         env.make("up")
     assert tally.requests > 100
     assert env.count_orders() == 1
-    return list_lost(tally)
+    return tally.list_lost_beside_store()
 
 
 def test_this_program_takes_over_with_all_data(laptop):
