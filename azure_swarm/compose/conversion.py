@@ -379,6 +379,17 @@ def _read_data(project: model.Project, section: str, key: str) -> bytes:
     return data
 
 
+def _is_server(project: model.Project, name: str) -> bool:
+    """True if a service looks as if it should keep running."""
+    service = project.services[name]
+    if service.get("deploy", {}).get("mode", "").endswith("-job"):
+        return False
+    check = service.get("healthcheck", {})
+    is_checked = bool(check) and not check.get("disable")
+    is_awaited = name in project.list_awaited("service_healthy")
+    return bool(service.get("ports")) or is_checked or is_awaited
+
+
 def _list_warnings(project: model.Project) -> list[model.Notice]:
     """List what loading ignored, what the specs leave out, and what stops tasks."""
     for path, text in engine_rules.find_hindrances(project):
@@ -398,6 +409,12 @@ def _list_warnings(project: model.Project) -> list[model.Notice]:
         deploy = service.get("deploy", {})
         if service.get("restart") and "restart_policy" in deploy:
             project.ignore((*path, "restart"), "deploy.restart_policy takes precedence")
+        elif service.get("restart") == "no" and _is_server(project, name):
+            reason = (
+                "leaves this server down after a crash, and after its host restarts "
+                "or is replaced; remove the key unless the service runs once"
+            )
+            project.warn((*path, "restart"), reason)
         for index, volume in enumerate(service.get("volumes", [])):
             mounted.add(volume.get("source"))
             for option in volume.get("ignored", []):

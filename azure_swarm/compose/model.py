@@ -136,6 +136,13 @@ class Project:
             used.update(service.get("networks") or [DEFAULT_NETWORK])
         return sorted(used)
 
+    def list_awaited(self, condition: str) -> list[str]:
+        """List the services that others depend on with this condition."""
+        awaited = set()
+        for conditions in self.dependencies.values():
+            awaited |= {name for name in conditions if conditions[name] == condition}
+        return sorted(awaited)
+
     def locate(self, path: errors.Path) -> tuple[str, int]:
         """Return the file and line of a key, in the last file that has it.
 

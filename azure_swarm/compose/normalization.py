@@ -18,6 +18,8 @@ _DEPLOY_KEYS = {
 }
 """Keys of a service that repeat one under `deploy`."""
 
+_JOB_MODES = {"": "replicated-job", "global": "global-job"}
+
 # A swarm follows these policies.
 _PULL_POLICIES = frozenset(("always", "missing", "if_not_present"))
 
@@ -64,6 +66,8 @@ def normalize(project: model.Project) -> None:
             project.ignore(("services", name, "pull_policy"), reason)
 
     _resolve_dependencies(project)
+    for name in project.list_awaited("service_completed_successfully"):
+        _make_job(project, name)
 
 
 def _move_to_deploy(project: model.Project, name: str, service: dict[str, Any]) -> None:
@@ -174,3 +178,39 @@ def _resolve_dependencies(project: model.Project) -> None:
     project.dependencies = {
         name: conditions for name, conditions in dependencies.items() if conditions
     }
+
+
+def _make_job(project: model.Project, name: str) -> None:
+    """Make a job of a service whose end others wait for, unless its keys contradict."""
+    service = project.services[name]
+    deploy = service.get("deploy", {})
+    path = ("services", name)
+    mode = deploy.get("mode") or ""
+    if mode not in _JOB_MODES and mode != "replicated":
+        # It is a job already, or its mode is refused later.
+        return
+
+    policy = deploy.get("restart_policy")
+    restart = service.get("restart", "")
+    contradiction: errors.Path = ()
+    if mode == "replicated":
+        contradiction = ("deploy", "mode")
+    elif policy is not None and policy.get("condition") == "any":
+        contradiction = ("deploy", "restart_policy", "condition")
+    elif policy is None and restart.startswith(("always", "unless-stopped")):
+        contradiction = ("restart",)
+    if contradiction:
+        reason = (
+            "keeps the service from being a job, so those that wait for its end "
+            "may start while it runs; remove the key"
+        )
+        project.warn((*path, *contradiction), reason)
+        return
+
+    service["deploy"] = deploy | {"mode": _JOB_MODES[mode]}
+    if service["deploy"].pop("update_config", None) is not None:
+        reason = "the service is a job, since others wait for its end"
+        project.ignore((*path, "deploy", "update_config"), reason)
+    # Docker Compose's default. With the swarm's, a job that fails would never end.
+    if policy is None and not restart:
+        service["restart"] = "no"

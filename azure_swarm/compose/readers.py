@@ -349,6 +349,11 @@ def command(value: Any) -> str | list[str]:
     raise errors.expected("a string or a list of strings", value)
 
 
+def restart(value: Any) -> str:
+    """Accept a string, or false, which tools for YAML 1.1 make of a bare `no`."""
+    return "no" if value is False else text(value)
+
+
 def health_test(value: Any) -> list[str]:
     """Accept a shell command, or a list that starts with CMD, CMD-SHELL or NONE."""
     if isinstance(value, str):

@@ -269,7 +269,8 @@ _EXTENDS = Table(
 SERVICE = Table(
     "a service",
     {
-        **_keys(text, "hostname image isolation restart stop_signal user working_dir"),
+        **_keys(text, "hostname image isolation stop_signal user working_dir"),
+        **_keys(readers.restart, "restart"),
         **_keys(boolean, "init read_only stdin_open tty"),
         **_keys(unique_texts, "cap_add cap_drop"),
         **_keys(text_or_texts, "dns dns_search"),

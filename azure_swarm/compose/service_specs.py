@@ -154,7 +154,8 @@ def _make_attachments(
 def _make_restart(project: model.Project, name: str) -> dict[str, Any] | None:
     """Return the policy of `deploy`, or else that of `restart`.
 
-    Docker says that it ignores `restart`, but it does not.
+    Docker says that it ignores `restart`, but it ignores only `no`, and so restarts
+    what should run once.
     """
     service = project.services[name]
     policy = service.get("deploy", {}).get("restart_policy")
@@ -181,6 +182,8 @@ def _make_restart(project: model.Project, name: str) -> dict[str, Any] | None:
         return {"Condition": "on-failure", "MaxAttempts": int(attempts or 0)}
     if condition in ("always", "unless-stopped"):
         return {"Condition": "any"}
+    if condition == "no":
+        return {"Condition": "none"}
     return None
 
 

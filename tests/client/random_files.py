@@ -219,7 +219,7 @@ class Generator:
             ),
             "isolation": self._any("default"),
             "logging": self._any({}, {"driver": "x"}, {"options": {"a": 1, "b": None}}),
-            "restart": self._any("always", "no", "on-failure:3", "unless-stopped"),
+            "restart": self._any("always", "on-failure:3", "unless-stopped"),
             "privileged": self._any(True),
             "tmpfs": self._any("/run"),
             "depends_on": self._any([]),

@@ -5,7 +5,6 @@ services:
   b: {image: nginx, restart: unless-stopped}
   c: {image: nginx, restart: on-failure}
   d: {image: nginx, restart: "on-failure:5"}
-  e: {image: nginx, restart: "no"}
   f: {image: nginx, restart: ""}
   g: {image: nginx, restart: always, deploy: {restart_policy: {condition: none}}}
   h: {image: nginx, restart: "on-failure:0"}

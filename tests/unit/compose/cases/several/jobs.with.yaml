@@ -1,2 +1,2 @@
 services:
-  a: {image: nginx, restart: "no", deploy: {mode: global, endpoint_mode: dnsrr}}
+  a: {image: nginx, restart: on-failure, deploy: {mode: global, endpoint_mode: dnsrr}}

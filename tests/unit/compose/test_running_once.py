@@ -1,0 +1,117 @@
+"""Services that run once: `restart: "no"`, and those whose end others wait for."""
+
+import pytest
+
+from azure_swarm import compose
+
+_AWAITING = (
+    "b: {image: x, depends_on: {a: {condition: service_completed_successfully}}}"
+)
+_NEVER = {"Condition": "none"}
+
+
+def _convert(folder, keys, other="", dialect=None):
+    file = folder / "compose.yaml"
+    file.write_text(f"services: {{a: {{image: x, {keys}}}, {other}}}")
+    return compose.convert(compose.load([file], "st", environment={}, dialect=dialect))
+
+
+def _get_policy(spec):
+    return spec.services["a"]["TaskTemplate"].get("RestartPolicy")
+
+
+def _list_warned(spec):
+    return [notice.key for notice in spec.warnings]
+
+
+@pytest.mark.parametrize("dialect", compose.Dialect)
+@pytest.mark.parametrize("value", ['"no"', "no", "false"])
+def test_restart_no_is_the_condition_none(tmp_path, value, dialect):
+    spec = _convert(tmp_path, f"restart: {value}", dialect=dialect)
+
+    assert (_get_policy(spec), spec.warnings) == (_NEVER, [])
+
+
+def test_the_restart_policy_takes_precedence(tmp_path):
+    keys = "restart: no, ports: [80], deploy: {restart_policy: {condition: any}}"
+
+    spec = _convert(tmp_path, keys)
+
+    assert _get_policy(spec) == {"Condition": "any"}
+    assert [notice.reason for notice in spec.warnings] == [
+        "has no effect: deploy.restart_policy takes precedence"
+    ]
+
+
+@pytest.mark.parametrize(
+    ("keys", "other"),
+    [
+        ("ports: ['80:80']", ""),
+        ("healthcheck: {test: ready}", ""),
+        ("", "b: {image: x, depends_on: {a: {condition: service_healthy}}}"),
+    ],
+)
+def test_a_server_that_is_never_restarted_has_a_warning(tmp_path, keys, other):
+    [notice] = _convert(tmp_path, f"restart: no, {keys}", other).warnings
+
+    assert notice.key == "restart"
+    assert notice.reason.startswith("leaves this server down after a crash")
+
+
+@pytest.mark.parametrize(
+    ("keys", "mode", "policy"),
+    [
+        ("", {"ReplicatedJob": {}}, _NEVER),
+        ("restart: no, healthcheck: {test: ready}", {"ReplicatedJob": {}}, _NEVER),
+        ("deploy: {mode: global}", {"GlobalJob": {}}, _NEVER),
+        (
+            "restart: 'on-failure:3', scale: 2",
+            {"ReplicatedJob": {"MaxConcurrent": 2, "TotalCompletions": 2}},
+            {"Condition": "on-failure", "MaxAttempts": 3},
+        ),
+        (
+            "deploy: {restart_policy: {max_attempts: 2}}",
+            {"ReplicatedJob": {}},
+            {"MaxAttempts": 2},
+        ),
+        # A job would run again if its spec changed.
+        ("deploy: {mode: replicated-job}", {"ReplicatedJob": {}}, None),
+    ],
+)
+def test_a_service_whose_end_is_awaited_is_a_job(tmp_path, keys, mode, policy):
+    spec = _convert(tmp_path, keys, _AWAITING)
+
+    assert (spec.services["a"]["Mode"], _get_policy(spec)) == (mode, policy)
+    assert spec.warnings == []
+
+
+def test_the_job_loses_the_update_policy_and_a_service_that_extends_it_does_not(
+    tmp_path,
+):
+    keys = "deploy: {update_config: {order: start-first}}"
+
+    spec = _convert(tmp_path, keys, f"{_AWAITING}, c: {{extends: a}}")
+
+    assert "UpdateConfig" not in spec.services["a"]
+    assert _list_warned(spec) == ["deploy.update_config"]
+    assert spec.services["c"]["UpdateConfig"]["Order"] == "start-first"
+    assert spec.services["c"]["Mode"] == {"Replicated": {}}
+
+
+@pytest.mark.parametrize(
+    ("keys", "key"),
+    [
+        ("restart: always", "restart"),
+        ("restart: unless-stopped", "restart"),
+        ("deploy: {mode: replicated}", "deploy.mode"),
+        (
+            "deploy: {restart_policy: {condition: any}}",
+            "deploy.restart_policy.condition",
+        ),
+    ],
+)
+def test_a_key_that_contradicts_a_job_stays_and_has_a_warning(tmp_path, keys, key):
+    spec = _convert(tmp_path, keys, _AWAITING)
+
+    assert spec.services["a"]["Mode"] == {"Replicated": {}}
+    assert _list_warned(spec) == [key]
