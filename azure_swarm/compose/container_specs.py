@@ -3,9 +3,12 @@
 It has the command, the environment, mounts, configs and secrets, and the health check.
 """
 
+import base64
+import json
 from typing import Any
 
-from azure_swarm.compose import errors, model, short_syntax
+from azure_swarm import user_files
+from azure_swarm.compose import errors, model, readers, sections, short_syntax
 
 _READABLE_BY_ALL = 0o444
 _MOUNT_OPTIONS = {
@@ -17,6 +20,9 @@ _MOUNT_OPTIONS = {
     "image": "image",
 }
 """The types of mounts, and the key that holds the options of each."""
+# The modes that stand for the names of profiles.
+_SECCOMP = {"unconfined": "unconfined", "builtin": "default"}
+_APPARMOR = {"unconfined": "disabled", "docker-default": "default"}
 
 
 def present(fields: dict[str, Any]) -> dict[str, Any]:
@@ -147,7 +153,61 @@ def _make_privileges(project: model.Project, name: str) -> dict[str, Any]:
     if "Config" in source:
         config = project.object_name("configs", source["Config"])
         source["Config"] = f"config:{config}"
-    return {"CredentialSpec": source} if source else {}
+    privileges = {"CredentialSpec": source}
+
+    for index, option in enumerate(project.services[name].get("security_opt", [])):
+        try:
+            _add_security_option(project, privileges, option)
+        except errors.Refusal as refusal:
+            # `docker stack deploy` drops every option, so a stack may run without one.
+            reason = f"it {refusal.text}".removesuffix(".")
+            project.ignore(("services", name, "security_opt", index), reason)
+    return filled(privileges)
+
+
+def _add_security_option(
+    project: model.Project,
+    privileges: dict[str, Any],
+    option: Any,
+) -> None:
+    """Add an entry of `security_opt` to `Privileges`, or raise a `Refusal`."""
+    text = readers.text(option)
+    kind, _, value = text.partition("=" if "=" in text else ":")
+    field, _, label = value.partition(":")
+
+    if kind == "no-new-privileges":
+        privileges["NoNewPrivileges"] = value in ("", "1") or readers.boolean(value)
+    elif kind == "seccomp":
+        privileges["Seccomp"] = _make_seccomp(project, value)
+    elif kind == "apparmor":
+        if value not in _APPARMOR:
+            raise errors.expected(
+                "a profile that a swarm can choose: unconfined", value
+            )
+        privileges["AppArmor"] = {"Mode": _APPARMOR[value]}
+    elif kind == "label" and value == "disable":
+        privileges.setdefault("SELinuxContext", {})["Disable"] = True
+    elif kind == "label" and field in ("user", "role", "type", "level"):
+        privileges.setdefault("SELinuxContext", {})[field.title()] = label
+    else:
+        wanted = "an option of a swarm: no-new-privileges, seccomp, apparmor or label"
+        raise errors.expected(wanted, text)
+
+
+def _make_seccomp(project: model.Project, profile: str) -> dict[str, str]:
+    """Return `Seccomp` for the name of a profile, or for the path of its file."""
+    if profile in _SECCOMP:
+        return {"Mode": _SECCOMP[profile]}
+
+    file = project.directory / profile
+    sections.check_inside(file, project.directory, project.options, profile)
+    try:
+        rules = json.loads(user_files.read(file))
+    except (OSError, ValueError) as error:
+        wanted = "unconfined, or a readable file with a profile in JSON"
+        raise errors.expected(wanted, profile) from error
+    compact = json.dumps(rules, separators=(",", ":"))
+    return {"Mode": "custom", "Profile": base64.b64encode(compact.encode()).decode()}
 
 
 def _make_references(
@@ -273,8 +333,10 @@ def _make_mount_options(
         fields = {
             "SizeBytes": options.get("size"),
             "Mode": options.get("mode"),
+            "Options": [["exec"]] if volume.get("exec") else None,
         }
-        return {"TmpfsOptions": filled(fields)} if "tmpfs" in volume else {}
+        has_options = "tmpfs" in volume or volume.get("exec")
+        return {"TmpfsOptions": filled(fields)} if has_options else {}
     if kind == "image":
         subpath = options.get("subpath")
         return {"ImageOptions": {"Subpath": subpath}} if subpath else {}

@@ -89,8 +89,15 @@ class StackSpec:
         return [need for need in self.needs if need.engine > engine]
 
 
-def convert(project: model.Project) -> StackSpec:
-    """Convert a project. Raise a `ComposeError` if a swarm cannot run it."""
+def convert(project: model.Project, engine: int | None = None) -> StackSpec:
+    """Convert a project. Raise a `ComposeError` if a swarm cannot run it.
+
+    With the major version of the hosts' engine, leave out what that would ignore.
+    """
+    needs = versions.list_engine_needs(project)
+    if engine is not None:
+        versions.drop_too_new(project, engine)
+
     services = dict(sorted(project.services.items()))
     built = {name for name in services if "build" in services[name]}
 
@@ -141,7 +148,7 @@ def convert(project: model.Project) -> StackSpec:
         published=published,
         warnings=_list_warnings(project),
         reading=project.reading,
-        needs=versions.list_engine_needs(project),
+        needs=needs,
     )
     for error in list_invalid_names(project):
         raise error
@@ -402,10 +409,10 @@ def _list_warnings(project: model.Project) -> list[model.Notice]:
             if port.get("host_ip"):
                 number = port.get("published") or port.get("target", 0)
                 reason = (
-                    f"a swarm publishes port {number} on every address, "
-                    f"not only on {port['host_ip']}"
+                    f"has port {number} on every address, not only on "
+                    f"{port['host_ip']}, since a swarm cannot choose one"
                 )
-                project.ignore((*path, "ports"), reason)
+                project.warn((*path, "ports"), reason)
         deploy = service.get("deploy", {})
         if service.get("restart") and "restart_policy" in deploy:
             project.ignore((*path, "restart"), "deploy.restart_policy takes precedence")
@@ -418,12 +425,12 @@ def _list_warnings(project: model.Project) -> list[model.Notice]:
         for index, volume in enumerate(service.get("volumes", [])):
             mounted.add(volume.get("source"))
             for option in volume.get("ignored", []):
-                reason = f"Docker does not know the option {option}"
-                project.ignore((*path, "volumes", index), reason)
+                reason = f"is mounted without the option {option}, which a swarm lacks"
+                project.warn((*path, "volumes", index), reason)
         for entry in service.get("extra_hosts", []):
             if ":" not in entry:
-                reason = f"{errors.show(entry)} has no address"
-                project.ignore((*path, "extra_hosts"), reason)
+                reason = f"loses {errors.show(entry)}, which has no address"
+                project.warn((*path, "extra_hosts"), reason)
 
     joined = project.list_used_networks()
     for key in joined:
@@ -445,4 +452,4 @@ def _list_warnings(project: model.Project) -> list[model.Notice]:
     for key in project.volumes:
         if key not in mounted:
             project.ignore(("volumes", key), "no service mounts it")
-    return sorted(set(project.notices))
+    return model.condense(project.notices)

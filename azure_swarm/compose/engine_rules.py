@@ -16,7 +16,9 @@ from azure_swarm.compose.short_syntax import PROPAGATIONS
 from azure_swarm.engine_api import constraints
 
 Refusals = Iterator[tuple[errors.Path, str]]
+_Subnet = ipaddress.IPv4Network | ipaddress.IPv6Network
 
+_SUBNET_EXAMPLE = "a subnet such as 10.1.0.0/24"
 _LEAST_CPUS = 10**6
 _LEAST_MEMORY = 4 * 1024**2
 _LEAST_INTERVAL = 10**6
@@ -81,6 +83,7 @@ def find_refusals(project: model.Project) -> Refusals:
         if not declaration.get("external"):
             for path, text in _check_network(declaration):
                 yield ("networks", key, *path), text
+    yield from _check_overlaps(project)
 
 
 def _check_deploy(service: dict[str, Any]) -> Refusals:
@@ -216,12 +219,14 @@ def _check_network(declaration: dict[str, Any]) -> Refusals:
     pools = declaration.get("ipam", {}).get("config", [])
     for index, pool in enumerate(pools):
         path = ("ipam", "config", index)
-        try:
-            subnet = ipaddress.ip_network(pool.get("subnet", ""), strict=False)
-        except ValueError:
-            got = pool.get("subnet")
-            refusal = errors.expected("a subnet such as 10.1.0.0/24", got)
+        subnet = _find_subnet(pool.get("subnet", ""))
+        if subnet is None:
+            refusal = errors.expected(_SUBNET_EXAMPLE, pool.get("subnet"))
             yield (*path, "subnet"), refusal.text
+            continue
+        if pool.get("ip_range") and _find_subnet(pool["ip_range"]) is None:
+            refusal = errors.expected(_SUBNET_EXAMPLE, pool["ip_range"])
+            yield (*path, "ip_range"), refusal.text
             continue
 
         for key in ("ip_range", "gateway"):
@@ -237,6 +242,41 @@ def _check_network(declaration: dict[str, Any]) -> Refusals:
             if not inside:
                 refusal = errors.expected(f"within the subnet {subnet}", pool[key])
                 yield (*path, key), refusal.text
+
+
+def _check_overlaps(project: model.Project) -> Refusals:
+    """Find subnets that overlap: the managers accept them, but give tasks no address."""
+    taken: dict[_Subnet, str] = {}
+    for key in project.list_used_networks():
+        declaration = project.networks.get(key, {})
+        ipam = declaration.get("ipam", {})
+        if declaration.get("external") or ipam.get("driver") not in (None, "default"):
+            continue
+
+        for index, pool in enumerate(ipam.get("config", [])):
+            subnet = _find_subnet(pool.get("subnet", ""))
+            # Networks may share a subnet if each has a range of it.
+            if subnet is None or pool.get("ip_range"):
+                continue
+            for other, owner in taken.items():
+                if subnet.overlaps(other):
+                    text = (
+                        f"must not overlap {other} of the network {owner}; "
+                        f"got {errors.show(pool['subnet'])}."
+                    )
+                    yield ("networks", key, "ipam", "config", index, "subnet"), text
+            taken[subnet] = key
+
+
+def _find_subnet(text: str) -> _Subnet | None:
+    """Return the subnet of an address with a prefix length; Python also takes less."""
+    _, _, length = text.partition("/")
+    if not length.isdigit():
+        return None
+    try:
+        return ipaddress.ip_network(text, strict=False)
+    except ValueError:
+        return None
 
 
 def find_hindrances(project: model.Project) -> Refusals:

@@ -4,19 +4,41 @@
 runs on a node. So the content travels as a config, and a change of it updates the
 service. A folder becomes a config for each of its files, in an empty folder of the
 container. Images are built here, so their files only have to exist.
+
+The same commit must make the same service on every machine. So a file's mode is the
+one that git knows, and what editors and systems leave in a folder stays behind.
 """
 
+import fnmatch
 import hashlib
 import os
 import pathlib
 import posixpath
 import re
+import stat
 from typing import Any
 
+from azure_swarm import user_files
 from azure_swarm.compose import conversion, errors, model, sections
 
 _MOST_FILES = 50
 _NAME_LENGTH = 12
+_LEFTOVERS = (
+    # macOS and Windows
+    ".DS_Store",
+    "._*",
+    "Thumbs.db",
+    "[Dd]esktop.ini",
+    "*:Zone.Identifier",
+    # Editors and Python
+    "*~",
+    ".*.sw[a-p]",
+    "#*#",
+    ".#*",
+    "*.kate-swp",
+    "__pycache__",
+)
+_LEFTOVER = re.compile("|".join(map(fnmatch.translate, _LEFTOVERS)))
 
 
 def attach(project: model.Project) -> None:
@@ -30,11 +52,11 @@ def attach(project: model.Project) -> None:
             context = pathlib.Path(build["context"])
             if "dockerfile_inline" in build:
                 wanted = "a folder"
-                exists = context.is_dir()
+                exists = os.path.isdir(context)
             else:
                 dockerfile = build.get("dockerfile", "Dockerfile")
                 wanted = f"a folder with the file {dockerfile}"
-                exists = (context / dockerfile).is_file()
+                exists = user_files.is_file(context / dockerfile)
             if not exists:
                 text = f"must be {wanted}; got '{build['context']}'."
                 raise project.refuse(("services", name, "build", "context"), text)
@@ -44,10 +66,10 @@ def attach(project: model.Project) -> None:
             if not isinstance(volume.get("source"), model.LocalPath):
                 volumes.append(volume)
                 continue
+            path = ("services", name, "volumes", index)
             try:
-                volumes += _replace_mount(project, service, volume)
+                volumes += _replace_mount(project, path, service, volume)
             except errors.Refusal as refusal:
-                path = ("services", name, "volumes", index)
                 raise project.refuse(path, refusal.text) from refusal
         service["volumes"] = volumes
 
@@ -61,54 +83,112 @@ def attach(project: model.Project) -> None:
             raise project.refuse(("volumes", key, "driver_opts", "device"), text)
 
 
+def is_leftover(name: str) -> bool:
+    """True for a file or folder that an editor or a system writes by itself."""
+    return _LEFTOVER.fullmatch(name) is not None
+
+
 def _replace_mount(
     project: model.Project,
+    path: errors.Path,
     service: dict[str, Any],
     volume: dict[str, Any],
 ) -> list[dict[str, Any]]:
     """Add a mount's files to a service's configs; return the volumes that remain."""
     source = pathlib.Path(volume["source"])
-    sections.check_inside(source, project.directory, project.options)
-    if not volume.get("read_only"):
+    written = volume["source"].written
+    try:
+        sections.check_inside(source, project.directory, project.options, written)
+    except errors.Refusal as refusal:
+        if not written.startswith("~"):
+            raise
         raise errors.Refusal(
-            f"must be read-only, since the nodes only get a copy of {source}; "
-            "end it with :ro, or use a named volume for data."
+            "must be an absolute path if you mean the nodes, since ~ is your home on "
+            f"this machine, from which nothing travels {sections.UNLESS_ALLOWED}; "
+            f"got {errors.show(written)}."
+        ) from refusal
+    if not volume.get("target"):
+        raise errors.Refusal("must have a target, since its type is bind.")
+
+    is_file = user_files.is_file(source)
+    if not volume.get("read_only"):
+        if not is_file:
+            raise errors.Refusal(
+                f"must be read-only, since the nodes only get a copy of {source}; "
+                "end it with :ro, or use a named volume for data."
+            )
+        reason = (
+            "is mounted read-only, since the nodes only get a copy of the file; "
+            "end it with :ro, or use a named volume if the container writes to it"
         )
-    if not source.exists():
+        project.warn(path, reason)
+    if not os.path.exists(source):
         text = f"must name a file or folder that exists; {source} does not."
         raise errors.Refusal(text)
 
-    files = [source]
-    if not source.is_file():
-        files = sorted(file for file in source.rglob("*") if file.is_file())
-    if len(files) > _MOST_FILES:
-        text = f"must have at most {_MOST_FILES} files; {source} has {len(files)}."
-        raise errors.Refusal(text)
-
-    limit = conversion.MAXIMUM_DATA["configs"]
+    files = [source] if is_file else _list_files(project, path, source)
     configs = []
     for file in files:
-        status = file.stat()
-        if not 1 <= status.st_size <= limit:
-            raise errors.Refusal(
-                f"must have files of 1 to {limit} bytes, "
-                f"since they travel as configs; {file} has {status.st_size}."
-            )
-
-        # The key is short, and its hash tells it from that of any other file.
-        path = os.path.relpath(file, project.directory)
-        name = re.sub(r"[^A-Za-z0-9]+", "-", pathlib.Path(path).name)
-        name = name.strip("-")[:_NAME_LENGTH]
-        digest = hashlib.sha256(path.encode()).hexdigest()[:8]
-        key = f"{name}-{digest}" if name else digest
-        project.configs[key] = {"file": str(file)}
-
-        relative = file.relative_to(source).as_posix()
+        relative = _decode(file.relative_to(source))
         target = posixpath.normpath(posixpath.join(volume["target"], relative))
-        mode = (status.st_mode & 0o777) | 0o444
+        # Git knows only whether the owner may execute a file; the rest is the umask's.
+        mode = 0o755 if file.stat().st_mode & stat.S_IXUSR else 0o644
+        key = _declare_config(project, file)
         configs.append({"source": key, "target": target, "mode": mode})
     service["configs"] = [*service.get("configs", []), *configs]
 
-    if source.is_file():
+    if is_file:
         return []
-    return [{"type": "tmpfs", "target": volume["target"]}]
+    return [{"type": "tmpfs", "target": volume["target"], "place": volume["place"]}]
+
+
+def _list_files(
+    project: model.Project,
+    path: errors.Path,
+    folder: pathlib.Path,
+) -> list[pathlib.Path]:
+    """List the files of a folder that travel, and warn of empty ones, which cannot."""
+    files = []
+    empty = []
+    for file in sorted(folder.rglob("*")):
+        relative = file.relative_to(folder)
+        if not file.is_file() or any(map(is_leftover, relative.parts)):
+            continue
+        if file.stat().st_size:
+            files.append(file)
+        else:
+            empty.append(_decode(relative))
+
+    if len(files) > _MOST_FILES:
+        text = f"must have at most {_MOST_FILES} files; {folder} has {len(files)}."
+        raise errors.Refusal(text)
+    if empty:
+        reason = f"is mounted without {', '.join(empty)}: an empty file cannot travel"
+        project.warn(path, reason)
+    return files
+
+
+def _declare_config(project: model.Project, file: pathlib.Path) -> str:
+    """Add the config with the content of a file, and return its key."""
+    size = file.stat().st_size
+    limit = conversion.MAXIMUM_DATA["configs"]
+    if not 1 <= size <= limit:
+        advice = "put it into the image" if size else "put a line into it"
+        raise errors.Refusal(
+            f"must have files of 1 to {limit} bytes, since they travel as configs; "
+            f"{file} has {size}, so {advice}, or use a named volume for data."
+        )
+
+    # The key is short, and its hash tells it from that of any other file.
+    name = re.sub(r"[^A-Za-z0-9]+", "-", file.name)
+    name = name.strip("-")[:_NAME_LENGTH]
+    path = os.path.relpath(file, project.directory)
+    digest = hashlib.sha256(os.fsencode(path)).hexdigest()[:8]
+    key = f"{name}-{digest}" if name else digest
+    project.configs[key] = {"file": str(file)}
+    return key
+
+
+def _decode(path: pathlib.Path) -> str:
+    """Return a path as UTF-8 reads it, whatever the locale."""
+    return os.fsencode(path).decode(errors="replace")

@@ -1,10 +1,11 @@
 """A loaded project: every section in long form, merged over all files."""
 
+import collections
 import dataclasses
 import enum
 import pathlib
-from collections.abc import Mapping
-from typing import Any, Self
+from collections.abc import Iterable, Mapping
+from typing import Any, Self, TypeVar
 
 from azure_swarm.compose import documents, errors, interpolation
 from azure_swarm.engine_api import names
@@ -16,12 +17,18 @@ STACK_NAME = "[a-z][a-z0-9-]{0,30}"
 SECTIONS = ("services", "networks", "volumes", "secrets", "configs")
 DEFAULT_NETWORK = "default"
 
+_FEWEST_REPETITIONS = 3
+_Notice = TypeVar("_Notice", bound="Notice")
+
 
 class LocalPath(str):
     """An absolute path on this machine, not on the nodes.
 
     The file has it as a relative path, or as one in the home directory.
     """
+
+    written = ""
+    """The path as the file has it."""
 
 
 class Dialect(enum.Enum):
@@ -77,6 +84,24 @@ class Notice:
         """Return the error that is raised for the notice if `strict` is set."""
         text = f"{self.reason}."
         return errors.StrictError(self.file, text, self.line, (self.full_key,))
+
+
+def condense(notices: Iterable[_Notice]) -> list[_Notice]:
+    """Sort notices, and let one stand for many that say the same about a key."""
+    groups = collections.defaultdict(list)
+    for notice in sorted(set(notices)):
+        key, _, _ = notice.key.partition("[")
+        groups[notice.file, key, notice.reason].append(notice)
+
+    condensed = []
+    for first, *others in groups.values():
+        if len(others) < _FEWEST_REPETITIONS:
+            condensed += [first, *others]
+            continue
+        places = dict.fromkeys(other.service or other.key for other in others)
+        reason = f"{first.reason} ({len(others)} more like it in {', '.join(places)})"
+        condensed.append(dataclasses.replace(first, reason=reason))
+    return sorted(condensed)
 
 
 @dataclasses.dataclass(frozen=True)
@@ -143,6 +168,14 @@ class Project:
             awaited |= {name for name in conditions if conditions[name] == condition}
         return sorted(awaited)
 
+    def get_written(self, path: errors.Path) -> errors.Path:
+        """Return the path in the files of a key here. That of a volume may differ."""
+        match path:
+            case ("services", str(name), "volumes", int(index), *rest):
+                place = self.services[name]["volumes"][index]["place"]
+                return ("services", name, *place, *rest)
+        return path
+
     def locate(self, path: errors.Path) -> tuple[str, int]:
         """Return the file and line of a key, in the last file that has it.
 
@@ -157,6 +190,7 @@ class Project:
 
     def refuse(self, path: errors.Path, text: str) -> errors.KeyRefused:
         """Return the error that refuses a key of the merged files."""
+        path = self.get_written(path)
         file, line = self.locate(path)
         holding = [document for document in self.files if document.holds(path)]
         raw = holding[-1].get(path) if holding else None
@@ -165,6 +199,7 @@ class Project:
 
     def warn(self, path: errors.Path, reason: str) -> None:
         """Add a notice about a key."""
+        path = self.get_written(path)
         file, line = self.locate(path)
         self.add(Notice.at(file, line, path, reason))
 

@@ -38,8 +38,12 @@ def normalize(project: model.Project) -> None:
     is_stack = project.dialect is model.Dialect.STACK
     for name, service in project.services.items():
         _move_to_deploy(project, name, service)
-        tmpfs = service.pop("tmpfs", [])
-        service["volumes"] = [*service.get("volumes", []), *tmpfs]
+        # The list gains and loses entries, so each remembers its place for messages.
+        volumes = []
+        for key in ("volumes", "tmpfs"):
+            for index, volume in enumerate(service.pop(key, [])):
+                volumes.append(volume | {"place": (key, index)})
+        service["volumes"] = volumes
 
         try:
             for key in ("command", "entrypoint"):

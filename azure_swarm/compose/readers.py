@@ -25,7 +25,10 @@ _DECIMAL = re.compile(r"[-+]?([0-9]+\.?[0-9]*|\.[0-9]+)([eE][-+]?[0-9]+)?$")
 _INTEGER = re.compile(r"[-+]?[0-9]{1,19}$")
 _OCTAL = re.compile(r"0?[oO]?[0-7]{1,11}$")
 _BRACKETS = re.compile(r"\A\[(.+)\]\Z", re.DOTALL)
-_LARGEST = 2**63 - 1
+# Pulumi carries numbers as floats, which have no larger whole numbers without gaps.
+_LARGEST = 2**53
+_NO_LIMIT = 2**63 - 1
+_TMPFS_DEFAULTS = ("defaults", "nodev", "nosuid")
 _ENCODER = json.JSONEncoder(sort_keys=True)
 _SIMILARITY = 0.75
 _LONGEST_GUESS = 40
@@ -43,6 +46,8 @@ class Key:
     read: Reader = anything
     ignored: str = ""
     """Why the key has no effect on a swarm."""
+    ignored_values: Mapping[str, str] | None = None
+    """Other reasons, by a value's text before its colon. `{}` is the text after it."""
     refused: str = ""
     """What to do instead of using the key. Ignoring it would change the service."""
     stack: str = ""
@@ -97,8 +102,8 @@ class Table:
                 raise errors.Refusal(f"is refused: {key.refused}.", (name,))
             elif key.ignored:
                 continue
-            # A key without a value counts as absent, except for a command.
-            elif item is not None or key.read is command:
+            # A key without a value counts as absent, unless it is required or a command.
+            elif item is not None or key.read is command or name in self.required:
                 fields[name] = read_at(key.read, name, item)
         return self.finish(fields)
 
@@ -165,6 +170,8 @@ class Named:
     read: Reader
     listed: bool = False
     """A list of names stands for a mapping without values."""
+    needs_values: bool = False
+    """A name without a value is refused."""
 
     def __call__(self, value: Any) -> dict[str, Any]:
         if self.listed and isinstance(value, list):
@@ -172,10 +179,11 @@ class Named:
         if not isinstance(value, dict):
             forms = "a list or a mapping" if self.listed else "a mapping"
             raise errors.expected(forms, value)
-        return {
-            key: None if item is None else read_at(self.read, key, item)
-            for key, item in value.items()
-        }
+        named = dict.fromkeys(value)
+        for key, item in value.items():
+            if item is not None or self.needs_values:
+                named[key] = read_at(self.read, key, item)
+        return named
 
 
 @functools.cache
@@ -255,9 +263,16 @@ def integer(value: Any) -> int:
         value = int(value)
     is_whole_float = isinstance(value, float) and value.is_integer()
     is_whole = type(value) is int or is_whole_float
-    if is_whole and -_LARGEST <= value <= _LARGEST:
-        return int(value)
-    raise errors.expected("a whole number", value)
+    if not is_whole:
+        raise errors.expected("a whole number", value)
+    if abs(value) > _LARGEST:
+        raise errors.expected("a whole number of at most 53 bits", value)
+    return int(value)
+
+
+def ulimit(value: Any) -> int:
+    """Accept a whole number. The largest one of 64 bits means no limit, as -1 does."""
+    return -1 if value in (_NO_LIMIT, str(_NO_LIMIT)) else integer(value)
 
 
 def natural(value: Any) -> int:
@@ -282,11 +297,11 @@ def number(value: Any) -> int | float:
     """Accept a finite number."""
     if isinstance(value, str) and _DECIMAL.match(value):
         value = float(value)
-    if type(value) is int:
-        return value
-    if isinstance(value, float) and math.isfinite(value):
-        return value
-    raise errors.expected("a number", value)
+    if type(value) is not int and not isinstance(value, float):
+        raise errors.expected("a number", value)
+    if not -_LARGEST <= value <= _LARGEST:
+        raise errors.expected("a number of at most 53 bits", value)
+    return value
 
 
 def boolean(value: Any) -> bool:
@@ -347,6 +362,11 @@ def command(value: Any) -> str | list[str]:
     if isinstance(value, list):
         return texts(value)
     raise errors.expected("a string or a list of strings", value)
+
+
+def entries(value: Any) -> list[Any]:
+    """Accept a list of any values. Another value stands for a list of one."""
+    return drop_repeated(value) if isinstance(value, list) else [value]
 
 
 def restart(value: Any) -> str:
@@ -429,20 +449,31 @@ def publish(port: dict[str, Any]) -> dict[str, Any] | list[dict[str, Any]]:
     return [port | {"published": number} for number in numbers]
 
 
+def mount_type(value: Any) -> str:
+    """Accept the type of a volume. The key without a value means `volume`."""
+    return "volume" if value is None else text(value)
+
+
+def device_count(value: Any) -> int | str:
+    """Accept a number of devices, or `all`."""
+    return "all" if value == "all" else integer(value)
+
+
 def tmpfs(value: Any) -> dict[str, Any]:
     """Accept `path:options`, and return a volume of type tmpfs."""
     target, _, options = text(value).partition(":")
     volume: dict[str, Any] = {"type": "tmpfs", "target": target}
-    if not options:
-        return volume
-
-    for option in options.split(","):
+    for option in filter(None, options.split(",")):
         name, _, argument = option.partition("=")
         if name == "size":
             volume.setdefault("tmpfs", {})["size"] = size(argument)
         elif name == "mode":
             volume.setdefault("tmpfs", {})["mode"] = mode(argument)
-        else:
+        elif option in ("ro", "rw"):
+            volume["read_only"] = option == "ro"
+        elif option in ("exec", "noexec"):
+            volume["exec"] = option == "exec"
+        elif option not in _TMPFS_DEFAULTS:
             volume.setdefault("ignored", []).append(option)
     return volume
 

@@ -25,10 +25,20 @@ from azure_swarm.compose.readers import (
     unique_texts,
 )
 
+TMPFS_EXEC_ENGINE = 27
+
 _NO_SETTING = "a swarm service has no such setting"
 _HOST_NETWORK = (
     "a service joins the networks that it lists; for host, "
     "list an external network called host"
+)
+_SHARED_NETWORK = (
+    "containers of a swarm cannot share a network stack, "
+    "so the traffic of this service does not go through {}"
+)
+_NO_NETWORK = (
+    "the service reaches other services and the internet; "
+    "to cut it off, list only a network with internal: true"
 )
 _JOB = (
     "a swarm has no such jobs; use a service with deploy.mode replicated-job, "
@@ -53,10 +63,11 @@ def _ignored(why: str, names: str, new: bool = False) -> dict[str, Key]:
 
 _ULIMIT = Table(
     "a ulimit",
-    _keys(integer, "soft hard"),
-    short=lambda value: {"soft": integer(value), "hard": integer(value)},
+    _keys(readers.ulimit, "soft hard"),
+    short=lambda value: dict.fromkeys(("soft", "hard"), readers.ulimit(value)),
     form="a whole number",
 )
+_ULIMITS = Named(_ULIMIT, needs_values=True)
 
 _REFERENCE = Table(
     "a reference to a secret or config",
@@ -84,7 +95,7 @@ _BUILD = Table(
         **_keys(boolean, "no_cache pull"),
         **_keys(readers.scalar, "provenance sbom"),
         **_keys(Listed(_BUILD_SECRET), "secrets"),
-        **_keys(Named(_ULIMIT), "ulimits"),
+        **_keys(_ULIMITS, "ulimits"),
         **_ignored("the program names the images", "tags"),
         **_ignored(_NO_OPTION, "entitlements isolation no_cache_filter privileged ssh"),
     },
@@ -122,7 +133,7 @@ _MOUNT = Table(
     "a volume",
     {
         **_keys(text, "source target consistency"),
-        **_keys(text, "type", engine={"cluster": 23, "image": 28}),
+        **_keys(readers.mount_type, "type", engine={"cluster": 23, "image": 28}),
         **_keys(boolean, "read_only"),
         **_keys(Table("bind", _BIND), "bind"),
         **_keys(Table("volume", _VOLUME_OPTIONS), "volume"),
@@ -186,11 +197,11 @@ _DEVICE = Table(
     "a request for devices",
     {
         **_new(readers.texts, "capabilities device_ids"),
-        **_new(lambda value: value if value == "all" else integer(value), "count"),
+        **_new(readers.device_count, "count"),
         **_new(text, "driver"),
         **_ignored(_NO_SETTING, "options", new=True),
     },
-    short=lambda value: {"count": text(value)},
+    short=lambda value: {"count": readers.device_count(value)},
     form="a mapping with a count",
 )
 _DISCRETE = Table(
@@ -288,8 +299,9 @@ SERVICE = Table(
         **_keys(Named(_ATTACHMENT, listed=True), "networks"),
         **_keys(Listed(_PORT, unique=True), "ports"),
         **_keys(duration, "stop_grace_period"),
-        **_keys(Named(_ULIMIT), "ulimits"),
+        **_keys(_ULIMITS, "ulimits"),
         **_keys(Listed(_MOUNT), "volumes"),
+        **_keys(readers.entries, "security_opt", engine=25),
         # The stack dialect ignores these.
         **_keys(_BUILD, "build", stack="docker stack deploy does not build images"),
         **_keys(
@@ -302,6 +314,7 @@ SERVICE = Table(
             Listed(readers.tmpfs, single=True, unique=True),
             "tmpfs",
             stack="use a volume of type tmpfs",
+            engine={"exec": TMPFS_EXEC_ENGINE},
         ),
         # Both dialects ignore these.
         **_ignored("the swarm names the containers of a service", "container_name"),
@@ -312,13 +325,20 @@ SERVICE = Table(
             f"{_NO_SETTING}; for GPUs, use deploy.resources.reservations.devices",
             "devices",
         ),
-        **_ignored(_HOST_NETWORK, "network_mode"),
+        "network_mode": Key(
+            ignored=_HOST_NETWORK,
+            ignored_values={
+                "service": _SHARED_NETWORK,
+                "container": _SHARED_NETWORK,
+                "none": _NO_NETWORK,
+            },
+        ),
         **_ignored("use a tmpfs volume at /dev/shm with a size", "shm_size"),
         **_ignored(
             _NO_SETTING,
             "cgroup_parent cgroupns_mode domainname external_links ipc mac_address pid",
         ),
-        **_ignored(_NO_SETTING, "security_opt userns_mode"),
+        **_ignored(_NO_SETTING, "userns_mode"),
         # Only the Compose Specification has the rest.
         **_new(readers.cpus, "cpus"),
         **_new(text_or_texts, "dns_opt"),

@@ -21,6 +21,10 @@ from azure_swarm.compose import (
     short_syntax,
 )
 
+UNLESS_ALLOWED = (
+    "unless the setting composeAllowOutside or the option --allow-outside is on"
+)
+
 _NAME = re.compile(r"[a-zA-Z0-9._-]+$")
 _NAME_RULE = "must be a name of letters, digits, dots, dashes and underscores."
 _NOT_WITH_EXTERNAL = ("driver", "driver_opts", "labels")
@@ -108,10 +112,13 @@ def find_ignored(source: SourceFile, dialect: model.Dialect) -> Iterator[model.N
         source.value,
         lambda key: bool(key.ignored or (is_stack and key.stack)),
     )
-    for path, key, _ in found:
+    for path, key, value in found:
+        why = key.ignored or key.stack
+        if key.ignored_values and isinstance(value, str):
+            word, _, argument = value.partition(":")
+            why = key.ignored_values.get(word, why).format(argument)
         line = source.document.line_of(path)
-        reason = f"has no effect: {key.ignored or key.stack}"
-        yield model.Notice.at(file, line, path, reason)
+        yield model.Notice.at(file, line, path, f"has no effect: {why}")
 
 
 def locate(source: SourceFile, path: str, options: model.Options) -> pathlib.Path:
@@ -145,7 +152,7 @@ def check_inside(
         raise errors.expected("a path", str(located)) from error
     if not inside:
         text = (
-            f"must be a path inside {root}, unless allow_outside is set; "
+            f"must be a path inside {root}, {UNLESS_ALLOWED}; "
             f"got {errors.show(path or str(located))}."
         )
         raise errors.Refusal(text)
@@ -200,8 +207,9 @@ def _resolve_paths(
         has_drive = path[1:3] in (":\\", ":/")
         if has_drive or path.startswith(("/", "\\\\")):
             continue
-        local = _join(source.directory, path, options)
-        volume["source"] = model.LocalPath(local)
+        local = model.LocalPath(_join(source.directory, path, options))
+        local.written = path
+        volume["source"] = local
 
     for index, entry in enumerate(service.get("env_file", [])):
         with errors.under("env_file", index):

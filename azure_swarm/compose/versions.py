@@ -5,8 +5,10 @@ client checks the engine's API version, but a file does not say where it runs.
 """
 
 import dataclasses
+from collections.abc import Iterator
+from typing import Any
 
-from azure_swarm.compose import model, readers, schema
+from azure_swarm.compose import errors, model, readers, schema
 
 
 @dataclasses.dataclass(frozen=True, order=True)
@@ -22,16 +24,46 @@ def list_engine_needs(project: model.Project) -> list[Need]:
     Keys that have no effect anyway are left out.
     """
     without_effect = {(notice.service, notice.key) for notice in project.notices}
-    file_value = {"services": project.services}
     needs = []
-    found = readers.find_keys(schema.FILE, file_value, lambda key: bool(key.engine))
-    for path, key, value in found:
-        engine = key.engine.get(value) if isinstance(key.engine, dict) else key.engine
-        if not engine:
-            continue
-        file, line = project.locate(path)
+    for path, engine in _find_new_keys(project):
+        written = project.get_written(path)
+        file, line = project.locate(written)
         reason = f"needs Docker Engine {engine} or newer; Debian 13 has 26.1"
-        need = Need.at(file, line, path, reason, engine=engine)
+        need = Need.at(file, line, written, reason, engine=engine)
         if (need.service, need.key) not in without_effect:
             needs.append(need)
-    return sorted(needs)
+    return model.condense(needs)
+
+
+def drop_too_new(project: model.Project, engine: int) -> None:
+    """Remove the keys that an engine would drop.
+
+    A service with one of them would always differ from its spec.
+    """
+    for path, needed in list(_find_new_keys(project)):
+        *parents, key = path
+        # An engine refuses a type that it does not know.
+        if needed <= engine or key == "type":
+            continue
+        holder: Any = {"services": project.services}
+        for parent in parents:
+            holder = holder[parent]
+        # Services that extend each other may share the holder.
+        holder.pop(key, None)
+
+
+def _find_new_keys(project: model.Project) -> Iterator[tuple[errors.Path, int]]:
+    """Find the keys that the oldest engine lacks, each with the first that has it."""
+    file_value = {"services": project.services}
+    found = readers.find_keys(schema.FILE, file_value, lambda key: bool(key.engine))
+    for path, key, value in found:
+        engine = key.engine if isinstance(key.engine, int) else key.engine.get(value)
+        if engine:
+            yield path, engine
+
+    # The entries of `tmpfs` are volumes by now.
+    for name, service in project.services.items():
+        for index, volume in enumerate(service["volumes"]):
+            if volume.get("exec"):
+                path = ("services", name, "volumes", index, "exec")
+                yield path, schema.TMPFS_EXEC_ENGINE

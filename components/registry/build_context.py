@@ -8,6 +8,7 @@ import re
 from collections.abc import Iterator, Sequence
 
 from azure_swarm.components import inputs
+from azure_swarm.compose import local_files
 
 Entry = os.DirEntry[str]
 
@@ -131,10 +132,10 @@ def _list_entries(
     ignored: Ignored,
     prefix: str = "",
 ) -> Iterator[tuple[str, Entry]]:
-    """List what is in a folder, without what Python and this program write there."""
+    """List what is in a folder, without what editors, systems and programs leave there."""
     for entry in sorted(os.scandir(folder), key=lambda entry: entry.name):
         name = f"{prefix}{entry.name}"
-        if entry.name in ("__pycache__", FILES):
+        if entry.name == FILES or local_files.is_leftover(entry.name):
             continue
         if name not in ignored:
             yield name, entry

@@ -4,7 +4,6 @@ import concurrent.futures
 import json
 import os
 import pathlib
-import re
 import tempfile
 from collections.abc import Callable, Iterator, Sequence
 from typing import Any
@@ -16,12 +15,12 @@ from tests.unit.compose import normal_form, real_deploy
 
 ENVIRONMENT = {"HOME": "/home/somebody", "SET": "value", "YES": "yes", "THREE": "3"}
 # Fields that our model keeps only for warnings.
-_WARNING_FIELDS = ("host_ip", "ignored")
+_WARNING_FIELDS = ("host_ip", "ignored", "place")
 _THREADS = (os.cpu_count() or 1) + 1
-# We refuse two kinds of values for which the client sends nonsense: those that Go
-# cannot format, and numbers of more than 64 bits.
+# We refuse two kinds of values that the client sends: those that Go cannot format, and
+# numbers that Pulumi cannot carry.
 _MISPRINTED = "%!"
-_TOO_LARGE = re.compile(r"whole number; got (\d{19,}|1e\+20)\.")
+_TOO_LARGE = "number of at most 53 bits"
 
 Compare = Callable[[real_deploy.EmptySwarm, pathlib.Path, int], Iterator[str]]
 
@@ -100,9 +99,8 @@ def _compare_sent(
             refused = str(error)
     # One reader has the forms of both dialects, so we accept files that only Docker Compose does.
     if refused and not deployed.status:
-        if _MISPRINTED not in json.dumps(deployed.services) and not _TOO_LARGE.search(
-            refused
-        ):
+        is_misprinted = _MISPRINTED in json.dumps(deployed.services)
+        if not is_misprinted and _TOO_LARGE not in refused:
             yield f"refused only by us: {refused}"
     elif not deployed.status:
         yield from _find_differences("sent", normal_form.of_deployed(deployed), ours)

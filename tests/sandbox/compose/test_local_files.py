@@ -11,7 +11,7 @@ pytestmark = pytest.mark.skipif(
 
 _FILE = """
 services:
-  web: {image: "box:1", stop_grace_period: 1s, volumes: ["./motd:/etc/motd:ro", "./conf:/etc/conf:ro"]}
+  web: {image: "box:1", stop_grace_period: 1s, volumes: ["./motd:/etc/motd", "./conf:/etc/conf:ro"]}
 """
 
 
@@ -37,6 +37,7 @@ def test_mounted_files_are_in_the_container_and_a_change_updates_it(stack, tmp_p
         ("motd", "one\n"),
         ("conf/more/a", "two\n"),
         ("conf/b", "three\n"),
+        ("conf/b~", "old\n"),
     ):
         (tmp_path / path).write_text(text)
     stack.up(tmp_path / "compose.yaml", "shop")

@@ -12,6 +12,7 @@ import subprocess
 import pytest
 
 from azure_swarm import compose
+from azure_swarm.engine_api import comparison
 from tests import waiting
 from tests.sandbox.compose import real_engine
 from tests.unit.compose import case_files
@@ -60,6 +61,21 @@ def test_the_engine_refuses_what_we_refuse(engine, case):
     [refusal] = _inspect_after(engine, lambda: _deploy(engine, case))["refused"]
 
     assert case.engine[0] in refusal
+
+
+def test_the_engine_keeps_the_security_options_that_docker_drops(engine, tmp_path):
+    options = "no-new-privileges, seccomp=p.json, apparmor=unconfined, label=disable"
+    (tmp_path / "p.json").write_text('{"defaultAction": "SCMP_ACT_ALLOW"}')
+    file = tmp_path / "compose.yaml"
+    file.write_text(f"services: {{a: {{image: x, security_opt: [{options}]}}}}")
+    spec = compose.convert(compose.load([file], _STACK, environment={}))
+
+    [live] = _inspect_after(engine, lambda: _create(engine, spec))["services"].values()
+
+    sent = spec.services["a"]["TaskTemplate"]["ContainerSpec"]
+    kept = live["TaskTemplate"]["ContainerSpec"]
+    assert len(sent["Privileges"]) == 4
+    assert comparison.find_drift(sent, kept, "") == {}
 
 
 def _inspect_after(engine, create):

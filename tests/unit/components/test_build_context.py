@@ -41,10 +41,11 @@ def test_another_link_target_changes_the_hash(context):
     assert build_context.hash_context(context) != before
 
 
-def test_timestamps_and_compiled_python_do_not_change_the_hash(context):
+def test_timestamps_and_leftovers_do_not_change_the_hash(context):
     before = build_context.hash_context(context)
     (context / "__pycache__").mkdir()
     (context / "__pycache__" / "run.pyc").write_bytes(b"1")
+    (context / ".DS_Store").write_bytes(b"1")
     os.utime(context / "run", (1, 1))
 
     assert build_context.hash_context(context) == before

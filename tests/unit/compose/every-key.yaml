@@ -58,6 +58,7 @@ services:
     read_only: true
     scale: 2
     secrets: [{source: s, target: t, uid: "1", gid: "2", mode: 0400}]
+    security_opt: [no-new-privileges]
     stdin_open: true
     stop_grace_period: 1s
     stop_signal: SIGINT

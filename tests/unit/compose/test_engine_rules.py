@@ -1,4 +1,4 @@
-"""Settings that the managers of a swarm accept, and with which no task starts."""
+"""Settings with which no task starts."""
 
 import pytest
 
@@ -78,3 +78,43 @@ def test_what_keeps_tasks_from_starting_is_a_warning(tmp_path, keys, key, reason
 )
 def test_what_nodes_accept_has_no_warning(tmp_path, keys):
     assert _list_warnings(tmp_path, keys) == []
+
+
+def _convert_pools(folder, first, second):
+    (folder / "compose.yaml").write_text(
+        "services: {a: {image: x, networks: [p]}, b: {image: x, networks: [q]}}\n"
+        "networks:\n"
+        f"  p: {{ipam: {{config: [{{{first}}}]}}}}\n"
+        f"  q: {{ipam: {{config: [{{{second}}}]}}}}\n"
+    )
+    project = compose.load([folder / "compose.yaml"], "st", environment={})
+    return compose.convert(project)
+
+
+@pytest.mark.parametrize(
+    ("pool", "refusal"),
+    [
+        ("subnet: 10.1.0.0", "subnet must be a subnet such as 10.1.0.0/24"),
+        ("subnet: 10.1.0.0/255.255.0.0", "subnet must be a subnet such as"),
+        (
+            "subnet: 10.1.0.0/24, ip_range: 10.1.0.8",
+            "ip_range must be a subnet such as",
+        ),
+        (
+            "subnet: 10.0.9.0/25",
+            "subnet must not overlap 10.0.9.0/24 of the network p; got '10.0.9.0/25'.",
+        ),
+    ],
+)
+def test_a_subnet_on_which_no_task_starts_is_refused(tmp_path, pool, refusal):
+    with pytest.raises(compose.KeyRefused) as refused:
+        _convert_pools(tmp_path, "subnet: 10.0.9.0/24", pool)
+
+    assert f"compose.yaml:4: networks.q.ipam.config[0].{refusal}" in str(refused.value)
+
+
+def test_networks_may_share_a_subnet_in_ranges(tmp_path):
+    first = "subnet: 10.0.9.0/24, ip_range: 10.0.9.0/25"
+    second = "subnet: 10.0.9.0/24, ip_range: 10.0.9.128/25"
+
+    assert sorted(_convert_pools(tmp_path, first, second).networks) == ["p", "q"]

@@ -84,7 +84,7 @@ def test_paths_may_not_leave_the_project(tmp_path, text):
 
     with pytest.raises(
         compose.KeyRefused,
-        match=f"must be a path inside {project}, unless allow_outside is set",
+        match=f"must be a path inside {project}, unless the setting composeAllowOutside",
     ):
         compose.convert(_load(project, text))
 

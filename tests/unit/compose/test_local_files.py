@@ -1,6 +1,7 @@
 """Mounts of files that are on this machine."""
 
 import base64
+import os
 
 import pytest
 
@@ -58,6 +59,74 @@ def test_the_files_of_a_folder_travel_into_an_empty_one(folder):
     ]
 
 
+def test_a_file_without_ro_travels_with_a_warning(folder):
+    spec = _convert(folder, "./nginx.conf:/x")
+
+    [notice] = spec.warnings
+    assert _list_files(spec) == {"/x": ("main", 0o644)}
+    assert notice.key == "volumes[0]"
+    assert notice.reason.startswith("is mounted read-only")
+
+
+@pytest.mark.parametrize("umask", [0o002, 0o027, 0o077])
+def test_the_umask_of_a_checkout_changes_nothing(folder, umask):
+    usual = _convert(folder, "./conf:/x:ro")
+    (folder / "conf/a.conf").chmod(0o666 & ~umask)
+    (folder / "conf/more/run.sh").chmod(0o777 & ~umask)
+
+    assert _convert(folder, "./conf:/x:ro") == usual
+
+
+@pytest.mark.parametrize(
+    "name",
+    [
+        ".DS_Store",
+        "._a.conf",
+        "Thumbs.db",
+        "a.conf:Zone.Identifier",
+        "more/.run.sh.swp",
+        "a.conf~",
+        "#a.conf#",
+        "__pycache__/a.pyc",
+    ],
+)
+def test_leftovers_change_nothing(folder, name):
+    clean = _convert(folder, "./conf:/x:ro")
+    (folder / "conf" / name).parent.mkdir(exist_ok=True)
+    (folder / "conf" / name).write_text("x")
+
+    assert _convert(folder, "./conf:/x:ro") == clean
+
+
+def test_the_empty_files_of_a_folder_stay_behind_with_a_warning(folder):
+    (folder / "conf/.gitkeep").touch()
+    (folder / "conf/more/__init__.py").touch()
+
+    spec = _convert(folder, "./conf:/x:ro")
+
+    assert sorted(_list_files(spec)) == ["/x/a.conf", "/x/more/run.sh"]
+    assert [notice.reason for notice in spec.warnings] == [
+        "is mounted without .gitkeep, more/__init__.py: an empty file cannot travel"
+    ]
+
+
+def test_a_name_that_is_not_utf_8_travels(folder):
+    (folder / "conf" / os.fsdecode(b"gr\xfcn")).write_text("x")
+
+    assert "/x/gr\ufffdn" in _list_files(_convert(folder, "./conf:/x:ro"))
+
+
+def test_volumes_after_a_local_file_keep_their_numbers_in_messages(folder):
+    spec = _convert(folder, "./nginx.conf:/x:ro, /srv:/srv:z")
+
+    assert [notice.key for notice in spec.warnings] == ["volumes[1]"]
+
+
+def test_a_mount_without_a_target_is_refused(folder):
+    with pytest.raises(compose.KeyRefused, match="must have a target"):
+        _convert(folder, "{type: bind, source: ./nginx.conf}", "version: '3'")
+
+
 def test_a_path_of_the_nodes_stays_a_mount(folder):
     spec = _convert(folder, "/etc/localtime:/etc/localtime:ro")
 
@@ -71,8 +140,8 @@ def test_a_path_of_the_nodes_stays_a_mount(folder):
     ("volume", "refusal"),
     [
         (
-            "./nginx.conf:/x",
-            "must be read-only, since the nodes only get a copy of FOLDER/nginx.conf; "
+            "./conf:/x",
+            "must be read-only, since the nodes only get a copy of FOLDER/conf; "
             "end it with :ro",
         ),
         (
@@ -83,12 +152,21 @@ def test_a_path_of_the_nodes_stays_a_mount(folder):
             "./gone:/x:ro",
             "must name a file or folder that exists; FOLDER/gone does not.",
         ),
-        ("../x:/x:ro", "must be a path inside FOLDER, unless allow_outside is set"),
-        ("~/x:/x:ro", "must be a path inside FOLDER, unless allow_outside is set"),
+        (
+            "../x:/x:ro",
+            "must be a path inside FOLDER, unless the setting composeAllowOutside or "
+            "the option --allow-outside is on; got '../x'.",
+        ),
+        (
+            "~/x:/x:ro",
+            "must be an absolute path if you mean the nodes, since ~ is your home on "
+            "this machine, from which nothing travels unless the setting "
+            "composeAllowOutside or the option --allow-outside is on; got '~/x'.",
+        ),
         (
             "./empty:/x:ro",
             "must have files of 1 to 1023999 bytes, since they travel as configs; "
-            "FOLDER/empty has 0.",
+            "FOLDER/empty has 0, so put a line into it, or use a named volume for data.",
         ),
         ("./many:/x:ro", "must have at most 50 files; FOLDER/many has 51."),
     ],

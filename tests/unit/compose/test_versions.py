@@ -1,5 +1,7 @@
 """Keys that need a newer engine than the oldest supported one."""
 
+import pytest
+
 from azure_swarm import compose
 from azure_swarm.compose import reference
 
@@ -59,6 +61,29 @@ def test_a_key_that_the_dialect_drops_needs_no_engine(tmp_path):
         "volumes[0].volume.subpath",
         "volumes[1].type",
     ]
+
+
+@pytest.mark.parametrize(
+    ("engine", "privileges", "options", "too_new"),
+    [
+        (20, {}, None, ["security_opt", "tmpfs[0].exec"]),
+        (26, {"NoNewPrivileges": True}, None, ["tmpfs[0].exec"]),
+        (27, {"NoNewPrivileges": True}, {"Options": [["exec"]]}, []),
+    ],
+)
+def test_an_engine_gets_only_what_it_knows(
+    tmp_path, engine, privileges, options, too_new
+):
+    keys = "security_opt: [no-new-privileges], volumes: [/data], tmpfs: '/run:exec'"
+    (tmp_path / "c.yaml").write_text(f"services: {{a: {{image: x, {keys}}}}}")
+
+    project = compose.load([tmp_path / "c.yaml"], "s", environment={})
+    spec = compose.convert(project, engine)
+
+    container = spec.services["a"]["TaskTemplate"]["ContainerSpec"]
+    assert container["Privileges"] == privileges
+    assert container["Mounts"][1].get("TmpfsOptions") == options
+    assert [need.key for need in spec.list_too_new(engine)] == too_new
 
 
 def test_the_reference_has_the_engine_of_each_key():

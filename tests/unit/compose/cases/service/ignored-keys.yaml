@@ -11,7 +11,6 @@
 # warned: services.a.network_mode has no effect: a service joins the networks that it lists; for host, list an external network called host.
 # warned: services.a.pid has no effect: a swarm service has no such setting.
 # warned: services.a.privileged has no effect: a swarm service has no such setting; add what it needs with cap_add.
-# warned: services.a.security_opt has no effect: a swarm service has no such setting.
 # warned: services.a.shm_size has no effect: use a tmpfs volume at /dev/shm with a size.
 # warned: services.a.userns_mode has no effect: a swarm service has no such setting.
 services:
@@ -29,6 +28,5 @@ services:
     network_mode: host
     pid: host
     privileged: true
-    security_opt: [no-new-privileges]
     shm_size: 64m
     userns_mode: host

@@ -2,7 +2,6 @@
 # warned: services.api.privileged has no effect: a swarm service has no such setting; add what it needs with cap_add.
 # warned: services.api.network_mode has no effect: a service joins the networks that it lists; for host, list an external network called host.
 # warned: services.api.devices has no effect: a swarm service has no such setting; for GPUs, use deploy.resources.reservations.devices.
-# warned: services.api.security_opt has no effect: a swarm service has no such setting.
 # warned: services.api.shm_size has no effect: use a tmpfs volume at /dev/shm with a size.
 # warned: services.api.ipc has no effect: a swarm service has no such setting.
 # warned: services.api.pid has no effect: a swarm service has no such setting.
@@ -22,7 +21,6 @@ services:
     privileged: true
     network_mode: host
     devices: ["/dev/fuse:/dev/fuse"]
-    security_opt: ["no-new-privileges:true"]
     shm_size: 256m
     ipc: host
     pid: host

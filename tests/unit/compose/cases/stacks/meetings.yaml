@@ -1,7 +1,7 @@
-# warned: services.web.volumes[0] has no effect: Docker does not know the option Z.
-# warned: services.web.volumes[1] has no effect: Docker does not know the option z.
+# warned: services.web.volumes[0] is mounted without the option Z, which a swarm lacks.
+# warned: services.web.volumes[1] is mounted without the option z, which a swarm lacks.
 # warned: services.prosody.expose has no effect: services on one network reach each other on every port.
-# warned: services.jvb.ports has no effect: a swarm publishes port 8081 on every address, not only on 127.0.0.1.
+# warned: services.jvb.ports has port 8081 on every address, not only on 127.0.0.1, since a swarm cannot choose one.
 # environment: PUBLIC_URL=https://meet.example.com
 # A video conference server: a long list of variables without values, network aliases, UDP ports.
 version: '3.5'

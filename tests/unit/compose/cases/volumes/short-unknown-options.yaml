@@ -1,5 +1,5 @@
-# warned: services.a.volumes[0] has no effect: Docker does not know the option z.
-# warned: services.a.volumes[1] has no effect: Docker does not know the option cached.
+# warned: services.a.volumes[0] is mounted without the option z, which a swarm lacks.
+# warned: services.a.volumes[1] is mounted without the option cached, which a swarm lacks.
 # Options that Docker does not know are dropped.
 services:
   a:
