@@ -100,8 +100,8 @@ def read_compose_files(
     not depend on who runs it. Paths start in the folder of the first file, and stay
     there unless `allow_outside`.
 
-    With the major version of the hosts' engine, there are warnings for
-    keys that it would ignore. Raise a `ComponentError` that names file and key.
+    With the major version of the hosts' engine, keys that it would ignore are left out,
+    with a warning. Raise a `ComponentError` that names file and key.
     """
     owner = f"ComposeStack '{name}'"
     try:
@@ -112,7 +112,7 @@ def read_compose_files(
             allow_outside=allow_outside,
         )
         compose.attach_local_files(project)
-        model = compose.convert(project)
+        model = compose.convert(project, engine)
     except compose.ComposeError as error:
         raise inputs.ComponentError(f"{owner}: {error}") from error
     with inputs.Checks(owner) as checks:
