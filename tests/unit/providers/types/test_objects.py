@@ -244,11 +244,6 @@ def test_a_network_spec_with_the_same_meaning_has_no_changes():
     )
 
 
-@pytest.mark.xfail(
-    strict=True,
-    raises=pytest.fail.Exception,
-    reason="Networks that are created at the same time may have subnets that overlap.",
-)
 def test_two_new_networks_whose_subnets_overlap_are_refused(tmp_path):
     provider = _manager()
     file = tmp_path / "compose.yaml"
