@@ -186,7 +186,7 @@ def _load(
     dialect = _get_dialect(options)
     if dialect is None:
         dialect, reading = loader.choose_dialect(files)
-        if options.run is not _diff:
+        if reading and options.run is not _diff:
             print(reading, file=sys.stderr)
     loading = _make_options(options)
     project = loader.load_documents(files, options.stack, loading, dialect)

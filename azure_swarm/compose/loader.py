@@ -103,24 +103,24 @@ def load_documents(
 
 
 def choose_dialect(files: list[documents.Document]) -> tuple[model.Dialect, str]:
-    """Return the dialect that files were written for, and a sentence with the reason.
+    """Return the dialect that files were written for, and why if that may surprise.
 
     Only `docker stack deploy` ever needed a version. But a file is for Docker Compose
     if it builds images, or has keys or tags that `docker stack deploy` does not know.
     """
     first = files[0]
     version = str(first.value.get("version"))
-    dialect = model.Dialect.SPEC
-    program = "docker compose"
     if not version.startswith("3"):
-        reason = "it has no version 3"
-    elif path := next(_find_new(files), None):
-        reason = f"docker stack deploy does not support {errors.dotted(path)}"
-    else:
-        dialect = model.Dialect.STACK
-        program = "docker stack deploy"
-        reason = f"it has version {version}"
-    return dialect, f"{first.file}: read as {program} reads it, since {reason}."
+        return model.Dialect.SPEC, ""
+    path = next(_find_new(files), None)
+    if path is None:
+        return model.Dialect.STACK, ""
+
+    reading = (
+        f"{first.file}: read as docker compose reads it, "
+        f"since docker stack deploy does not support {errors.dotted(path)}."
+    )
+    return model.Dialect.SPEC, reading
 
 
 def _find_new(files: list[documents.Document]) -> Iterator[errors.Path]:

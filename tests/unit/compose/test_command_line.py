@@ -3,14 +3,12 @@
 import json
 import os
 import pathlib
-import re
 import subprocess
 import sys
 
 import pytest
 
 _ROOT = pathlib.Path(__file__).parents[3]
-_READING = re.compile("^.*: read as .*\n", re.MULTILINE)
 
 
 @pytest.fixture
@@ -36,13 +34,6 @@ def files(tmp_path):
 
 
 def _run(directory, *arguments, **variables):
-    """Run a command. Its messages lack the sentence that says how a file is read."""
-    done = _run_alone(directory, *arguments, **variables)
-    done.stderr = _READING.sub("", done.stderr)
-    return done
-
-
-def _run_alone(directory, *arguments, **variables):
     environment = {"PYTHONPATH": str(_ROOT), "PATH": os.defpath, **variables}
     return subprocess.run(
         [sys.executable, "-m", "azure_swarm.compose", *arguments],
@@ -76,22 +67,22 @@ def test_convert_prints_specs_without_the_data_of_secrets(files):
 @pytest.mark.parametrize(
     ("text", "reading"),
     [
-        (
-            "version: '3.8'\n",
-            "read as docker stack deploy reads it, since it has version 3.8.",
-        ),
-        ("", "read as docker compose reads it, since it has no version 3."),
+        ("version: '3.8'\n", ""),
+        ("", ""),
         (
             "version: '3.8'\ninclude: []\n",
-            "read as docker compose reads it, since docker stack deploy does not support include.",
+            "c.yaml: read as docker compose reads it, "
+            "since docker stack deploy does not support include.\n",
         ),
     ],
 )
-def test_a_command_says_how_it_reads_a_file(files, command, text, reading):
+def test_a_command_names_the_dialect_only_if_the_version_suggests_another(
+    files, command, text, reading
+):
     (files / "c.yaml").write_text(text + "services: {a: {image: nginx}}\n")
 
-    assert _run_alone(files, *command, "c.yaml").stderr == f"c.yaml: {reading}\n"
-    assert _run_alone(files, *command, "c.yaml", "--dialect", "spec").stderr == ""
+    assert _run(files, *command, "c.yaml").stderr == reading
+    assert _run(files, *command, "c.yaml", "--dialect", "spec").stderr == ""
 
 
 def test_convert_ends_quietly_if_nobody_reads_on(files):
