@@ -83,7 +83,7 @@ def load_documents(
         # Docker reads the first document of each file alone.
         files = [file for file in files if file.index == 0]
 
-    directory = files[0].file.absolute().parent
+    directory = _find_directory(files[0].file)
     environment = dict(options.environment)
     if dialect is model.Dialect.SPEC:
         environment = _add_variables([directory / ".env"], environment)
@@ -100,6 +100,17 @@ def load_documents(
             project.add(notice)
     normalization.normalize(project)
     return project
+
+
+def _find_directory(file: pathlib.Path) -> pathlib.Path:
+    """Return the absolute directory of a file, without `..`.
+
+    Links keep their names, except before a `..`, which leaves the link's target.
+    """
+    directory = pathlib.Path()
+    for part in file.absolute().parent.parts:
+        directory = directory.resolve().parent if part == ".." else directory / part
+    return directory
 
 
 def choose_dialect(files: list[documents.Document]) -> tuple[model.Dialect, str]:

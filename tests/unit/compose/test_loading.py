@@ -1,6 +1,7 @@
 """Loading: the choice of the dialect, strictness, paths, variables and hints in refusals."""
 
 import contextlib
+import pathlib
 
 import pytest
 
@@ -230,3 +231,46 @@ def test_services_at_the_top_level_are_told_where_they_belong(tmp_path):
         match=r"web is not a key of a compose file; services belong under services\.",
     ):
         _load(tmp_path, "web: {image: x}\n")
+
+
+@pytest.fixture
+def siblings(tmp_path, monkeypatch):
+    """An application with every kind of path, and beside it the current folder."""
+    app = tmp_path / "app"
+    app.mkdir()
+    (app / "compose.yaml").write_text(
+        "include: [more.yaml]\n"
+        "services:\n"
+        "  a: {build: {args: [A]}, env_file: a.env, volumes: ['./a.env:/a:ro']}\n"
+        "  b: {extends: {file: more.yaml, service: c}, secrets: [s]}\n"
+        "secrets: {s: {file: a.env}}\n"
+    )
+    (app / "more.yaml").write_text("services: {c: {build: .}}\n")
+    (app / "Dockerfile").write_text("FROM scratch\n")
+    (app / "a.env").write_text("B=2\n")
+    (app / ".env").write_text("A=1\n")
+    (tmp_path / "infra/deep").mkdir(parents=True)
+    (tmp_path / "infra/to-app").symlink_to(app)
+    (tmp_path / "to-deep").symlink_to(tmp_path / "infra/deep")
+    monkeypatch.chdir(tmp_path / "infra")
+    return tmp_path
+
+
+def _convert(file):
+    project = compose.load([pathlib.Path(file)], "st", environment={})
+    compose.attach_local_files(project)
+    return compose.convert(project)
+
+
+@pytest.mark.parametrize(
+    "folder", ["../app", "deep/../../app", "to-app/../app", "../to-deep/../../app"]
+)
+def test_a_file_means_the_same_if_it_is_named_through_parents(siblings, folder):
+    assert _convert(f"{folder}/compose.yaml") == _convert(siblings / "app/compose.yaml")
+
+
+def test_a_linked_folder_keeps_the_name_of_the_link(siblings):
+    spec = _convert("../infra/to-app/compose.yaml")
+
+    assert spec.builds["a"].context == siblings / "infra/to-app"
+    assert spec.services == _convert(siblings / "app/compose.yaml").services
