@@ -4,7 +4,7 @@ Needs neither Docker nor Pulumi. Every key is listed in `schema`, with the funct
 reads it. A file passes through the modules in this order:
 
 `load`, which `loader` leads
-    documents        parses the YAML, with `scalars`
+    documents        parses the YAML, with `characters` and `scalars`
     interpolation    replaces variables; `env_files` reads them from files
     schema           reads each key, with `readers` and `short_syntax`
     sections         resolves paths and external objects

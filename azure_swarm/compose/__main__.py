@@ -14,11 +14,13 @@ from typing import Any
 
 from azure_swarm.compose import (
     conversion,
+    documents,
     env_files,
     errors,
     loader,
     local_files,
     model,
+    readers,
 )
 
 _REFUSED = 1
@@ -139,6 +141,12 @@ def _add_command(
         help="take no variables from the shell, like the program",
     )
     command.add_argument(
+        "--variables",
+        type=pathlib.Path,
+        metavar="SETTINGS",
+        help="take the setting variables from a file such as Pulumi.prod.yaml",
+    )
+    command.add_argument(
         "--engine",
         type=_read_engine,
         default=_DEFAULT_ENGINE,
@@ -188,8 +196,10 @@ def _load(
         dialect, reading = loader.choose_dialect(files)
         if reading and options.run is not _diff:
             print(reading, file=sys.stderr)
-    loading = _make_options(options)
+    loading, notices = _make_options(options)
     project = loader.load_documents(files, options.stack, loading, dialect)
+    for notice in notices:
+        project.add(notice)
 
     profiles = sorted(project.profiles)
     for profile in options.profile:
@@ -205,17 +215,44 @@ def _load(
     return conversion.convert(project)
 
 
-def _make_options(options: argparse.Namespace) -> model.Options:
-    shell: Mapping[str, str] = {} if options.as_deployed else os.environ
+def _make_options(
+    options: argparse.Namespace,
+) -> tuple[model.Options, list[model.Notice]]:
+    """Return the options for loading, and the warnings about `--env-file`."""
+    given = {} if options.as_deployed else dict(os.environ)
+    if options.variables:
+        given |= _read_setting(options.variables)
+
     variables: dict[str, str] = {}
+    notices = []
     for file in options.env_file:
-        env_files.read_dotenv(file, variables, shell)
-    return model.Options(
-        environment={**variables, **shell},
+        notices += env_files.read_dotenv(file, variables, given)
+    loading = model.Options(
+        environment=variables | given,
         strict=options.strict,
         allow_outside=options.allow_outside,
         profiles=frozenset(options.profile),
     )
+    return loading, notices
+
+
+def _read_setting(file: pathlib.Path) -> dict[str, str]:
+    """Return the setting `variables` in the file of a Pulumi stack."""
+    settings = documents.read_file(file)[0]
+    config = settings.value.get("config")
+    if not isinstance(config, dict):
+        sentence = "--variables must name a stack's settings, with the section config."
+        raise errors.FileError(file, sentence)
+
+    # The project's name may stand before a key.
+    key = next((key for key in config if key.rpartition(":")[2] == "variables"), "")
+    try:
+        with errors.under("config", key):
+            variables = readers.Named(readers.scalar)(config.get(key) or {})
+    except errors.Refusal as refusal:
+        line = settings.line_of(refusal.path)
+        raise errors.KeyRefused(file, refusal.text, line, refusal.path) from refusal
+    return {name: value for name, value in variables.items() if value is not None}
 
 
 def _get_dialect(options: argparse.Namespace) -> model.Dialect | None:
@@ -231,12 +268,12 @@ def _find_refusals(
     # Imported here because `convert` does not need it, and spends most of its time on imports.
     from azure_swarm.compose import refusals
 
-    listed = refusals.find_refusals(
-        paths,
-        options.stack,
-        _make_options(options),
-        _get_dialect(options),
-    )
+    try:
+        loading, _ = _make_options(options)
+    except errors.ComposeError:
+        return [error]
+    dialect = _get_dialect(options)
+    listed = refusals.find_refusals(paths, options.stack, loading, dialect)
     if not listed:
         return [error]
     return sorted(listed, key=lambda refusal: str(refusal) != str(error))
@@ -346,6 +383,8 @@ def _print_json(
 if __name__ == "__main__":
     # End quietly if nobody reads the rest, as in `convert … | head`.
     signal.signal(signal.SIGPIPE, signal.SIG_DFL)
+    # Messages quote the files, also on a terminal that knows only ASCII.
+    sys.stdout.reconfigure(errors="backslashreplace")  # type: ignore[union-attr]
     status = main(sys.argv[1:])
     sys.stdout.flush()
     # Python would first free each object, which takes long for a large file.

@@ -19,7 +19,7 @@ from typing import Any
 import yaml
 
 from azure_swarm import user_files
-from azure_swarm.compose import errors, scalars
+from azure_swarm.compose import characters, errors, scalars
 
 _MERGE = "<<"
 _MERGE_KEY = object()
@@ -84,6 +84,17 @@ class Document:
             line, node = entry
         return line
 
+    def list_pasted(self) -> Iterator[tuple[errors.Path, str]]:
+        """List the keys and values with a character that came with pasting them."""
+        if not characters.find_suspect(self.text):
+            return
+        written = set(self.text)
+        for path, text in _list_texts(self.value, ()):
+            character = characters.find_pasted(text)
+            # Whoever writes a character as an escape means it.
+            if character and character in written:
+                yield path, character
+
     @functools.cached_property
     def replaced(self) -> list[errors.Path]:
         """The paths of the values that replace or remove those of earlier files."""
@@ -140,7 +151,7 @@ def read_file(file: pathlib.Path) -> list[Document]:
         sentence = f"the file cannot be read: {error.strerror}."
         raise errors.FileError(file, sentence) from error
     values = read_values(data, file) or [None]
-    text = data.decode("utf-8-sig")
+    text = characters.decode(data, file)
 
     documents = []
     for index, value in enumerate(values):
@@ -164,17 +175,61 @@ def read_values(
     `resolve` returns the value of an unquoted scalar. Raise a `FileError` if the data
     is refused.
     """
+    text = characters.decode(data, file)
     try:
-        return _Builder(file, resolve).build(data.decode("utf-8-sig"))
-    except UnicodeDecodeError as error:
-        raise errors.FileError(file, "the file must be UTF-8 text.", 1) from error
+        return _Builder(file, resolve).build(text)
     except yaml.MarkedYAMLError as error:
-        mark = error.problem_mark or error.context_mark
-        line = mark.line + 1 if mark else 0
-        raise errors.FileError(file, f"not YAML: {error.problem}.", line) from error
-    except yaml.YAMLError as error:
-        problem = " ".join(str(error).split())
-        raise errors.FileError(file, f"not YAML: {problem}.") from error
+        raise _explain(error, text, file) from error
+    except yaml.reader.ReaderError as error:
+        character = chr(error.character)
+        line = text.count("\n", 0, text.find(character)) + 1
+        sentence = f"not YAML: the line has {characters.describe(character)}."
+        raise errors.FileError(file, sentence, line) from error
+
+
+def _explain(
+    error: yaml.MarkedYAMLError,
+    text: str,
+    file: pathlib.Path,
+) -> errors.FileError:
+    """Return the refusal of a text that is not YAML, with the character at fault."""
+    mark = error.problem_mark or error.context_mark
+    if mark is None:
+        return errors.FileError(file, f"not YAML: {error.problem}.")
+
+    lines = dict(enumerate(text.splitlines(), 1))
+    failed = mark.line + 1
+    line = lines.get(failed, "")
+    problem = error.problem
+    if line.lstrip().startswith("```"):
+        problem = "the line is a code fence of Markdown; remove it"
+    elif line.lstrip(" -").startswith("\t"):
+        problem = "the line is indented with a tab; use spaces"
+    elif problem == "found character that cannot start any token":
+        found = characters.describe(line[mark.column])
+        problem = f"a value that starts with {found} must be in quotes"
+    else:
+        # The parser often notices a mistake only in the next line.
+        for number in (failed, failed - 1):
+            code, _, _ = lines.get(number, "").partition("#")
+            if suspect := characters.find_suspect(code):
+                found = characters.describe(suspect)
+                problem = f"{problem}; line {number} has {found}"
+                break
+    return errors.FileError(file, f"not YAML: {problem}.", failed)
+
+
+def _list_texts(value: Any, path: errors.Path) -> Iterator[tuple[errors.Path, str]]:
+    """List the keys and strings in a value, each with its path."""
+    if isinstance(value, str):
+        yield path, value
+    elif isinstance(value, list):
+        for index, item in enumerate(value):
+            yield from _list_texts(item, (*path, index))
+    elif isinstance(value, dict):
+        for key, item in value.items():
+            yield (*path, key), key
+            yield from _list_texts(item, (*path, key))
 
 
 def _find_merged(node: Any, visited: set[int]) -> Iterator[Any]:
@@ -364,6 +419,8 @@ class _Builder:
 
     def _read_key(self, container: _Container, key: Any, event: Any) -> Any:
         """Return the key of a mapping's next value, or `_MERGE_KEY` for `<<`."""
+        if key is _RESET:
+            raise self._refuse(event, "!reset must stand before a value, not a key.")
         if not isinstance(key, str):
             raise self._refuse(event, f"keys must be strings; got {errors.show(key)}.")
 

@@ -10,22 +10,24 @@ as compose-go reads them:
 
 `docker stack deploy` takes each line literally. In both, a line with a name alone takes
 the caller's value, or is left out.
+
+Values may be passwords, so no message shows a part of one.
 """
 
-import collections
 import pathlib
 import re
-from collections.abc import Iterator, Mapping
+from collections.abc import Mapping, MutableMapping
 from typing import Any
 
 from azure_swarm import user_files
-from azure_swarm.compose import errors, interpolation
+from azure_swarm.compose import characters, errors, interpolation, model
 
 _BLANK = r"\t\v\f\r \x85\xa0"
 _BETWEEN = re.compile(r"(?:\s|#[^\n]*)*")
 _NAME = re.compile(
     rf"(?:export(?=\s)[{_BLANK}]*)?([\w.\-\[\]{_BLANK}]*)([=:\n]|\Z)[{_BLANK}]*"
 )
+_NOT_IN_NAME = re.compile(r"[^\w.\-\[\]]")
 _VALUE = re.compile(
     r"""(["'])(?P<quoted>(?:\\.|(?!\1)[^\\])*)\1"""
     r"""|(?P<plain>(?!["'])(?:(?! #)[^\n])*)[^\n]*""",
@@ -44,90 +46,115 @@ _ESCAPES = {
     "\\": "\\",
     "$": "$$",
 }
+# What `docker stack deploy` keeps in a value, and Docker Compose does not.
+_KEPT = {
+    "its quotes": re.compile(r"""^(["']).*\1$"""),
+    "the comment after it": re.compile(" # "),
+    "the blanks around it": re.compile(r"^\s|\s$"),
+}
 
 
 def resolve(
     service: dict[str, Any],
     environment: Mapping[str, str],
-    literal: bool,
-) -> None:
-    """Replace a service's `env_file` by the variables in those files.
+    dialect: model.Dialect,
+) -> list[model.Notice]:
+    """Replace a service's `env_file` by the variables in those files; return warnings.
 
     The service's own variables override them. A variable without a value takes the one
-    in `environment`. With `literal`, so does an empty variable, as with Docker.
+    in `environment`.
     """
     own = {
         name: environment.get(name) if value is None else value
         for name, value in service.get("environment", {}).items()
     }
-    known = {name: value for name, value in own.items() if value is not None}
-    known.update(environment)
+    with_value = {name: value for name, value in own.items() if value is not None}
+    known = interpolation.chain(environment, with_value)
 
     variables: dict[str, str] = {}
+    notices = []
     for index, entry in enumerate(service.pop("env_file", [])):
         file = pathlib.Path(entry["path"])
         if not user_files.is_file(file):
             if entry.get("required", True):
                 text = f"must name a file that exists; {file.name} does not."
                 raise errors.Refusal(text, ("env_file", index))
-        elif literal or entry.get("format") == "raw":
-            variables.update(_read_literal(file, environment))
+        elif entry.get("format") == "raw":
+            # Whoever asks for this format means every character.
+            _read_literal(file, variables, environment)
+        elif dialect is model.Dialect.STACK:
+            notices += _read_literal(file, variables, environment)
         else:
-            read_dotenv(file, variables, known)
+            notices += read_dotenv(file, variables, known)
 
     if merged := variables | own:
-        service["environment"] = {
-            name: environment.get(name, value) if literal and not value else value
-            for name, value in merged.items()
-        }
+        service["environment"] = merged
+    return [notice for notice in notices if notice.key not in own]
 
 
 def _read_literal(
     file: pathlib.Path,
+    variables: dict[str, str],
     environment: Mapping[str, str],
-) -> Iterator[tuple[str, str]]:
-    """Read `NAME=value` lines, without removing quotes or replacing variables."""
-    lines = _read(file).split("\n")
-    for number, line in enumerate(lines, 1):
+) -> list[model.Notice]:
+    """Add `NAME=value` lines to `variables` as they are; return warnings."""
+    notices = []
+    for number, line in enumerate(_read(file).split("\n"), 1):
         stripped = line.removesuffix("\r").lstrip()
         if not stripped or stripped.startswith("#"):
             continue
 
         name, separator, value = stripped.partition("=")
         if not name or any(character.isspace() for character in name):
-            text = f"a variable must have a name without blanks; got {name!r}."
-            raise errors.FileError(file, text, number)
+            raise errors.FileError(file, f"{_explain_name(name)}.", number)
         if separator:
-            yield name, value
+            variables[name] = value
         elif name in environment:
-            yield name, environment[name]
+            variables[name] = environment[name]
+
+        if _NOT_IN_NAME.search(name):
+            notices.append(model.Notice(str(file), number, "", "", _explain_name(name)))
+            continue
+        reasons = [
+            f"keeps {kept}, since docker stack deploy takes each line literally"
+            for kept, pattern in _KEPT.items()
+            if pattern.search(value)
+        ]
+        if character := characters.find_pasted(value):
+            reasons = [characters.explain_pasted(character)]
+        for reason in reasons:
+            notices.append(model.Notice(str(file), number, "", name, reason))
+    return notices
 
 
 def read_dotenv(
     file: pathlib.Path,
-    variables: dict[str, str],
+    variables: MutableMapping[str, str],
     environment: Mapping[str, str],
-) -> None:
-    """Add the variables of a file to `variables`.
+) -> list[model.Notice]:
+    """Add the variables of a file to `variables`; return warnings about their values.
 
     Its values may use those of `environment`, of earlier files and of lines above.
     """
     text = _read(file)
-    known = collections.ChainMap(dict(environment), variables)
+    known = interpolation.chain(environment, variables)
+    notices: list[model.Notice] = []
     position = 0
     while True:
         start = _BETWEEN.match(text, position).end()  # type: ignore[union-attr]
         if start == len(text):
-            return
+            return notices
         line = text.count("\n", 0, start) + 1
 
         named = _NAME.match(text, start)
         name = named[1].rstrip() if named else ""
         if named is None or not name or " " in name:
-            found, _, _ = text[start:].partition("\n")
-            sentence = f"must be NAME=value; got {errors.show(found)}."
-            raise errors.FileError(file, sentence, line)
+            found, _, _ = text[start:].partition("=")
+            sentence = _explain_name(found.removeprefix("export "))
+            raise errors.FileError(file, f"{sentence}.", line)
         position = named.end()
+        if _NOT_IN_NAME.search(name):
+            notices.append(model.Notice(str(file), line, "", "", _explain_name(name)))
         if named[2] not in ("=", ":"):
             if name in known:
                 variables[name] = known[name]
@@ -137,21 +164,50 @@ def read_dotenv(
         if match is None:
             raise errors.FileError(file, "a quote must be closed.", line)
         position = match.end()
+        try:
+            variables[name], reasons = _read_value(match, known)
+        except errors.Refusal as refusal:
+            raise errors.FileError(file, f"{name} {refusal.text}", line) from refusal
+        for reason in reasons:
+            notices.append(model.Notice(str(file), line, "", name, reason))
 
-        quote = match[1]
-        if quote:
-            value = match["quoted"].replace(f"\\{quote}", quote)
-            if quote == '"':
-                value = _ESCAPE.sub(_unescape, value)
+
+def _read_value(
+    match: re.Match[str], known: Mapping[str, str]
+) -> tuple[str, list[str]]:
+    """Return the value that `_VALUE` has matched, and why it may not be what was meant."""
+    reasons = []
+    quote = match[1]
+    if quote:
+        written = match["quoted"].replace(f"\\{quote}", quote)
+    else:
+        written = match["plain"].rstrip()
+    if character := characters.find_pasted(written):
+        reasons.append(characters.explain_pasted(character))
+    if quote == "'":
+        return written, reasons
+    if quote == '"':
+        written = _ESCAPE.sub(_unescape, written)
+
+    unset: list[str] = []
+    value = interpolation.replace_variables(written, known, unset.append)
+    for name in unset:
+        # Without braces, the name is most likely the rest of a password.
+        if f"${{{name}}}" in written:
+            reasons.append(interpolation.describe_unset(name))
         else:
-            value = match["plain"].rstrip()
-        if quote != "'":
-            try:
-                value = interpolation.replace_variables(value, known)
-            except errors.Refusal as refusal:
-                sentence = f"{name} {refusal.text}"
-                raise errors.FileError(file, sentence, line) from refusal
-        variables[name] = value
+            reasons.append(
+                "loses what follows a $, which is read as a variable that is not set; "
+                "write $$, or put the value in single quotes"
+            )
+    return value, reasons
+
+
+def _explain_name(name: str) -> str:
+    """Say what is wrong with the name in a line, which may be a stray part of a value."""
+    wrong = _NOT_IN_NAME.search(name)
+    found = f"{characters.describe(wrong[0])} in the name" if wrong else "no name"
+    return f"the line must be NAME=value; got {found}"
 
 
 def _unescape(match: re.Match[str]) -> str:
@@ -167,9 +223,9 @@ def _unescape(match: re.Match[str]) -> str:
 
 def _read(file: pathlib.Path) -> str:
     try:
-        return user_files.read(file).decode("utf-8-sig")
+        text = characters.decode(user_files.read(file), file)
     except OSError as error:
-        text = f"the file cannot be read: {error.strerror}."
-        raise errors.FileError(file, text) from error
-    except UnicodeDecodeError as error:
-        raise errors.FileError(file, "the file must be UTF-8 text.") from error
+        sentence = f"the file cannot be read: {error.strerror}."
+        raise errors.FileError(file, sentence) from error
+    # Some spreadsheets on a Mac end lines with a carriage return alone.
+    return text if "\n" in text else text.replace("\r", "\n")

@@ -105,5 +105,10 @@ def dotted(path: Path) -> str:
     """Return a path in the form `services.web.ports[0]`."""
     text = ""
     for key in path:
-        text += f"[{key}]" if isinstance(key, int) else f".{key}"
+        if isinstance(key, int):
+            text += f"[{key}]"
+        elif key.isprintable():
+            text += f".{key}"
+        else:
+            text += f".{key!r}"
     return text.removeprefix(".")

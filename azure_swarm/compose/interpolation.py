@@ -9,6 +9,7 @@ takes a default literally, up to the first brace, and `$V-x` without braces has 
 default as well.
 """
 
+import collections
 import re
 from collections.abc import Callable, Mapping
 from typing import Any
@@ -31,6 +32,31 @@ _MAXIMUM_DEPTH = 20
 
 Notify = Callable[[str], None]
 """Gets the name of a variable that is not set and has no default."""
+
+
+class Variables(collections.UserDict[str, str]):
+    """Variables that remember which of them were looked up."""
+
+    def __init__(self, values: Mapping[str, str] | None = None) -> None:
+        super().__init__(values)
+        self.used: set[str] = set()
+
+    def __getitem__(self, name: str) -> str:
+        self.used.add(name)
+        return super().__getitem__(name)
+
+
+def chain(first: Mapping[str, str], second: Mapping[str, str]) -> Mapping[str, str]:
+    """Return the variables of both; the first wins.
+
+    Nothing is copied, so `Variables` see each lookup that reaches them.
+    """
+    return collections.ChainMap(first, second)  # type: ignore[arg-type]
+
+
+def describe_unset(name: str) -> str:
+    """Return the predicate of a warning about a value with a variable that is not set."""
+    return f"uses the variable {name}, which is not set"
 
 
 def explain_unset(text: str, raw: Any, environment: Mapping[str, str]) -> str:
@@ -114,8 +140,7 @@ def replace_variables(
         variable = _VARIABLE.fullmatch(inner)
         if variable is None:
             raise errors.Refusal(
-                f"has a ${{ that starts no variable in {errors.show(text)}; "
-                "write $$ for a dollar sign."
+                "has a ${ that starts no variable; write $$ for a dollar sign."
             )
 
         name, operator, argument = variable.groups()

@@ -6,11 +6,12 @@ read: the words of the file decide, never what a dialect refuses.
 
 import dataclasses
 import pathlib
-from collections.abc import Iterable, Iterator, Mapping, Sequence
+from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence
 from typing import Any
 
 from azure_swarm import user_files
 from azure_swarm.compose import (
+    characters,
     documents,
     env_files,
     errors,
@@ -44,10 +45,10 @@ def load(
 
     Relative paths start at the first file's directory.
 
-    Variables come from `environment`. In the spec dialect, a `.env` file beside the
-    first file adds others. Without a `dialect`, the files decide. With `strict`, a key
-    without effect is an error. With `allow_outside`, paths may leave the project's
-    directory. `profiles` lists the active ones.
+    Variables come from `environment`, or else from a `.env` file beside the first file.
+    Without a `dialect`, the files decide. With `strict`, a key without effect is an
+    error. With `allow_outside`, paths may leave the project's directory. `profiles`
+    lists the active ones.
 
     Raise a `ComposeError` if a file is refused.
     """
@@ -84,22 +85,7 @@ def load_documents(
         files = [file for file in files if file.index == 0]
 
     directory = _find_directory(files[0].file)
-    environment = dict(options.environment)
-    if dialect is model.Dialect.SPEC:
-        environment = _add_variables([directory / ".env"], environment)
-        environment["COMPOSE_PROJECT_NAME"] = stack
-    options = dataclasses.replace(options, environment=environment)
-
-    loader = _Loader(stack, dialect, directory, options)
-    merged = loader.load_files(files, directory, environment, ())
-    all_files = [*loader.documents, *files]
-    project = model.Project(stack, dialect, directory, options, all_files, **merged)
-    for notice in loader.notices:
-        # A file may have more than the service that others extend.
-        if (notice.file, notice.service) in loader.used:
-            project.add(notice)
-    normalization.normalize(project)
-    return project
+    return _Loader(stack, dialect, directory, options).load_project(files)
 
 
 def _find_directory(file: pathlib.Path) -> pathlib.Path:
@@ -147,17 +133,6 @@ def _find_new(files: list[documents.Document]) -> Iterator[errors.Path]:
         yield from (path for path, _, _ in found)
 
 
-def _add_variables(
-    files: list[pathlib.Path],
-    environment: Mapping[str, str],
-) -> dict[str, str]:
-    """Return the variables of the files that exist, overridden by `environment`."""
-    variables: dict[str, str] = {}
-    for file in filter(user_files.is_file, files):
-        env_files.read_dotenv(file, variables, environment)
-    return variables | dict(environment)
-
-
 class _Loader:
     """Loads the files of one project, and the files that they include and extend."""
 
@@ -169,17 +144,105 @@ class _Loader:
         options: model.Options,
     ) -> None:
         self._options = options
-        self.documents: list[documents.Document] = []
-        self.notices: list[model.Notice] = []
+        self._given = options.environment
+        # The variables of each `.env`, and the warnings about them.
+        self._dotenvs: list[tuple[interpolation.Variables, list[model.Notice]]] = []
+        # The warnings about files with variables.
+        self._env_notices: list[model.Notice] = []
+        self._documents: list[documents.Document] = []
+        self._notices: list[model.Notice] = []
         self._stack = stack
         self._dialect = dialect
         self._root = root
         self._inherited = 0
         # The file and name of each service that the project has or inherits from. Each
         # merged file is also listed with the name "".
-        self.used: set[tuple[str, str]] = set()
+        self._used: set[tuple[str, str]] = set()
 
-    def load_files(
+    def load_project(self, files: list[documents.Document]) -> model.Project:
+        """Load the files that the caller has named."""
+        is_spec = self._dialect is model.Dialect.SPEC
+        environment = self._add_variables([self._root / ".env"], self._given)
+        if is_spec:
+            built_in = {"COMPOSE_PROJECT_NAME": self._stack}
+            environment = interpolation.chain(built_in, environment)
+        self._options = dataclasses.replace(self._options, environment=environment)
+
+        merged = self._load_files(files, self._root, environment, ())
+        project = model.Project(
+            self._stack,
+            self._dialect,
+            self._root,
+            self._options,
+            [*self._documents, *files],
+            **merged,
+        )
+        for notice in self._notices:
+            # A file may have more than the service that others extend.
+            if (notice.file, notice.service) in self._used:
+                project.add(notice)
+        normalization.normalize(project)
+        if is_spec:
+            self._read_env_files(project.services, project.refuse)
+
+        for name, service in project.services.items():
+            own = service.get("environment", {})
+            # Some files list dozens of optional names, so they share one warning.
+            if unset := ", ".join(key for key, value in own.items() if value is None):
+                reason = f"passes on variables that are not set: {unset}"
+                project.warn(("services", name, "environment"), reason)
+        for variables, notices in self._dotenvs:
+            # A `.env` may also serve other programs, or be a literal `env_file`.
+            keys = {"", *variables.used}
+            self._env_notices += [notice for notice in notices if notice.key in keys]
+        for notice in self._env_notices:
+            project.add(notice)
+        return project
+
+    def _add_variables(
+        self,
+        files: list[pathlib.Path],
+        environment: Mapping[str, str],
+    ) -> Mapping[str, str]:
+        """Return the variables of the files that exist, overridden by `environment`."""
+        variables = interpolation.Variables()
+        for file in filter(user_files.is_file, files):
+            try:
+                notices = env_files.read_dotenv(file, variables, environment)
+            except errors.FileError as error:
+                if self._dialect is model.Dialect.SPEC:
+                    raise
+                # `docker stack deploy` runs a stack whatever its `.env` has.
+                mistake = error.text.removesuffix(".")
+                reason = f"{mistake}; the rest of the file sets no variables"
+                notices = [model.Notice(error.file, error.line, "", "", reason)]
+            self._dotenvs.append((variables, notices))
+        return interpolation.chain(environment, variables)
+
+    def _read_env_files(
+        self,
+        services: model.Section,
+        refuse: Callable[[errors.Path, str], errors.KeyRefused],
+    ) -> None:
+        """Give services the variables of their `env_file`."""
+        environment = self._options.environment
+        for name, service in services.items():
+            try:
+                self._env_notices += env_files.resolve(
+                    service, environment, self._dialect
+                )
+            except errors.Refusal as refusal:
+                path = ("services", name, *refusal.path)
+                raise refuse(path, refusal.text) from refusal
+
+            if self._dialect is model.Dialect.STACK:
+                # As with Docker, an empty variable takes the caller's value.
+                variables = service.get("environment", {})
+                for variable, value in variables.items():
+                    if value == "":
+                        variables[variable] = self._given.get(variable, "")
+
+    def _load_files(
         self,
         files: list[documents.Document],
         directory: pathlib.Path,
@@ -191,7 +254,7 @@ class _Loader:
         `chain` has the inclusions that led to them.
         """
         merged: _Sections = {}
-        self.used |= {(str(document.file), "") for document in files}
+        self._used |= {(str(document.file), "") for document in files}
         for document in files:
             source = self._interpolate(document, directory, environment)
             read = self._read(source)
@@ -234,7 +297,9 @@ class _Loader:
                     for key, reason in losses.items():
                         file = str(document.file)
                         line = document.line_of((section, name))
-                        self.notices.append(model.Notice(file, line, name, key, reason))
+                        self._notices.append(
+                            model.Notice(file, line, name, key, reason)
+                        )
                 known[name] = merging.merge_entry(
                     section,
                     earlier,
@@ -255,12 +320,7 @@ class _Loader:
 
         def replace(path: errors.Path, text: str) -> str:
             def on_unset(name: str) -> None:
-                if is_stack:
-                    return
-                file = str(document.file)
-                line = document.line_of(path)
-                reason = f"uses the variable {name}, which is not set"
-                self.notices.append(model.Notice.at(file, line, path, reason))
+                self._warn(document, path, interpolation.describe_unset(name))
 
             try:
                 return interpolation.replace_variables(
@@ -282,14 +342,26 @@ class _Loader:
         return sections.SourceFile(document, value, directory, self._root, environment)
 
     def _read(self, source: sections.SourceFile) -> _Sections:
-        """Return the sections of a file, and note the keys without effect."""
-        self.notices.extend(sections.find_ignored(source, self._dialect))
+        """Return the sections of a file, and note what is not as it seems."""
+        document = source.document
+        for path, character in document.list_pasted():
+            self._warn(document, path, characters.explain_pasted(character))
+        self._notices.extend(sections.find_ignored(source, self._dialect))
         if source.value.get("name", self._stack) != self._stack:
-            file = str(source.document.file)
-            line = source.document.line_of(("name",))
             reason = f"has no effect: the stack is called {self._stack}"
-            self.notices.append(model.Notice.at(file, line, ("name",), reason))
-        return sections.read(source, self._dialect, self._options)
+            self._warn(document, ("name",), reason)
+
+        read = sections.read(source, self._dialect, self._options)
+        if self._dialect is model.Dialect.STACK:
+            # Docker reads the env files before it merges services.
+            self._read_env_files(read.get("services", {}), source.refuse)
+        return read
+
+    def _warn(
+        self, document: documents.Document, path: errors.Path, reason: str
+    ) -> None:
+        line = document.line_of(path)
+        self._notices.append(model.Notice.at(str(document.file), line, path, reason))
 
     def _extend(
         self,
@@ -303,13 +375,15 @@ class _Loader:
         The service it extends may extend another one.
         """
         link = (str(source.document.file), name)
-        self.used.add(link)
+        self._used.add(link)
         service = dict(services[name])
         if "extends" not in service:
             return service
         extends = service.pop("extends")
 
         path: errors.Path = ("services", name, "extends")
+        if "service" not in extends:
+            raise source.refuse((*path, "service"), "must name a service; got nothing.")
         if link in chain:
             raise source.refuse(path, "must not form a cycle.")
         if len(chain) >= _LONGEST_CHAIN:
@@ -359,6 +433,8 @@ class _Loader:
         chain: _Chain,
     ) -> _Sections:
         """Return the sections of included files."""
+        if "path" not in entry:
+            raise source.refuse((*path, "path"), "must name a file; got nothing.")
         if not entry["path"]:
             raise source.refuse((*path, "path"), "must name a file; got an empty list.")
         files = []
@@ -383,8 +459,9 @@ class _Loader:
             self._locate_file(source, (*path, "env_file"), file)
             for file in entry.get("env_file", [])
         ]
-        environment = _add_variables(named or [directory / ".env"], source.environment)
-        return self.load_files(files, directory, environment, (*chain, link))
+        dotenvs = named or [directory / ".env"]
+        environment = self._add_variables(dotenvs, source.environment)
+        return self._load_files(files, directory, environment, (*chain, link))
 
     def _open(
         self,
@@ -394,10 +471,10 @@ class _Loader:
     ) -> list[documents.Document]:
         """Return the documents of the file that the key at `path` names; read it once."""
         located = self._locate_file(source, path, file)
-        known = [document for document in self.documents if document.file == located]
+        known = [document for document in self._documents if document.file == located]
         if not known:
             known = documents.read_file(located)
-            self.documents = [*known, *self.documents]
+            self._documents = [*known, *self._documents]
         return known
 
     def _locate_file(

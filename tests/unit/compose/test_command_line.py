@@ -127,13 +127,49 @@ def test_as_deployed_ignores_variables_of_the_shell(files):
     assert '"nginx:1"' in deployed.stdout
 
 
-def test_as_deployed_reads_the_dotenv_file_of_the_spec_dialect(files):
+def test_as_deployed_has_the_variables_of_dotenv_and_of_the_settings(files):
     (files / ".env").write_text("TAG=8\n")
+    (files / "Pulumi.prod.yaml").write_text("config: {azure-swarm:variables: {TAG: 7}}")
+    command = ("convert", "a.yaml", "--stack", "shop", "--as-deployed")
 
-    arguments = ("convert", "a.yaml", "--stack", "shop", "--as-deployed", "--dialect")
+    of_dotenv = _run(files, *command, TAG="9")
+    of_settings = _run(files, *command, "--variables", "Pulumi.prod.yaml", TAG="9")
 
-    assert '"nginx:8"' in _run(files, *arguments, "spec", TAG="9").stdout
-    assert '"nginx:1"' in _run(files, *arguments, "stack", TAG="9").stdout
+    assert '"nginx:8"' in of_dotenv.stdout
+    assert '"nginx:7"' in of_settings.stdout
+
+
+@pytest.mark.parametrize(
+    ("option", "text", "message"),
+    [
+        ("--env-file", "A='1", "x:1: a quote must be closed."),
+        ("--env-file", "A=${B}", "x:1: A uses the variable B, which is not set."),
+        (
+            "--variables",
+            "A: 1",
+            "x: --variables must name a stack's settings, with the section config.",
+        ),
+        (
+            "--variables",
+            "config:\n  variables: {A: {secure: v1}}",
+            "x:2: config.variables.A must be a string or a number; got a mapping.",
+        ),
+    ],
+)
+def test_check_names_mistakes_in_a_file_with_variables(files, option, text, message):
+    (files / "x").write_text(text)
+
+    done = _run(files, "check", "a.yaml", option, "x")
+
+    assert (done.stdout, done.stderr) == (f"{message}\n", "")
+
+
+def test_check_escapes_what_the_terminal_cannot_show(files):
+    (files / "c.yaml").write_text("services: {a: {image: é}}")
+
+    done = _run(files, "check", "c.yaml", PYTHONIOENCODING="ascii")
+
+    assert done.stdout.endswith("got '\\xe9'.\n")
 
 
 @pytest.mark.parametrize("other", [("--env-file", "x.env"), ("--profile", "debug")])
