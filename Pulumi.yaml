@@ -275,6 +275,12 @@ config:
       type: string
     description: The applications, each as name=compose file, relative to the project.
     default: ["shop=examples/shop/compose.yaml"]
+  variables:
+    type: object
+    description: >-
+      The values of variables in the compose files, such as DOMAIN. They override those in a .env file. Previews show
+      them, so they cannot be secret.
+    default: {}
   composeAllowOutside:
     type: boolean
     description: Whether paths in a compose file may lead out of its folder.

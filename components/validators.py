@@ -26,6 +26,10 @@ LONGEST_HOST_NAME = 42
 LONGEST_RETENTION = 730
 # SSH, swarm management, overlay networks, swarm gossip and the readiness responder.
 HOST_PORTS = (22, 2377, 4789, 7946, boot.READINESS_PORT)
+NOT_SECRET = (
+    "without secrets, since previews and the swarm show variables "
+    "(a password belongs under secrets in the compose file)"
+)
 _HIGHEST_PORT = 65_535
 _GOSSIP_PORT = 7946
 _NETWORK = re.compile(r"[0-9.]+/[0-9]+")
@@ -144,6 +148,7 @@ image_pattern = matches(
     r"\*|[^/]*[.:*][^/]*/.+",
     "a pattern of full names such as '*', 'docker.io/*' or 'docker.io/library/redis'",
 )
+variable_name = matches(r"[\w.-]+", "a map with names such as 'DOMAIN'")
 registry_account = matches("[^:]+:.+", "an account such as 'user:password'")
 registry_name = matches("([a-zA-Z0-9]{5,50})?", "5 to 50 letters and digits")
 vault_name = matches(
@@ -253,6 +258,16 @@ def application(text: str) -> str | None:
     if not pathlib.Path(match[2]).is_file():
         return "the path of a compose file that exists"
     return None
+
+
+def variable_value(value: object) -> str | None:
+    """Require a value that reaches a compose file as it was typed.
+
+    Pulumi passes 1.10 as 1.1, and adds a time to a date.
+    """
+    if isinstance(value, str | int) and not str(value).endswith(" 00:00:00 +0000 UTC"):
+        return None
+    return "a string, a whole number, true or false (put '1.10' or a date in quotes)"
 
 
 def alertmanager_config(text: str) -> str | None:

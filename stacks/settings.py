@@ -220,6 +220,9 @@ def _read_value(
         shown = _hide(field, text[:_LONGEST_VALUE])
         checks.require(field, shown, f"at most {_LONGEST_VALUE} characters")
         return None
+    if field == "variables" and pulumi.runtime.is_config_secret(config.full_key(key)):
+        checks.require(field, inputs.Hidden(text), validators.NOT_SECRET)
+        return None
 
     kind = hint
     while typing.get_origin(kind) in (Annotated, NotRequired):

@@ -139,6 +139,7 @@ def read(stack: str, folder: pathlib.Path = ROOT) -> dict[str, Any]:
     where = f"{file.name}: {PROJECT}:"
     require_declared(where, own, folder)
     _require_types(where, own, folder)
+    _require_variables(f"{where}variables", settings.get("variables"))
     if not _is_encrypted(settings.get(_SECRET, {})):
         raise tools.ToolError(
             f"{where}{_SECRET} must be encrypted; set each account with "
@@ -250,6 +251,18 @@ def _require_types(
             text = text.lower()
         if not pattern.fullmatch(text):
             raise tools.ToolError(f"{where}{key} must be {expected}; got {text!r}.")
+
+
+def _require_variables(where: str, variables: Any) -> None:
+    """Refuse variables that the program refuses, and 3.0, which it would get as 3."""
+    if not isinstance(variables, dict):
+        return
+    if decrypt(variables) != variables:
+        raise tools.ToolError(f"{where} must be {validators.NOT_SECRET}.")
+    for name, value in variables.items():
+        if expected := validators.variable_value(value):
+            found = errors.show(value)
+            raise tools.ToolError(f"{where}[{name!r}] must be {expected}; got {found}.")
 
 
 def require_operator(stack: str, cloud: str, folder: pathlib.Path = ROOT) -> None:

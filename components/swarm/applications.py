@@ -15,6 +15,7 @@ from azure_swarm.components.swarm import (
     placement,
     volume_disk,
 )
+from azure_swarm.compose import interpolation, scalars
 
 _READY_LABEL = "azure-swarm.ready"
 
@@ -91,20 +92,32 @@ def read(
     hosts: options.HostOptions,
     *,
     allow_outside: bool,
+    variables: Mapping[str, str | int] | None = None,
 ) -> Applications:
     """Read the compose file of each application, for these hosts."""
     engine = images.find_engine(hosts.host_image, hosts.docker_version)
+    environment = make_environment(variables or {})
     files = {}
     for name, path in paths.items():
         files[name] = compose_stack.read_compose_files(
             name,
             [path],
+            environment,
             allow_outside=allow_outside,
             engine=engine,
         )
+    for name in sorted(environment.keys() - environment.used):
+        pulumi.warn(f"variables.{name} has no effect: no compose file uses it.")
+
     models = {name: file.model for name, file in files.items()}
     on_disk = volume_disk.put_on_disk(models, plan)
     return Applications(files, models, on_disk, list_published_ports(models))
+
+
+def make_environment(variables: Mapping[str, str | int]) -> interpolation.Variables:
+    """Return the values as text: `pulumi config set` makes numbers and booleans of some."""
+    texts = {name: scalars.format_scalar(value) for name, value in variables.items()}
+    return interpolation.Variables(texts)
 
 
 def list_published_ports(models: Mapping[str, compose.StackSpec]) -> list[int]:

@@ -72,6 +72,19 @@ def test_an_account_in_clear_text_is_refused(accounts, tmp_path):
     )
 
 
+@pytest.mark.parametrize(
+    ("variables", "sentence"),
+    [
+        ("{PASSWORD: {secure: v1:abc}}", "variables must be without secrets, since"),
+        ("{TAG: 3.0}", "variables['TAG'] must be a string, a whole number, true or"),
+    ],
+)
+def test_a_secret_or_a_decimal_as_a_variable_is_refused(variables, sentence, tmp_path):
+    found = refusal(tmp_path, f"config:\n  azure-swarm:variables: {variables}\n")
+
+    assert found.startswith(f"Pulumi.dev.yaml: azure-swarm:{sentence}")
+
+
 def test_a_dry_run_has_a_sample_in_place_of_an_encrypted_account(tmp_path):
     text = (
         "config:\n  azure-swarm:registryAccounts:\n    r.example.org: {secure: "
@@ -138,7 +151,7 @@ def test_a_file_is_refused_in_one_sentence(text, sentence, tmp_path):
     [
         (
             "config:\n\tazure-swarm:workers: 1\n",
-            "2: not YAML: found character that cannot start any token.",
+            "2: not YAML: the line is indented with a tab; use spaces.",
         ),
         ("config: [\n", "2: not YAML: did not find expected node content."),
         ("config: \xff\n", "1: the file must be UTF-8 text."),
