@@ -43,6 +43,15 @@ class ClusterInputs(swarm_cluster.SwarmInputs, compose_stack.ServiceInputs):
         ]
     ]
     """By server, the authority in PEM form that hosts trust for another registry; default none."""
+    variables: NotRequired[
+        Mapping[
+            Annotated[str, validators.variable_name],
+            Annotated[str | int, validators.variable_value],
+        ]
+    ]
+    """The values of variables in the compose files, such as DOMAIN, which override those
+    in a `.env` file; default none.
+    """
     require_digests: NotRequired[bool]
     """Whether each image that is not built here must be given with its digest; default no."""
     storage_disk_gib: NotRequired[Annotated[int, validators.between(0, 32_767)]]
@@ -151,6 +160,7 @@ class Cluster:
             self._plan,
             self._host_options,
             allow_outside=args.get("allow_outside", False),
+            variables=args.get("variables"),
         )
         if args.get("require_digests"):
             self._applications.refuse_tags()

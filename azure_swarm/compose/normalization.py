@@ -7,7 +7,7 @@ import graphlib
 import posixpath
 from typing import Any
 
-from azure_swarm.compose import env_files, errors, model, short_syntax
+from azure_swarm.compose import errors, model, short_syntax
 
 _DEPLOY_KEYS = {
     "cpus": ("resources", "limits", "cpus"),
@@ -49,7 +49,6 @@ def normalize(project: model.Project) -> None:
             if not is_stack:
                 for volume in service["volumes"]:
                     volume["target"] = posixpath.normpath(volume.get("target", ""))
-                env_files.resolve(service, project.options.environment, literal=False)
         except errors.Refusal as refusal:
             path = ("services", name, *refusal.path)
             raise project.refuse(path, refusal.text) from refusal

@@ -12,7 +12,6 @@ from typing import Any
 
 from azure_swarm.compose import (
     documents,
-    env_files,
     errors,
     interpolation,
     model,
@@ -90,9 +89,6 @@ def read(
                         _resolve_object(source, section, name, entry, options)
                         continue
                     _resolve_paths(source, entry, options)
-                    # Docker reads the env files before it merges services.
-                    if is_stack:
-                        env_files.resolve(entry, options.environment, literal=True)
             sections[section] = entries
     except errors.Refusal as refusal:
         raise source.refuse(refusal.path, refusal.text) from refusal
@@ -205,6 +201,8 @@ def _resolve_paths(
 
     for index, entry in enumerate(service.get("env_file", [])):
         with errors.under("env_file", index):
+            if "path" not in entry:
+                raise errors.Refusal("must name a file; got nothing.", ("path",))
             entry["path"] = str(locate(source, entry["path"], options))
 
     build = service.get("build", {})

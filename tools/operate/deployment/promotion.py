@@ -134,16 +134,22 @@ def read_updates(pulumi: pulumi_cli.Pulumi) -> Iterator[dict[str, Any]]:
 def list_built(stack: str) -> list[str]:
     """List the services of a stack whose images are built, such as shop_web."""
     # Imported here because every command would wait for Pulumi's SDK.
-    from azure_swarm.components.swarm import compose_stack
+    from azure_swarm.components.swarm import applications, compose_stack
 
-    allow_outside = str(read_settings(stack)["composeAllowOutside"]).lower() == "true"
-    applications = settings_files.list_applications(stack, settings_files.ROOT)
+    settings = read_settings(stack)
+    allow_outside = str(settings["composeAllowOutside"]).lower() == "true"
+    variables = settings["variables"]
+    if isinstance(variables, str):
+        variables = json.loads(variables)
+    environment = applications.make_environment(variables or {})
+    files = settings_files.list_applications(stack, settings_files.ROOT)
 
     built = []
-    for name, file in applications.items():
+    for name, file in files.items():
         application = compose_stack.read_compose_files(
             name,
             [file],
+            environment,
             allow_outside=allow_outside,
         )
         built += [f"{name}_{service}" for service in application.model.builds]

@@ -148,6 +148,20 @@ def test_a_promotion_records_the_digests_and_deploys_them(capsys):
     assert row.endswith("days")
 
 
+def test_a_promotion_reads_the_compose_files_with_the_stacks_variables(tmp_path):
+    test = Stack("test", make_outputs(_B))
+    prod = Stack("prod", make_outputs(_A))
+    (tmp_path / "Dockerfile").write_text("FROM scratch\n")
+    file = tmp_path / "compose.yaml"
+    file.write_text("services: {web: {build: ., scale: '${COUNT:?}'}}")
+    config = {"applications": [f"shop={file}"], "variables": {"COUNT": 2}}
+    prod.file.write_text(json.dumps({"config": config}))
+
+    assert promote.run(prod, Cloud.SANDBOX, test, False) == 0
+
+    assert prod.digests == {"shop_web": _B}
+
+
 def test_the_plan_says_if_the_newest_images_failed_where_they_come_from(capsys):
     test = Stack("test", make_outputs(_B), make_update("", "failed"), make_update(""))
 

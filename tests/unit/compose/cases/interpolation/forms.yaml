@@ -1,4 +1,5 @@
 # environment: SET=value EMPTY=
+# warned: services.a.environment.J uses the variable UNSET, which is not set.
 # Variables in every form.
 services:
   a:

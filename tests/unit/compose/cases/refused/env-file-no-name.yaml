@@ -1,5 +1,5 @@
 # A variable in a file must have a name.
-# refused: no-name.env:2: a variable must have a name without blanks; got ''.
+# refused: no-name.env:2: the line must be NAME=value; got no name.
 services:
   a:
     image: nginx

@@ -1,4 +1,4 @@
 # Tabs cannot indent.
-# refused: 4: not YAML: found character that cannot start any token.
+# refused: 4: not YAML: the line is indented with a tab; use spaces.
 services:
 	a: x

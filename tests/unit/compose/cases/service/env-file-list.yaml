@@ -1,3 +1,5 @@
+# warned: LEADING keeps the blanks around it, since docker stack deploy takes each line literally.
+# warned: QUOTED keeps its quotes, since docker stack deploy takes each line literally.
 # A list of environment files; the last one takes precedence.
 services:
   a: {image: nginx, env_file: [../files/two.env, ../files/one.env]}

@@ -1,3 +1,4 @@
+# warned: services.a.environment passes on variables that are not set: D.
 # Variables as a list.
 services:
   a:

@@ -1,5 +1,5 @@
 # dialect: spec
-# refused: bad.env:2: must be NAME=value; got 'DB PASSWORD=secret'.
+# refused: bad.env:2: the line must be NAME=value; got a space in the name.
 # A line of an environment file must be a variable.
 services:
   a: {image: nginx, env_file: ../files/bad.env}

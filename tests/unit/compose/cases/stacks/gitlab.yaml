@@ -1,4 +1,5 @@
 # environment: GITLAB_HOST=git.example.com
+# warned: services.gitlab.volumes[0] uses the variable DATA, which is not set.
 # A source code host: configuration in a variable, runners, an SSH port.
 version: "3.6"
 services:

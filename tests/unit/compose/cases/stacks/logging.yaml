@@ -1,4 +1,5 @@
 # warned: services.logstash.expose has no effect: services on one network reach each other on every port.
+# warned: services.kibana.environment passes on variables that are not set: SERVER_BASEPATH.
 # Logs of every node: collectors, a pipeline, a store, one log driver per service.
 version: "3.8"
 services:

@@ -1,8 +1,11 @@
+# environment: PUBLIC_URL=https://meet.example.com
 # warned: services.web.volumes[0] has no effect: Docker does not know the option Z.
 # warned: services.web.volumes[1] has no effect: Docker does not know the option z.
+# warned: services.web.environment passes on variables that are not set: ENABLE_AUTH, ENABLE_GUESTS, XMPP_DOMAIN, TZ.
 # warned: services.prosody.expose has no effect: services on one network reach each other on every port.
+# warned: services.prosody.environment passes on variables that are not set: ENABLE_AUTH, ENABLE_GUESTS, XMPP_DOMAIN, TZ.
 # warned: services.jvb.ports has no effect: a swarm publishes port 8081 on every address, not only on 127.0.0.1.
-# environment: PUBLIC_URL=https://meet.example.com
+# warned: services.jvb.environment passes on variables that are not set: ENABLE_AUTH, ENABLE_GUESTS, XMPP_DOMAIN, TZ.
 # A video conference server: a long list of variables without values, network aliases, UDP ports.
 version: '3.5'
 x-env: &env [ENABLE_AUTH, ENABLE_GUESTS, PUBLIC_URL, XMPP_DOMAIN, "XMPP_SERVER=xmpp.meet.jitsi", TZ]

@@ -1,4 +1,5 @@
 # environment: DOMAIN=mon.example.com ADMIN_PASSWORD=p$w SLACK_URL=https://hooks.example.com/x
+# warned: services.alertmanager.environment passes on variables that are not set: SLACK_USER.
 # A monitoring stack: dozens of configs, templates, many anchors, agents on every node.
 version: "3.8"
 

@@ -1,3 +1,4 @@
+# warned: services.a.environment passes on variables that are not set: A, B, C, D.
 # A variable that is null has no value; a label that is null is empty.
 services:
   a:
