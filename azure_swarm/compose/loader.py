@@ -382,8 +382,6 @@ class _Loader:
         extends = service.pop("extends")
 
         path: errors.Path = ("services", name, "extends")
-        if "service" not in extends:
-            raise source.refuse((*path, "service"), "must name a service; got nothing.")
         if link in chain:
             raise source.refuse(path, "must not form a cycle.")
         if len(chain) >= _LONGEST_CHAIN:
@@ -433,8 +431,6 @@ class _Loader:
         chain: _Chain,
     ) -> _Sections:
         """Return the sections of included files."""
-        if "path" not in entry:
-            raise source.refuse((*path, "path"), "must name a file; got nothing.")
         if not entry["path"]:
             raise source.refuse((*path, "path"), "must name a file; got an empty list.")
         files = []

@@ -201,8 +201,6 @@ def _resolve_paths(
 
     for index, entry in enumerate(service.get("env_file", [])):
         with errors.under("env_file", index):
-            if "path" not in entry:
-                raise errors.Refusal("must name a file; got nothing.", ("path",))
             entry["path"] = str(locate(source, entry["path"], options))
 
     build = service.get("build", {})

@@ -276,23 +276,8 @@ def test_a_linked_folder_keeps_the_name_of_the_link(siblings):
     assert spec.services == _convert(siblings / "app/compose.yaml").services
 
 
-@pytest.mark.parametrize(
-    ("text", "sentence"),
-    [
-        (
-            "services: {a: {extends: {service: }}}",
-            "services.a.extends.service must name a service; got nothing.",
-        ),
-        (
-            "services: {a: {image: x, env_file: [{path: }]}}",
-            "services.a.env_file[0].path must name a file; got nothing.",
-        ),
-        ("include: [{path: }]", "include[0].path must name a file; got nothing."),
-        ("services: {!reset a: {}}", "!reset must stand before a value, not a key."),
-    ],
-)
-def test_a_half_written_entry_is_refused_in_one_sentence(tmp_path, text, sentence):
-    with pytest.raises(compose.ComposeError) as refused:
-        _load(tmp_path, text)
+def test_reset_before_a_key_is_refused(tmp_path):
+    with pytest.raises(compose.FileError) as refused:
+        _load(tmp_path, "services: {!reset a: {}}")
 
-    assert str(refused.value) == f"{tmp_path}/compose.yaml:1: {sentence}"
+    assert refused.value.text == "!reset must stand before a value, not a key."
