@@ -3,6 +3,7 @@
 import argparse
 import dataclasses
 import gc
+import io
 import json
 import os
 import pathlib
@@ -384,7 +385,8 @@ if __name__ == "__main__":
     # End quietly if nobody reads the rest, as in `convert … | head`.
     signal.signal(signal.SIGPIPE, signal.SIG_DFL)
     # Messages quote the files, also on a terminal that knows only ASCII.
-    sys.stdout.reconfigure(errors="backslashreplace")  # type: ignore[union-attr]
+    if isinstance(sys.stdout, io.TextIOWrapper):
+        sys.stdout.reconfigure(errors="backslashreplace")
     status = main(sys.argv[1:])
     sys.stdout.flush()
     # Python would first free each object, which takes long for a large file.
