@@ -12,7 +12,6 @@ from typing import Any
 
 from azure_swarm.compose import (
     documents,
-    env_files,
     errors,
     interpolation,
     model,
@@ -94,9 +93,6 @@ def read(
                         _resolve_object(source, section, name, entry, options)
                         continue
                     _resolve_paths(source, entry, options)
-                    # Docker reads the env files before it merges services.
-                    if is_stack:
-                        env_files.resolve(entry, options.environment, literal=True)
             sections[section] = entries
     except errors.Refusal as refusal:
         raise source.refuse(refusal.path, refusal.text) from refusal
