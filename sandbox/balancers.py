@@ -3,7 +3,8 @@
 One haproxy, in this machine's network namespace, serves a whole sandbox. It forwards
 TCP, uses the load balancer's probes, and neither retries nor redispatches, so it is
 never more forgiving than Azure. Hosts see clients at 203.0.113.10 and probes at
-168.63.129.16, as the rules of security groups expect.
+168.63.129.16, as the rules of security groups expect. For UDP, haproxy only probes,
+and sandbox/images/services/relay.py forwards.
 
 A public address is in 127.0.0.0/8. haproxy listens there on a shifted port, and this
 machine translates its own packets to the real port, so a server of the user's that
@@ -12,6 +13,7 @@ listens on 0.0.0.0:22 or 0.0.0.0:80 does not conflict.
 
 import dataclasses
 import hashlib
+import json
 from collections.abc import Iterable, Sequence
 
 from sandbox import home, packet_filter
@@ -23,6 +25,12 @@ _LONGEST_PROBE = 30
 CONFIG = "/etc/haproxy/haproxy.cfg"
 _SOCKET = "/run/haproxy.sock"
 _STATE = "/run/haproxy.state"
+_RELAY_CONFIG = "/etc/relay.json"
+# The command of the container.
+START = (
+    f"python3 /usr/local/lib/sandbox/relay.py {_RELAY_CONFIG} {_SOCKET} & "
+    f"exec haproxy -W -db -f {CONFIG}"
+)
 # The command that succeeds once haproxy answers.
 ANSWERS = f"socat -u /dev/null {_SOCKET} 2>/dev/null"
 
@@ -78,6 +86,7 @@ class Forward:
     # False for the sandbox's own ports at a gateway, which need no translation.
     public: bool = True
     source: str = home.CLIENT_ADDRESS
+    protocol: str = "tcp"
 
 
 def listen_port(port: int) -> int:
@@ -91,7 +100,12 @@ def render_haproxy(forwards: Iterable[Forward]) -> str:
     Its description, which haproxy reports, is a hash of the rest.
     """
     by_name = sorted(forwards, key=lambda forward: forward.name)
-    text = _HEAD + "".join(_render_forward(forward) for forward in by_name)
+    text = _HEAD
+    for forward in by_name:
+        if forward.protocol == "tcp":
+            text += _render_forward(forward)
+        if forward.probe is not None:
+            text += _render_probe(forward, forward.probe)
     digest = hashlib.sha256(text.encode()).hexdigest()
     return text.replace("global\n", f"global\n  description {digest}\n", 1)
 
@@ -116,29 +130,50 @@ def _render_forward(forward: Forward) -> str:
         if forward.probe:
             server += f" track {forward.name}-probe/{name}"
         lines.append(server)
-
-    if forward.probe is not None:
-        probe = forward.probe
-        lines.append(f"backend {forward.name}-probe")
-        if probe.path:
-            lines += [
-                f"  option httpchk GET {probe.path}",
-                "  http-check expect status 200",
-            ]
-        # Azure takes a host out after `threshold` bad probes in a row, and in after as
-        # many good ones: https://learn.microsoft.com/azure/load-balancer/whats-new
-        # (known issues: probeThreshold). By its page about probes, an HTTP answer may
-        # count at once. The product must also bear the slower way. A probe without an
-        # answer is bad when the next one is due, or after 30 s:
-        # https://learn.microsoft.com/azure/load-balancer/load-balancer-custom-probe-overview
-        lines.append(f"  timeout check {min(probe.seconds, _LONGEST_PROBE)}s")
-        check = (
-            f"source {packet_filter.PROBE_ADDRESS} check inter {probe.seconds}s "
-            f"fall {probe.threshold} rise {probe.threshold}"
-        )
-        for name, address in forward.targets:
-            lines.append(f"  server {name} {address}:{probe.port} {check}")
     return "\n".join(lines) + "\n"
+
+
+def _render_probe(forward: Forward, probe: Probe) -> str:
+    lines = [f"backend {forward.name}-probe"]
+    if probe.path:
+        lines += [
+            f"  option httpchk GET {probe.path}",
+            "  http-check expect status 200",
+        ]
+    # Azure takes a host out after `threshold` bad probes in a row, and in after as
+    # many good ones: https://learn.microsoft.com/azure/load-balancer/whats-new
+    # (known issues: probeThreshold). By its page about probes, an HTTP answer may
+    # count at once. The product must also bear the slower way. A probe without an
+    # answer is bad when the next one is due, or after 30 s:
+    # https://learn.microsoft.com/azure/load-balancer/load-balancer-custom-probe-overview
+    lines.append(f"  timeout check {min(probe.seconds, _LONGEST_PROBE)}s")
+    check = (
+        f"source {packet_filter.PROBE_ADDRESS} check inter {probe.seconds}s "
+        f"fall {probe.threshold} rise {probe.threshold}"
+    )
+    for name, address in forward.targets:
+        lines.append(f"  server {name} {address}:{probe.port} {check}")
+    return "\n".join(lines) + "\n"
+
+
+def render_relay(forwards: Iterable[Forward]) -> str:
+    """Return the shell script that tells the relay which UDP ports to forward."""
+    relayed = []
+    for forward in forwards:
+        if forward.protocol == "udp":
+            entry = {
+                "address": forward.address,
+                "port": listen_port(forward.port),
+                "targets": sorted(address for _, address in forward.targets),
+                "targetPort": forward.target_port,
+                "probe": f"{forward.name}-probe" if forward.probe else "",
+            }
+            relayed.append(entry)
+    text = json.dumps({"source": home.CLIENT_ADDRESS, "forwards": relayed})
+    return (
+        f"cat > {_RELAY_CONFIG}.new <<'RELAY'\n{text}\nRELAY\n"
+        f"mv {_RELAY_CONFIG}.new {_RELAY_CONFIG}\n"
+    )
 
 
 def render_reload(forwards: Sequence[Forward]) -> str:
@@ -185,7 +220,7 @@ def render_reload(forwards: Sequence[Forward]) -> str:
 
 def render_filter(
     chain: str,
-    published: Iterable[tuple[str, int]],
+    published: Iterable[tuple[str, str, int]],
     bridges: Iterable[str],
     ports: Iterable[int],
 ) -> str:
@@ -196,9 +231,9 @@ def render_filter(
     may drop incoming packets.
     """
     translated = [
-        f"-A {chain} -d {address} -p tcp --dport {port} -j DNAT "
+        f"-A {chain} -d {address} -p {protocol} --dport {port} -j DNAT "
         f"--to-destination {address}:{listen_port(port)}"
-        for address, port in sorted(set(published))
+        for protocol, address, port in sorted(set(published))
     ]
     admitted = [
         f"-A {chain} -i {bridge} -p tcp --dport {port} -j ACCEPT"

@@ -455,6 +455,7 @@ class DockerDriver:
         for subnet, address in layout.list_private():
             script += f"ip address replace {address}/32 dev {self._bridge(subnet)}\n"
         script += balancers.render_reload(forwards)
+        script += balancers.render_relay(forwards)
         script += balancers.render_filter(
             self._home.chain,
             layout.published(),
@@ -474,7 +475,7 @@ class DockerDriver:
         body = {
             "Image": names.services_image(),
             "Labels": {**self._home.labels, ROLE_LABEL: "Edge"},
-            "Cmd": ["haproxy", "-W", "-db", "-f", balancers.CONFIG],
+            "Cmd": ["sh", "-c", balancers.START],
             # In this machine's network namespace, where public addresses are local and
             # the bridges are interfaces.
             "HostConfig": {

@@ -159,14 +159,14 @@ class Topology:
             *self._forward_to_registries(),
         ]
 
-    def published(self) -> list[tuple[str, int]]:
-        """List the public addresses and ports that answer."""
+    def published(self) -> list[tuple[str, str, int]]:
+        """List the public ports that answer, as protocol, address and number."""
         servers = [
-            (server.facts["address"], packet_filter.REGISTRY_PORT)
+            ("tcp", server.facts["address"], packet_filter.REGISTRY_PORT)
             for server in self._list_servers()
         ]
         forwarded = [
-            (forward.address, forward.port)
+            (forward.protocol, forward.address, forward.port)
             for forward in self.forwards()
             if forward.public
         ]
@@ -217,8 +217,11 @@ class Topology:
                     threshold=part.get("probeThreshold", 1),
                 )
 
+            protocol = rule["protocol"].lower()
+            # A reload keeps the state of the probes by this name.
+            kind = "balancer" if protocol == "tcp" else "relay"
             yield balancers.Forward(
-                name=f"balancer-{address}-{port}",
+                name=f"{kind}-{address}-{port}",
                 address=address,
                 port=port,
                 targets=self._members_of(f"{balancer.id}/backendAddressPools/{pool}"),
@@ -227,6 +230,7 @@ class Topology:
                 idle_minutes=rule.get("idleTimeoutInMinutes", 4),
                 public=public is not None,
                 source=source,
+                protocol=protocol,
             )
 
     def _list_balanced(self) -> Iterator[tuple[Record, kit.Plain, kit.Plain]]:

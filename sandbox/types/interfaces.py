@@ -101,7 +101,7 @@ class LoadBalancer(arm.ArmType):
             "Pools; interfaces name the pools that they are in.",
         ),
         "probes": kit.Property("array", "HTTP and TCP probes."),
-        "loadBalancingRules": kit.Property("array", "TCP rules."),
+        "loadBalancingRules": kit.Property("array", "TCP and UDP rules."),
     }
     defaults = {
         "frontendIPConfigurations": [],
@@ -146,10 +146,14 @@ class LoadBalancer(arm.ArmType):
             for kind in self.defaults
             for part in inputs[kind]
         }
+        is_private = any(
+            "subnet" in part for part in inputs["frontendIPConfigurations"]
+        )
+        covered = ["Tcp"] if is_private else ["Tcp", "Udp"]
         for rule in inputs["loadBalancingRules"]:
-            if rule.get("protocol") != "Tcp":
+            if rule.get("protocol") not in covered:
                 raise kit.ResourceError(
-                    "The sandbox covers TCP rules only; "
+                    "The sandbox covers TCP rules, and UDP rules at a public address; "
                     f"'{rule.get('name')}' has {rule.get('protocol')!r}."
                 )
             keys = ["frontendIPConfiguration", "backendAddressPool"]

@@ -61,7 +61,9 @@ def test_each_public_port_has_its_own_port_to_listen_on():
 
 
 def test_public_ports_are_translated_and_hosts_can_reach_registries():
-    text = balancers.render_filter("SANDBOX-1", [("127.70.1.5", 80)], ["az1"], [21_006])
+    text = balancers.render_filter(
+        "SANDBOX-1", [("tcp", "127.70.1.5", 80)], ["az1"], [21_006]
+    )
 
     assert (
         "-d 127.70.1.5 -p tcp --dport 80 -j DNAT --to-destination 127.70.1.5:30080"

@@ -145,6 +145,7 @@ def make_store():
     rule = {
         "frontendIPConfiguration": {"id": "/lb/frontendIPConfigurations/private"},
         "backendAddressPool": {"id": "/lb/backendAddressPools/hosts"},
+        "protocol": "Tcp",
         "frontendPort": 443,
         "backendPort": 443,
     }
@@ -197,5 +198,5 @@ def test_a_private_load_balancer_connects_from_the_subnet_and_is_not_public():
         "172.16.3.254",
         False,
     )
-    assert snapshot.published() == [("127.70.1.9", 443)]
+    assert snapshot.published() == [("tcp", "127.70.1.9", 443)]
     assert [address for _, address in snapshot.list_private()] == ["172.16.3.254"]
