@@ -55,6 +55,8 @@ class PublishedPort:
     target: int
     protocol: str
     mode: str
+    host_ip: str = ""
+    """The address that the file limits it to, which a swarm ignores; empty for none."""
 
 
 @dataclasses.dataclass(frozen=True)
@@ -124,6 +126,7 @@ def convert(project: model.Project) -> StackSpec:
                 target=port.get("target", 0),
                 protocol=port.get("protocol") or "tcp",
                 mode=port.get("mode") or "ingress",
+                host_ip=port.get("host_ip") or "",
             )
             for port in service.get("ports", [])
             if port.get("published")
