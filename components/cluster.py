@@ -24,6 +24,7 @@ from azure_swarm.components.registry import (
 from azure_swarm.components.swarm import (
     applications,
     compose_stack,
+    forwarding,
     swarm_cluster,
     volume_disk,
 )
@@ -158,6 +159,7 @@ class Cluster:
         digests = args.get("image_digests", {})
         self._applications.refuse_unknown_digests(digests, self._prefix)
         order = compose_stack.order_stacks(self._applications.models)
+        self._forwarding = self._plan_forwarding()
 
         parent = opts.parent if opts else None
         failures.prevent_later_deletes(parent)
@@ -178,7 +180,9 @@ class Cluster:
 
     @property
     def urls(self) -> dict[str, pulumi.Output[str]]:
-        """The addresses of the published ports by service, such as `shop_edge:80`."""
+        """The addresses of the published ports by service, such as `shop_edge:80` or
+        `dns_server:53/udp`.
+        """
         if self.ingress is None:
             return {}
         urls = {}
@@ -187,12 +191,35 @@ class Cluster:
                 template = _URLS.get(port, f"http://{{address}}:{port}")
                 url = pulumi.Output.format(template, address=self.ingress.address)
                 urls[f"{service}:{port}"] = url
+        for service, ports in self._forwarding.udp_ports.items():
+            for port in ports:
+                url = pulumi.Output.concat("udp://", self.ingress.address, f":{port}")
+                urls[f"{service}:{port}/udp"] = url
         return urls
+
+    def _plan_forwarding(self) -> forwarding.Forwarding:
+        """Decide what the load balancer forwards, and tell what the files do not show."""
+        hosts = volume_disk.label_host(self._plan)
+        planned = forwarding.make_forwarding(self._applications.models, hosts)
+        for note in planned.notes:
+            pulumi.info(note)
+        for warning in planned.warnings:
+            pulumi.warn(warning)
+
+        for service, ports in planned.udp_ports.items():
+            if new := load_balancers.list_new_udp_ports(f"{self._prefix}edge", ports):
+                pulumi.warn(
+                    f"This update opens UDP {forwarding.name_ports(new)} of {service} "
+                    "to the whole internet. A port stays closed if it has an address, "
+                    "as in '127.0.0.1:514:514/udp'."
+                )
+        return planned
 
     def _create_network(self, name: str) -> networks.ClusterNetwork:
         """Create the network, which refuses a wrong plan unless the cluster runs already."""
         access = self._args["access_options"]
         ports = self._applications.ports
+        udp_ports = sorted(set().union(*self._forwarding.udp_ports.values()))
         image = self._host_options.host_image
         machines = []
         if access.kind is options.AccessKind.JUMP:
@@ -202,7 +229,8 @@ class Cluster:
             machines.append(("the registry's host", size, image))
         machines += [(f"host {host.name!r}", host.size, image) for host in self._plan]
 
-        conflicts = list(plans.list_conflicts(self._plan, has_traffic=bool(ports)))
+        has_traffic = bool(ports or udp_ports)
+        conflicts = list(plans.list_conflicts(self._plan, has_traffic=has_traffic))
         for machine, size, image in machines:
             if other := images.check_launch(size, image):
                 conflicts.append(inputs.Conflict(f"the size of {machine}", other, size))
@@ -216,6 +244,7 @@ class Cluster:
             "access_options": access,
             "host_options": self._host_options,
             "open_ports": ports,
+            "open_udp_ports": udp_ports,
             "inside_ports": [blob_registry.PULL_PORT] if self._has_blobs else [],
             "protect": self._protect,
         }
@@ -224,11 +253,13 @@ class Cluster:
         return networks.ClusterNetwork(f"{self._prefix}net", args, self._opts)
 
     def _create_ingress(self) -> load_balancers.Ingress | None:
-        if not self._applications.ports:
+        if not self._applications.ports and not self.network.open_udp_ports:
             return None
         args: load_balancers.IngressArgs = {
             "network": self.network,
             "ports": self._applications.ports,
+            "udp_ports": self.network.open_udp_ports,
+            "udp_probes": self._forwarding.udp_probes,
             "zones": self._args.get("zones", ()),
             "ready_paths": self._applications.ready_paths,
             "protect": self._protect,
@@ -247,7 +278,6 @@ class Cluster:
                 name = f"{self._prefix}{role}s"
                 sets[role] = container_host.AvailabilitySet(name, set_args, self._opts)
 
-        balanced_role = plans.find_balanced_role(self._plan)
         hosts = {}
         for host in self._plan:
             # What is on the disk for volumes outlives the host.
@@ -261,7 +291,7 @@ class Cluster:
             }
             if self.ingress is not None:
                 args["ingress"] = self.ingress
-                args["standby"] = host.role != balanced_role
+                args["standby"] = host.name not in self._forwarding.pool
             if host.role in sets:
                 args["availability_set"] = sets[host.role]
             name = host.name.removeprefix(self._prefix)

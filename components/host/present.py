@@ -16,6 +16,7 @@ from azure_swarm.boot import host_names
 
 _RESOURCES = "_present"
 """The attribute that the program's stack has with the resources of the last update."""
+_BALANCER = "azure-native:network:LoadBalancer"
 _DISK = "azure-native:compute:Disk"
 _MACHINE = "azure-native:compute:VirtualMachine"
 _READY = "swarm:index:HostReady"
@@ -57,6 +58,14 @@ def find_disk_gib(name: str) -> int:
         if kind == _DISK and disk.get("name") == name
     ]
     return int(max(sizes, default=0))
+
+
+def list_balancing_rules(name: str) -> list[str]:
+    """List the names of a load balancer's rules; none if it does not exist."""
+    for kind, balancer in _read_resources():
+        if kind == _BALANCER and balancer.get("name") == name:
+            return [rule["name"] for rule in balancer.get("loadBalancingRules") or ()]
+    return []
 
 
 def _read_resources() -> list[tuple[str, Mapping[str, Any]]]:

@@ -1,4 +1,4 @@
-"""The load balancer in front of the hosts: one rule and one probe for every published port."""
+"""The load balancer in front of the hosts: a rule with a probe for every published port."""
 
 from collections.abc import Mapping, Sequence
 from typing import Annotated, Any, NotRequired, TypedDict
@@ -9,7 +9,8 @@ import pulumi_azure_native.network as azure_network
 from azure_swarm import boot
 from azure_swarm.components import inputs, validators
 from azure_swarm.components.azure import resources
-from azure_swarm.components.network import network
+from azure_swarm.components.host import present
+from azure_swarm.components.network import network, security_rules
 
 PROBE_SECONDS = 5
 # Azure takes a host out after so many failed probes in a row, and in after as many good ones:
@@ -30,8 +31,15 @@ class IngressArgs(TypedDict):
 
     Its `open_ports`, or for a private address its `inside_ports`, must have the ports.
     """
-    ports: Annotated[Sequence[int], validators.not_empty]
+    ports: Sequence[int]
     """The published TCP ports. Each is forwarded to the same port of the hosts."""
+    udp_ports: NotRequired[Sequence[int]]
+    """The published UDP ports, which must be among the network's `open_udp_ports`; default none."""
+    udp_probes: NotRequired[Mapping[int, int]]
+    """By UDP port, the TCP port that a host must serve to get its datagrams.
+
+    By default it is enough that the host is a member of a swarm.
+    """
     ready_paths: NotRequired[Mapping[int, Annotated[str, validators.probe_path]]]
     """By port, the path that a service must answer with 2xx to get connections.
 
@@ -77,13 +85,10 @@ class Ingress(pulumi.ComponentResource):
         with inputs.Checks(f"Ingress '{name}'") as checks:
             checks.check(IngressArgs, args)
             checks.require("name", name, validators.host_name()(name))
-            kind = "inside_ports" if "private_address" in args else "open_ports"
-            open_ports = getattr(args["network"], kind)
-            for port in args["ports"]:
-                if port not in open_ports:
-                    expected = f"among the network's {kind} {open_ports}"
-                    checks.require("ports", port, expected)
+            _check_ports(checks, args)
         ports = sorted(set(args["ports"]))
+        udp_ports = sorted(set(args.get("udp_ports", ())))
+        udp_probes = args.get("udp_probes", {})
         super().__init__("azure-swarm:components:Ingress", name, {"ports": ports}, opts)
 
         place = args["network"].place
@@ -106,36 +111,27 @@ class Ingress(pulumi.ComponentResource):
             }
 
         ready_paths = args.get("ready_paths", {})
-        probes = [
-            {
-                "name": f"ready-{port}",
-                "protocol": "Http",
-                "port": boot.READINESS_PORT,
-                "request_path": f"/ready/{port}{ready_paths.get(port, '')}",
-                "interval_in_seconds": PROBE_SECONDS,
-                "number_of_probes": PROBE_THRESHOLD,
-                "probe_threshold": PROBE_THRESHOLD,
-            }
-            for port in ports
-        ]
-        frontend_id = f"$self/frontendIPConfigurations/{frontend['name']}"
-        rules = [
-            {
-                "name": f"tcp-{port}",
-                "protocol": "Tcp",
-                "frontend_port": port,
-                "backend_port": port,
-                "frontend_ip_configuration": {"id": frontend_id},
-                "backend_address_pool": {"id": "$self/backendAddressPools/hosts"},
-                "probe": {"id": f"$self/probes/ready-{port}"},
-                # Hosts reach the internet through the NAT gateway.
-                "disable_outbound_snat": True,
-                # Idle connections end with a reset, which clients notice.
-                "enable_tcp_reset": True,
-                "idle_timeout_in_minutes": 4,
-            }
-            for port in ports
-        ]
+        probes = []
+        rules = []
+        for port in ports:
+            probe = _make_probe(f"ready-{port}", "Http", boot.READINESS_PORT)
+            probe["request_path"] = f"/ready/{port}{ready_paths.get(port, '')}"
+            probes.append(probe)
+            rule = _make_rule("Tcp", port, frontend["name"], probe["name"])
+            # Idle connections end with a reset, which clients notice.
+            rule |= {"enable_tcp_reset": True, "idle_timeout_in_minutes": 4}
+            rules.append(rule)
+
+        # Azure has no UDP probes.
+        member = _make_probe("member", "Tcp", security_rules.GOSSIP_PORT)
+        if udp_probes.keys() != set(udp_ports):
+            probes.append(member)
+        for port in udp_ports:
+            probe_name = member["name"]
+            if port in udp_probes:
+                probe_name = f"ready-{udp_probes[port]}"
+            rules.append(_make_rule("Udp", port, frontend["name"], probe_name))
+
         balancer = azure_network.LoadBalancer(
             f"{name}-lb",
             resource_group_name=place.group_name,
@@ -155,3 +151,59 @@ class Ingress(pulumi.ComponentResource):
         self.balancer_id = balancer.id
         self.pool_id = pulumi.Output.concat(balancer.id, "/backendAddressPools/hosts")
         self.register_outputs({"address": self.address})
+
+
+def list_new_udp_ports(name: str, ports: Sequence[int]) -> list[int]:
+    """List those of the UDP ports that the ingress with this name does not forward yet."""
+    rules = present.list_balancing_rules(f"{name}-lb")
+    return [port for port in ports if f"udp-{port}" not in rules]
+
+
+def _check_ports(checks: inputs.Checks, args: IngressArgs) -> None:
+    """Require at least one port, and that the network lets all of them in."""
+    udp_ports = args.get("udp_ports", ())
+    if not udp_ports:
+        checks.require("ports", args["ports"], validators.not_empty(args["ports"]))
+    elif "private_address" in args:
+        checks.require("udp_ports", udp_ports, "absent if there is a private_address")
+
+    tcp_kind = "inside_ports" if "private_address" in args else "open_ports"
+    for field, ports, kind in (
+        ("ports", args["ports"], tcp_kind),
+        ("udp_ports", udp_ports, "open_udp_ports"),
+    ):
+        open_ports = getattr(args["network"], kind)
+        for port in ports:
+            if port not in open_ports:
+                checks.require(field, port, f"among the network's {kind} {open_ports}")
+
+    for port, probed in args.get("udp_probes", {}).items():
+        if port not in udp_ports or probed not in args["ports"]:
+            expected = "a map from udp_ports to ports"
+            checks.require("udp_probes", {port: probed}, expected)
+
+
+def _make_probe(name: str, protocol: str, port: int) -> dict[str, Any]:
+    return {
+        "name": name,
+        "protocol": protocol,
+        "port": port,
+        "interval_in_seconds": PROBE_SECONDS,
+        "number_of_probes": PROBE_THRESHOLD,
+        "probe_threshold": PROBE_THRESHOLD,
+    }
+
+
+def _make_rule(protocol: str, port: int, frontend: str, probe: str) -> dict[str, Any]:
+    frontend_id = f"$self/frontendIPConfigurations/{frontend}"
+    return {
+        "name": f"{protocol.lower()}-{port}",
+        "protocol": protocol,
+        "frontend_port": port,
+        "backend_port": port,
+        "frontend_ip_configuration": {"id": frontend_id},
+        "backend_address_pool": {"id": "$self/backendAddressPools/hosts"},
+        "probe": {"id": f"$self/probes/{probe}"},
+        # Hosts reach the internet through the NAT gateway.
+        "disable_outbound_snat": True,
+    }

@@ -28,6 +28,8 @@ class ClusterNetworkArgs(TypedDict):
     """The hosts' options, which the jump host shares as far as they apply to it."""
     open_ports: NotRequired[Sequence[Annotated[int, validators.published_port]]]
     """TCP ports that clients on the internet may reach through the load balancer; default none."""
+    open_udp_ports: NotRequired[Sequence[Annotated[int, validators.published_port]]]
+    """UDP ports that clients on the internet may reach through the load balancer; default none."""
     inside_ports: NotRequired[Sequence[Annotated[int, validators.published_port]]]
     """TCP ports that hosts may reach on each other, beside those of the swarm; default none."""
     refusal: NotRequired[inputs.InputError]
@@ -54,6 +56,8 @@ class ClusterNetwork(pulumi.ComponentResource):
     """The id of the hosts' security group on Azure."""
     open_ports: list[int]
     """The TCP ports that clients on the internet may reach."""
+    open_udp_ports: list[int]
+    """The UDP ports that clients on the internet may reach."""
     inside_ports: list[int]
     """The TCP ports that hosts may reach on each other, beside those of the swarm."""
     bastion_id: pulumi.Output[str] | None
@@ -72,6 +76,7 @@ class ClusterNetwork(pulumi.ComponentResource):
             checks.require("name", name, validators.host_name(_LONGEST_NAME)(name))
             checks.refuse(options.list_network_conflicts(network, access))
         self.open_ports = sorted(set(args.get("open_ports", ())))
+        self.open_udp_ports = sorted(set(args.get("open_udp_ports", ())))
         self.inside_ports = sorted(set(args.get("inside_ports", ())))
 
         refusal = args.get("refusal")
@@ -116,6 +121,7 @@ class ClusterNetwork(pulumi.ComponentResource):
                 self.open_ports,
                 network.data_path_port,
                 self.inside_ports,
+                self.open_udp_ports,
             ),
             opts=self._options,
         )

@@ -8,6 +8,9 @@ from typing import Any
 
 from azure_swarm import boot
 
+GOSSIP_PORT = 7946
+"""The port of swarm's gossip, which is open while a host is a member."""
+
 _FIRST_PRIORITY = 100
 _PRIORITY_STEP = 10
 _LAST_PRIORITY = 4000
@@ -20,6 +23,7 @@ def make_host_rules(
     open_ports: Sequence[int],
     data_path_port: int,
     inside_ports: Sequence[int] = (),
+    open_udp_ports: Sequence[int] = (),
 ) -> list[dict[str, Any]]:
     """Return the rules of hosts.
 
@@ -29,11 +33,12 @@ def make_host_rules(
     what Azure leaves open by default, the load balancer's probes included, so these
     have a rule of their own.
     """
-    overlay_ports = ["7946", str(data_path_port)]
+    gossip = str(GOSSIP_PORT)
+    overlay_ports = [gossip, str(data_path_port)]
     rules = [
         _make_rule("operator-ssh", "Tcp", operator_networks, ["22"]),
         _make_rule("inside-ssh", "Tcp", ssh_subnets, ["22"]),
-        _make_rule("swarm-management", "Tcp", [subnet], ["2377", "7946"]),
+        _make_rule("swarm-management", "Tcp", [subnet], ["2377", gossip]),
         _make_rule("swarm-gossip-and-overlay", "Udp", [subnet], overlay_ports),
         _make_rule("swarm-encrypted-overlay", "Esp", [subnet], ["*"]),
         _make_rule("probe", "Tcp", ["AzureLoadBalancer"], [str(boot.READINESS_PORT)]),
@@ -44,6 +49,10 @@ def make_host_rules(
     if inside_ports:
         ports = [str(port) for port in inside_ports]
         rules.append(_make_rule("inside", "Tcp", [subnet], ports))
+    if open_udp_ports:
+        ports = [str(port) for port in open_udp_ports]
+        rules.append(_make_rule("published-udp", "Udp", ["Internet"], ports))
+        rules.append(_make_rule("probe-member", "Tcp", ["AzureLoadBalancer"], [gossip]))
     return _close(rules)
 
 

@@ -104,6 +104,21 @@ def test_the_models_find_nothing_wrong_with_any_environment(validate):
     ] == []
 
 
+def test_the_models_find_nothing_wrong_with_udp_ports(validate, tmp_path):
+    file = tmp_path / "compose.yaml"
+    file.write_text(
+        "services: {a: {image: a, ports: [53:53, 53:53/udp]}, "
+        "b: {image: b, ports: [123:123/udp]}}"
+    )
+    deployed = environments.deploy_changed("dev", applications=[f"app={file}"])
+
+    answer = validate(
+        [(token, arm.make_body(deployed.one(token))) for token in (_BALANCER, _GROUP)]
+    )
+
+    assert answer["findings"] == [[], []]
+
+
 def test_the_models_have_the_api_version_that_is_sent(validate):
     versions = validate([(token, {}) for token in catalogue.TYPES])["versions"]
 

@@ -80,7 +80,13 @@ def refusal_on_network(
     kind: Callable[..., object], name: str, args: dict[str, Any]
 ) -> str:
     """Return the message of the error that a component on a network raises for wrong inputs."""
-    blank = make_blank(network.ClusterNetwork, place=None, access=None, open_ports=[80])
+    blank = make_blank(
+        network.ClusterNetwork,
+        place=None,
+        access=None,
+        open_ports=[80],
+        open_udp_ports=[],
+    )
     return refusal_of(
         lambda: kind(name, group_options(kind, {"network": blank, **args}))
     )

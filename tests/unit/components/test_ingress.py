@@ -114,11 +114,19 @@ def test_a_probe_ends_before_a_slow_service_counts_as_not_ready():
             {"ports": [80, 8080]},
             "ports must be among the network's open_ports [80]; got 8080.",
         ),
+        (
+            {"udp_ports": [80]},
+            "udp_ports must be among the network's open_udp_ports []; got 80.",
+        ),
+        (
+            {"udp_probes": {53: 80}},
+            "udp_probes must be a map from udp_ports to ports; got {53: 80}.",
+        ),
         ({"zones": ["4"]}, "zones[0] must be one of 1, 2, 3; got '4'."),
         (
             {"hosts": []},
             "every input must be one of network, ports, private_address, protect, "
-            "ready_paths, zones; got 'hosts'.",
+            "ready_paths, udp_ports, udp_probes, zones; got 'hosts'.",
         ),
     ],
 )

@@ -1,0 +1,178 @@
+"""Which hosts and UDP ports get the load balancer's traffic, and what it cannot reach. Pure."""
+
+import dataclasses
+from collections.abc import Iterator, Mapping, Sequence
+
+from azure_swarm import compose
+from azure_swarm.components.host import plans
+from azure_swarm.components.swarm import placement
+
+# Each port takes one rule, and Azure allows no more for a network interface.
+_MOST_RULES = 300
+_MOST_NUMBERS = 8
+_EVERY_ADDRESS = ("", "0.0.0.0", "::")
+
+
+@dataclasses.dataclass(frozen=True)
+class Forwarding:
+    """What the load balancer forwards, beside every published TCP port."""
+
+    pool: Sequence[str]
+    """The hosts that receive traffic."""
+    udp_ports: Mapping[str, Sequence[int]]
+    """The UDP ports, by service."""
+    udp_probes: Mapping[int, int]
+    """By UDP port, the TCP port that is ready on the same hosts."""
+    notes: Sequence[str]
+    """Why hosts receive traffic although their role does not."""
+    warnings: Sequence[str]
+    """The published ports that clients may not reach."""
+
+
+@dataclasses.dataclass(frozen=True)
+class _Publisher:
+    """A service that publishes ports."""
+
+    name: str
+    ports: Sequence[compose.PublishedPort]
+    tasks: int
+    hosts: Sequence[str]
+    """The hosts that can run it."""
+
+    def list_ports(self, protocol: str, mode: str = "") -> list[int]:
+        """List the numbers of its ports with a protocol, in one mode or in all."""
+        ports = [port for port in self.ports if port.protocol == protocol]
+        return sorted({port.published for port in ports if mode in ("", port.mode)})
+
+    def find_probe(self, port: compose.PublishedPort) -> int | None:
+        """Return a TCP port that the same hosts serve, if possible with the same number."""
+        candidates = self.list_ports("tcp", port.mode)
+        if port.published in candidates:
+            return port.published
+        return min(candidates, default=None)
+
+
+def make_forwarding(
+    models: Mapping[str, compose.StackSpec],
+    hosts: Sequence[plans.HostPlan],
+) -> Forwarding:
+    """Return what the load balancer needs to reach the services on these hosts."""
+    publishers, warnings = _drop_closed_ports(_list_publishers(models, hosts))
+
+    role = plans.find_balanced_role(hosts)
+    usual = {host.name for host in hosts if host.role == role}
+    pool = set(usual)
+    guests = []
+    for publisher in publishers:
+        has_host_port = any(port.mode == "host" for port in publisher.ports)
+        if has_host_port and publisher.tasks and usual.isdisjoint(publisher.hosts):
+            pool.update(publisher.hosts)
+            guests.append(publisher.name)
+
+    notes = []
+    if guests:
+        notes.append(
+            f"The load balancer also sends traffic to {', '.join(sorted(pool - usual))}, "
+            f"since no worker can serve the ports in host mode of {', '.join(guests)}. "
+            "That includes a share of all ports in ingress mode."
+        )
+
+    udp_ports = {}
+    udp_probes = {}
+    for publisher in publishers:
+        warnings += _list_unreached(publisher, pool)
+        if numbers := publisher.list_ports("udp"):
+            udp_ports[publisher.name] = numbers
+        for port in publisher.ports:
+            probe = publisher.find_probe(port)
+            if port.protocol == "udp" and probe and not _is_shared(port, publishers):
+                udp_probes[port.published] = probe
+    return Forwarding(sorted(pool), udp_ports, udp_probes, notes, warnings)
+
+
+def name_ports(numbers: Sequence[int]) -> str:
+    """Return ports for a message, such as `port 53` or `ports 80, 443`."""
+    shown = ", ".join(map(str, numbers[:_MOST_NUMBERS]))
+    if len(numbers) > _MOST_NUMBERS:
+        shown += f" and {len(numbers) - _MOST_NUMBERS} more"
+    return f"port {shown}" if len(numbers) == 1 else f"ports {shown}"
+
+
+def _list_publishers(
+    models: Mapping[str, compose.StackSpec],
+    hosts: Sequence[plans.HostPlan],
+) -> list[_Publisher]:
+    planned = placement.plan_tasks(models, hosts)
+    publishers = []
+    for model in models.values():
+        for key, spec in model.services.items():
+            ports = [port for port in model.published if port.service == key]
+            tasks = next(tasks for tasks in planned if tasks.spec is spec)
+            names = [host.name for host in tasks.hosts]
+            if ports:
+                publishers.append(_Publisher(spec["Name"], ports, tasks.number, names))
+    return publishers
+
+
+def _drop_closed_ports(
+    publishers: Sequence[_Publisher],
+) -> tuple[list[_Publisher], list[str]]:
+    """Return the services with only the ports that are forwarded, and warnings of the others."""
+    room = _MOST_RULES - sum(len(other.list_ports("tcp")) for other in publishers)
+    remaining = []
+    warnings = []
+    # Small services first, so that a wide range does not close their ports.
+    for publisher in sorted(publishers, key=lambda other: len(other.list_ports("udp"))):
+        if sctp := publisher.list_ports("sctp"):
+            warnings.append(
+                f"Clients cannot reach SCTP {name_ports(sctp)} of {publisher.name}: "
+                "Azure's load balancer forwards only TCP and UDP."
+            )
+
+        tcp = [port for port in publisher.ports if port.protocol == "tcp"]
+        udp = [port for port in publisher.ports if port.protocol == "udp"]
+        # With an address, as in 127.0.0.1:514:514/udp, a port is not meant for the internet.
+        udp = [port for port in udp if port.host_ip in _EVERY_ADDRESS]
+        if len(udp) > max(room, 0):
+            warnings.append(
+                f"Clients cannot reach the {len(udp)} UDP ports of {publisher.name}: "
+                f"Azure's load balancer forwards at most {_MOST_RULES} ports in all."
+            )
+            udp = []
+        room -= len(udp)
+        remaining.append(dataclasses.replace(publisher, ports=[*tcp, *udp]))
+    return remaining, warnings
+
+
+def _is_shared(port: compose.PublishedPort, publishers: Sequence[_Publisher]) -> bool:
+    """True if several services publish a UDP port, so that no probe of one fits."""
+    return sum(port.published in other.list_ports("udp") for other in publishers) > 1
+
+
+def _list_unreached(publisher: _Publisher, pool: set[str]) -> Iterator[str]:
+    """List why the traffic to a service may not arrive at a task."""
+    name = publisher.name
+    numbers = sorted({port.published for port in publisher.ports})
+    if numbers and not publisher.tasks:
+        yield f"No host serves {name_ports(numbers)}, since {name} has no task."
+        return
+
+    udp = publisher.list_ports("udp", "host")
+    tcp = publisher.list_ports("tcp", "host")
+    outside = [host for host in publisher.hosts if host not in pool]
+    # A host has room for only one task with a port in host mode.
+    if (tcp or udp) and publisher.tasks <= len(outside):
+        yield (
+            f"Clients cannot reach {name_ports(tcp or udp)} of {name} if it runs only on "
+            f"{', '.join(outside)}, where the load balancer sends nothing; add the "
+            "constraint 'node.role == worker' or 'node.role == manager'."
+        )
+
+    fills_its_hosts = publisher.tasks >= len(publisher.hosts)
+    fills_the_pool = fills_its_hosts and pool.issubset(publisher.hosts)
+    if udp and not tcp and not fills_the_pool:
+        yield (
+            f"Some clients cannot reach UDP {name_ports(udp)} of {name}: Azure cannot "
+            "probe UDP, so it also sends to hosts without a task; use 'mode: ingress', "
+            "or publish a TCP port of the service in host mode, too."
+        )
