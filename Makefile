@@ -50,11 +50,12 @@ $(if $(and $(FROM),$(TO)),,$(error make promote needs two stacks, such as FROM=t
 override STACK := $(TO)
 named := $(FROM) $(TO)
 endif
+$(if $(filter 1,$(words $(STACK))),,$(error STACK must be one name, such as dev; got '$(STACK)'))
 unknown := $(filter-out $(stacks),$(named))
 $(if $(findstring /,$(named)),$(error STACK must be a name; choose its organization with 'pulumi org set-default'; got '$(named)'))
 # Pulumi Cloud may have the settings of others.
 $(if $(and $(unknown),$(filter sandbox,$(CLOUD))),$(error STACK must be one of $(stacks), which have a Pulumi.<stack>.yaml; got '$(firstword $(unknown))'))
-$(if $(filter-out sandbox azure,$(CLOUD)),$(error CLOUD must be one of sandbox, azure; got '$(CLOUD)'))
+$(if $(filter-out sandbox azure,$(or $(CLOUD),none)),$(error CLOUD must be one of sandbox, azure; got '$(CLOUD)'))
 $(if $(and $(filter azure,$(CLOUD)),$(SANDBOX_PULUMI)),$(error This shell works on the sandbox: leave it with 'exit' before you use CLOUD=azure))
 
 # $(call flag,JSON,--json) is --json if JSON is on.

@@ -16,6 +16,7 @@ from azure_swarm.providers import kit
 from tools import settings_files
 from tools.operate import commands, terminal
 from tools.operate.cloud import Cloud
+from tools.operate.hosts import power
 from tools.operate.stack import pulumi_cli
 
 __all__ = ["expand_variables", "main"]
@@ -75,7 +76,9 @@ def main(arguments: Sequence[str]) -> int:
             # On Azure, the program checks this itself, and only for a new environment.
             settings_files.require_operator(stack, cloud)
 
-        code: int = module.run(pulumi_cli.Cli(stack), cloud, **options)
+        pulumi = pulumi_cli.Cli(stack)
+        with power.explain_silence(pulumi, cloud):
+            code: int = module.run(pulumi, cloud, **options)
         # Flush here, where a broken pipe is handled. At exit, Python would report it.
         sys.stdout.flush()
         return code

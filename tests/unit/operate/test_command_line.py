@@ -9,8 +9,10 @@ import sys
 import pytest
 
 import tools
+from azure_swarm.providers.swarm.transport import absence
 from tests.doubles.fake_pulumi import FakePulumi
 from tests.unit.operate.commands.test_commands import make_pulumi
+from tests.unit.operate.hosts import test_power
 from tools import settings_files
 from tools.operate import __main__ as command_line
 from tools.operate import commands
@@ -77,6 +79,32 @@ def test_a_command_refuses_the_options_of_others(capsys):
         command_line.main(["up", "--stack", "dev", "--host", "worker-0"])
 
     assert "unrecognized arguments: --host worker-0" in capsys.readouterr().err
+
+
+def test_the_value_of_a_variable_may_begin_with_a_dash(monkeypatch, capsys):
+    monkeypatch.setenv("SINCE", "-5m")
+
+    assert command_line.main(["logs", "--stack", "dev", "--make-variables"]) == 1
+    assert capsys.readouterr().err.endswith("; got '-5m'.\n")
+
+
+@pytest.mark.parametrize(
+    ("stopped", "sentence"),
+    [
+        ("manager-0", "manager-0 is stopped: 'make wake' starts it."),
+        ("worker-0", "No manager answers."),
+    ],
+)
+def test_a_swarm_that_sleeps_is_no_lost_one(stopped, sentence, monkeypatch, capsys):
+    def run(*_arguments, **_options):
+        raise absence.NoManager("No manager answers.")
+
+    monkeypatch.setattr(commands.load("logs"), "run", run)
+    monkeypatch.setattr(pulumi_cli, "Cli", lambda _stack: test_power.make_stack())
+    test_power.replace_switch(monkeypatch).stopped = {stopped}
+
+    assert command_line.main(["logs", "--stack", "dev"]) == 1
+    assert capsys.readouterr().err == f"azure-swarm: {sentence}\n"
 
 
 def test_a_command_ends_at_ctrl_c_without_a_traceback(monkeypatch):

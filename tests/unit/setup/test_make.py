@@ -97,6 +97,13 @@ def test_every_environment_with_a_settings_file_is_accepted(checkout):
     assert checkout.read_commands() == "up --stack prod --cloud sandbox\n"
 
 
+@pytest.mark.parametrize("name", ["STACK", "CLOUD"])
+def test_an_empty_stack_or_cloud_is_refused(checkout, name):
+    refused = checkout.make("status", f"{name}=")
+
+    assert f"{name} must be one " in refused.stderr
+
+
 def test_pulumi_cloud_may_have_the_settings_of_an_environment(checkout):
     assert checkout.make("up", "STACK=staging", "CLOUD=azure").returncode == 0
     assert checkout.read_commands().endswith("up --stack staging --cloud azure\n")

@@ -1,16 +1,17 @@
-"""Finds the hosts and containers in which a service runs."""
+"""Finds a service on the swarm, and the hosts and containers in which it runs."""
 
-import json
-from collections.abc import Mapping
-from typing import Any, NamedTuple
+from collections.abc import Collection, Mapping, Sequence
+from typing import NamedTuple
 
 import tools
+from azure_swarm.engine_api import ApiObject
+from azure_swarm.engine_api.nodes import read_hostname
+from azure_swarm.providers.swarm.services import convergence
 from azure_swarm.providers.swarm.transport.hosts import Hosts
 from azure_swarm.providers.swarm.transport.swarm_client import SwarmClient
 from tools.operate.access import connections, openssh
-from tools.operate.stack import state
 
-__all__ = ["Container", "find_container", "locate"]
+__all__ = ["Container", "Location", "find_container", "locate", "require_service"]
 
 
 class Container(NamedTuple):
@@ -20,55 +21,84 @@ class Container(NamedTuple):
     id: str
 
 
+class Location(NamedTuple):
+    """A service's full name and running containers, and the hosts of its swarm."""
+
+    name: str
+    containers: Sequence[Container]
+    leader: str
+    hosts: Mapping[str, str]
+    """The names of the hosts, by the ids of their nodes."""
+
+
+async def require_service(
+    client: SwarmClient,
+    name: str,
+    recorded: Collection[str],
+) -> ApiObject:
+    """Return the service with this name, or with `shop_web` for `web`.
+
+    The services in the state come first. But the swarm has a new one earlier: while the
+    `up` that creates it still waits. Raise a `ToolError`.
+    """
+    listed = await client.request("GET", "/services") or []
+    services = {service["Spec"]["Name"]: service for service in listed}
+    known = sorted({*recorded, *services})
+
+    matches = [other for other in known if name in (other, other.partition("_")[2])]
+    matches = [match for match in matches if match in recorded] or matches
+    if len(matches) != 1:
+        choices = ", ".join(known)
+        raise tools.ToolError(f"SERVICE must be one of {choices}; got '{name}'.")
+
+    (full_name,) = matches
+    if full_name not in services:
+        raise tools.ToolError(
+            f"The swarm has no service {full_name}: 'make up' creates it."
+        )
+    service: ApiObject = services[full_name]
+    return service
+
+
 def find_container(
     environment: openssh.Environment,
     service: str,
     connect: connections.Connect,
 ) -> Container:
     """Return a running container of a service. Raise a `ToolError` if there is none."""
-    name = state.require_service(service, environment.swarm.services)
-    _, containers = locate(environment, name, connect)
-    if not containers:
+    location = locate(environment, service, connect)
+    if not location.containers:
         raise tools.ToolError(
-            f"Service {name} has no running task: "
+            f"Service {location.name} has no running task: "
             "'make status' shows what its tasks do."
         )
-    return containers[0]
+    return location.containers[0]
 
 
 def locate(
     environment: openssh.Environment,
-    service: str,
+    name: str,
     connect: connections.Connect,
-) -> tuple[str, list[Container]]:
-    """Return the host of the swarm's leader, and the running containers of a service."""
+) -> Location:
+    """Ask the swarm where a service runs. Raise a `ToolError` if it has none such."""
 
-    async def ask_swarm(hosts: Hosts) -> tuple[str, list[Container]]:
+    async def ask_swarm(hosts: Hosts) -> Location:
         client = SwarmClient(hosts, environment.swarm.managers)
-        listed = await client.request("GET", "/nodes")
-        nodes = {node["ID"]: node for node in listed}
+        service = await require_service(client, name, environment.swarm.services)
+        _, tasks, nodes = await convergence.read_service(client, service["ID"])
+        names = {node["ID"]: read_hostname(node) or node["ID"] for node in nodes}
         leader = next(
-            node
-            for node in nodes.values()
+            names[node["ID"]]
+            for node in nodes
             if node.get("ManagerStatus", {}).get("Leader")
         )
 
-        services = await client.request("GET", "/services")
-        ids = [found["ID"] for found in services if found["Spec"]["Name"] == service]
-        filters = json.dumps({"service": ids, "desired-state": ["running"]})
-        tasks = await client.request("GET", "/tasks", query={"filters": filters})
-
         containers = []
         for task in tasks:
-            if task["Status"]["State"] == "running":
-                host = _get_host(nodes[task["NodeID"]])
+            if task["Status"]["State"] == task["DesiredState"] == "running":
                 container_id = task["Status"]["ContainerStatus"]["ContainerID"]
-                containers.append(Container(host, container_id))
-        return _get_host(leader), containers
+                containers.append(Container(names[task["NodeID"]], container_id))
+        return Location(service["Spec"]["Name"], containers, leader, names)
 
-    found: tuple[str, list[Container]] = connect(environment.access, ask_swarm)
-    return found
-
-
-def _get_host(node: Mapping[str, Any]) -> str:
-    return str(node["Description"]["Hostname"])
+    location: Location = connect(environment.access, ask_swarm)
+    return location

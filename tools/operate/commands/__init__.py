@@ -50,6 +50,9 @@ class Option:
 
     def make_arguments(self, value: str) -> list[str]:
         """Return the arguments that stand for a value of the variable."""
+        if value.startswith("-"):
+            # As a word of its own, argparse would take it for another option.
+            return [f"{self.flag}={value}"]
         return [self.flag, value] if value else []
 
 

@@ -21,6 +21,8 @@ COMMAND = Command(
     ]
 )
 
+_LAST_PORT = 65535
+
 
 def run(
     pulumi: pulumi_cli.Pulumi,
@@ -38,6 +40,10 @@ def run(
         )
     container_port = match[2]
     local_port = match[1] or container_port
+    if not all(
+        0 < int(number) <= _LAST_PORT for number in (local_port, container_port)
+    ):
+        raise tools.ToolError(f"PORT must be from 1 to {_LAST_PORT}; got '{port}'.")
 
     environment = openssh.read(pulumi)
     host, container = tasks.find_container(environment, service, connect)

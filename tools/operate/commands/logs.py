@@ -5,11 +5,12 @@ import json
 import re
 import shlex
 
+import tools
 from tools.operate import terminal
 from tools.operate.access import connections, openssh, tasks
 from tools.operate.cloud import Cloud
 from tools.operate.commands import JSON, Command, Option, Switch
-from tools.operate.stack import pulumi_cli, state
+from tools.operate.stack import pulumi_cli
 
 COMMAND = Command(
     options=[
@@ -22,6 +23,8 @@ COMMAND = Command(
 
 # Docker's notation: 2026-12-23T10:00:00.123456789Z shop_web.1.0abc@worker-0    | text
 _LOGGED = re.compile(r"(?P<time>\S+) (?P<task>\S+)@(?P<host>\S+) +\| ?(?P<text>.*)")
+# What Docker takes: a duration, seconds since 1970, or a date with or without a time.
+_SINCE = re.compile(r"([\d.]+([nuµm]?s|m|h))+|[\d.]+|\d{4}-\d\d-\d\d.*")
 
 
 def run(
@@ -34,9 +37,13 @@ def run(
     connect: connections.Connect = connections.connect,
 ) -> int:
     """Print what all tasks have written, by time; or follow what they write."""
+    if since and not _SINCE.fullmatch(since):
+        raise tools.ToolError(
+            "SINCE must be an age such as 10m or 48h, or a time such as "
+            f"2026-12-23T10:00:00Z; got '{since}'."
+        )
     environment = openssh.read(pulumi)
-    name = state.require_service(service, environment.swarm.services)
-    leader, _ = tasks.locate(environment, name, connect)
+    name, _, leader, hosts = tasks.locate(environment, service, connect)
 
     words = ["docker", "service", "logs", "--timestamps"]
     if since:
@@ -44,7 +51,19 @@ def run(
     if follow:
         words.append("--follow")
     command = f"{shlex.join([*words, name])} 2>&1"
-    show = _show_as_json if as_json else terminal.show
+
+    def show(line: str) -> None:
+        if match := _LOGGED.fullmatch(line):
+            terminal.show(json.dumps(match.groupdict()) if as_json else line)
+            return
+
+        # Docker's own words, such as which nodes do not answer.
+        for node_id, host in hosts.items():
+            line = line.replace(node_id, host)
+        if not as_json:
+            terminal.show(line)
+        elif line.strip():
+            terminal.log(line)
 
     if follow:
         with contextlib.suppress(KeyboardInterrupt):
@@ -57,11 +76,3 @@ def run(
     for line in sorted(lines, key=lambda line: line.partition(" ")[0]):
         show(line)
     return code
-
-
-def _show_as_json(line: str) -> None:
-    if match := _LOGGED.fullmatch(line):
-        terminal.show(json.dumps(match.groupdict()))
-    elif line.strip():
-        # Docker's own words, such as which nodes do not answer.
-        terminal.log(line)

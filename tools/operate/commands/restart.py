@@ -1,13 +1,14 @@
 """Replace the tasks of a service by new ones, without losing a request: SERVICE=web."""
 
+from azure_swarm.engine_api import ApiObject
 from azure_swarm.providers.swarm.transport.hosts import Hosts
 from azure_swarm.providers.swarm.transport.swarm_client import SwarmClient
 from tools.operate import messages, terminal
-from tools.operate.access import connections
+from tools.operate.access import connections, tasks
 from tools.operate.cloud import Cloud
 from tools.operate.commands import Command, Option
 from tools.operate.hosts import restarts
-from tools.operate.stack import pulumi_cli, recorded_swarm, state
+from tools.operate.stack import pulumi_cli, recorded_swarm
 
 COMMAND = Command(options=[Option("--service", "the service, such as web")])
 
@@ -20,19 +21,21 @@ def run(
 ) -> int:
     """Show the plan, and replace the tasks in the order of the service's updates."""
     swarm = recorded_swarm.read(pulumi)
-    name = state.require_service(service, swarm.desired.services)
 
-    async def plan(hosts: Hosts) -> str:
+    async def plan(hosts: Hosts) -> ApiObject:
         client = SwarmClient(hosts, swarm.desired.managers)
-        return await restarts.plan_service(client, swarm.desired, name)
+        found = await tasks.require_service(client, service, swarm.desired.services)
+        terminal.show(await restarts.plan_service(client, swarm.desired, found["ID"]))
+        return found
 
-    terminal.show(connect(swarm.access, plan))
+    found = connect(swarm.access, plan)
+    name = found["Spec"]["Name"]
     if cloud is Cloud.AZURE and not messages.confirm(f"Restart {name}?"):
         return 1
 
     async def restart(hosts: Hosts) -> None:
         client = SwarmClient(hosts, swarm.desired.managers)
-        await restarts.restart_service(client, name, terminal.show)
+        await restarts.restart_service(client, found["ID"], terminal.show)
 
     try:
         connect(swarm.access, restart)

@@ -10,24 +10,33 @@ import dataclasses
 import json
 import os
 import re
-from collections.abc import Callable, Mapping, Sequence
+from collections.abc import Callable, Iterator, Mapping, Sequence
 from typing import TYPE_CHECKING, Any, Protocol
 
 import tools
 from azure_swarm.arm import catalogue
 from azure_swarm.providers import kit
+from azure_swarm.providers.swarm.transport import absence
 from azure_swarm.providers.swarm.transport.hosts import Hosts
 from sandbox import home, local_engine, store
 from tools import settings_files
 from tools.operate import messages
 from tools.operate.access import connections
 from tools.operate.hosts import recovery
-from tools.operate.stack import state
+from tools.operate.stack import pulumi_cli, state
 
 if TYPE_CHECKING:
     from sandbox import docker_driver
 
-__all__ = ["Stopped", "Switch", "choose_switch", "find_stopped", "sleep", "wake"]
+__all__ = [
+    "Stopped",
+    "Switch",
+    "choose_switch",
+    "explain_silence",
+    "find_stopped",
+    "sleep",
+    "wake",
+]
 
 _BOOT_SECONDS = 600.0
 _RETURN_SECONDS = 180.0
@@ -196,6 +205,22 @@ def find_stopped(
     lacks_majority = 2 * len(running) <= len(managers)
     blocks = lacks_majority or state.find_jump_name(export) in names
     return Stopped(names, advice, blocks)
+
+
+@contextlib.contextmanager
+def explain_silence(pulumi: pulumi_cli.Pulumi, cloud: str) -> Iterator[None]:
+    """If the swarm does not answer because machines are stopped, say that instead.
+
+    Asking Azure takes seconds, so this asks only after a failure.
+    """
+    try:
+        yield
+    except (kit.NoAnswer, absence.QuorumLost) as error:
+        commands = messages.MakeCommands(pulumi.stack, cloud)
+        stopped = find_stopped(pulumi.read("stack", "export"), commands)
+        if stopped.blocks:
+            raise tools.ToolError(f"{stopped.advice}.") from error
+        raise
 
 
 def _list_stopped(switch: Switch, machines: Mapping[str, str]) -> list[str]:

@@ -15,7 +15,6 @@ import time
 from collections.abc import Callable, Sequence
 from typing import Any
 
-import tools
 from azure_swarm.boot import host_names
 from azure_swarm.engine_api import comparison
 from azure_swarm.engine_api.nodes import LocalState, Role, read_hostname
@@ -317,16 +316,20 @@ class _Run:
 async def plan_service(
     client: SwarmClient,
     desired: state.DesiredSwarm,
-    name: str,
+    service_id: str,
 ) -> str:
     """Return what a restart of a service does, in one sentence."""
-    service, tasks, nodes = await _read_service(client, name)
+    service, tasks, nodes = await convergence.read_service(client, service_id)
+    name = service["Spec"]["Name"]
     names = {node["ID"]: read_hostname(node) for node in nodes}
     running = [
         task
         for task in tasks
         if task["Status"]["State"] == task["DesiredState"] == "running"
     ]
+    if not running:
+        return f"{name} has no running task to stop, and starts again."
+
     hosts = sorted(names.get(task["NodeID"], "") for task in running)
     update = comparison.fill_defaults(service["Spec"])["UpdateConfig"]
     at_a_time = int(update["Parallelism"]) or len(hosts)
@@ -347,13 +350,13 @@ async def plan_service(
         if len(serving) <= at_a_time:
             order += ", and requests fail in between"
 
-    places = ", ".join(hosts) or "no host"
+    places = ", ".join(hosts)
     return f"{name} restarts its tasks on {places}, {at_a_time} at a time: {order}."
 
 
 async def restart_service(
     client: SwarmClient,
-    name: str,
+    service_id: str,
     report: Callable[[str], None],
 ) -> None:
     """Replace the tasks of a service as an update does, and wait until it is complete.
@@ -361,7 +364,7 @@ async def restart_service(
     Its settings stay.
     """
     started = time.monotonic()
-    service, tasks, _ = await _read_service(client, name)
+    service, tasks, _ = await convergence.read_service(client, service_id)
     baseline = judgement.make_baseline(tasks)
 
     def force(spec: dict[str, Any]) -> None:
@@ -373,22 +376,14 @@ async def restart_service(
         elapsed = time.monotonic() - started
         report(f"{elapsed:6.1f} s  {text}")
 
-    await client.change(f"/services/{service['ID']}", force)
+    await client.change(f"/services/{service_id}", force)
 
     update_seconds = len(baseline.running) * judgement.get_step_seconds(service)
     await convergence.wait_until_complete(
         client,
-        name,
-        service["ID"],
+        service["Spec"]["Name"],
+        service_id,
         baseline,
         seconds=_SERVICE_SECONDS + update_seconds,
         progress=progress,
     )
-
-
-async def _read_service(client: SwarmClient, name: str) -> tuple[Any, Any, Any]:
-    services = await client.request("GET", "/services") or []
-    for service in services:
-        if service["Spec"]["Name"] == name:
-            return await convergence.read_service(client, service["ID"])
-    raise tools.ToolError(f"The swarm has no service {name}: 'make up' creates it.")

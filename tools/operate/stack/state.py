@@ -168,21 +168,6 @@ def require_host(name: str, hosts: Iterable[str]) -> str:
     return matches[0]
 
 
-def require_service(name: str, services: Iterable[str]) -> str:
-    """Return the service with this name.
-
-    Its application may be left out: `web` for `shop_web`. Raise a `ToolError`.
-    """
-    known = sorted(services)
-    matches = [
-        service for service in known if name in (service, service.partition("_")[2])
-    ]
-    if len(matches) != 1:
-        choices = ", ".join(known)
-        raise tools.ToolError(f"SERVICE must be one of {choices}; got '{name}'.")
-    return matches[0]
-
-
 def list_lost_nodes(
     export: _Export | None,
     outputs: Mapping[str, Any],

@@ -19,6 +19,7 @@ from tests.unit.operate.commands.test_commands import PROVIDER
 from tests.unit.operate.health import test_inspection
 from tests.unit.operate.health.test_inspection import connect_to
 from tools import settings_files
+from tools.operate.access import tasks
 from tools.operate.cloud import Cloud
 from tools.operate.commands import (
     context,
@@ -70,17 +71,23 @@ def write_program(home, name, body):
     (home / "bin" / name).chmod(0o755)
 
 
-def deploy():
-    """Return the connection to a swarm with the service, which has no tasks."""
-    connect = connect_to(test_inspection.make_machines())
-    spec = {"Name": "shop_web", **samples.make_spec(0)}
-    connect(
-        test_inspection.DIRECT,
-        lambda hosts: SwarmClient(hosts, ["manager-0"]).request(
-            "POST", "/services/create", body=spec
-        ),
-    )
+def deploy(names=("shop_web",), machines=None):
+    """Return the connection to a swarm with these services, which have no tasks."""
+
+    async def create(hosts):
+        client = SwarmClient(hosts, ["manager-0"])
+        for name in names:
+            spec = {"Name": name, **samples.make_spec(0)}
+            await client.request("POST", "/services/create", body=spec)
+
+    connect = connect_to(machines or test_inspection.make_machines())
+    connect(test_inspection.DIRECT, create)
     return connect
+
+
+def locate_container(_access, _work):
+    container = tasks.Container("worker-0", "1a2b")
+    return tasks.Location("shop_web", [container], "manager-0", {})
 
 
 def read_commands(home):
@@ -130,7 +137,24 @@ def test_unknown_names_are_refused_with_the_known_ones():
     with pytest.raises(
         tools.ToolError, match=r"^SERVICE must be one of shop_web; got 'wob'\.$"
     ):
-        logs.run(make_stack(), Cloud.SANDBOX, "wob", "", False, False)
+        logs.run(make_stack(), Cloud.SANDBOX, "wob", "", False, False, deploy())
+
+
+@pytest.mark.parametrize(
+    ("given", "meant"),
+    [("app", "new_app"), ("new_web", "new_web"), ("web", "shop_web")],
+)
+def test_a_service_has_logs_before_the_state_has_it(home, given, meant):
+    connect = deploy(["shop_web", "new_web", "new_app"])
+
+    logs.run(make_stack(), Cloud.SANDBOX, given, "", False, False, connect)
+
+    assert read_commands(home)[0].endswith(f" {meant} 2>&1")
+
+
+def test_a_service_that_the_swarm_has_lost_leads_into_no_other_container():
+    with pytest.raises(tools.ToolError, match=r"^The swarm has no service shop_web: "):
+        exec.run(make_stack(), Cloud.SANDBOX, "web", "", deploy(["shop_api"]))
 
 
 def test_a_service_without_tasks_has_no_shell():
@@ -159,7 +183,7 @@ def test_no_part_of_a_command_for_a_container_runs_on_its_host(home, command, wo
         Cloud.SANDBOX,
         "web",
         command,
-        lambda _way, _work: ("manager-0", [("worker-0", "1a2b")]),
+        locate_container,
     )
 
     assert (
@@ -179,7 +203,7 @@ def test_a_container_has_a_terminal_unless_the_output_goes_elsewhere(
         Cloud.SANDBOX,
         "web",
         "pg_dump",
-        lambda _way, _work: ("manager-0", [("worker-0", "1a2b")]),
+        locate_container,
     )
 
     assert read_commands(home)[0].endswith(
@@ -196,12 +220,38 @@ def test_a_port_that_is_none_is_refused(port):
         forward.run(make_stack(), Cloud.SANDBOX, "web", port)
 
 
-@pytest.mark.parametrize("since", ["", "10m"])
+@pytest.mark.parametrize("port", ["0", "99999", "0:80", "8080:65536"])
+def test_a_port_out_of_range_is_refused(port):
+    with pytest.raises(
+        tools.ToolError, match=f"^PORT must be from 1 to 65535; got '{port}'.$"
+    ):
+        forward.run(make_stack(), Cloud.SANDBOX, "web", port)
+
+
+@pytest.mark.parametrize("since", ["yesterday", "-5m", "2d"])
+def test_a_time_that_is_none_is_refused(since):
+    with pytest.raises(tools.ToolError, match=f"^SINCE must be .*; got '{since}'.$"):
+        logs.run(make_stack(), Cloud.SANDBOX, "web", since, False, False)
+
+
+def test_logs_name_the_host_that_does_not_answer(home, capsys):
+    machines = test_inspection.make_machines()
+    node_id = machines.all["worker-0"].node_id
+    logged = f"1 shop_web.1.0ab@manager-0    | asking {node_id}"
+    write_program(home, "ssh", f"echo '{logged}'; echo node {node_id} is not available")
+    connect = deploy(machines=machines)
+
+    logs.run(make_stack(), Cloud.SANDBOX, "web", "", False, False, connect)
+
+    assert capsys.readouterr().out == f"{logged}\nnode worker-0 is not available\n"
+
+
+@pytest.mark.parametrize("since", ["", "1h30m", "1766484000", "2026-12-23T10:00:00Z"])
 def test_logs_come_from_the_leader(home, since):
     logs.run(make_stack(), Cloud.SANDBOX, "web", since, True, False, deploy())
 
     wanted = (
-        f"docker service logs --timestamps {'--since 10m ' if since else ''}--follow "
+        f"docker service logs --timestamps {f'--since {since} ' if since else ''}--follow "
         "shop_web 2>&1"
     )
     assert " manager-0.azure-swarm-dev " in read_commands(home)[0]
@@ -270,7 +320,7 @@ def test_logs_fail_if_docker_refuses_the_time(home, as_json):
     write_program(home, "docker", "echo 'invalid value for since' >&2; exit 1")
 
     code = logs.run(
-        make_stack(), Cloud.SANDBOX, "web", "yesterday", False, as_json, deploy()
+        make_stack(), Cloud.SANDBOX, "web", "2026-13-45", False, as_json, deploy()
     )
 
     assert code == 1
