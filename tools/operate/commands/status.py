@@ -13,7 +13,14 @@ from tools.operate import messages, terminal
 from tools.operate.access import connections
 from tools.operate.cloud import Cloud
 from tools.operate.commands import JSON, Command, Switch
-from tools.operate.health import deployed, endpoints, inspection, last_backup, status
+from tools.operate.health import (
+    deployed,
+    endpoints,
+    inspection,
+    last_backup,
+    spreading,
+    status,
+)
 from tools.operate.stack import pulumi_cli
 
 COMMAND = Command(options=[JSON, Switch("--watch", "refresh in place, until Ctrl-C")])
@@ -68,6 +75,7 @@ def _describe(
     desired, swarm, error = inspection.inspect_swarm(pulumi, make, connect)
     if backup := last_backup.find(desired, cloud):
         stack = dataclasses.replace(stack, backup=str(backup))
+    stack = dataclasses.replace(stack, hint=spreading.make_hint(swarm, make))
     answers = tools.run(endpoints.probe_all(stack.urls))
 
     if as_json:

@@ -2,6 +2,7 @@
 
 import dataclasses
 import time
+from collections.abc import Sequence
 
 import tools
 from tools.operate import messages, terminal
@@ -64,8 +65,21 @@ def run(pulumi: pulumi_cli.Pulumi, cloud: Cloud, *, ask: bool = True) -> int:
     ssh_config.update(pulumi)
     print(f"{status.make_changes(report.changes)}\n")
     code = deployed.wait_and_show(pulumi, _ANSWER_SECONDS)
+    if code:
+        print(f"\n'{make.make('doctor')}' looks for the cause.")
+    if state.read_swarm(export).services and _has_added_hosts(report.changes):
+        print(
+            "\nSwarm moves no running task to a new host: "
+            f"'{make.make('status')}' says whether a restart would spread them."
+        )
     print(f"\nTook {time.monotonic() - started:.0f} s.")
     return code
+
+
+def _has_added_hosts(changes: Sequence[pulumi_cli.Change]) -> bool:
+    """True if the swarm has more nodes than before."""
+    verbs = [change.verb for change in changes if ":SwarmNode::" in change.urn]
+    return verbs.count("created") > verbs.count("deleted")
 
 
 def _update(

@@ -2,6 +2,7 @@
 
 Open doctor.py first: its `CHECKS` lists every check of `make doctor`. inspection.py
 asks the hosts and returns an `Observation` (observations.py), which the checks judge
-without any I/O. status.py makes the tables of `make status`, endpoints.py probes
-published addresses, and local_machine.py checks the machine that runs the sandbox.
+without any I/O. status.py makes the tables of `make status`, spreading.py its hint
+about empty workers, endpoints.py probes published addresses, and local_machine.py checks
+the machine that runs the sandbox.
 """

@@ -1,6 +1,6 @@
 """Finds what is wrong with a stack, and the command that fixes it.
 
-`CHECKS` lists all checks. Those of hosts and endpoints are here. Pure.
+`CHECKS` lists all checks. Those of hosts are here. Pure.
 """
 
 import dataclasses
@@ -10,14 +10,19 @@ from collections.abc import Callable, Sequence
 
 from azure_swarm.engine_api import disk
 from tools.operate import messages
-from tools.operate.health import local_machine, swarm_checks, volume_checks
+from tools.operate.health import (
+    local_machine,
+    port_checks,
+    spreading,
+    swarm_checks,
+    volume_checks,
+)
 from tools.operate.health.observations import DISK_LIMIT, Observation
 from tools.operate.hosts import host_script
 from tools.operate.messages import Finding
 
 __all__ = [
     "CHECKS",
-    "check_answers",
     "check_certificates",
     "check_clocks",
     "check_connections",
@@ -25,7 +30,6 @@ __all__ = [
     "check_jump_host",
     "check_leaving",
     "check_logins",
-    "check_ports",
     "check_restarts",
     "check_stopped",
     "examine",
@@ -109,36 +113,6 @@ def check_jump_host(observation: Observation) -> list[Finding]:
     )
     command = observation.commands.make("up")
     return [Finding("The jump host is not fully installed.", why, command)]
-
-
-def check_ports(observation: Observation) -> list[Finding]:
-    """Find published ports that no host behind the load balancer serves."""
-    answers_by_port: dict[str, dict[str, str]] = {}
-    for name, report in observation.targets.items():
-        for port, answer in report.ports.items():
-            answers_by_port.setdefault(port, {})[name] = answer
-
-    findings = []
-    for port, answers in answers_by_port.items():
-        if "ready" not in answers.values():
-            quoted = "; ".join(f"{name}: {answer}" for name, answer in answers.items())
-            why = f"The hosts' readiness answers: {quoted}."
-            command = observation.commands.make("status")
-            findings.append(Finding(f"No host serves port {port}.", why, command))
-    return findings
-
-
-def check_answers(observation: Observation) -> list[Finding]:
-    """Find addresses that do not answer."""
-    return [
-        Finding(
-            f"{observation.urls[name]} ({name}) does not answer: {answer.text}.",
-            "The load balancer uses only hosts whose readiness answer is 'ready'.",
-            observation.commands.make("status"),
-        )
-        for name, answer in observation.answers.items()
-        if not answer.succeeded
-    ]
 
 
 def check_leaving(observation: Observation) -> list[Finding]:
@@ -282,18 +256,19 @@ CHECKS: Sequence[Callable[[Observation], list[Finding]]] = (
     check_disks,
     volume_checks.check_volume_disk,
     volume_checks.check_waiting,
+    volume_checks.check_options,
     check_clocks,
     check_certificates,
     check_logins,
     swarm_checks.check_pending_tasks,
     swarm_checks.check_restart_loops,
-    swarm_checks.check_updates,
+    swarm_checks.check_failures,
     swarm_checks.check_constraints,
     check_leaving,
     check_restarts,
-    check_ports,
-    check_answers,
     swarm_checks.check_drift,
+    port_checks.check_ports,
+    port_checks.check_answers,
     volume_checks.check_backup,
 )
 
@@ -308,8 +283,6 @@ def make_text(observation: Observation, findings: Sequence[Finding]) -> str:
     hosts = messages.count(len(observation.hosts), "host")
     services = messages.count(len(observation.desired.services), "service")
     scope = f"{len(CHECKS)} checks of {hosts} and {services}."
-    if not findings:
-        return f"Nothing is wrong: {scope}"
 
     parts = []
     for number, finding in enumerate(findings, start=1):
@@ -317,7 +290,12 @@ def make_text(observation: Observation, findings: Sequence[Finding]) -> str:
         lines += [f"   | {line}" for line in finding.lines]
         lines.append(f"   > {finding.command}")
         parts.append("\n".join(lines))
-    parts.append(f"{messages.count(len(findings), 'finding')} in {scope}")
+    if hint := spreading.make_hint(observation.swarm, observation.commands):
+        parts.append(f"Hint: {hint}")
+    if findings:
+        parts.append(f"{messages.count(len(findings), 'finding')} in {scope}")
+    else:
+        parts.append(f"Nothing is wrong: {scope}")
     return "\n\n".join(parts)
 
 
@@ -332,5 +310,6 @@ def make_json(
         "machine": [dataclasses.asdict(condition) for condition in conditions],
         "hosts": [host.name for host in observation.hosts],
         "findings": [dataclasses.asdict(finding) for finding in findings],
+        "hint": spreading.make_hint(observation.swarm, observation.commands),
     }
     return json.dumps(report, indent=2)

@@ -46,6 +46,9 @@ class Answer:
 async def probe(url: str, seconds: float = TIMEOUT_SECONDS) -> Answer:
     """Probe an address once."""
     parts = urllib.parse.urlsplit(url)
+    if parts.scheme == "udp":
+        # Silence is all that a working server may say to a packet of another protocol.
+        return Answer("not asked: UDP", True)
     if _uses_proxy(parts):
         return await asyncio.to_thread(_probe_through_proxy, url, seconds)
 

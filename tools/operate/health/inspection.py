@@ -30,7 +30,13 @@ from tools import settings_files
 from tools.operate import messages
 from tools.operate.access import connections
 from tools.operate.health import endpoints, swarm_checks
-from tools.operate.health.observations import Host, HostReport, Observation, Swarm
+from tools.operate.health.observations import (
+    Host,
+    HostReport,
+    Observation,
+    Plain,
+    Swarm,
+)
 from tools.operate.hosts import host_script, power
 from tools.operate.stack import pulumi_cli, state
 
@@ -146,15 +152,17 @@ def make_collector(
         swarm, error = await _query_swarm(hosts, inspected)
 
         logs: dict[str, list[str]] = {}
+        volumes: dict[str, list[Plain]] = {}
         refused_logins: dict[str, str] = {}
         if swarm:
             # The latest task may have ended before it logged anything, so read the one
             # before it too.
             loops = swarm.list_restart_loops(time.time())
             tasks = []
-            for failed in list(loops.values())[:_LOGGED_LOOPS]:
-                tasks += [task["ID"] for task in failed[:2]]
+            for ended in list(loops.values())[:_LOGGED_LOOPS]:
+                tasks += [task["ID"] for task in ended[:2]]
             logs = await read_logs(hosts, swarm.manager, tasks)
+            volumes = await _read_volumes(hosts, inspected, swarm)
 
             logins = state.list_registry_logins(export)
             refused_logins = await _list_refused_logins(hosts, swarm.manager, logins)
@@ -182,6 +190,7 @@ def make_collector(
             urls=urls,
             answers=answers,
             logs=logs,
+            volumes=volumes,
             refused_logins=refused_logins,
             jump_host=access.jump_host or "",
             jump_failure=jump_failure,
@@ -358,6 +367,27 @@ async def read_logs(
         return task, []
 
     return dict(await asyncio.gather(*map(read, tasks)))
+
+
+async def _read_volumes(
+    hosts: Hosts,
+    inspected: Sequence[Host],
+    swarm: Swarm,
+) -> dict[str, list[Plain]]:
+    """Return the volumes of the local driver, by the hosts whose tasks mount any."""
+    mounting = set()
+    for name in swarm.specs:
+        mounting |= {host for host, _ in swarm.list_volume_mounts(name)}
+    answering = {host.name for host in inspected if not host.error}
+    filters = json.dumps({"driver": ["local"]})
+
+    async def read(host: str) -> tuple[str, list[Plain]]:
+        with contextlib.suppress(kit.ResourceError):
+            answer = await _get(hosts, host, "/volumes", filters=filters)
+            return host, answer.get("Volumes") or []
+        return host, []
+
+    return dict(await asyncio.gather(*map(read, mounting & answering)))
 
 
 async def _list_refused_logins(

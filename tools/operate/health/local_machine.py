@@ -3,7 +3,9 @@
 `read` collects its properties, and `examine` judges them.
 """
 
+import contextlib
 import dataclasses
+import gzip
 import http.client
 import ipaddress
 import json
@@ -66,6 +68,7 @@ class Machine:
     open_files: int
     has_modules: bool
     ipvs: str
+    lacks_esp: bool
     dropping: Sequence[str] | None
     has_ipv6: bool
     has_sshd: bool
@@ -172,6 +175,9 @@ CONDITIONS: Mapping[str, Callable[[Machine], tuple[str, ...]]] = {
     "IPVS": lambda machine: (
         machine.ipvs or "none: the sandbox's nodes balance by packet filter",
     ),
+    "IPsec": lambda machine: (
+        ("none: encrypted networks connect no hosts",) if machine.lacks_esp else ()
+    ),
     "firewall": _check_firewall,
     "IPv6": lambda machine: ("available" if machine.has_ipv6 else "none, not needed",),
     "SSH server": lambda machine: (
@@ -245,6 +251,11 @@ def read(stack: str) -> Machine:
     else:
         ipvs = ""
 
+    kernel_options = b""
+    # Not every kernel shows them.
+    with contextlib.suppress(OSError):
+        kernel_options = gzip.decompress(pathlib.Path("/proc/config.gz").read_bytes())
+
     listening = set()
     for file in pathlib.Path("/proc/net").glob("tcp*"):
         for line in file.read_text(encoding="ascii").splitlines()[1:]:
@@ -268,6 +279,7 @@ def read(stack: str) -> Machine:
         open_files=resource.getrlimit(resource.RLIMIT_NOFILE)[1],
         has_modules=modules.is_dir(),
         ipvs=ipvs,
+        lacks_esp=b"# CONFIG_INET_ESP is not set" in kernel_options,
         dropping=dropping,
         has_ipv6=pathlib.Path("/proc/net/if_inet6").exists(),
         has_sshd=shutil.which("sshd", path=_PATH) is not None,

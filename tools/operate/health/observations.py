@@ -33,6 +33,7 @@ __all__ = [
     "Quorum",
     "Swarm",
     "list_drift",
+    "may_end",
 ]
 
 Plain = Mapping[str, Any]
@@ -41,6 +42,8 @@ NOTHING = "nothing"
 # A slot with this many failures is in a restart loop, unless its newest task is stable.
 _LOOP_FAILURES = 3
 _STABLE_SECONDS = 300.0
+# Tasks that end with 0 less often do so on purpose, such as with a restart delay of an hour.
+_LOOP_SECONDS = 120.0
 DIGEST_LENGTH = len("sha256:") + 12
 DISK_LIMIT = 0.85
 """The share from which a disk counts as nearly full."""
@@ -132,6 +135,35 @@ class Swarm:
         """Return the specs of the services by name."""
         return {service["Spec"]["Name"]: service["Spec"] for service in self.services}
 
+    def list_tasks(self, name: str) -> list[Plain]:
+        """List the tasks of a service, the latest first."""
+        names = self.service_names
+        tasks = [task for task in self.tasks if names.get(task["ServiceID"]) == name]
+        return sorted(tasks, key=_get_timestamp, reverse=True)
+
+    def list_running(self, name: str) -> list[Plain]:
+        """List the running tasks of a service.
+
+        Swarm itself goes on counting those of a node that is down.
+        """
+        alive = judgement.list_alive(self.list_tasks(name), self.nodes)
+        return [task for task in alive if task["Status"]["State"] == "running"]
+
+    def list_volume_mounts(self, name: str) -> list[tuple[str, Plain]]:
+        """List the named volumes that a service's running tasks mount, with the host."""
+        mounts = []
+        for task in self.list_running(name):
+            container = task["Spec"].get("ContainerSpec") or {}
+            for mount in container.get("Mounts") or []:
+                if mount.get("Type") == "volume" and mount.get("Source"):
+                    mounts.append((self.name_node(task["NodeID"]), mount))
+        return mounts
+
+    def judge(self, service: Plain) -> judgement.Judgement:
+        """Judge a service as an `up` does."""
+        tasks = self.list_tasks(service["Spec"]["Name"])
+        return judgement.judge(service, tasks, self.nodes)
+
     @property
     def quorum(self) -> Quorum:
         """Return the quorum of the managers that take part in the consensus."""
@@ -141,48 +173,69 @@ class Swarm:
         return Quorum(len(managers), reachable, next(leaders, ""))
 
     def list_restart_loops(self, now: float) -> dict[str, list[Plain]]:
-        """List the failed tasks of each restart loop by its slot, the latest first."""
-        names = self.service_names
-        slots: dict[str, list[Plain]] = collections.defaultdict(list)
-        for task in self.tasks:
-            service = names.get(task["ServiceID"])
-            if not service:
-                continue
-            if task.get("Slot"):
-                slot = f"{service}.{task['Slot']}"
-            else:
-                node = self.name_node(task.get("NodeID", ""))
-                slot = f"{service} on {node}"
-            slots[slot].append(task)
-
+        """List the ended tasks of each restart loop by its slot, the latest first."""
         loops = {}
-        for slot, tasks in slots.items():
-            tasks.sort(key=_get_timestamp, reverse=True)
-            failed = [
-                task
-                for task in tasks
-                if task["Status"]["State"] in judgement.FAILED_STATES
-            ]
-            if len(failed) >= _LOOP_FAILURES and not _is_stable(tasks[0], failed, now):
-                loops[slot] = failed
+        for name, spec in self.specs.items():
+            slots: dict[str, list[Plain]] = collections.defaultdict(list)
+            for task in self.list_tasks(name):
+                if task.get("Slot"):
+                    slot = f"{name}.{task['Slot']}"
+                else:
+                    node = self.name_node(task.get("NodeID", ""))
+                    slot = f"{name} on {node}"
+                slots[slot].append(task)
+
+            for slot, tasks in slots.items():
+                if ended := _list_loop(spec, tasks, now):
+                    loops[slot] = ended
         return loops
+
+
+def may_end(spec: Plain) -> bool:
+    """True if a task of a ServiceSpec that ends with 0 is done, and not restarted."""
+    if any(kind.endswith("Job") for kind in spec.get("Mode") or ()):
+        return True
+    policy = spec["TaskTemplate"].get("RestartPolicy") or {}
+    return policy.get("Condition") in ("none", "on-failure")
+
+
+def _list_loop(spec: Plain, tasks: Sequence[Plain], now: float) -> list[Plain]:
+    """List the tasks of a slot that have ended too early; none if that is no loop."""
+    ended = []
+    for task in tasks:
+        state = task["Status"]["State"]
+        if state in judgement.FAILED_STATES:
+            ended.append(task)
+        elif state == "complete" and may_end(spec):
+            # What has failed before a success is over.
+            break
+        elif state == "complete" and _get_age(task, now) < _LOOP_SECONDS:
+            ended.append(task)
+
+    if len(ended) < _LOOP_FAILURES or _is_stable(tasks[0], ended, now):
+        return []
+    return ended
 
 
 def _get_timestamp(task: Plain) -> str:
     return str(task["Status"].get("Timestamp") or task.get("UpdatedAt") or "")
 
 
-def _is_stable(newest: Plain, failed: Sequence[Plain], now: float) -> bool:
+def _get_age(task: Plain, now: float) -> float:
+    """Return the seconds for which a task has been in its state; 0 if unknown."""
+    try:
+        return now - datetime.datetime.fromisoformat(_get_timestamp(task)).timestamp()
+    except ValueError:
+        return 0
+
+
+def _is_stable(newest: Plain, ended: Sequence[Plain], now: float) -> bool:
     """True if a slot's newest task has run for a while, or its spec has not failed."""
     if newest["Status"]["State"] != "running":
         return False
-    try:
-        started = datetime.datetime.fromisoformat(_get_timestamp(newest)).timestamp()
-    except ValueError:
-        started = now
-    if now - started > _STABLE_SECONDS:
+    if _get_age(newest, now) > _STABLE_SECONDS:
         return True
-    return all(task["Spec"] != newest["Spec"] for task in failed)
+    return all(task["Spec"] != newest["Spec"] for task in ended)
 
 
 @dataclasses.dataclass(frozen=True)
@@ -223,6 +276,8 @@ class Observation:
     answers: Mapping[str, endpoints.Answer] = dataclasses.field(default_factory=dict)
     logs: Mapping[str, Sequence[str]] = dataclasses.field(default_factory=dict)
     """The last lines of tasks, by id."""
+    volumes: Mapping[str, Sequence[Plain]] = dataclasses.field(default_factory=dict)
+    """The volumes of the local driver, by the hosts whose tasks mount any."""
     refused_logins: Mapping[str, str] = dataclasses.field(default_factory=dict)
     """The answers of the registries that refuse a login, by server."""
     jump_host: str = ""
@@ -275,16 +330,11 @@ class Observation:
 
     @property
     def targets(self) -> dict[str, HostReport]:
-        """Return the reports of the hosts behind the load balancer.
-
-        These are the workers, or the managers if there are no workers.
-        """
-        managers = self.desired.managers
-        only_managers = all(host.name in managers for host in self.hosts)
+        """Return the reports of the hosts behind the load balancer."""
         return {
             name: report
             for name, report in self.reports.items()
-            if only_managers or name not in managers
+            if name in self.desired.targets
         }
 
 
@@ -368,7 +418,12 @@ def _compare_services(desired: state.DesiredSwarm, swarm: Swarm) -> list[Drift]:
         before = _flatten(spec)
         after = _flatten(live)
         external = any(path.startswith("TaskTemplate.Networks[net:") for path in before)
+        # A scheduler, such as swarm-cronjob, starts such a service by scaling it.
+        counts = [count for path, count in before.items() if path.startswith("Mode.")]
+        is_scheduled = may_end(spec) and 0 in counts
         for path in sorted(before.keys() | after.keys()):
+            if is_scheduled and path.startswith("Mode."):
+                continue
             expected = _show(path, before.get(path))
             found = _show(path, after.get(path))
             # The state refers to external objects by name, the engine by id.

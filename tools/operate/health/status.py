@@ -7,9 +7,10 @@ import dataclasses
 from collections.abc import Mapping, Sequence
 from typing import Any
 
+from azure_swarm.providers.swarm.services import judgement
 from tools.operate import messages
 from tools.operate.health import endpoints
-from tools.operate.health.observations import DIGEST_LENGTH, Swarm, list_drift
+from tools.operate.health.observations import DIGEST_LENGTH, Swarm, list_drift, may_end
 from tools.operate.stack import pulumi_cli, state
 
 __all__ = [
@@ -43,6 +44,8 @@ class Status:
     registry: str
     backup: str = ""
     """The newest backup of a protected environment, in words."""
+    hint: str = ""
+    """What would use the hosts better."""
 
 
 def make_status(stack: str, outputs: Mapping[str, Any]) -> Status:
@@ -136,6 +139,8 @@ def make_text(
         parts.append(f"DRIFT   {drift}")
         if status.backup:
             parts.append(f"BACKUP  {status.backup}")
+        if status.hint:
+            parts.append(f"HINT    {status.hint}")
         if error:
             parts.append(f"TROUBLE {error}")
     else:
@@ -281,17 +286,27 @@ def _list_services(swarm: Swarm) -> list[dict[str, str]]:
         spec = service["Spec"]
         container = spec["TaskTemplate"]["ContainerSpec"]
         image, _, digest = container["Image"].partition("@")
-        tasks = service.get("ServiceStatus") or {}
-        running = tasks.get("RunningTasks", 0)
-        desired = tasks.get("DesiredTasks", 0)
-        update = service.get("UpdateStatus") or {}
+        running = len(swarm.list_running(spec["Name"]))
+        desired = (service.get("ServiceStatus") or {}).get("DesiredTasks", 0)
+        update = (service.get("UpdateStatus") or {}).get("State", "")
+
+        if swarm.judge(service).verdict is judgement.Verdict.DONE:
+            states = [
+                task["Status"]["State"] for task in swarm.list_tasks(spec["Name"])
+            ]
+            if not running and may_end(spec) and "complete" in states:
+                desired = 0
+                update = "done"
+            elif update == "paused":
+                update = "completed"
+
         row = {
             "service": spec["Name"],
             "mode": _MODES[next(iter(spec["Mode"]))],
             "running": f"{running}/{desired}",
             "image": image,
             "digest": digest,
-            "update": update.get("State", ""),
+            "update": update,
             "since": _shorten(service.get("UpdatedAt")),
         }
         rows.append(row)

@@ -6,7 +6,7 @@ import shlex
 from collections.abc import Callable, Sequence
 
 from azure_swarm.engine_api import constraints, names
-from azure_swarm.providers.swarm.services import judgement
+from azure_swarm.providers.swarm.services import judgement, ports
 from tools.operate import messages
 from tools.operate.health import lost_quorum
 from tools.operate.health.observations import (
@@ -24,6 +24,7 @@ __all__ = [
     "check_constraints",
     "check_drift",
     "check_expired",
+    "check_failures",
     "check_locked",
     "check_managers",
     "check_nodes",
@@ -31,7 +32,7 @@ __all__ = [
     "check_quorum",
     "check_restart_loops",
     "check_state",
-    "check_updates",
+    "find_source",
 ]
 
 LOST_MACHINE = (
@@ -294,14 +295,10 @@ def check_drift(observation: Observation, swarm: Swarm) -> list[Finding]:
 
 @_needs_swarm
 def check_constraints(observation: Observation, swarm: Swarm) -> list[Finding]:
-    """Find constraints that an interrupted leave left on services."""
+    """Find constraints that an interrupted leave, or move of a port, left on services."""
     leaving = [
         node["ID"] for node in swarm.nodes if node["Spec"]["Availability"] != "active"
     ]
-    why = (
-        "A node's leave was interrupted, "
-        "and the constraint that moved its tasks away was left behind."
-    )
 
     findings = []
     for service in swarm.services:
@@ -312,29 +309,68 @@ def check_constraints(observation: Observation, swarm: Swarm) -> list[Finding]:
             continue
 
         nodes = ", ".join(map(swarm.name_node, leftovers))
+        what = f"Service {name} is kept off {nodes}."
+        if successor := _find_successor(swarm, name, leftovers):
+            why = (
+                f"Service {successor} has taken its port there, in an up that did not "
+                f"finish. The next up removes {name}, or gives the port back to it."
+            )
+            findings.append(Finding(what, why, observation.commands.make("up")))
+            continue
+
+        why = (
+            "A node's leave was interrupted, "
+            "and the constraint that moved its tasks away was left behind."
+        )
         removals = " ".join(
             f"--constraint-rm '{constraints.EXCLUSION}{node_id}'"
             for node_id in leftovers
         )
         update = f"docker service update -d {removals} {name}"
         command = observation.commands.on(swarm.manager, update)
-        what = f"Service {name} is kept off {nodes}."
         findings.append(Finding(what, why, command))
     return findings
 
 
+def _find_successor(swarm: Swarm, name: str, node_ids: Sequence[str]) -> str:
+    """Return another service that has or awaits a port of this one on these nodes."""
+    own_ports = ports.read_ports(swarm.specs[name]).keys()
+    for other, spec in swarm.specs.items():
+        if other == name or own_ports.isdisjoint(ports.read_ports(spec)):
+            continue
+        if any(task.get("NodeID") in node_ids for task in swarm.list_tasks(other)):
+            return other
+    return ""
+
+
 @_needs_swarm
-def check_updates(observation: Observation, swarm: Swarm) -> list[Finding]:
-    """Find updates that were paused or rolled back: the desired spec does not run."""
+def check_failures(observation: Observation, swarm: Swarm) -> list[Finding]:
+    """Find services that swarm has given up: their update, or their tasks.
+
+    Swarm also pauses the update of a task that runs once and ends well. That is fine.
+    """
+    loops = swarm.list_restart_loops(observation.now).values()
+    looping = {ended[0]["ServiceID"] for ended in loops}
+
     findings = []
     for service in swarm.services:
+        result = swarm.judge(service)
+        if result.verdict is not judgement.Verdict.FAILED:
+            continue
+
         name = service["Spec"]["Name"]
         status = service.get("UpdateStatus") or {}
         if str(status.get("State", "")).startswith(("paused", "rollback")):
-            source, command = _find_source(observation, name)
+            source, command = find_source(observation, name)
             message = str(status.get("Message", "")).rstrip(".")
             what = f"The update of service {name} is {status['State']}."
             why = f"The swarm says: {message}. Fix the image or the file{source}."
+            findings.append(Finding(what, why, command))
+        elif service["ID"] not in looping:
+            what = f"Service {name} has failed, and swarm does not start it again."
+            restart = observation.commands.make("restart", SERVICE=name)
+            why = f"{result.text.rstrip('.')}. '{restart}' tries it once more."
+            command = observation.commands.make("logs", SERVICE=name)
             findings.append(Finding(what, why, command))
     return findings
 
@@ -344,31 +380,41 @@ def check_restart_loops(observation: Observation, swarm: Swarm) -> list[Finding]
     """Find tasks that restart again and again, and quote their last output."""
     findings = []
     services = swarm.service_names
-    for slot, failed in swarm.list_restart_loops(observation.now).items():
-        latest = failed[0]
-        status = latest["Status"]
-        message = status.get("Err") or status.get("Message") or ""
-        error = str(message).rstrip(".")
-        if "(137)" in error:
-            hint = (
-                " It was killed: its memory limit may be too low, "
-                "or its health check failed."
+    for slot, ended in swarm.list_restart_loops(observation.now).items():
+        status = ended[0]["Status"]
+        source, command = find_source(observation, services[ended[0]["ServiceID"]])
+        if status["State"] == "complete":
+            what = f"Task {slot} keeps restarting: it has ended {len(ended)} times."
+            why = (
+                "The last one ended with 0. If it is to run once, give it "
+                f"'deploy: {{restart_policy: {{condition: none}}}}'{source}. Otherwise "
+                "its command must stay in the foreground, and pass its health check."
             )
-        elif "unhealthy" in error:
-            hint = " Its health check failed."
         else:
-            hint = ""
+            what = f"Task {slot} keeps restarting: it has failed {len(ended)} times."
+            why = (
+                f"The last one ended with: {_explain_exit(status)} "
+                f"Fix the image, the file{source}, or what the service depends on."
+            )
 
-        source, command = _find_source(observation, services[latest["ServiceID"]])
-        what = f"Task {slot} keeps restarting: it has failed {len(failed)} times."
-        why = (
-            f"The last one ended with: {error}.{hint} Fix the image, the file{source}, "
-            "or what the service depends on."
-        )
-        logs = (observation.logs.get(task["ID"]) for task in failed)
+        logs = (observation.logs.get(task["ID"]) for task in ended)
         latest_log: Sequence[str] = next(filter(None, logs), ())
         findings.append(Finding(what, why, command, tuple(latest_log)))
     return findings
+
+
+def _explain_exit(status: Plain) -> str:
+    """Return the error of a failed task, and what it may mean."""
+    message = status.get("Err") or status.get("Message") or ""
+    error = str(message).rstrip(".")
+    if "(137)" in error:
+        return (
+            f"{error}. It was killed: its memory limit may be too low, "
+            "or its health check failed."
+        )
+    if "unhealthy" in error:
+        return f"{error}. Its health check failed."
+    return f"{error}."
 
 
 @_needs_swarm
@@ -394,7 +440,7 @@ def check_pending_tasks(observation: Observation, swarm: Swarm) -> list[Finding]
         if len(reasons) > _MOST_REASONS:
             explanation += f"; and {len(reasons) - _MOST_REASONS} more"
 
-        source, command = _find_source(observation, name)
+        source, command = find_source(observation, name)
         count = messages.count(len(tasks), "task")
         what = f"{count} of service {name} cannot be scheduled."
         error = tasks[0]["Status"]["Err"]
@@ -433,7 +479,7 @@ def _explain_refusal(task: Plain, node: Plain) -> str:
     return "has no room beside its other tasks"
 
 
-def _find_source(observation: Observation, name: str) -> tuple[str, str]:
+def find_source(observation: Observation, name: str) -> tuple[str, str]:
     """Return where a service is defined, and the command that edits and deploys it."""
     application, _, service = name.partition("_")
     file = observation.compose_files.get(application)

@@ -1,12 +1,13 @@
-"""The checks of `make doctor` on the disk with the volumes and its backups. Pure."""
+"""The checks of `make doctor` on volumes, their disk and its backups. Pure."""
 
 import datetime
 
-from azure_swarm.engine_api import disk
-from tools.operate.health.observations import DISK_LIMIT, Observation
+from azure_swarm.engine_api import disk, names
+from tools.operate.health import swarm_checks
+from tools.operate.health.observations import DISK_LIMIT, Observation, Plain
 from tools.operate.messages import Finding
 
-__all__ = ["check_backup", "check_volume_disk", "check_waiting"]
+__all__ = ["check_backup", "check_options", "check_volume_disk", "check_waiting"]
 
 # One nightly backup may fail.
 _OLDEST_BACKUP = datetime.timedelta(days=2)
@@ -26,6 +27,53 @@ def check_waiting(observation: Observation) -> list[Finding]:
         )
         for name in observation.paused
     ]
+
+
+def check_options(observation: Observation) -> list[Finding]:
+    """Find volumes that have other options than their mounts.
+
+    The engine reads the options only when it creates a volume.
+    """
+    swarm = observation.swarm
+    if swarm is None:
+        return []
+
+    findings = []
+    for name in swarm.specs:
+        outdated: dict[str, set[str]] = {}
+        for host, mount in swarm.list_volume_mounts(name):
+            for volume in observation.volumes.get(host, ()):
+                if volume["Name"] == mount["Source"] and _differs(volume, mount):
+                    outdated.setdefault(volume["Name"], set()).add(host)
+
+        source, command = swarm_checks.find_source(observation, name)
+        # Options may hold a password, so none is quoted.
+        why = (
+            "A volume keeps the options that it was created with. For the new ones, "
+            f"give it another name{source}; its data does not move along."
+        )
+        for volume_name, hosts in outdated.items():
+            what = (
+                f"Volume {volume_name} on {', '.join(sorted(hosts))} "
+                f"has other options than service {name} asks for."
+            )
+            findings.append(Finding(what, why, command))
+    return findings
+
+
+def _differs(volume: Plain, mount: Plain) -> bool:
+    """True if a mount would create a volume with other options than it has."""
+    options = mount.get("VolumeOptions") or {}
+    driver = options.get("DriverConfig") or {}
+    wanted = driver.get("Options") or {}
+    found = volume.get("Options") or {}
+    if wanted:
+        return bool(wanted != found)
+
+    # An external volume has options of its own, and the disk's were never in a file.
+    is_external = not names.get_stack(options.get("Labels"))
+    is_on_disk = str(found.get("device", "")).startswith(disk.FOLDER)
+    return bool(found) and not is_external and not is_on_disk
 
 
 def check_volume_disk(observation: Observation) -> list[Finding]:

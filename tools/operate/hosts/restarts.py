@@ -342,11 +342,10 @@ async def plan_service(
         ports = endpoint.get("Ports") or []
         has_host_port = any(port.get("PublishMode") == "host" for port in ports)
 
-        # The load balancer sends requests to the workers if there are any, and a port
-        # in host mode forwards them to no other node.
+        # A port in host mode forwards requests to no other node.
         serving = hosts
-        if has_host_port and desired.workers:
-            serving = [host for host in hosts if host in desired.workers]
+        if has_host_port:
+            serving = [host for host in hosts if host in desired.targets]
         if len(serving) <= at_a_time:
             order += ", and requests fail in between"
 

@@ -8,7 +8,7 @@ import copy
 import dataclasses
 import json
 import re
-from collections.abc import Iterable, Mapping
+from collections.abc import Iterable, Mapping, Sequence
 from typing import Any
 
 import tools
@@ -52,6 +52,7 @@ _READY = "swarm:index:HostReady"
 _PROVIDER = "pulumi:providers:swarm"
 _SWARM = "swarm:index:Swarm"
 _DISK = "swarm:index:AttachedDisk"
+_INTERFACE = "azure-native:network:NetworkInterface"
 # Pulumi's own entries and our components deploy nothing themselves.
 VIRTUAL_TYPES = ("pulumi:", "azure-swarm:")
 _SUBSCRIPTION = re.compile(r"^/subscriptions/([^/]+)/", re.IGNORECASE)
@@ -65,13 +66,15 @@ class DesiredSwarm:
     """The swarm as the state describes it.
 
     `nodes` has the inputs of its nodes by host, `services` the specs of its services by
-    name, and `disk` the inputs of the `AttachedDisk`.
+    name, and `disk` the inputs of the `AttachedDisk`. `pool` has the hosts whose
+    interfaces are in a load balancer's pool.
     """
 
     nodes: Mapping[str, _Inputs] = dataclasses.field(default_factory=dict)
     services: Mapping[str, _Inputs] = dataclasses.field(default_factory=dict)
     disk: _Inputs | None = None
     is_protected: bool = False
+    pool: Sequence[str] = ()
 
     @property
     def managers(self) -> list[str]:
@@ -84,6 +87,14 @@ class DesiredSwarm:
     def workers(self) -> list[str]:
         """List the hosts that should be workers."""
         return [host for host in self.nodes if host not in self.managers]
+
+    @property
+    def targets(self) -> Sequence[str]:
+        """List the hosts that get requests from outside.
+
+        Behind a load balancer that is not ours, these are taken to be the workers.
+        """
+        return self.pool or self.workers or self.managers
 
     @property
     def published_ports(self) -> list[int]:
@@ -108,11 +119,20 @@ def read_swarm(export: _Export | None) -> DesiredSwarm:
     }
     # A spec that is secret as a whole cannot be compared.
     specs = {name: spec for name, spec in services.items() if "TaskTemplate" in spec}
+
+    pool = []
+    for interface in _list_inputs(export, _INTERFACE):
+        host = interface.get("networkInterfaceName", "").removesuffix("-nic")
+        addresses = interface.get("ipConfigurations") or []
+        if any(address.get("loadBalancerBackendAddressPools") for address in addresses):
+            pool.append(host)
+
     return DesiredSwarm(
         nodes=nodes,
         services=specs,
         disk=find_disk(export),
         is_protected=has_protected(export),
+        pool=[host for host in pool if host in nodes],
     )
 
 

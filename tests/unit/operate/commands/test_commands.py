@@ -122,6 +122,20 @@ def test_a_failure_of_pulumi_ends_the_command_with_its_exit_code(command, failin
     assert pulumi.commands[-1].startswith(failing)
 
 
+@pytest.mark.parametrize(
+    ("verbs", "said"), [(["created"], True), (["created", "deleted"], False)]
+)
+def test_up_says_that_a_further_host_gets_no_running_task(verbs, said, capsys):
+    inputs = {"name": "shop_web", "spec": {"TaskTemplate": {}}}
+    service = {"urn": "urn:s", "type": "swarm:index:Service", "inputs": inputs}
+    pulumi = make_pulumi({"deployment": {"resources": [service]}})
+    changes = [pulumi_cli.Change(verb, "swarm:index:SwarmNode::w") for verb in verbs]
+    pulumi.run_with_report = lambda *_: pulumi_cli.Report(0, changes=changes)
+
+    assert up.run(pulumi, Cloud.SANDBOX) == 0
+    assert ("Swarm moves no running task" in capsys.readouterr().out) is said
+
+
 @pytest.mark.parametrize(("succeeded", "code"), [(True, 0), (False, 1)])
 def test_up_fails_if_an_address_does_not_answer(succeeded, code, monkeypatch, capsys):
     async def wait(urls, _seconds):

@@ -83,6 +83,23 @@ def test_the_plan_says_whether_requests_fail(order, mode, endpoint, expected, ca
     assert plan.endswith(f", 1 at a time: {expected}.")
 
 
+def test_a_service_that_runs_once_runs_again(capsys):
+    template = {
+        "ContainerSpec": {"Image": "web@sha256:1", "Command": ["exit 0"]},
+        "RestartPolicy": {"Condition": "none"},
+    }
+    provider, _ = deploy("stop-first", ONE, TaskTemplate=template)
+
+    code = restart.run(
+        test_inspection.make_deployed(), Cloud.SANDBOX, "web", connect_to(provider)
+    )
+
+    tasks = provider.swarm.objects.tasks.values()
+    assert [task["Status"]["State"] for task in tasks] == ["complete", "complete"]
+    assert code == 0
+    assert capsys.readouterr().out.startswith("shop_web has no running task to stop")
+
+
 def test_nothing_restarts_on_azure_without_a_yes(monkeypatch):
     provider, _ = deploy("start-first", TWO)
     before = list_running(provider)

@@ -8,7 +8,12 @@ import pytest
 
 from tests.unit.operate import samples
 from tools.operate import messages
-from tools.operate.health import doctor, endpoints, swarm_checks, volume_checks
+from tools.operate.health import (
+    doctor,
+    port_checks,
+    swarm_checks,
+    volume_checks,
+)
 from tools.operate.health.local_machine import Condition
 from tools.operate.health.observations import Host, HostReport, Observation
 from tools.operate.messages import Finding
@@ -44,7 +49,7 @@ def test_nothing_is_wrong_with_a_healthy_stack():
 def test_every_check_of_the_modules_is_run():
     checks = [
         name
-        for module in (swarm_checks, volume_checks, doctor)
+        for module in (swarm_checks, volume_checks, port_checks, doctor)
         for name in module.__all__
         if name.startswith("check_")
     ]
@@ -137,6 +142,7 @@ def test_the_json_has_machine_hosts_and_findings():
                 "lines": [],
             }
         ],
+        "hint": "",
     }
 
 
@@ -215,40 +221,6 @@ def test_without_a_jump_host_a_blocked_connection_is_checked_with_the_status():
     )
 
     assert (finding.what, finding.command) == ("No host is reachable.", "make status")
-
-
-@pytest.mark.parametrize(
-    ("ports", "answers"),
-    [
-        ({"manager-0": "ready", "worker-0": "closed"}, "worker-0: closed"),
-        ({"manager-0": "leaving"}, "manager-0: leaving"),
-    ],
-    ids=["workers", "managers without workers"],
-)
-def test_a_port_must_be_served_behind_the_load_balancer(ports, answers):
-    hosts = [
-        samples.make_host(name, report=HostReport(ports={"80": answer}))
-        for name, answer in ports.items()
-    ]
-
-    assert take_only(
-        doctor.check_ports(samples.make_observation(hosts=hosts))
-    ) == Finding(
-        "No host serves port 80.",
-        f"The hosts' readiness answers: {answers}.",
-        "make status",
-    )
-
-
-def test_an_address_that_does_not_answer_is_found():
-    answers = {"shop_web:80": endpoints.Answer("503 Service Unavailable", False)}
-
-    finding = take_only(doctor.check_answers(samples.make_observation(answers=answers)))
-
-    assert (
-        finding.what
-        == "http://a/ (shop_web:80) does not answer: 503 Service Unavailable."
-    )
 
 
 @pytest.mark.parametrize(("seconds", "found"), [(0, False), (600, False), (1200, True)])

@@ -211,3 +211,9 @@ def test_a_failure_of_the_proxy_is_a_failure(monkeypatch):
             return await endpoints.probe("http://192.0.2.1/", LONG)
 
     assert virtual_time.run_in_real_time(run()) == Answer("502 Bad Gateway", False)
+
+
+def test_a_udp_port_gets_no_request():
+    answer = virtual_time.run_in_real_time(endpoints.probe("udp://127.0.0.1:1"))
+
+    assert answer == Answer("not asked: UDP", True)

@@ -91,6 +91,8 @@ class _Engine(memory_engine.Engine):
             if machines.refusal:
                 raise EngineError(500, machines.refusal)
             return None
+        if path == "/volumes":
+            return {"Volumes": [{"Name": "data"}]}
         info = await super().request(method, path, **rest)
         if path == "/info":
             info["Swarm"]["ControlAvailable"] = "Cluster" in info["Swarm"]
@@ -239,6 +241,18 @@ def test_only_the_logs_of_restart_loops_are_read(machines):
         "task-3": ["one", "two"],
         "task-2": ["one", "two"],
     }
+
+
+def test_only_hosts_whose_tasks_mount_volumes_list_them(machines):
+    spec = samples.make_spec(Constraints=["node.role==worker"])
+    spec["TaskTemplate"]["ContainerSpec"]["Mounts"] = [
+        {"Type": "volume", "Source": "data"}
+    ]
+    machines.swarm.objects.stored["services"]["id-shop_web"] = samples.make_service(
+        spec
+    )
+
+    assert observe(machines).volumes == {"worker-0": [{"Name": "data"}]}
 
 
 class _Broken(memory_swarm.Machines):

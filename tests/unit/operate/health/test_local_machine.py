@@ -31,6 +31,7 @@ MACHINE = local_machine.Machine(
     open_files=1024,
     has_modules=True,
     ipvs="as a module",
+    lacks_esp=True,
     dropping=[],
     has_ipv6=True,
     has_sshd=True,

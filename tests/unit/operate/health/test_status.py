@@ -1,6 +1,7 @@
 """The tables of `make up` and `make status`."""
 
 from tests.unit.operate import samples
+from tests.unit.operate.health.test_swarm_checks import end_tasks
 from tools.operate.health import endpoints, status
 from tools.operate.stack import pulumi_cli, state
 
@@ -147,6 +148,19 @@ def test_a_missing_node_is_shown_in_the_table_and_as_drift():
         in text
     )
     assert "DRIFT   node worker-0: expected worker, found nothing" in text
+
+
+def test_a_task_on_a_host_that_is_down_does_not_count_as_running():
+    nodes = [samples.make_node("worker-0", state="down")]
+
+    assert "shop_web  replicated  0/1 " in show(samples.make_swarm(nodes=nodes))
+
+
+def test_a_service_that_has_run_once_is_done():
+    paused = {"State": "paused"}
+    swarm = end_tasks("complete", condition="none", UpdateStatus=paused).swarm
+
+    assert "0/0      registry/shop/web  sha256:0123456789ab  done" in show(swarm)
 
 
 def test_a_task_without_a_node_is_shown_with_its_error():

@@ -1,5 +1,6 @@
 """The checks of `make doctor` on the swarm: each with a snapshot in which one thing is wrong."""
 
+import dataclasses
 import datetime
 
 import pytest
@@ -313,6 +314,22 @@ def test_the_constraint_of_an_interrupted_leave_is_removed():
     assert swarm_checks.check_drift(observation) == []
 
 
+def test_a_service_that_lost_its_port_to_another_is_left_to_the_next_up():
+    endpoint = {
+        "EndpointSpec": {"Ports": [{"PublishedPort": 80, "PublishMode": "host"}]}
+    }
+    old = samples.make_spec(Constraints=["node.id!=id-worker-0"])
+    services = [
+        samples.make_service({**old, **endpoint}, "shop_old"),
+        samples.make_service({**samples.make_spec(), **endpoint}),
+    ]
+
+    finding = take_only(swarm_checks.check_constraints(change_swarm(services=services)))
+
+    assert finding.why.startswith("Service shop_web has taken its port there")
+    assert finding.command == "make up"
+
+
 def test_the_constraint_of_a_leave_under_way_is_fine():
     services = [
         samples.make_service(samples.make_spec(Constraints=["node.id!=id-worker-0"]))
@@ -346,7 +363,7 @@ def test_a_failed_update_is_found_with_the_swarms_message(files, source, command
     )
 
     assert take_only(
-        swarm_checks.check_updates(
+        swarm_checks.check_failures(
             samples.make_observation(swarm=swarm, compose_files=files)
         )
     ) == Finding(
@@ -450,6 +467,74 @@ def start_task(seconds, **changes):
 )
 def test_what_counts_as_a_restart_loop(tasks, loops):
     assert bool(swarm_checks.check_restart_loops(change_swarm(tasks=tasks))) is loops
+
+
+def end_tasks(*states, condition="any", seconds=10, **service):
+    """Return a service whose tasks have ended so many seconds apart, the latest first."""
+    spec = samples.make_spec()
+    spec["TaskTemplate"]["RestartPolicy"] = {"Condition": condition}
+    tasks = []
+    for number, ended in enumerate(states):
+        time = datetime.datetime.fromtimestamp(
+            samples.NOW - number * seconds, datetime.UTC
+        )
+        status = {"State": ended, "Timestamp": time.isoformat()}
+        tasks.append(
+            samples.make_task(ended, number, Spec=spec["TaskTemplate"], Status=status)
+        )
+
+    services = [samples.make_service(spec, **service)]
+    nodes = samples.make_observation().desired.nodes
+    return samples.make_observation(
+        desired=state.DesiredSwarm(nodes, {"shop_web": spec}),
+        swarm=samples.make_swarm(services=services, tasks=tasks),
+    )
+
+
+def test_a_task_that_keeps_ending_well_is_told_how_to_run_once():
+    finding = take_only(doctor.examine(end_tasks("complete", "complete", "complete")))
+
+    assert finding.what == "Task shop_web.1 keeps restarting: it has ended 3 times."
+    assert "restart_policy: {condition: none}" in finding.why
+
+
+@pytest.mark.parametrize(
+    "observation",
+    [
+        end_tasks("complete", condition="none", UpdateStatus={"State": "paused"}),
+        end_tasks("complete", "complete", "complete", condition="none"),
+        end_tasks("complete", "failed", "failed", "failed", condition="on-failure"),
+        end_tasks("complete", "complete", "complete", seconds=3600),
+    ],
+    ids=["paused update", "ran again", "waited for its database", "runs every hour"],
+)
+def test_a_task_that_has_ended_well_is_no_worry(observation):
+    assert doctor.examine(observation) == []
+
+
+def test_a_task_that_runs_once_and_has_failed_is_found():
+    finding = take_only(doctor.examine(end_tasks("failed", condition="none")))
+
+    assert (finding.what, finding.command) == (
+        "Service shop_web has failed, and swarm does not start it again.",
+        "make logs SERVICE=shop_web",
+    )
+
+
+@pytest.mark.parametrize(
+    ("replicas", "condition", "drifts"),
+    [(0, "none", False), (0, "any", True), (2, "none", True)],
+)
+def test_a_scheduler_may_scale_a_service_that_runs_once_from_0(
+    replicas, condition, drifts
+):
+    spec = samples.make_spec(replicas)
+    spec["TaskTemplate"]["RestartPolicy"] = {"Condition": condition}
+    observation = end_tasks("complete", condition=condition)
+    desired = state.DesiredSwarm(observation.desired.nodes, {"shop_web": spec})
+    observation = dataclasses.replace(observation, desired=desired)
+
+    assert bool(swarm_checks.check_drift(observation)) is drifts
 
 
 def test_a_task_that_cannot_be_scheduled_is_found_with_the_reason_of_every_node():

@@ -70,3 +70,33 @@ def test_a_service_that_a_killed_move_has_left_is_one_finding():
 )
 def test_data_of_days_must_have_a_backup(last, findings):
     assert examine(last_backup=last) == findings
+
+
+SMALL = {"type": "tmpfs", "o": "size=10m"}
+OURS = {"Labels": {"com.docker.stack.namespace": "shop"}}
+
+
+@pytest.mark.parametrize(
+    ("options", "found", "differs"),
+    [
+        ({"DriverConfig": {"Options": SMALL}}, SMALL, False),
+        ({"DriverConfig": {"Options": SMALL}}, {**SMALL, "o": "size=20m"}, True),
+        ({"DriverConfig": {"Options": SMALL}}, None, True),
+        (OURS, SMALL, True),
+        (OURS, None, False),
+        (OURS, {"device": f"{disk.FOLDER}/data"}, False),
+        (None, SMALL, False),
+    ],
+    ids=["same", "changed", "added", "removed", "none", "on the disk", "external"],
+)
+def test_a_volume_keeps_its_options(options, found, differs):
+    mount = {"Type": "volume", "Source": "data", "VolumeOptions": options}
+    task = samples.make_task(Spec={"ContainerSpec": {"Mounts": [mount]}})
+
+    findings = examine(
+        swarm=samples.make_swarm(tasks=[task]),
+        volumes={"worker-0": [{"Name": "data", "Options": found}]},
+    )
+
+    what = "Volume data on worker-0 has other options than service shop_web asks for."
+    assert findings == [(what, "make up")] * differs

@@ -316,3 +316,24 @@ def test_what_only_azure_maintains_is_no_input(kind, found, declared):
     )
 
     assert kept == make_export(make_resource(f"azure-native:{kind}", **declared))
+
+
+@pytest.mark.parametrize(
+    ("pooled", "targets"),
+    [([], ["w"]), (["m", "w"], ["m", "w"]), (["m", "old"], ["m"])],
+)
+def test_the_interfaces_say_which_hosts_get_requests(pooled, targets):
+    pool = {"loadBalancerBackendAddressPools": [{"id": "pool"}]}
+    resources = [
+        {"type": "swarm:index:SwarmNode", "inputs": {"host": "m", "role": "manager"}},
+        {"type": "swarm:index:SwarmNode", "inputs": {"host": "w", "role": "worker"}},
+    ]
+    for host in pooled:
+        inputs = {"networkInterfaceName": f"{host}-nic", "ipConfigurations": [pool]}
+        resources.append(
+            {"type": "azure-native:network:NetworkInterface", "inputs": inputs}
+        )
+
+    swarm = state.read_swarm({"deployment": {"resources": resources}})
+
+    assert swarm.targets == targets

@@ -1,0 +1,101 @@
+"""Why `make doctor` thinks that nobody serves a port."""
+
+import dataclasses
+
+import pytest
+
+from tests.unit.operate import samples
+from tools.operate.health import endpoints, port_checks
+from tools.operate.health.observations import HostReport
+from tools.operate.stack import state
+
+INGRESS = {"PublishedPort": 80}
+ON_HOST = {"PublishedPort": 80, "PublishMode": "host"}
+UDP = {"PublishedPort": 53, "Protocol": "udp"}
+ATTACHED = samples.make_task(
+    NetworksAttachments=[{"Network": {"Spec": {"Ingress": True}}}]
+)
+WITH_PORT = samples.make_task(
+    Status={"State": "running", "PortStatus": {"Ports": [ON_HOST]}}
+)
+ON_MANAGER = {**WITH_PORT, "NodeID": "id-manager-0"}
+UNHEALTHY = samples.make_task(
+    "failed", Status={"State": "failed", "Err": "dockerexec: unhealthy container"}
+)
+LOGS = "make logs SERVICE=shop_web"
+RESTART = "make restart SERVICE=shop_web"
+
+
+def observe(port, tasks, answer="not ready", **desired):
+    """Return a service with a port. The manager is ready for it, the worker may not be."""
+    spec = {**samples.make_spec(), "EndpointSpec": {"Ports": [port]}}
+    nodes = samples.make_observation().desired.nodes
+    return samples.make_observation(
+        desired=state.DesiredSwarm(nodes, {"shop_web": spec}, **desired),
+        hosts=[
+            samples.make_host("manager-0"),
+            samples.make_host("worker-0", report=HostReport(ports={"80": answer})),
+        ],
+        swarm=samples.make_swarm(services=[samples.make_service(spec)], tasks=tasks),
+    )
+
+
+@pytest.mark.parametrize(
+    ("port", "tasks", "cause", "command"),
+    [
+        (INGRESS, [samples.make_task("failed")], "shop_web runs.", "make status"),
+        (INGRESS, [samples.make_task("starting")], "passed its health check", LOGS),
+        (INGRESS, [UNHEALTHY], "passed its health check", LOGS),
+        (ON_HOST, [ON_MANAGER], "runs only on manager-0, to which", "make up"),
+        (INGRESS, [samples.make_task()], "older than the port", RESTART),
+        (ON_HOST, [ATTACHED], "older than the port", RESTART),
+        (INGRESS, [ATTACHED], "must listen on 0.0.0.0", LOGS),
+        (ON_HOST, [WITH_PORT], "must listen on 0.0.0.0", LOGS),
+    ],
+)
+def test_a_port_that_nobody_serves_has_a_cause(port, tasks, cause, command):
+    (finding,) = port_checks.check_ports(observe(port, tasks))
+
+    assert (finding.what, finding.command) == ("No host serves port 80.", command)
+    assert cause in finding.why
+
+
+def test_a_service_may_have_lost_its_port():
+    observation = observe(INGRESS, [])
+    observation = dataclasses.replace(observation, swarm=samples.make_swarm())
+
+    (finding,) = port_checks.check_ports(observation)
+
+    assert finding.command == "make refresh && make up"
+
+
+def test_hosts_that_leave_do_not_blame_the_service():
+    (finding,) = port_checks.check_ports(observe(INGRESS, [ATTACHED], "leaving"))
+
+    assert finding.why == "The hosts' readiness answers: worker-0: leaving."
+
+
+def test_a_manager_in_the_pool_serves_a_port():
+    observation = observe(ON_HOST, [ON_MANAGER], pool=["manager-0", "worker-0"])
+
+    assert port_checks.check_ports(observation) == []
+
+
+@pytest.mark.parametrize(
+    ("tasks", "found"), [([ATTACHED], []), ([], ["No host serves port 53/udp."])]
+)
+def test_a_udp_port_is_judged_by_its_tasks(tasks, found):
+    findings = port_checks.check_ports(observe(UDP, tasks))
+
+    assert [finding.what for finding in findings] == found
+
+
+def test_an_address_that_does_not_answer_is_found():
+    answers = {"shop_web:80": endpoints.Answer("503 Service Unavailable", False)}
+
+    (finding,) = port_checks.check_answers(samples.make_observation(answers=answers))
+
+    assert (
+        finding.what
+        == "http://a/ (shop_web:80) does not answer: 503 Service Unavailable."
+    )
