@@ -15,17 +15,20 @@ __all__ = ["Container", "Location", "find_container", "locate", "require_service
 
 
 class Container(NamedTuple):
-    """The container of a running task."""
+    """The container of a task."""
 
     host: str
     id: str
 
 
 class Location(NamedTuple):
-    """A service's full name and running containers, and the hosts of its swarm."""
+    """A service's full name and its containers, and the hosts of its swarm."""
 
     name: str
     containers: Sequence[Container]
+    """Those that are up, and then those that wait for their health check."""
+    starting: Sequence[str]
+    """The ids of the tasks that wait for their health check."""
     leader: str
     hosts: Mapping[str, str]
     """The names of the hosts, by the ids of their nodes."""
@@ -93,12 +96,24 @@ def locate(
             if node.get("ManagerStatus", {}).get("Leader")
         )
 
+        wanted = [
+            task for task in tasks if task["DesiredState"] in ("running", "complete")
+        ]
+        running = [task for task in wanted if task["Status"]["State"] == "running"]
+        starting = [task for task in wanted if task["Status"]["State"] == "starting"]
         containers = []
-        for task in tasks:
-            if task["Status"]["State"] == task["DesiredState"] == "running":
-                container_id = task["Status"]["ContainerStatus"]["ContainerID"]
+        for task in [*running, *starting]:
+            status = task["Status"].get("ContainerStatus") or {}
+            if container_id := status.get("ContainerID"):
                 containers.append(Container(names[task["NodeID"]], container_id))
-        return Location(service["Spec"]["Name"], containers, leader, names)
+
+        return Location(
+            name=service["Spec"]["Name"],
+            containers=containers,
+            starting=[task["ID"] for task in starting],
+            leader=leader,
+            hosts=names,
+        )
 
     location: Location = connect(environment.access, ask_swarm)
     return location

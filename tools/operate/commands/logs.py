@@ -4,6 +4,7 @@ import contextlib
 import json
 import re
 import shlex
+from collections.abc import Callable
 
 import tools
 from tools.operate import terminal
@@ -23,6 +24,7 @@ COMMAND = Command(
 
 # Docker's notation: 2026-12-23T10:00:00.123456789Z shop_web.1.0abc@worker-0    | text
 _LOGGED = re.compile(r"(?P<time>\S+) (?P<task>\S+)@(?P<host>\S+) +\| ?(?P<text>.*)")
+_SHOWN_ID = 12
 # What Docker takes: a duration, seconds since 1970, or a date with or without a time.
 _SINCE = re.compile(r"([\d.]+([nuµm]?s|m|h))+|[\d.]+|\d{4}-\d\d-\d\d.*")
 
@@ -43,14 +45,17 @@ def run(
             f"2026-12-23T10:00:00Z; got '{since}'."
         )
     environment = openssh.read(pulumi)
-    name, _, leader, hosts = tasks.locate(environment, service, connect)
+    location = tasks.locate(environment, service, connect)
 
     words = ["docker", "service", "logs", "--timestamps"]
     if since:
         words += ["--since", since]
     if follow:
         words.append("--follow")
-    command = f"{shlex.join([*words, name])} 2>&1"
+
+    def read(source: str, use: Callable[[str], object]) -> int:
+        command = f"{shlex.join([*words, source])} 2>&1"
+        return openssh.read_lines(environment, location.leader, command, use)
 
     def show(line: str) -> None:
         if match := _LOGGED.fullmatch(line):
@@ -58,7 +63,7 @@ def run(
             return
 
         # Docker's own words, such as which nodes do not answer.
-        for node_id, host in hosts.items():
+        for node_id, host in location.hosts.items():
             line = line.replace(node_id, host)
         if not as_json:
             terminal.show(line)
@@ -67,11 +72,17 @@ def run(
 
     if follow:
         with contextlib.suppress(KeyboardInterrupt):
-            return openssh.read_lines(environment, leader, command, show)
+            return read(location.name, show)
         return 0
 
     lines: list[str] = []
-    code = openssh.read_lines(environment, leader, command, lines.append)
+    code = read(location.name, lines.append)
+    # Docker leaves out the tasks that wait for their health check, unless it follows
+    # them or gets their ids. One may have passed it meanwhile, and is not read twice.
+    for task_id in location.starting:
+        if not any(f".{task_id[:_SHOWN_ID]}@" in line for line in lines):
+            read(task_id, lines.append)
+
     # Docker prints one task after the other, so sort by the timestamps.
     for line in sorted(lines, key=lambda line: line.partition(" ")[0]):
         show(line)

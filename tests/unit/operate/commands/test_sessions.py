@@ -87,7 +87,7 @@ def deploy(names=("shop_web",), machines=None):
 
 def locate_container(_access, _work):
     container = tasks.Container("worker-0", "1a2b")
-    return tasks.Location("shop_web", [container], "manager-0", {})
+    return tasks.Location("shop_web", [container], [], "manager-0", {})
 
 
 def read_commands(home):
@@ -150,6 +150,37 @@ def test_a_service_has_logs_before_the_state_has_it(home, given, meant):
     logs.run(make_stack(), Cloud.SANDBOX, given, "", False, False, connect)
 
     assert read_commands(home)[0].endswith(f" {meant} 2>&1")
+
+
+def deploy_unhealthy():
+    """Return the connection to a swarm whose only task waits for its health check."""
+    machines = test_inspection.make_machines()
+    machines.swarm.objects.orchestrator.step = lambda: None
+    machines.swarm.objects.stored["services"]["id-shop_web"] = samples.make_service(
+        samples.make_spec()
+    )
+    machines.swarm.objects.tasks["task-1"] = samples.make_task(
+        NodeID=machines.all["worker-0"].node_id,
+        Status={"State": "starting", "ContainerStatus": {"ContainerID": "1a2b"}},
+    )
+    return connect_to(machines)
+
+
+@pytest.mark.parametrize("sources", ["task-1", "task-1|shop_web"])
+def test_a_task_that_is_not_healthy_yet_has_its_log_shown_once(home, capsys, sources):
+    line = "1 shop_web.1.task-1@worker-0    | no database"
+    write_program(home, "ssh", RUN_HERE)
+    write_program(home, "docker", f"case $4 in {sources}) echo '{line}' ;; esac")
+
+    logs.run(make_stack(), Cloud.SANDBOX, "web", "", False, False, deploy_unhealthy())
+
+    assert capsys.readouterr().out == f"{line}\n"
+
+
+def test_a_task_that_is_not_healthy_yet_has_a_shell(home):
+    exec.run(make_stack(), Cloud.SANDBOX, "web", "", deploy_unhealthy())
+
+    assert read_commands(home)[0].endswith(" 1a2b sh")
 
 
 def test_a_service_that_the_swarm_has_lost_leads_into_no_other_container():
