@@ -18,6 +18,7 @@ from tests.unit.operate import samples
 from tests.unit.operate.commands.test_commands import PROVIDER
 from tests.unit.operate.health import test_inspection
 from tests.unit.operate.health.test_inspection import connect_to
+from tests.unit.operate.hosts import test_power
 from tools import settings_files
 from tools.operate.access import tasks
 from tools.operate.cloud import Cloud
@@ -104,6 +105,14 @@ def test_a_command_goes_to_the_named_host(home):
     )
     # The key was there for this command alone.
     assert not pathlib.Path(words[2]).parent.exists()
+
+
+def test_a_host_that_sleeps_is_named_when_ssh_fails(home, monkeypatch, capsys):
+    write_program(home, "ssh", "exit 255")
+    test_power.replace_switch(monkeypatch).stopped = {"worker-0"}
+
+    assert ssh.run(test_power.make_stack(), Cloud.SANDBOX, "worker-0", "true") == 255
+    assert capsys.readouterr().err == "worker-0 is stopped: 'make wake' starts it.\n"
 
 
 def test_no_key_is_left_when_the_terminal_is_closed(home):
