@@ -27,7 +27,8 @@ def check_ports(observation: Observation) -> list[Finding]:
 
         if protocol != "tcp":
             # Hosts cannot probe such a port, so only the tasks tell.
-            if cause:
+            is_forwarded = f"{names[0]}:{number}/{protocol}" in observation.urls
+            if cause and is_forwarded:
                 findings.append(
                     Finding(f"No host serves port {number}/{protocol}.", *cause)
                 )

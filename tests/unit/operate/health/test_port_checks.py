@@ -82,12 +82,17 @@ def test_a_manager_in_the_pool_serves_a_port():
 
 
 @pytest.mark.parametrize(
-    ("tasks", "found"), [([ATTACHED], []), ([], ["No host serves port 53/udp."])]
+    ("tasks", "urls", "found"),
+    [
+        ([ATTACHED], {"shop_web:53/udp": "udp://a:53"}, []),
+        ([], {"shop_web:53/udp": "udp://a:53"}, ["No host serves port 53/udp."]),
+        ([], {}, []),
+    ],
 )
-def test_a_udp_port_is_judged_by_its_tasks(tasks, found):
-    findings = port_checks.check_ports(observe(UDP, tasks))
+def test_a_forwarded_udp_port_is_judged_by_its_tasks(tasks, urls, found):
+    observation = dataclasses.replace(observe(UDP, tasks), urls=urls)
 
-    assert [finding.what for finding in findings] == found
+    assert [finding.what for finding in port_checks.check_ports(observation)] == found
 
 
 def test_an_address_that_does_not_answer_is_found():
