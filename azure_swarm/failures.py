@@ -13,6 +13,7 @@ from azure_swarm import transformations
 __all__ = [
     "PREVENTED",
     "explain",
+    "list_succeeded",
     "prevent_deletes",
     "prevent_later_deletes",
     "print_alone",
@@ -128,6 +129,14 @@ def prevent_later_deletes(parent: pulumi.Resource | None) -> None:
 
     # Pulumi waits for every output.
     vars(owner)[PREVENTED] = pulumi.Output.from_input(fail_with_them())
+
+
+async def list_succeeded(resources: Sequence[pulumi.Resource]) -> list[pulumi.Resource]:
+    """Wait for resources, and list those that Pulumi could create or update.
+
+    A resource that depends on this list comes after all of them, and fails with none.
+    """
+    return [resource for resource in resources if not await _has_failure([resource])]
 
 
 async def _has_failure(declared: Sequence[pulumi.Resource]) -> bool:

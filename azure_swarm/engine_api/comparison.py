@@ -45,16 +45,8 @@ _ADDED = {
     "TaskTemplate": ("RestartPolicy",),
     "": ("UpdateConfig", "RollbackConfig", "EndpointSpec"),
 }
-# The defaults that are not merely empty, by the key alone. A job's two defaults depend
-# on each other.
-_FILLED: dict[str, tuple[Any, ...]] = {
-    "MaxConcurrent": (1,),
-    "TotalCompletions": (1,),
-}
-for _defaults in DEFAULTS.values():
-    for _key, _value in _defaults.items():
-        if _value:
-            _FILLED[_key] = (*_FILLED.get(_key, ()), _value)
+# A job's two defaults depend on each other, so `fill_defaults` does not add them.
+_FILLED = {**DEFAULTS, "ReplicatedJob": {"MaxConcurrent": 1, "TotalCompletions": 1}}
 # If a spec has the object around one of these but omits the field, it does not get the
 # default.
 _AMBIGUOUS = ("Delay", "Order", "FailureAction", "Monitor", "Parallelism")
@@ -125,7 +117,8 @@ def compare(old: Any, new: Any, path: str, key: str = "") -> _Changes:
             if has_default and one_is_absent:
                 # The other side may only state the engine's default.
                 stated = after if before is None else before
-                if stated in _FILLED.get(name, ()):
+                default = _FILLED.get(key, {}).get(name)
+                if default and stated == default:
                     continue
             changes |= compare(before, after, values.join_path(path, name), name)
         return changes
@@ -139,7 +132,7 @@ def compare(old: Any, new: Any, path: str, key: str = "") -> _Changes:
         for index, item in enumerate(new):
             before = old_items.get(identify(item))
             place = values.join_path(path, index)
-            changes |= compare(before, item, place)
+            changes |= compare(before, item, place, key)
         for index, item in enumerate(old):
             if identify(item) in new_identities:
                 continue
@@ -214,9 +207,12 @@ def fill_defaults(value: Any, key: str = "") -> Any:
     return filled
 
 
-def find_drift(wanted: Any, live: Any, base: str) -> _Changes:
-    """Return, by path, where a live spec differs in meaning from the wanted one."""
-    return compare(normalize(wanted, live), wanted, base)
+def find_drift(wanted: Any, live: Any, key: str) -> _Changes:
+    """Return, by path, where a live spec differs in meaning from the wanted one.
+
+    `key` is the field that holds the two, or empty.
+    """
+    return compare(normalize(wanted, live, key), wanted, "", key)
 
 
 def merge_template(
@@ -231,7 +227,7 @@ def merge_template(
     the digest of the live one.
     """
     forced = live.get("ForceUpdate", 0)
-    drift = find_drift(defer_keepalive(wanted, live), live, "")
+    drift = find_drift(defer_keepalive(wanted, live), live, "TaskTemplate")
     if not drift and wanted.get("ForceUpdate", forced) == forced:
         return copy.deepcopy(dict(live))
 
@@ -289,7 +285,7 @@ def normalize(wanted: Any, live: Any, key: str = "") -> Any:
     if key in _FREE_KEYS:
         return live if live or wanted else wanted
     if isinstance(live, Mapping) and (isinstance(wanted, Mapping) or wanted is None):
-        return _normalize_map(wanted, live)
+        return _normalize_map(wanted, live, key)
 
     both_lists = isinstance(live, list) and isinstance(wanted, list)
     if both_lists and key in KEYED:
@@ -300,13 +296,12 @@ def normalize(wanted: Any, live: Any, key: str = "") -> Any:
         for item in wanted:
             identity = identify(item)
             if identity in remaining:
-                common.append(normalize(item, remaining.pop(identity)))
+                common.append(normalize(item, remaining.pop(identity), key))
         return [*common, *remaining.values()]
     if both_lists and len(live) == len(wanted):
         return [normalize(*pair) for pair in zip(wanted, live, strict=True)]
 
-    both_blank = _is_blank(live) and _is_blank(wanted)
-    if both_blank and (wanted is not None or _is_filled(key, live)):
+    if _is_blank(live) and _is_blank(wanted):
         return wanted
     if key == "Image" and is_pinned(wanted, live):
         return wanted
@@ -316,6 +311,7 @@ def normalize(wanted: Any, live: Any, key: str = "") -> Any:
 def _normalize_map(
     wanted: Mapping[str, Any] | None,
     live: Mapping[str, Any],
+    holder: str,
 ) -> dict[str, Any] | None:
     stated = wanted or {}
     only_live = [key for key in live if key not in stated]
@@ -326,8 +322,10 @@ def _normalize_map(
         live_value = live.get(key)
         if key in _IGNORED:
             value = wanted_value
-        elif key not in stated and _is_filled(key, live_value):
+        elif key not in stated and _is_filled(holder, key, live_value):
             continue
+        elif None in (wanted_value, live_value) and _has_number(holder, key):
+            value = live_value
         else:
             value = normalize(wanted_value, live_value, key)
         if value is not None:
@@ -338,18 +336,19 @@ def _normalize_map(
     return normalized
 
 
-def _is_filled(key: str, value: Any) -> bool:
-    """True if the engine adds the value by itself.
-
-    It does not add 0 where the default is another number.
-    """
-    defaults = _FILLED.get(key, ())
-    if value in defaults:
+def _is_filled(holder: str, key: str, value: Any) -> bool:
+    """True if the engine adds the value of a field by itself."""
+    default = _FILLED.get(holder, {}).get(key)
+    if default and value == default:
         return True
-    numeric = any(isinstance(default, int) for default in defaults)
-    if numeric and value == 0:
-        return False
-    return _is_blank(value)
+    return _is_blank(value) and not (value == 0 and _has_number(holder, key))
+
+
+def _has_number(holder: str, key: str) -> bool:
+    """True if a field's default is a number other than 0, so that 0 is a value."""
+    default = _FILLED.get(holder, {}).get(key)
+    # The engine stores a monitor of 0 as none.
+    return isinstance(default, int) and default != 0 and key != "Monitor"
 
 
 def _is_blank(value: Any) -> bool:

@@ -9,6 +9,7 @@ from typing import Annotated, Any, NotRequired, Protocol, TypedDict, runtime_che
 import pulumi
 import pulumi_docker as docker
 
+from azure_swarm import failures
 from azure_swarm.components import inputs, validators
 from azure_swarm.components.registry import build_context
 from azure_swarm.engine_api import names
@@ -189,7 +190,7 @@ class ContainerImage(pulumi.ComponentResource):
             opts=pulumi.ResourceOptions(
                 parent=self,
                 provider=registry.docker,
-                depends_on=earlier,
+                depends_on=pulumi.Output.from_input(failures.list_succeeded(earlier)),
             ),
         )
         self.digest = self.pushed.sha256_digest

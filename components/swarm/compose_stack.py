@@ -10,7 +10,7 @@ from typing import Annotated, Any, NotRequired, TypedDict
 
 import pulumi
 
-from azure_swarm import compose
+from azure_swarm import compose, failures
 from azure_swarm.components import inputs, validators
 from azure_swarm.components.azure import names
 from azure_swarm.components.registry import container_image, copied_image
@@ -141,29 +141,32 @@ def list_ports(model: compose.StackSpec) -> list[tuple[str, int]]:
 
 
 def list_dependencies(model: compose.StackSpec) -> dict[str, list[str]]:
-    """Return, for each service, the services that it waits for.
-
-    A global service that publishes ports is updated after all others. Swarm replaces
-    its outdated tasks whenever something changes on their nodes, such as the networks,
-    whatever the update's parallelism (swarmkit, orchestrator/global). An update at the
-    same time as others could so stop all entries of an application at once.
-    """
-    known = {
+    """Return, for each service, the services that it needs."""
+    return {
         service: sorted(set(model.depends_on.get(service, {})) & set(model.services))
         for service in model.services
     }
-    needed = set().union(*known.values())
+
+
+def list_entries(model: compose.StackSpec) -> list[str]:
+    """List the global services that publish ports, and that no other service needs.
+
+    They are updated after all others. Swarm replaces their outdated tasks whenever
+    something changes on their nodes, such as the networks, whatever the update's
+    parallelism (swarmkit, orchestrator/global). An update at the same time as others
+    could so stop all entries of an application at once.
+    """
+    needed = set().union(*list_dependencies(model).values())
     published = {port.service for port in model.published} - needed
-    entries = {
+    return [
         service
-        for service in published
-        if "Global" in model.services[service].get("Mode", {})
-    }
-    return known | {entry: sorted(set(known) - entries) for entry in entries}
+        for service, spec in model.services.items()
+        if service in published and "Global" in spec.get("Mode", {})
+    ]
 
 
 def order_services(name: str, model: compose.StackSpec) -> dict[str, list[str]]:
-    """Return the services in order, each with those that it waits for.
+    """Return the services in order, each with those that it needs.
 
     Raise a `ComponentError` if there is a cycle.
     """
@@ -311,10 +314,14 @@ class ComposeStack(pulumi.ComponentResource):
 
         self.services = {}
         self.images = {}
-        for service, dependencies in order_services(name, model).items():
+        needs = order_services(name, model)
+        entries = list_entries(model)
+        others = [service for service in needs if service not in entries]
+        for service in [*others, *entries]:
             built_image = images.get(model.built_by.get(service, service))
-            earlier = [self.services[key] for key in dependencies]
-            self._add_service(service, built_image, earlier)
+            needed = [self.services[key] for key in needs[service]]
+            earlier = [self.services[key] for key in others if service in entries]
+            self._add_service(service, built_image, needed, earlier)
         self.ports = list_ports(model)
         self.register_outputs({"services": sorted(self.services)})
 
@@ -385,9 +392,13 @@ class ComposeStack(pulumi.ComponentResource):
         self,
         service: str,
         image: _Image | None,
+        needed: Sequence[sdk.Service],
         earlier: Sequence[sdk.Service],
     ) -> None:
-        """Create a service, after the earlier ones. `image` is its image if that is built."""
+        """Create a service if the needed ones succeed, and once the earlier ones have ended.
+
+        `image` is its image if that is built.
+        """
         name = self._make_name(service)
         written = self._args["model"].services[service]
         spec = engine_names.replace_references(written, self.ids, self.object_names)
@@ -442,8 +453,12 @@ class ComposeStack(pulumi.ComponentResource):
             "registry_auth": login,
             "disk_id": self._cluster.disk_id if disk.follows(spec) else None,
         }
-        needed = self._cluster.list_needed(spec).apply(lambda nodes: [*nodes, *earlier])
-        self.services[service] = sdk.Service(name, args, self._make_options(needed))
+
+        async def add_services(nodes: list[pulumi.Resource]) -> list[pulumi.Resource]:
+            return [*nodes, *needed, *await failures.list_succeeded(earlier)]
+
+        depends_on = self._cluster.list_needed(spec).apply(add_services)
+        self.services[service] = sdk.Service(name, args, self._make_options(depends_on))
 
     def _find_login(self, image: str) -> pulumi.Input[Any] | None:
         """Return the account for the registry of an image, or None if none is known."""

@@ -44,7 +44,7 @@ class Objects:
         self.resolved: list[str] = []
         self.registry_seconds = 0.0
         # Nodes (by id) that run no tasks: "broken" ones fail them, "slow" ones delay
-        # them, "full" ones take none.
+        # them, "full" ones take none, "offline" ones get no image.
         self.faults: dict[str, str] = {}
         # How long tasks take to stop.
         self.stopping_seconds = 0.0
@@ -222,6 +222,8 @@ class Objects:
                 400,
                 "rpc error: code = InvalidArgument desc = only updates to Labels are allowed",
             )
+        if kind == "services":
+            existing["PreviousSpec"] = existing["Spec"]
         existing["Spec"] = _fill_spec(kind, body)
         existing["Version"]["Index"] = self.swarm.next_version()
         if kind == "services":

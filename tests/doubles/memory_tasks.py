@@ -49,7 +49,7 @@ class Orchestrator:
         self._objects = objects
         # What the API does not show: the endpoint and the account of a new task, and
         # when it started to stop or ended.
-        self._endpoints: dict[str, Any] = {}
+        self.endpoints: dict[str, Any] = {}
         self._accounts: dict[str, Any] = {}
         self._stopping: dict[str, float] = {}
         self._ended: dict[str, float] = {}
@@ -254,7 +254,7 @@ class Orchestrator:
             "UpdatedAt": task_id,
         }
         self._objects.tasks[task_id] = task if is_global else task | {"Slot": slot}
-        self._endpoints[task_id] = copy.deepcopy(service["Spec"].get("EndpointSpec"))
+        self.endpoints[task_id] = copy.deepcopy(service["Spec"].get("EndpointSpec"))
         self._accounts[task_id] = self._objects.accounts.get(service["ID"])
         self._assign(self._objects.tasks[task_id])
         return self._objects.tasks[task_id]
@@ -308,9 +308,9 @@ class Orchestrator:
         taken = [
             port
             for other in others
-            for port in _list_host_ports(self._endpoints.get(other["ID"]))
+            for port in _list_host_ports(self.endpoints.get(other["ID"]))
         ]
-        return not set(taken) & set(_list_host_ports(self._endpoints.get(task["ID"])))
+        return not set(taken) & set(_list_host_ports(self.endpoints.get(task["ID"])))
 
     def _update(self, service: Service) -> None:
         """Replace outdated tasks, as many at once as the service allows."""
@@ -319,10 +319,12 @@ class Orchestrator:
         tasks = [
             task for task in self._list_tasks(service) if not self._is_frozen(task)
         ]
+        latest = {get_slot(task): task for task in tasks}
+        finished = [task for task in latest.values() if _is_finished(task)]
         outdated = [
             task
             for task in tasks
-            if is_alive(task) and self._is_outdated(service, task)
+            if (is_alive(task) or task in finished) and self._is_outdated(service, task)
         ]
         current = [task for task in tasks if not self._is_outdated(service, task)]
         if status.get("State") == "paused" or (
@@ -337,7 +339,8 @@ class Orchestrator:
         failed = [
             task
             for task in current
-            if task["Status"]["State"] in _FAILED and task["ID"] not in older
+            if task["Status"]["State"] in (*_FAILED, "complete")
+            and task["ID"] not in older
         ]
         if failed and config.get("FailureAction", "pause") == "pause":
             reason = f"update paused due to failure or early termination of task {failed[0]['ID']}"
@@ -353,6 +356,10 @@ class Orchestrator:
             for task in tasks
             if _is_stopping(task) and self._objects.swarm.machine_of(task["NodeID"])
         ]
+        is_first = all(task["ID"] in older for task in tasks)
+        delay = 0 if is_first else config.get("Delay", 0) / _NANO
+        if not busy and _now() - self._updated[service["ID"]] < delay:
+            return
         if busy or outdated:
             self._updated[service["ID"]] = _now()
             self._replace(
@@ -381,7 +388,9 @@ class Orchestrator:
                     _stop(task)
             elif count > 0:
                 count -= 1
-                if start_first and "Slot" in task and self._can_stay(task):
+                if _is_finished(task):
+                    self._create(service, get_slot(task))
+                elif start_first and "Slot" in task and self._can_stay(task):
                     self._create(service, task["Slot"])
                 else:
                     _stop(task)
@@ -395,7 +404,7 @@ class Orchestrator:
             for key in _read_fields(wanted) | _read_fields(actual)
         )
         if _read_placement(wanted) == _read_placement(actual):
-            same_endpoint = self._endpoints.get(task["ID"]) == service["Spec"].get(
+            same_endpoint = self.endpoints.get(task["ID"]) == service["Spec"].get(
                 "EndpointSpec"
             )
             return not (same_template and same_endpoint)
@@ -463,6 +472,13 @@ def _read_placement(template: Mapping[str, Any]) -> dict[str, Any] | None:
     )
 
 
+def _is_finished(task: Task) -> bool:
+    """True if a task has ended by itself, and only an update replaces it."""
+    condition = (task["Spec"].get("RestartPolicy") or {}).get("Condition")
+    final = {"none": (*_FAILED, "complete"), "on-failure": ("complete",)}
+    return task["Status"]["State"] in final.get(condition, ())
+
+
 def _is_stopping(task: Task) -> bool:
     return task["Status"]["State"] not in _ENDED and task["DesiredState"] in (
         "shutdown",
@@ -499,7 +515,7 @@ def _start(task: Task, fault: str) -> dict[str, Any]:
     container = task["Spec"]["ContainerSpec"]
     image = container["Image"]
     command = (container.get("Command") or [""])[-1]
-    if "missing" in image:
+    if "missing" in image or fault == "offline":
         return {"State": "rejected", "Err": f"No such image: {image}"}
     code = (
         1

@@ -157,6 +157,13 @@ def test_the_engine_stores_its_defaults(swarm):
             False,
             id="such a constraint and a published port",
         ),
+        pytest.param(
+            lambda spec: spec["TaskTemplate"].update(
+                Placement={"Constraints": ["node.role==manager"]}, ForceUpdate=1
+            ),
+            True,
+            id="such a constraint and a forced update",
+        ),
     ],
 )
 def test_some_changes_restart_the_tasks(swarm, change, restarts):
@@ -242,6 +249,27 @@ def test_a_task_that_fails_pauses_the_update(swarm):
     )
 
     wait_for(swarm, lambda: _read_status(swarm, service) == "paused")
+
+
+def test_a_task_that_has_done_its_work_pauses_the_update_until_the_next_write(swarm):
+    spec = make_spec("once", command="exit 0", RestartPolicy={"Condition": "none"})
+    spec["Mode"]["Replicated"]["Replicas"] = 2
+    spec["UpdateConfig"] |= {"Parallelism": 1, "Monitor": 30 * SECOND, "Delay": SECOND}
+    service = create(swarm, spec)
+    path = f"/services/{service}"
+
+    def has_completed(count):
+        states = [task["Status"]["State"] for task in list_tasks(swarm, service)]
+        return states == ["complete"] * count
+
+    wait_for(swarm, lambda: has_completed(2))
+    update(swarm, path, lambda spec: spec["TaskTemplate"].update(ForceUpdate=1))
+    wait_for(swarm, lambda: _read_status(swarm, service) == "paused")
+    previous = swarm.request("GET", path)["PreviousSpec"]
+    update(swarm, path, lambda _: None)
+
+    wait_for(swarm, lambda: has_completed(4))
+    assert previous["TaskTemplate"]["ForceUpdate"] == 0
 
 
 def test_a_global_service_is_not_updated_on_a_paused_node(swarm):

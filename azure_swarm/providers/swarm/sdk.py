@@ -521,7 +521,8 @@ class ServiceArgs(TypedDict):
     disk_id: NotRequired[pulumi.Input[str | None]]
     """The disk with its volumes, which gets a snapshot before the tasks restart."""
     timeout_seconds: NotRequired[pulumi.Input[int | None]]
-    """How long to wait for the tasks; `custom_timeouts` override it, and apply to this wait alone. Default 600."""
+    """How long the tasks may stand still, beyond what the spec explains. `custom_timeouts` limit the whole wait for
+    them instead. Default 600."""
 
 
 class Service(base.Resource):

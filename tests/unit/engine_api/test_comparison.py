@@ -120,12 +120,14 @@ def test_changes_are_listed_by_path(old, new, changes):
     ("wanted", "live"),
     [
         (
-            {"Image": "a"},
+            {"ContainerSpec": {"Image": "a"}},
             {
-                "Image": "a",
-                "Isolation": "default",
-                "StopGracePeriod": 10_000_000_000,
-                "Init": False,
+                "ContainerSpec": {
+                    "Image": "a",
+                    "Isolation": "default",
+                    "StopGracePeriod": 10_000_000_000,
+                    "Init": False,
+                }
             },
         ),
         ({}, {"EndpointSpec": {"Mode": "vip"}}),
@@ -158,9 +160,11 @@ def test_changes_are_listed_by_path(old, new, changes):
         (
             {},
             {
-                "Runtime": "container",
-                "ForceUpdate": 4,
-                "Placement": {"Platforms": [{"OS": "linux"}]},
+                "TaskTemplate": {
+                    "Runtime": "container",
+                    "ForceUpdate": 4,
+                    "Placement": {"Platforms": [{"OS": "linux"}]},
+                }
             },
         ),
         ({"Placement": {}}, {"Placement": {"Platforms": [{"OS": "linux"}]}}),

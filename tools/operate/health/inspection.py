@@ -17,7 +17,7 @@ from typing import Any
 import tools
 from azure_swarm import ssh
 from azure_swarm.providers import kit
-from azure_swarm.providers.swarm.services import convergence
+from azure_swarm.providers.swarm.services import explanations
 from azure_swarm.providers.swarm.transport import waiting
 from azure_swarm.providers.swarm.transport.hosts import (
     CONNECT_SECONDS,
@@ -361,7 +361,7 @@ async def read_logs(
         )
         with contextlib.suppress(kit.ResourceError):
             output = await hosts.run(manager, command)
-            lines = convergence.strip_controls(output).expandtabs().splitlines()
+            lines = explanations.strip_controls(output).expandtabs().splitlines()
             filled = [line for line in lines if line.strip()]
             return task, filled[-_LOG_LINES:]
         return task, []

@@ -13,7 +13,6 @@ import contextlib
 import dataclasses
 import time
 from collections.abc import Callable, Sequence
-from typing import Any
 
 from azure_swarm.boot import host_names
 from azure_swarm.engine_api import comparison
@@ -25,7 +24,7 @@ from azure_swarm.providers.swarm.membership import (
     quorum,
     unlocking,
 )
-from azure_swarm.providers.swarm.services import convergence, judgement
+from azure_swarm.providers.swarm.services import changes, convergence, judgement
 from azure_swarm.providers.swarm.transport import waiting
 from azure_swarm.providers.swarm.transport.hosts import Hosts, HostUnreachable
 from azure_swarm.providers.swarm.transport.swarm_client import SwarmClient
@@ -366,23 +365,16 @@ async def restart_service(
     service, tasks, _ = await convergence.read_service(client, service_id)
     baseline = judgement.make_baseline(tasks)
 
-    def force(spec: dict[str, Any]) -> None:
-        template = spec["TaskTemplate"]
-        # Neither a preview nor a refresh compares this counter.
-        template["ForceUpdate"] = template.get("ForceUpdate", 0) + 1
-
     def progress(text: str) -> None:
         elapsed = time.monotonic() - started
         report(f"{elapsed:6.1f} s  {text}")
 
-    await client.change(f"/services/{service_id}", force)
-
-    update_seconds = len(baseline.running) * judgement.get_step_seconds(service)
+    await client.change(f"/services/{service_id}", changes.force_update)
     await convergence.wait_until_complete(
         client,
         service["Spec"]["Name"],
         service_id,
         baseline,
-        seconds=_SERVICE_SECONDS + update_seconds,
+        seconds=_SERVICE_SECONDS,
         progress=progress,
     )

@@ -1,12 +1,13 @@
-"""Describes what an update changes in a live service, as paths in its spec."""
+"""What an update changes in the spec of a live service, and how to tell people."""
 
 from collections.abc import Mapping, Sequence
 from typing import Any
 
-from azure_swarm.engine_api import comparison
+from azure_swarm.engine_api import comparison, disk
 from azure_swarm.providers import kit
 
 _TEMPLATE = "TaskTemplate"
+_ENDPOINT = "EndpointSpec"
 _LONGEST_VALUE = 120
 
 
@@ -45,23 +46,44 @@ def _flatten(spec: Mapping[str, Any]) -> dict[str, Any]:
 
 def restarts_tasks(wanted: Mapping[str, Any], live: Mapping[str, Any]) -> bool:
     """True if the tasks of a live ServiceSpec differ from the wanted ones."""
-    return _touches_template(list_changes(wanted, live))
+    return _reach_tasks(list_changes(wanted, live))
 
 
-def _touches_template(changes: Sequence[str]) -> bool:
-    return any(change.startswith(f"{_TEMPLATE}.") for change in changes)
+def _reach_tasks(changes: Sequence[str]) -> bool:
+    return any(change.startswith((_TEMPLATE, _ENDPOINT)) for change in changes)
 
 
-def replaces_endpoints(changes: Sequence[str]) -> bool:
-    """True if these changes replace the tasks of a service because of its endpoint.
+def overwrite(live: dict[str, Any], wanted: Mapping[str, Any]) -> None:
+    """Turn a live ServiceSpec into the wanted one.
 
-    If the placement changes, too, swarm keeps the tasks (swarmkit,
-    orchestrator/task.go: IsTaskDirty).
+    Swarm then replaces the tasks if the meaning of their template or of the endpoint
+    changes, and only then.
     """
-    paths = [change.partition(":")[0] for change in changes]
-    if any(path.startswith(f"{_TEMPLATE}.Placement") for path in paths):
-        return False
-    return any(path.startswith("EndpointSpec") for path in paths)
+    changes = list_changes(wanted, live)
+    before = dict(live)
+    template = comparison.merge_template(wanted[_TEMPLATE], before[_TEMPLATE])
+    live.clear()
+    live.update(wanted, TaskTemplate=template)
+
+    if any(change.startswith(_ENDPOINT) for change in changes):
+        template["ForceUpdate"] = before[_TEMPLATE].get("ForceUpdate", 0)
+        force_update(live)
+    elif _ENDPOINT in before:
+        # To swarm, another order of the ports is another endpoint.
+        live[_ENDPOINT] = before[_ENDPOINT]
+
+
+def force_update(spec: dict[str, Any]) -> None:
+    """Change a ServiceSpec so that swarm replaces all tasks.
+
+    A task learns its ports when it starts. Yet for another endpoint alone, swarm keeps
+    those whose placement differs from that of the service, such as all that have moved
+    (swarmkit, orchestrator/task.go: IsTaskDirty).
+
+    Neither a preview nor a refresh compares this counter.
+    """
+    template = spec[_TEMPLATE]
+    template["ForceUpdate"] = template.get("ForceUpdate", 0) + 1
 
 
 def _show(path: str, value: Any) -> str:
@@ -74,6 +96,30 @@ def _show(path: str, value: Any) -> str:
     return text if len(text) <= _LONGEST_VALUE else f"{text[:_LONGEST_VALUE]}..."
 
 
+def list_kept_volumes(wanted: Mapping[str, Any], live: Mapping[str, Any]) -> list[str]:
+    """List the volumes with another driver or other options, which have no effect."""
+    mounts = wanted[_TEMPLATE].get("ContainerSpec", {}).get("Mounts")
+    if kit.contains_unknown(mounts):
+        return []
+    old = _read_drivers(live)
+    new = _read_drivers(wanted)
+    changed = [name for name in new if name in old and new[name] != old[name]]
+    # On its way to the disk, a volume is created anew.
+    plain = set(disk.list_volumes(wanted)) & set(disk.list_volumes(live))
+    return [name for name in changed if name not in plain]
+
+
+def _read_drivers(spec: Mapping[str, Any]) -> dict[str, tuple[str, Any]]:
+    """Return the driver and the options of a ServiceSpec's named volumes, by name."""
+    drivers = {}
+    for mount in spec[_TEMPLATE].get("ContainerSpec", {}).get("Mounts") or []:
+        if mount.get("Type") == "volume" and mount.get("Source"):
+            config = (mount.get("VolumeOptions") or {}).get("DriverConfig") or {}
+            driver = config.get("Name") or "local"
+            drivers[mount["Source"]] = driver, config.get("Options") or {}
+    return drivers
+
+
 def describe_adoption(name: str, changes: Sequence[str]) -> str:
     """Return a sentence about the adoption of a service, and a line for each change."""
     if not changes:
@@ -81,6 +127,6 @@ def describe_adoption(name: str, changes: Sequence[str]) -> str:
             f"Service '{name}' exists already and is adopted as it is; "
             "no task restarts."
         )
-    tasks = "its tasks restart" if _touches_template(changes) else "no task restarts"
+    tasks = "its tasks restart" if _reach_tasks(changes) else "no task restarts"
     sentence = f"Service '{name}' exists already and is adopted; {tasks}. Changes:"
     return "\n  ".join([sentence, *changes])

@@ -19,10 +19,14 @@ FAILED_STATES = ("failed", "rejected")
 _UPDATE_FAILED = ("paused", "rollback_started", "rollback_paused", "rollback_completed")
 _ENDED = ("complete", "shutdown", "failed", "rejected", "remove", "orphaned")
 _MOST_ERRORS = 3
+_NO_IMAGE = "No such image"
 _NANO = 1e9
 _STOPPED = (*FAILED_STATES, "complete")
 # swarmkit's default.
 _MONITOR_SECONDS = 5.0
+# The engine's defaults: the interval and the timeout of a health check, and its retries.
+_CHECK_NANOSECONDS = 30 * _NANO
+_CHECK_RETRIES = 3
 
 
 class Verdict(enum.Enum):
@@ -43,6 +47,14 @@ class Judgement:
     """The tasks that run the wanted spec."""
     failures: int = 0
     """How often tasks with the wanted spec have ended although they should run."""
+    failed: frozenset[str] = frozenset()
+    """These tasks."""
+    left: int = 0
+    """How many tasks have yet to start, to stop or to complete."""
+    lacks_image: bool = False
+    """Whether swarm tries again, and nothing has failed but pulls of the image."""
+    may_resume: bool = False
+    """Whether swarm has paused the update although all new tasks are well now."""
 
 
 @dataclasses.dataclass(frozen=True)
@@ -51,21 +63,14 @@ class Baseline:
 
     failed: frozenset[str] = frozenset()
     running: frozenset[str] = frozenset()
-    outdated: frozenset[str] = frozenset()
-    """The running tasks that swarm replaces only because the endpoint changes."""
 
 
-def make_baseline(
-    tasks: Iterable[ApiObject],
-    *,
-    changes_endpoint: bool = False,
-) -> Baseline:
+def make_baseline(tasks: Iterable[ApiObject]) -> Baseline:
     """Return the tasks of a service before a write."""
     states = {str(task["ID"]): task["Status"]["State"] for task in tasks}
     running = frozenset(task for task, state in states.items() if state == "running")
     failed = frozenset(task for task, state in states.items() if state in FAILED_STATES)
-    outdated = running if changes_endpoint else frozenset()
-    return Baseline(failed, running, outdated)
+    return Baseline(failed, running)
 
 
 def judge(
@@ -79,21 +84,65 @@ def judge(
     Failures before the baseline do not count.
     """
     tasks = [task for task in tasks if task.get("ID") not in baseline.failed]
-    update = service.get("UpdateStatus") or {}
-    if update.get("State") in _UPDATE_FAILED:
-        text = f"the update is {update['State']}: {update.get('Message', '')}"
-        return Judgement(Verdict.FAILED, f"{text}{_quote_errors(tasks)}")
-    mode = service["Spec"]["Mode"]
-    if "ReplicatedJob" in mode or "GlobalJob" in mode:
+    state = get_update_state(service)
+    if state in _UPDATE_FAILED and not _is_false_alarm(service, tasks, baseline):
+        text = f"the update is {state}: {service['UpdateStatus'].get('Message', '')}"
+        ended = [task for task in tasks if task["Status"]["State"] in _STOPPED]
+        text += quote_errors(tasks)
+        return Judgement(Verdict.FAILED, text, failed=_list_ids(ended))
+    if is_job(service["Spec"]):
         return _judge_job(service, tasks, nodes)
-    return _judge_tasks(service, tasks, nodes, baseline)
+    return _judge_tasks(service, tasks, nodes)
+
+
+def get_update_state(service: ApiObject) -> str:
+    """Return how far the latest update of a service is; empty if there was none."""
+    return str((service.get("UpdateStatus") or {}).get("State", ""))
+
+
+def is_job(spec: ApiObject) -> bool:
+    """True if the tasks of a ServiceSpec run to their end, again after every write."""
+    return "ReplicatedJob" in spec["Mode"] or "GlobalJob" in spec["Mode"]
+
+
+def runs_once(service: ApiObject, tasks: Sequence[ApiObject]) -> bool:
+    """True for a job, and for a service whose tasks have ended for good, and well."""
+    if is_job(service["Spec"]):
+        return True
+    has_ended = all(task["Status"]["State"] in _ENDED for task in tasks)
+    return has_ended and any(_is_complete(service, task) for task in tasks)
+
+
+def _is_false_alarm(
+    service: ApiObject,
+    tasks: Sequence[ApiObject],
+    baseline: Baseline,
+) -> bool:
+    """True if swarm has paused an update for what says nothing against the new version.
+
+    It pauses for every new task that ends early: also for one that got no image, and
+    for one that has done its work.
+    """
+    if get_update_state(service) != "paused":
+        return False
+    new = [task for task in tasks if runs_wanted(service, task)]
+    ended = [task for task in new if task["Status"]["State"] in _STOPPED]
+    if _lack_image(ended):
+        return True
+
+    # A server, too, may exit with success: if it is unhealthy, or has no work.
+    old = [task for task in tasks if not runs_wanted(service, task)]
+    if any(task["Status"]["State"] == "running" for task in old):
+        return False
+    if baseline.running and _get_policy(service).get("Condition") != "none":
+        return False
+    return bool(ended) and all(_is_complete(service, task) for task in ended)
 
 
 def _judge_tasks(
     service: ApiObject,
     tasks: Sequence[ApiObject],
     nodes: Sequence[ApiObject],
-    baseline: Baseline,
 ) -> Judgement:
     """Judge a service that is not a job."""
     alive = list_alive(tasks, nodes)
@@ -109,7 +158,7 @@ def _judge_tasks(
     current = []
     nodes_by_id = {node["ID"]: node for node in nodes}
     for task in running:
-        if task["DesiredState"] != "running" or task.get("ID") in baseline.outdated:
+        if task["DesiredState"] != "running":
             continue
         node = nodes_by_id.get(task.get("NodeID"))
         if runs_wanted(service, task) and (node is None or suits(service, node)):
@@ -143,21 +192,36 @@ def _judge_tasks(
         text += f", {len(complete)} complete"
     if outdated:
         text += f", {outdated} outdated"
-    updating = (service.get("UpdateStatus") or {}).get("State") == "updating"
-    if not (missing or outdated or updating):
-        return Judgement(Verdict.DONE, text, _list_ids(current))
 
+    state = get_update_state(service)
+    begun = {_get_slot(task) for task in attempts}
+    well = {_get_slot(task) for task in counted}
     failures = [
         task
         for task in attempts
         if task["Status"]["State"] in _STOPPED and not _is_complete(service, task)
     ]
+    result = Judgement(
+        Verdict.DONE,
+        text,
+        running=_list_ids(current),
+        failures=_count_most(failures),
+        failed=_list_ids(failures),
+        left=missing + outdated,
+        may_resume=state == "paused" and begun <= well,
+    )
+    if not result.left and state != "updating":
+        return result
+
     unreplaced = [task for task in failures if _get_slot(task) not in busy_slots]
     given_up = _has_given_up(service, unreplaced)
     rejected = not current and _is_rejected(failures)
-    verdict = Verdict.FAILED if given_up or rejected else Verdict.PENDING
-    text += _quote_errors(tasks)
-    return Judgement(verdict, text, _list_ids(current), _count_most(failures))
+    return dataclasses.replace(
+        result,
+        verdict=Verdict.FAILED if given_up or rejected else Verdict.PENDING,
+        text=text + quote_errors(tasks),
+        lacks_image=not given_up and _lack_image(failures),
+    )
 
 
 def _list_ids(tasks: Iterable[ApiObject]) -> frozenset[str]:
@@ -183,6 +247,15 @@ def _has_given_up(service: ApiObject, failures: Sequence[ApiObject]) -> bool:
 def _is_rejected(failures: Sequence[ApiObject]) -> bool:
     rejections = [task for task in failures if task["Status"]["State"] == "rejected"]
     return _count_most(rejections) >= _MOST_REJECTIONS
+
+
+def lacks_image(task: ApiObject) -> bool:
+    """True if a task was rejected since its node could not pull the image."""
+    return str(task["Status"].get("Err") or "").startswith(_NO_IMAGE)
+
+
+def _lack_image(tasks: Sequence[ApiObject]) -> bool:
+    return bool(tasks) and all(lacks_image(task) for task in tasks)
 
 
 def _get_policy(service: ApiObject) -> ApiObject:
@@ -247,10 +320,16 @@ def _judge_job(
 
     failures = [task for task in current if task["Status"]["State"] in FAILED_STATES]
     running = [task for task in current if task["Status"]["State"] == "running"]
-    failed = _has_given_up(service, failures) or _is_rejected(failures)
-    verdict = Verdict.FAILED if failed else Verdict.PENDING
-    text += _quote_errors(current)
-    return Judgement(verdict, text, _list_ids(running), _count_most(failures))
+    given_up = _has_given_up(service, failures)
+    return Judgement(
+        Verdict.FAILED if given_up or _is_rejected(failures) else Verdict.PENDING,
+        text + quote_errors(current),
+        running=_list_ids(running),
+        failures=_count_most(failures),
+        failed=_list_ids(failures),
+        left=wanted - complete,
+        lacks_image=not given_up and _lack_image(failures),
+    )
 
 
 def runs_wanted(service: ApiObject, task: ApiObject) -> bool:
@@ -326,7 +405,7 @@ def finds_no_node(tasks: Sequence[ApiObject]) -> bool:
     )
 
 
-def _quote_errors(tasks: Sequence[ApiObject]) -> str:
+def quote_errors(tasks: Sequence[ApiObject]) -> str:
     """Quote the latest errors of tasks, each once."""
     latest = sorted(
         tasks,
@@ -349,11 +428,23 @@ def find_grace_seconds(tasks: Iterable[ApiObject]) -> float:
 
 
 def get_step_seconds(service: ApiObject) -> float:
-    """Return how long an update may take from one task to the next."""
+    """Return how long a service's own settings may keep an update from its next task."""
+    template = service["Spec"]["TaskTemplate"]
     update = service["Spec"].get("UpdateConfig") or {}
-    grace = _get_grace_seconds(service["Spec"]["TaskTemplate"])
-    delay = float(update.get("Delay") or 0) / _NANO
-    return grace + delay
+    delay = update.get("Delay") or 0
+    waits = [
+        _get_policy(service).get("Delay") or 0,
+        delay,
+        # After the last task, swarm watches it for at least one more delay.
+        max(delay, update.get("Monitor") or 0),
+    ]
+
+    if check := (template.get("ContainerSpec") or {}).get("Healthcheck"):
+        interval = check.get("Interval") or _CHECK_NANOSECONDS
+        timeout = check.get("Timeout") or _CHECK_NANOSECONDS
+        retries = check.get("Retries") or _CHECK_RETRIES
+        waits += [check.get("StartPeriod") or 0, retries * (interval + timeout)]
+    return _get_grace_seconds(template) + float(sum(waits)) / _NANO
 
 
 def _get_grace_seconds(template: ApiObject) -> float:

@@ -13,7 +13,7 @@ from typing import Any
 
 from azure_swarm.engine_api import ApiObject, constraints, names
 from azure_swarm.providers import kit
-from azure_swarm.providers.swarm.services import convergence, judgement
+from azure_swarm.providers.swarm.services import changes, convergence, judgement
 from azure_swarm.providers.swarm.transport.swarm_client import (
     SwarmClient,
     ignore_missing,
@@ -133,7 +133,8 @@ async def release(client: SwarmClient, moves: Iterable[Move]) -> None:
 
 
 def _drop_port(spec: dict[str, Any], port: Port) -> None:
-    spec.update(remove_ports(spec, [port]))
+    if port in read_ports(spec):
+        changes.overwrite(spec, remove_ports(spec, [port]))
 
 
 async def free_node(
@@ -150,15 +151,32 @@ async def free_node(
     if not waiting:
         return
 
-    holders = {move.holder["ID"] for move in moves if move.of_nodes}
-    for holder in holders:
-        held = await convergence.list_tasks(client, {"service": [holder]})
-        running = [task for task in held if task["Status"]["State"] == "running"]
-        # A task that is stopping frees its port soon.
-        if running and all(task["DesiredState"] == "running" for task in running):
-            node_id = waiting[0].get("NodeID") or running[0]["NodeID"]
-            exclude = functools.partial(constraints.exclude_node, node_id=node_id)
-            await client.change(f"/services/{holder}", exclude)
+    ports_by_holder: dict[str, set[Port]] = {}
+    for move in moves:
+        if move.of_nodes:
+            ports_by_holder.setdefault(move.holder["ID"], set()).add(move.port)
+    for holder_id, ports in ports_by_holder.items():
+        node_id = waiting[0].get("NodeID")
+        await ignore_missing(_bar_holder(client, holder_id, ports, node_id))
+
+
+async def _bar_holder(
+    client: SwarmClient,
+    holder_id: str,
+    ports: set[Port],
+    node_id: str | None,
+) -> None:
+    """Keep a service off a node, or else any of its nodes, while it wants the ports."""
+    holder, tasks, _ = await convergence.read_service(client, holder_id)
+    if ports.isdisjoint(read_ports(holder["Spec"])):
+        # Its own update gives them up.
+        return
+    running = [task for task in tasks if task["Status"]["State"] == "running"]
+    # A task that is stopping frees its port soon.
+    if running and all(task["DesiredState"] == "running" for task in running):
+        node_id = node_id or running[0]["NodeID"]
+        exclude = functools.partial(constraints.exclude_node, node_id=node_id)
+        await client.change(f"/services/{holder_id}", exclude)
 
 
 def find_losses(

@@ -82,6 +82,8 @@ class _Content(kit.ResourceType, abc.ABC):
         inputs: Plain,
     ) -> dict[str, kit.Change]:
         """Find out whether somebody has deleted it."""
+        if not self.diff(state, inputs):
+            await objects.note_leftover(self._client, self.path, state, state["labels"])
         return await objects.find_deletion(
             self._client,
             context,
@@ -96,9 +98,9 @@ class _Content(kit.ResourceType, abc.ABC):
 
     async def preview_create(self, context: kit.Context, inputs: Plain) -> Plain:
         """Return the id and name of an object to adopt."""
+        self._client.plan(f"{self.kind}:{inputs['name']}")
         if kit.contains_unknown(inputs):
             return self.predict_create(inputs)
-        self._client.plan(f"{self.kind}:{inputs['name']}")
         adopted = await self._client.try_read(
             lambda client: self._find_adopted(client, inputs)
         )

@@ -105,6 +105,9 @@ class Network(kit.ResourceType):
         inputs: Plain,
     ) -> dict[str, kit.Change]:
         """Find out whether somebody has deleted it."""
+        if not self.diff(state, inputs):
+            labels = state["spec"].get("Labels")
+            await objects.note_leftover(self._client, "/networks", state, labels)
         return await objects.find_deletion(
             self._client,
             context,
@@ -118,9 +121,9 @@ class Network(kit.ResourceType):
 
         Raises a `ResourceError` if the network cannot be created.
         """
+        self._client.plan(f"net:{inputs['name']}")
         if kit.contains_unknown(inputs):
             return self.predict_create(inputs)
-        self._client.plan(f"net:{inputs['name']}")
         adopted = await self._client.try_read(
             lambda client: self._find_adopted(client, inputs)
         )

@@ -11,6 +11,7 @@ from typing import Any
 from azure_swarm.engine_api import names
 from azure_swarm.providers import kit
 from azure_swarm.providers.kit import Plain
+from azure_swarm.providers.swarm.services import judgement
 from azure_swarm.providers.swarm.transport import waiting
 from azure_swarm.providers.swarm.transport.absence import NoManager
 from azure_swarm.providers.swarm.transport.hosts import GONE, EngineError
@@ -131,7 +132,7 @@ def refuse_foreign(
 
 
 async def sweep(client: SwarmClient, warn: Callable[[str], None]) -> None:
-    """Delete the objects that this run has replaced, once no service uses them.
+    """Delete the objects that have been replaced, once no service uses them.
 
     Pulumi does not know these objects: `docker stack deploy` created them. A failure is
     only a warning, since the resource that calls this is complete.
@@ -139,18 +140,56 @@ async def sweep(client: SwarmClient, warn: Callable[[str], None]) -> None:
     if not client.superseded:
         return
     try:
-        services = await client.request("GET", "/services") or []
+        used = json.dumps(await _list_needed_specs(client))
     except kit.ResourceError as error:
         _warn_of_leftovers(client.superseded, error, warn)
         return
 
-    used = json.dumps([service["Spec"] for service in services])
     free = {path for path in client.superseded if path.rsplit("/", 1)[1] not in used}
     # Several services may get here at the same time.
     client.superseded -= free
     await asyncio.gather(
         *(_delete_superseded(client, path, warn) for path in sorted(free))
     )
+
+
+async def _list_needed_specs(client: SwarmClient) -> list[Plain]:
+    """List the specs of all services, and those that an unfinished update may return to."""
+    services = await client.request("GET", "/services") or []
+    tasks = await client.request("GET", "/tasks") or []
+    nodes = await client.request("GET", "/nodes")
+    specs = []
+    for service in services:
+        specs.append(service["Spec"])
+        own = [task for task in tasks if task["ServiceID"] == service["ID"]]
+        if judgement.judge(service, own, nodes).verdict is not judgement.Verdict.DONE:
+            specs.append(service.get("PreviousSpec"))
+    return specs
+
+
+async def note_leftover(
+    source: SwarmClientSource,
+    path: str,
+    state: Plain,
+    labels: Plain | None,
+) -> None:
+    """Let this run sweep the stack's object with the plain name, if that is still there.
+
+    The run that replaced it may have ended before all services had let go of it.
+    """
+    stack = names.get_stack(labels)
+    if not stack or state.get("objectName") in (None, state["name"]):
+        return
+
+    async def note(client: SwarmClient) -> None:
+        for item in await client.read_shared(path, math.inf):
+            # A network has its name at the top, and other objects in their spec.
+            spec = item.get("Spec", item)
+            is_plain = spec["Name"] == state["name"]
+            if is_plain and names.get_stack(spec.get("Labels")) == stack:
+                client.superseded.add(f"{path}/{item.get('ID') or item['Id']}")
+
+    await source.try_read(note)
 
 
 async def _delete_superseded(

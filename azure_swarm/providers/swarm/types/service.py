@@ -1,6 +1,7 @@
 """Service: an Engine API ServiceSpec, complete when every task runs it."""
 
 import asyncio
+import functools
 import math
 from collections.abc import Mapping, Sequence
 from typing import Any
@@ -25,6 +26,7 @@ from azure_swarm.providers.swarm.types import objects
 from azure_swarm.providers.swarm.volumes import data_loss, snapshots
 
 _CONVERGE_SECONDS = 600
+_SHARED_SECONDS = 1
 _IMAGE = "spec.TaskTemplate.ContainerSpec.Image"
 _MODES = ("Replicated", "Global", "ReplicatedJob", "GlobalJob")
 
@@ -66,8 +68,8 @@ class Service(kit.ResourceType):
         ),
         "timeoutSeconds": kit.Property(
             "integer",
-            "How long to wait for the tasks; `custom_timeouts` override it, "
-            "and apply to this wait alone.",
+            "How long the tasks may stand still, beyond what the spec explains. "
+            "`custom_timeouts` limit the whole wait for them instead.",
             default=_CONVERGE_SECONDS,
         ),
     }
@@ -232,6 +234,7 @@ class Service(kit.ResourceType):
             # only shows warnings and errors.
             show = context.warn if changed else context.info
             show(changes.describe_adoption(name, changed))
+            _warn_of_kept_volumes(context, inputs, live)
             return str(existing["ID"])
 
         if _has_known_fields(inputs["spec"]):
@@ -256,6 +259,7 @@ class Service(kit.ResourceType):
             existing = {"ID": service_id, "Spec": live}
             await data_loss.check_placement(client, context, existing, inputs["spec"])
             await self._images.pin(context, client, inputs, inputs["spec"], live)
+            _warn_of_kept_volumes(context, inputs, live)
 
             before = state.get("registryAuth")
             after = inputs.get("registryAuth")
@@ -291,10 +295,10 @@ class Service(kit.ResourceType):
         if not ports.read_ports(spec):
             return []
         services, nodes = await asyncio.gather(
-            client.request("GET", "/services"),
-            client.request("GET", "/nodes"),
+            client.read_shared("/services", _SHARED_SECONDS),
+            client.read_shared("/nodes", _SHARED_SECONDS),
         )
-        return ports.find_moves(name, spec, services or [], nodes, self._ports)
+        return ports.find_moves(name, spec, services, nodes, self._ports)
 
     async def _find_ids(self, client: SwarmClient, inputs: Plain) -> dict[str, str]:
         """Return the ids behind the spec's references.
@@ -400,6 +404,7 @@ class Service(kit.ResourceType):
                 service_id,
                 baseline,
                 seconds=context.timeout or inputs["timeoutSeconds"],
+                limit=context.timeout or math.inf,
                 progress=context.progress,
                 on_tasks=lambda tasks: ports.free_node(client, moves, tasks),
             )
@@ -503,7 +508,8 @@ class Service(kit.ResourceType):
         That frees its networks and secrets.
         """
         client = self._client.get()
-        seconds = context.timeout or state.get("timeoutSeconds", _CONVERGE_SECONDS)
+        seconds = state.get("timeoutSeconds", _CONVERGE_SECONDS)
+        seconds += judgement.get_step_seconds({"Spec": state["spec"]})
         with objects.gone_with_swarm(client):
             await ignore_missing(client.request("DELETE", f"/services/{resource_id}"))
             context.progress("waiting for its tasks to end")
@@ -511,7 +517,7 @@ class Service(kit.ResourceType):
                 client,
                 state["name"],
                 resource_id,
-                seconds=seconds,
+                seconds=context.timeout or seconds,
             )
 
 
@@ -546,27 +552,39 @@ async def _update(
     Nothing is written if nothing would change: any write makes a job run again.
     """
     live, tasks, nodes = await convergence.read_service(client, service_id)
-    wanted = networks.keep_networks(spec, live["Spec"], replaced_networks)
-    wanted["Name"] = inputs["name"]
+    baseline = judgement.make_baseline(tasks)
+    wanted = {**spec, "Name": inputs["name"]}
     auth = inputs.get("registryAuth")
+
+    # What runs once would run again when it leaves a network, or gets another account.
+    runs_once = judgement.runs_once(live, tasks)
+    if not runs_once:
+        wanted = networks.keep_networks(wanted, live["Spec"], replaced_networks)
+    sends_account = auth and not runs_once
 
     differences = changes.list_changes(wanted, live["Spec"])
     failed = judgement.judge(live, tasks, nodes).verdict is judgement.Verdict.FAILED
-    sends_account = auth and not _get_mode(wanted).endswith("Job")
     if not (differences or failed or sends_account):
-        return judgement.Baseline(running=judgement.make_baseline(tasks).running)
+        return judgement.Baseline(running=baseline.running)
 
-    def alter(present: dict[str, Any]) -> None:
-        template = comparison.merge_template(
-            wanted["TaskTemplate"],
-            present["TaskTemplate"],
+    overwrite = functools.partial(changes.overwrite, wanted=wanted)
+    await client.change(f"/services/{service_id}", overwrite, registry_auth=auth)
+    return baseline
+
+
+def _warn_of_kept_volumes(
+    context: kit.Context,
+    inputs: Plain,
+    live: Plain | None,
+) -> None:
+    if live is None:
+        return
+    for volume in changes.list_kept_volumes(inputs["spec"], live):
+        context.warn(
+            f"Service '{inputs['name']}' has other options for volume '{volume}', but "
+            "nodes that have this volume keep it as it is; to apply them, give it "
+            "another name."
         )
-        present.clear()
-        present.update(wanted, TaskTemplate=template)
-
-    await client.change(f"/services/{service_id}", alter, registry_auth=auth)
-    changes_endpoint = changes.replaces_endpoints(differences)
-    return judgement.make_baseline(tasks, changes_endpoint=changes_endpoint)
 
 
 def _has_known_fields(spec: Any) -> bool:

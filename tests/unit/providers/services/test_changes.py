@@ -55,3 +55,47 @@ def test_a_manual_scale_to_0_is_a_change():
     )
 
     assert differences == ["Mode.Replicated.Replicas: 0 -> (absent)"]
+
+
+def _make_timed(restart=None, update=None, **container):
+    spec = _make_spec(**container)
+    spec["TaskTemplate"]["RestartPolicy"] = restart or {}
+    return {**spec, "UpdateConfig": update or {}}
+
+
+@pytest.mark.parametrize(
+    ("path", "given"),
+    [
+        ("TaskTemplate.RestartPolicy.Delay", {"restart": {"Delay": 0}}),
+        ("TaskTemplate.ContainerSpec.StopGracePeriod", {"StopGracePeriod": 0}),
+        ("UpdateConfig.Delay", {"update": {"Delay": 5 * 10**9}}),
+    ],
+)
+def test_a_value_that_is_not_the_default_differs_from_none(path, given):
+    (added,) = changes.list_changes(_make_timed(**given), _make_timed())
+    (removed,) = changes.list_changes(_make_timed(), _make_timed(**given))
+
+    assert added.startswith(f"{path}: (absent) -> ")
+    assert removed.startswith(path)
+
+
+def test_a_zero_that_the_engine_does_not_report_is_no_change():
+    zeros = _make_timed(update={"Delay": 0, "Monitor": 0})
+
+    assert changes.list_changes(zeros, _make_timed()) == []
+
+
+def _make_mounted(volume, size):
+    options = {"DriverConfig": {"Options": {"o": f"size={size}"}}}
+    mount = {"Type": "volume", "Source": volume, "VolumeOptions": options}
+    return _make_spec(Mounts=[mount])
+
+
+@pytest.mark.parametrize(
+    ("volume", "size", "kept"),
+    [("data", "2m", ["data"]), ("data", "1m", []), ("other", "2m", [])],
+)
+def test_a_volume_keeps_its_options_unless_it_gets_another_name(volume, size, kept):
+    live = _make_mounted("data", "1m")
+
+    assert changes.list_kept_volumes(_make_mounted(volume, size), live) == kept

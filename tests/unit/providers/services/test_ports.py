@@ -7,7 +7,7 @@ import asyncio
 import pytest
 
 from azure_swarm.providers import kit
-from tests.doubles import swarm_provider, virtual_time
+from tests.doubles import swarm_provider
 
 _UPDATE = kit.Change(kit.ChangeKind.UPDATE)
 
@@ -171,28 +171,14 @@ def test_a_port_of_the_nodes_moves_from_node_to_node():
     assert len(_list_nodes(provider, new)) == 3
 
 
-@pytest.mark.xfail(
-    strict=True,
-    raises=AssertionError,
-    reason="A service is kept off the nodes although it gives their port up by itself.",
-)
-def test_a_service_that_gives_a_port_of_the_nodes_away_stays_on_every_node(monkeypatch):
+def test_a_service_that_gives_a_port_of_the_nodes_away_stays_on_every_node():
     provider = _shop()
     old = _create(provider, "shop_edge", _edge())
-    orchestrator = provider.swarm.objects.orchestrator
-    replace = orchestrator._replace
-    resumes_at = virtual_time.get_time() + 60
-
-    def replace_later(service, *rest):
-        # This stands for the delay of an update, which the swarm in memory ignores.
-        if service["ID"] != old.id or virtual_time.get_time() >= resumes_at:
-            replace(service, *rest)
-
-    monkeypatch.setattr(orchestrator, "_replace", replace_later)
+    slowly = {**_edge(port=82), "UpdateConfig": {"Delay": 60 * 10**9}}
 
     async def deploy_both(type_):
         door = type_.check({"name": "shop_door", "spec": _edge()}, {}).inputs
-        edge = type_.check({"name": "shop_edge", "spec": _edge(port=82)}, {}).inputs
+        edge = type_.check({"name": "shop_edge", "spec": slowly}, {}).inputs
         creation = asyncio.ensure_future(type_.create(provider.context(), door))
         await asyncio.sleep(1)
         await type_.update(provider.context(), old.id, old.state, edge)

@@ -95,9 +95,9 @@ def test_the_default_grace_period_is_the_engines(tasks, seconds):
     [
         ({"TaskTemplate": _template()}, 10),
         ({"TaskTemplate": _template(_MINUTE)}, 60),
-        ({"TaskTemplate": _template(), "UpdateConfig": {"Delay": 2 * _MINUTE}}, 130),
+        ({"TaskTemplate": _template(), "UpdateConfig": {"Delay": 2 * _MINUTE}}, 250),
         ({"TaskTemplate": _template(), "UpdateConfig": {}}, 10),
     ],
 )
-def test_a_step_of_an_update_is_a_grace_period_and_a_delay(spec, seconds):
+def test_a_step_of_an_update_is_a_grace_period_and_the_delays(spec, seconds):
     assert judgement.get_step_seconds({"Spec": spec}) == seconds

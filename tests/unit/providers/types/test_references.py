@@ -95,6 +95,25 @@ def test_a_missing_object_is_refused(operation):
     )
 
 
+def test_a_preview_accepts_objects_that_it_creates_with_unknown_values():
+    provider = _manager(with_objects=False)
+    declared = {
+        "Network": {"name": "n", "spec": kit.UNKNOWN},
+        "Config": {"name": "c", "data": kit.UNKNOWN},
+        "Secret": {"name": "s", "data": kit.UNKNOWN},
+        "Service": _inputs(),
+    }
+
+    def foresee(inputs):
+        return lambda type_: type_.preview_create(provider.context(), inputs)
+
+    *_, service = provider.run_all(
+        [(kind, foresee(inputs)) for kind, inputs in declared.items()]
+    )
+
+    assert service["serviceId"] is kit.UNKNOWN
+
+
 def test_a_preview_of_an_update_refuses_a_missing_object():
     provider = _manager(with_objects=True)
     service = provider.create("Service", _inputs())

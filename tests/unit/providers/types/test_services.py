@@ -122,8 +122,8 @@ def test_a_failed_service_says_why_and_stays_in_the_state():
         _create(provider, _spec(image="broken@sha256:1"))
 
     assert str(caught.value) == (
-        "Service 'shop_web' failed: no task stayed up for 120 s; "
-        "0 of 2 tasks run the wanted spec; its tasks say: task: non-zero exit (1)."
+        "Service 'shop_web' failed: tasks have kept ending for 120 s; "
+        "its tasks say: task: non-zero exit (1)."
     )
     assert caught.value.outputs == {"serviceId": caught.value.resource_id}
 
@@ -139,7 +139,7 @@ def test_a_service_that_finds_no_node_fails_after_its_deadline():
         )
 
     assert str(caught.value).startswith(
-        "Service 'shop_web' did not converge. Waited 20 s for service 'shop_web' to converge; "
+        "Service 'shop_web' did not converge. Nothing has advanced for 30 s; "
         "last seen: 0 of 2 tasks run the wanted spec; its tasks say: no suitable node"
     )
 

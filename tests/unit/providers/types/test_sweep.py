@@ -125,18 +125,10 @@ def _deploy_with_docker(kind, *names):
     return provider, old
 
 
-@pytest.mark.xfail(
-    strict=True,
-    raises=AssertionError,
-    reason="A replaced object is deleted although a service may roll back to it.",
-)
 @pytest.mark.parametrize("kind", ["Config", "Secret"])
 def test_a_replaced_object_stays_while_a_service_may_roll_back_to_it(kind):
     provider, old = _deploy_with_docker(kind, "shop_web", "shop_api")
     stored = provider.swarm.objects.stored
-    # An engine keeps the spec from before an update. The swarm in memory does not.
-    for service in stored["services"].values():
-        service["PreviousSpec"] = service["Spec"]
 
     async def adopt():
         process = ProviderProcess(provider._make_client())
@@ -151,16 +143,10 @@ def test_a_replaced_object_stays_while_a_service_may_roll_back_to_it(kind):
     assert old in stored[f"{kind.lower()}s"]
 
 
-@pytest.mark.xfail(
-    strict=True,
-    raises=AssertionError,
-    reason="Only the run that creates an object knows which one it replaces.",
-)
-def test_the_run_after_an_interrupted_adoption_deletes_or_names_the_replaced_object():
+def test_the_run_after_an_interrupted_adoption_deletes_the_replaced_object():
     provider, old = _deploy_with_docker("Config", "shop_web")
     new = provider.create("Config", _CONTENT)
     web = _service("shop_web", "Config", new.id)
-    provider.warnings.clear()
     context = provider.context()
 
     async def keep_config(type_):
@@ -175,6 +161,4 @@ def test_the_run_after_an_interrupted_adoption_deletes_or_names_the_replaced_obj
 
     provider.run_all([("Config", keep_config), ("Service", adopt_service)])
 
-    is_deleted = old not in provider.swarm.objects.stored["configs"]
-    is_named = any("shop_motd" in text for text in provider.warnings + provider.infos)
-    assert is_deleted or is_named
+    assert old not in provider.swarm.objects.stored["configs"]

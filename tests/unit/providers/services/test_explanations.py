@@ -2,7 +2,7 @@
 
 import pytest
 
-from azure_swarm.providers.swarm.services import convergence
+from azure_swarm.providers.swarm.services import explanations
 from azure_swarm.providers.swarm.transport.swarm_client import SwarmClient
 from tests.doubles import swarm_provider, virtual_time
 
@@ -23,7 +23,7 @@ def _make_task(node_id, error):
 
 def _quote(provider, task):
     return virtual_time.run(
-        convergence.quote_pull_error(
+        explanations.quote_pull_error(
             SwarmClient(provider.machines, provider.managers), [task]
         )
     )
@@ -102,7 +102,7 @@ def test_the_health_check_explains_a_task_that_ended_without_an_error(
     }
     client = SwarmClient(provider.machines, provider.managers)
 
-    assert virtual_time.run(convergence.quote_health_check(client, [task])) == sentence
+    assert virtual_time.run(explanations.quote_health_check(client, [task])) == sentence
 
 
 @pytest.mark.parametrize(
@@ -120,7 +120,7 @@ def test_the_health_check_explains_a_task_that_ended_without_an_error(
     ],
 )
 def test_a_logged_error_is_unquoted(text, cause):
-    assert convergence.read_logged_error(_LINE.format(text)) == cause
+    assert explanations.read_logged_error(_LINE.format(text)) == cause
 
 
 @pytest.mark.parametrize(
@@ -133,4 +133,4 @@ def test_a_logged_error_is_unquoted(text, cause):
     ],
 )
 def test_frames_are_stripped_from_a_log(stream, text):
-    assert convergence.strip_frames(stream) == text
+    assert explanations.strip_frames(stream) == text
