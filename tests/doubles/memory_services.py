@@ -81,6 +81,10 @@ class Objects:
             return self._update(kind, existing, query, body, auth)
         return copy.deepcopy(existing)
 
+    def list_specs(self) -> list[dict[str, Any]]:
+        """List the present specs of all services."""
+        return [service["Spec"] for service in self.stored["services"].values()]
+
     def _find_digest(self, image: str) -> dict[str, Any]:
         self.resolved.append(image)
         registry = image.rpartition("/")[0]

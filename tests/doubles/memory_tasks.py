@@ -59,6 +59,10 @@ class Orchestrator:
         # The tasks that were there before the update of a service: only new ones pause
         # it (updater.go).
         self._older: dict[str, set[str]] = {}
+        # A paused update still waits out its delay. Until then, a write of the same spec
+        # starts no other one: it leaves the service stalled.
+        self._paused: dict[str, tuple[Any, float]] = {}
+        self._stalled: set[str] = set()
 
     def step(self) -> None:
         """Move every task and every service on by one step."""
@@ -83,7 +87,11 @@ class Orchestrator:
                 )
             if service["ID"] in self.written:
                 self.written.remove(service["ID"])
-            elif not is_job(service):
+                spec, until = self._paused.get(service["ID"], (None, 0))
+                self._stalled.discard(service["ID"])
+                if spec == service["Spec"] and _now() < until:
+                    self._stalled.add(service["ID"])
+            elif not is_job(service) and service["ID"] not in self._stalled:
                 self._update(service)
 
     def fail_tasks(self, node_id: str) -> None:
@@ -345,6 +353,8 @@ class Orchestrator:
         if failed and config.get("FailureAction", "pause") == "pause":
             reason = f"update paused due to failure or early termination of task {failed[0]['ID']}"
             service["UpdateStatus"] = {"State": "paused", "Message": reason}
+            until = _now() + config.get("Delay", 0) / _NANO
+            self._paused[service["ID"]] = copy.deepcopy(service["Spec"]), until
             return
         busy = [
             task

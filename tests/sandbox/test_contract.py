@@ -251,7 +251,9 @@ def test_a_task_that_fails_pauses_the_update(swarm):
     wait_for(swarm, lambda: _read_status(swarm, service) == "paused")
 
 
-def test_a_task_that_has_done_its_work_pauses_the_update_until_the_next_write(swarm):
+def test_a_task_that_has_done_its_work_pauses_the_update_until_it_is_written_again(
+    swarm,
+):
     spec = make_spec("once", command="exit 0", RestartPolicy={"Condition": "none"})
     spec["Mode"]["Replicated"]["Replicas"] = 2
     spec["UpdateConfig"] |= {"Parallelism": 1, "Monitor": 30 * SECOND, "Delay": SECOND}
@@ -266,9 +268,15 @@ def test_a_task_that_has_done_its_work_pauses_the_update_until_the_next_write(sw
     update(swarm, path, lambda spec: spec["TaskTemplate"].update(ForceUpdate=1))
     wait_for(swarm, lambda: _read_status(swarm, service) == "paused")
     previous = swarm.request("GET", path)["PreviousSpec"]
-    update(swarm, path, lambda _: None)
 
-    wait_for(swarm, lambda: has_completed(4))
+    def resume():
+        # A write during the delay has no effect but on the state.
+        if _read_status(swarm, service) != "updating":
+            update(swarm, path, lambda _: None)
+        swarm.sleep(0.5)
+        return has_completed(4)
+
+    wait_for(swarm, resume, seconds=10)
     assert previous["TaskTemplate"]["ForceUpdate"] == 0
 
 

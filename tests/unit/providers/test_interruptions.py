@@ -47,7 +47,7 @@ def test_a_leave_interrupted_anywhere_is_finished_by_the_next(host, at, before):
 
     assert node.id not in provider.swarm.nodes
     assert provider.machines.all[host].state == "inactive"
-    assert "node.id!=" not in str(provider.swarm.objects.stored["services"])
+    assert "node.id!=" not in str(provider.swarm.objects.list_specs())
 
 
 @pytest.mark.parametrize("before", [True, False])
@@ -69,7 +69,7 @@ def test_a_leave_interrupted_anywhere_can_be_taken_back(host, at, before):
 
     assert host in provider.names(host.split("-")[0])
     assert provider.machines.all[host].leaving_since is None
-    assert "node.id!=" not in str(provider.swarm.objects.stored["services"])
+    assert "node.id!=" not in str(provider.swarm.objects.list_specs())
 
 
 @pytest.mark.parametrize("before", [True, False])

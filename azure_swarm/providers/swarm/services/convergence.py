@@ -89,7 +89,7 @@ async def wait_until_complete(
 
         waiter.next_look = course.seconds_until_up or math.inf
         if not course.seconds_until_up:
-            if result.may_resume:
+            if course.is_paused and result.is_well:
                 # Any write lets a paused update go on.
                 await client.change(f"/services/{service_id}", lambda _: None)
             elif result.verdict is Verdict.DONE:
@@ -129,6 +129,8 @@ class _Course:
         """Whether a task has ended since the look before."""
         self.seconds_until_up = 0.0
         """How long it takes until all running tasks have run for the monitor period."""
+        self.is_paused = False
+        """Whether swarm has paused the update, and has not gone on with it since."""
 
     def note(self, service: ApiObject, result: judgement.Judgement) -> None:
         """Note the present state."""
@@ -153,6 +155,11 @@ class _Course:
         self._failed |= result.failed
         if self.has_new_failure:
             self._first_failure = min(self._first_failure, now)
+
+        # A write during the update's delay only clears its state (swarmkit, updater.go).
+        state = judgement.get_update_state(service)
+        stays_paused = self.is_paused and not state and result.left > 0
+        self.is_paused = state == "paused" or stays_paused
 
     @property
     def seconds_still(self) -> float:

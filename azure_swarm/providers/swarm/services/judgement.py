@@ -53,8 +53,8 @@ class Judgement:
     """How many tasks have yet to start, to stop or to complete."""
     lacks_image: bool = False
     """Whether swarm tries again, and nothing has failed but pulls of the image."""
-    may_resume: bool = False
-    """Whether swarm has paused the update although all new tasks are well now."""
+    is_well: bool = False
+    """Whether every slot that has got the wanted spec so far runs it or is complete."""
 
 
 @dataclasses.dataclass(frozen=True)
@@ -193,7 +193,6 @@ def _judge_tasks(
     if outdated:
         text += f", {outdated} outdated"
 
-    state = get_update_state(service)
     begun = {_get_slot(task) for task in attempts}
     well = {_get_slot(task) for task in counted}
     failures = [
@@ -208,9 +207,9 @@ def _judge_tasks(
         failures=_count_most(failures),
         failed=_list_ids(failures),
         left=missing + outdated,
-        may_resume=state == "paused" and begun <= well,
+        is_well=begun <= well,
     )
-    if not result.left and state != "updating":
+    if not result.left and get_update_state(service) != "updating":
         return result
 
     unreplaced = [task for task in failures if _get_slot(task) not in busy_slots]

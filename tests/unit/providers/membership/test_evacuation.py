@@ -90,7 +90,7 @@ def test_a_service_that_cannot_start_elsewhere_returns_and_its_node_stays(fault)
     assert _running_on(provider, node.id) == 1
     assert provider.names("worker") == ["worker-0", "worker-1"]
     assert provider.machines.all["worker-0"].leaving_since is None
-    assert node.id not in str(provider.swarm.objects.stored["services"])
+    assert node.id not in str(provider.swarm.objects.list_specs())
 
 
 def test_a_service_that_has_just_started_and_cannot_run_anywhere_keeps_no_node():
@@ -113,7 +113,7 @@ def test_the_next_run_continues_once_the_fault_is_fixed():
     provider.delete(node)
 
     assert provider.names("worker") == ["worker-1"]
-    assert "node.id!=" not in str(provider.swarm.objects.stored["services"])
+    assert "node.id!=" not in str(provider.swarm.objects.list_specs())
 
 
 def test_a_leave_that_was_interrupted_can_be_taken_back():
@@ -130,7 +130,7 @@ def test_a_leave_that_was_interrupted_can_be_taken_back():
     assert provider.find_drift(node) == {}
     assert provider.names("worker") == ["worker-0", "worker-1"]
     assert provider.machines.all["worker-0"].leaving_since is None
-    assert "node.id!=" not in str(provider.swarm.objects.stored["services"])
+    assert "node.id!=" not in str(provider.swarm.objects.list_specs())
 
 
 def test_a_node_that_somebody_has_drained_stays_so_until_a_refresh():

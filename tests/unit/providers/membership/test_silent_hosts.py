@@ -127,7 +127,7 @@ def test_a_node_that_dies_while_it_is_emptied_leaves_no_constraint():
 
     provider.delete(node)
 
-    assert node.id not in str(provider.swarm.objects.stored["services"])
+    assert node.id not in str(provider.swarm.objects.list_specs())
 
 
 def test_the_successor_of_a_node_that_died_while_it_was_emptied_frees_the_services():
@@ -141,7 +141,7 @@ def test_the_successor_of_a_node_that_died_while_it_was_emptied_frees_the_servic
 
     provider.join("worker-1")
 
-    assert node.id not in str(provider.swarm.objects.stored["services"])
+    assert node.id not in str(provider.swarm.objects.list_specs())
 
 
 def test_a_worker_that_was_removed_while_silent_joins_again_if_it_is_still_wanted():

@@ -7,10 +7,10 @@ from tests.doubles import swarm_provider
 
 
 def _spec(*ports, image="web@sha256:1", **template):
-    published = [
-        {"Protocol": protocol, "TargetPort": 80, "PublishedPort": int(number)}
-        for number, protocol in (port.split("/") for port in ports)
-    ]
+    published = []
+    for port in ports:
+        number, protocol = port.split("/")
+        published.append({"Protocol": protocol, "PublishedPort": int(number)})
     return {
         "Labels": {"com.docker.stack.namespace": "shop"},
         "TaskTemplate": {"ContainerSpec": {"Image": image}, **template},

@@ -35,13 +35,15 @@ def _count(provider, state):
 
 @pytest.mark.parametrize("condition", ["none", "on-failure"])
 @pytest.mark.parametrize("replicas", [1, 3])
+@pytest.mark.parametrize("config", [{}, {"Delay": 30 * 10**9}])
 def test_a_new_version_runs_in_every_slot_and_leaves_no_paused_update(
-    provider, condition, replicas
+    provider, condition, replicas, config
 ):
     mode = {"Replicated": {"Replicas": replicas}}
     once = _create(provider, _spec(condition, mode))
+    new = {**_spec(condition, mode, version=2), "UpdateConfig": config}
 
-    provider.update(once, spec=_spec(condition, mode, version=2))
+    provider.update(once, spec=new)
 
     assert _count(provider, "complete") == 2 * replicas
     assert not provider.swarm.objects.stored["services"][once.id]["UpdateStatus"]

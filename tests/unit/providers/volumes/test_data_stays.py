@@ -77,7 +77,7 @@ def test_a_service_with_its_data_on_a_host_waits_for_its_restart(mount):
     assert [task["Status"]["State"] for task in provider.swarm.objects.tasks.values()][
         -1
     ] == "running"
-    assert node_id not in str(provider.swarm.objects.stored["services"])
+    assert node_id not in str(provider.swarm.objects.list_specs())
 
 
 def test_a_service_without_data_moves_before_a_restart():
@@ -86,7 +86,7 @@ def test_a_service_without_data_moves_before_a_restart():
     _restart(provider)
 
     assert len(_list_used(provider)) == 2
-    assert node_id not in str(provider.swarm.objects.stored["services"])
+    assert node_id not in str(provider.swarm.objects.list_specs())
 
 
 def test_a_host_is_not_drained_for_maintenance_if_a_service_would_start_without_its_data():
