@@ -4,6 +4,7 @@ import base64
 import dataclasses
 import fnmatch
 import graphlib
+import itertools
 import pathlib
 from collections.abc import Mapping, Sequence
 from typing import Annotated, Any, NotRequired, TypedDict
@@ -453,11 +454,9 @@ class ComposeStack(pulumi.ComponentResource):
             "registry_auth": login,
             "disk_id": self._cluster.disk_id if disk.follows(spec) else None,
         }
-
-        async def add_services(nodes: list[pulumi.Resource]) -> list[pulumi.Resource]:
-            return [*nodes, *needed, *await failures.list_succeeded(earlier)]
-
-        depends_on = self._cluster.list_needed(spec).apply(add_services)
+        nodes = self._cluster.list_needed(spec)
+        parts = pulumi.Output.all(nodes, needed, failures.list_succeeded(earlier))
+        depends_on = parts.apply(lambda lists: [*itertools.chain(*lists)])
         self.services[service] = sdk.Service(name, args, self._make_options(depends_on))
 
     def _find_login(self, image: str) -> pulumi.Input[Any] | None:

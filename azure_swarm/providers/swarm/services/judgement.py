@@ -109,8 +109,9 @@ def runs_once(service: ApiObject, tasks: Sequence[ApiObject]) -> bool:
     """True for a job, and for a service whose tasks have ended for good, and well."""
     if is_job(service["Spec"]):
         return True
-    has_ended = all(task["Status"]["State"] in _ENDED for task in tasks)
-    return has_ended and any(_is_complete(service, task) for task in tasks)
+    in_order = sorted(tasks, key=lambda task: str(task.get("CreatedAt", "")))
+    latest = {_get_slot(task): task for task in in_order}
+    return bool(latest) and all(_is_complete(service, task) for task in latest.values())
 
 
 def _is_false_alarm(
