@@ -62,10 +62,13 @@ def find_obstacle(spec: ApiObject) -> str:
     The disk is on one host at a time, and nothing may write there while it moves.
     """
     mode = spec.get("Mode") or {}
-    if "Global" in mode:
+    if "Global" in mode or "GlobalJob" in mode:
         return "it runs on every node"
-    if any(kind != "Replicated" for kind in mode):
-        return "it is a job"
+
+    job = mode.get("ReplicatedJob") or {}
+    at_once = job.get("MaxConcurrent", 1)
+    if at_once > 1:
+        return f"it has {at_once} tasks at once"
 
     replicated = mode.get("Replicated") or {}
     replicas = replicated.get("Replicas", 1)
@@ -76,10 +79,6 @@ def find_obstacle(spec: ApiObject) -> str:
         config = spec.get(field) or {}
         if config.get("Order") == "start-first":
             return "its updates start a second task before the first one ends"
-
-    restart_policy = spec["TaskTemplate"].get("RestartPolicy") or {}
-    if restart_policy.get("Condition") == "none":
-        return "nothing starts it again when its disk has moved"
     return ""
 
 

@@ -29,6 +29,7 @@ _WRITE = (
     "i=0; while :; do i=$((i+1)); echo $(hostname) $i >>/data/rows; usleep 50000; done"
 )
 _SERVICE = "shop_store"
+_JOB = "shop_init"
 _SNAPSHOT = "taking a snapshot of the volumes"
 
 
@@ -123,7 +124,7 @@ class Environment:
             "host": host.name,
             "machineId": host.resource.id,
             "sizeGib": 1,
-            "services": {_SERVICE: ["shop_data"]},
+            "services": {_SERVICE: ["shop_data"], _JOB: ["shop_data"]},
         }
         context = kit.Context(
             "it",
@@ -147,6 +148,15 @@ class Environment:
         task, node = self.front.run(command).split()
         return task, node
 
+    def wait_for_job(self, runs):
+        """Wait until the job has ended well so often."""
+        command = f"docker service ps --format '{{{{.CurrentState}}}}' {_JOB}"
+        wait_for(
+            lambda: self.front.run(command).count("Complete") == runs,
+            60,
+            "the job has ended",
+        )
+
     def read_rows(self, host):
         """Return what the service has written."""
         container = f"$(docker ps -q --filter name={_SERVICE} | head -n 1)"
@@ -158,7 +168,7 @@ def environment(azure):
     """The hosts.
 
     A service with a volume has begun on the second one, with two tasks that start
-    first.
+    first and that swarm does not restart. A job has prepared the volume.
     """
     environment = Environment(azure)
     front = environment.front
@@ -166,12 +176,17 @@ def environment(azure):
     front.run("docker node update --availability drain front")
     mount = "type=volume,source=shop_data,target=/data"
     write = shlex.quote(_WRITE)
-    create = f"docker service create --detach --no-resolve-image --name {_SERVICE} --mount {mount}"
+    create = f"docker service create --detach --no-resolve-image --mount {mount}"
     front.run(
-        f"{create} --replicas 2 --update-order start-first --stop-grace-period 1s "
-        f"tools /busybox sh -c {write}"
+        f"{create} --name {_JOB} --mode replicated-job "
+        "tools /busybox sh -c 'echo job >>/data/rows'"
     )
-    written = f"docker exec $(docker ps -lq --filter name={_SERVICE}) /busybox test -e /data/rows"
+    environment.wait_for_job(runs=1)
+    front.run(
+        f"{create} --name {_SERVICE} --replicas 2 --update-order start-first "
+        f"--restart-condition none --stop-grace-period 1s tools /busybox sh -c {write}"
+    )
+    written = f"docker exec $(docker ps -lq --filter name={_SERVICE}) /busybox grep -qv job /data/rows"
     wait_for(lambda: back.succeeds(written), 60, "the service has written a row")
     front.run("docker node update --availability active front")
     return environment
@@ -189,6 +204,17 @@ def test_a_volume_is_copied_from_the_host_where_its_service_runs(environment):
         "lost+found",
         "shop_data",
     ]
+
+
+def test_a_job_runs_again_only_when_its_own_spec_names_the_disk(environment):
+    front = environment.front
+    assert environment.read_rows(front).count("job") == 1
+    client = SwarmClient(_Hosts(front), ["front"])
+
+    virtual_time.run_in_real_time(client.change(f"/services/{_JOB}", disk.follow))
+
+    environment.wait_for_job(runs=2)
+    assert environment.read_rows(front).count("job") == 2
 
 
 def test_nothing_stops_if_the_disk_is_there(environment):
@@ -271,7 +297,9 @@ def test_the_disk_follows_its_host(environment):
 
     assert environment.messages.count(_SNAPSHOT) == snapshots + 1
     assert environment.find_task()[1] == "back"
-    assert environment.read_rows(environment.back)[: len(before)] == before
+    rows = environment.read_rows(environment.back)
+    assert rows[: len(before)] == before
+    assert rows.count("job") == before.count("job")
 
 
 def test_the_disk_leaves_a_host_that_hangs_and_one_that_is_lost(environment):

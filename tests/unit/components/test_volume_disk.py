@@ -45,6 +45,15 @@ def test_services_share_a_volume_only_if_all_can_follow_the_disk(tmp_path):
     )
 
 
+@pytest.mark.parametrize(
+    "more", [{"restart": "no"}, {"deploy": {"mode": "replicated-job"}}], ids=str
+)
+def test_what_runs_once_shares_the_disk_with_a_server(tmp_path, more):
+    found = put(tmp_path, init={**_DATA, **more}, store=_DATA)
+
+    assert found == {"shop_init": ["shop_data"], "shop_store": ["shop_data"]}
+
+
 def test_services_that_do_not_fit_on_the_host_stay_where_they_are(tmp_path):
     large = {"resources": {"reservations": {"memory": "3G"}}}
     on_worker = {"placement": {"constraints": ["node.role == worker"]}}

@@ -80,16 +80,16 @@ def test_other_mounts_stay_as_they_are(mount):
         ({}, ""),
         ({"Mode": {"Replicated": {}}}, ""),
         ({"Mode": {"Global": {}}}, "it runs on every node"),
-        ({"Mode": {"ReplicatedJob": {}}}, "it is a job"),
+        ({"Mode": {"GlobalJob": {}}}, "it runs on every node"),
+        ({"Mode": {"ReplicatedJob": {}}}, ""),
+        ({"Mode": {"ReplicatedJob": {"TotalCompletions": 3}}}, ""),
+        ({"Mode": {"ReplicatedJob": {"MaxConcurrent": 2}}}, "it has 2 tasks at once"),
         ({"Mode": {"Replicated": {"Replicas": 3}}}, "it has 3 tasks"),
         (
             {"RollbackConfig": {"Order": "start-first"}},
             "its updates start a second task before the first one ends",
         ),
-        (
-            {"TaskTemplate": {"RestartPolicy": {"Condition": "none"}}},
-            "nothing starts it again when its disk has moved",
-        ),
+        ({"TaskTemplate": {"RestartPolicy": {"Condition": "none"}}}, ""),
     ],
 )
 def test_some_services_cannot_follow_the_disk(more, obstacle):

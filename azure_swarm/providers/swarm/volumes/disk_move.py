@@ -37,7 +37,7 @@ class _Plan:
     """What a move has to do."""
 
     stopping: Sequence[ApiObject]
-    """The services that stop."""
+    """The services that stop, unless they have done their work."""
     copied: Sequence[local_volumes.LocalVolume]
     """The volumes that are copied from hosts to the disk."""
     route: Sequence[str]
@@ -76,7 +76,7 @@ class DiskMove:
         plan = await self._plan()
         moving = []
         replaced = []
-        for service in plan.stopping:
+        for service in await disk_services.list_unfinished(self._client, plan.stopping):
             if self._is_replaced(service):
                 replaced.append(service)
             else:
@@ -200,9 +200,6 @@ class DiskMove:
         def is_user(spec: ApiObject) -> bool:
             if disk.follows(spec):
                 return True
-            # Any change would run a job again.
-            if any(mode.endswith("Job") for mode in spec["Mode"]):
-                return False
             wanted = self._volumes if spec["Name"] in self._services else volumes_of_new
             return not wanted.isdisjoint(disk.list_volumes(spec))
 

@@ -7,7 +7,7 @@ from collections.abc import Sequence
 from azure_swarm.engine_api import ApiObject, constraints, disk
 from azure_swarm.engine_api.nodes import read_hostname
 from azure_swarm.providers import kit
-from azure_swarm.providers.swarm.services import convergence
+from azure_swarm.providers.swarm.services import convergence, judgement
 from azure_swarm.providers.swarm.transport.swarm_client import SwarmClient
 from azure_swarm.providers.swarm.volumes.host_disk import HostDisk
 
@@ -63,6 +63,9 @@ async def list_volumes(
         candidates = [host for host in by_preference if host in ready]
         for name in names:
             owners = [host for host in candidates if name in sizes[host]]
+            # What a server has written counts for more than what a job has prepared.
+            if name in found and judgement.runs_once(service, tasks):
+                continue
             if owners:
                 owner, *others = owners
                 found[name] = LocalVolume(name, owner, sizes[owner][name], others)

@@ -16,7 +16,7 @@ from azure_swarm.providers.swarm.transport import resource_manager
 from azure_swarm.providers.swarm.volumes import snapshots
 from azure_swarm.providers.swarm.volumes.host_disk import HostDisk
 from azure_swarm.providers.swarm.volumes.managed_disk import ManagedDisk
-from tests.doubles import swarm_provider
+from tests.doubles import memory_tasks, swarm_provider
 
 _VOLUME = {"Type": "volume", "Source": "shop_data", "Target": "/data"}
 _OTHER = {"Type": "volume", "Source": "blog_data", "Target": "/data"}
@@ -58,6 +58,13 @@ class World:
     def deploy(self, name, spec):
         on_disk = {"diskId": "/disk"} if disk.follows(spec) else {}
         return self.provider.create("Service", {"name": name, "spec": spec, **on_disk})
+
+    def read(self, service):
+        return copy.deepcopy(self.provider.swarm.objects.stored["services"][service.id])
+
+    def list_tasks(self, service):
+        tasks = self.provider.swarm.objects.tasks.values()
+        return [task for task in tasks if task["ServiceID"] == service.id]
 
     def bring(self, host, services=_STORE):
         inputs = {
@@ -298,6 +305,123 @@ def test_a_service_does_not_leave_the_disk_for_an_empty_volume(world, store):
         "can start where the volume is empty, such as on 'manager-0'; to accept that"
     )
     assert world.list_running() == ["store@worker-0"]
+
+
+def without_restarts(spec):
+    spec["TaskTemplate"]["RestartPolicy"] = {"Condition": "none"}
+    return spec
+
+
+def make_job(**more):
+    return make_spec(_VOLUME, Mode={"ReplicatedJob": {}}, **more)
+
+
+def make_one_shot(**more):
+    spec = without_restarts(make_spec(_VOLUME, **more))
+    spec["TaskTemplate"]["ContainerSpec"]["Command"] = ["exit 0"]
+    return spec
+
+
+_BOTH = {"init": ["shop_data"], **_STORE}
+_RUNS_ONCE = pytest.mark.parametrize("make", [make_job, make_one_shot])
+
+
+def test_a_server_that_swarm_does_not_restart_moves_with_the_disk(world, store):
+    world.provider.update(store, spec=following(without_restarts(make_spec(_VOLUME))))
+
+    world.bring("worker-1")
+
+    assert "detach while nothing runs" in world.steps
+    assert world.list_running() == ["store@worker-1"]
+    assert world.provider.warnings == []
+
+
+@_RUNS_ONCE
+def test_a_move_does_not_touch_what_has_done_its_work(world, store, make):
+    init = world.deploy("init", following(make()))
+    before = world.read(init)
+
+    world.bring("worker-1", _BOTH)
+
+    assert world.read(init) == before
+    assert world.list_running() == ["store@worker-1"]
+    assert world.provider.warnings == []
+
+
+def test_a_job_ends_before_the_services_stop_for_a_move(world, store):
+    init = world.deploy("init", following(make_job()))
+    before = world.read(init)
+    (task,) = world.list_tasks(init)
+    task["Status"] = {"State": "preparing"}
+    objects = world.provider.swarm.objects
+    objects.faults = memory_tasks.PassingFault("slow", 100, task["NodeID"])
+
+    world.bring("worker-1", _BOTH)
+
+    assert task["Status"]["State"] == "complete"
+    assert world.read(init) == before
+
+
+def test_no_service_stops_for_a_move_while_a_job_does_not_end(world, store):
+    (task,) = world.list_tasks(world.deploy("init", following(make_job())))
+    task["Status"] = {"State": "running"}
+
+    with pytest.raises(kit.ResourceError, match="the job init to end"):
+        world.bring("worker-1", _BOTH)
+
+    assert world.list_running() == ["init@worker-0", "store@worker-0"]
+
+
+def test_a_job_that_keeps_failing_does_not_hold_the_disk(world, store):
+    spec = following(make_job())
+    spec["TaskTemplate"]["ContainerSpec"]["Image"] = "broken@sha256:1"
+    spec["TaskTemplate"]["RestartPolicy"] = {"Condition": "on-failure"}
+    with pytest.raises(kit.InitializationFailed):
+        world.deploy("init", spec)
+
+    world.bring("worker-1", _BOTH)
+
+    assert world.list_running() == ["store@worker-1"]
+
+
+@_RUNS_ONCE
+def test_the_volume_of_what_has_done_its_work_is_copied(world, make):
+    init = world.deploy("init", make(on="node.hostname==worker-1"))
+    before = world.read(init)
+    world.local = {"worker-1": {"shop_data": 1}}
+
+    world.bring("worker-0", {"init": ["shop_data"]})
+
+    assert world.steps[0] == "attach to worker-1 while nothing runs"
+    assert world.read(init) == before
+
+
+@_RUNS_ONCE
+def test_the_disk_gets_the_data_of_the_server_and_not_of_its_job(world, make):
+    world.deploy("store", make_spec(_VOLUME, on="node.role==worker"))
+    world.deploy("init", make(on="node.role==manager"))
+    world.local = {"manager-0": {"shop_data": 1}, "worker-0": {"shop_data": 1}}
+
+    world.bring("worker-1", _BOTH)
+
+    assert world.provider.warnings == [
+        "Volume 'shop_data' gets the data of worker-0; manager-0 has some, too."
+    ]
+
+
+def test_the_container_that_a_job_has_left_does_not_prevent_the_copy(
+    world, monkeypatch
+):
+    async def list_local_users(*_arguments):
+        return ["init.1.abc"]
+
+    monkeypatch.setattr(HostDisk, "list_local_users", list_local_users)
+    world.deploy("store", make_spec(_VOLUME))
+    world.deploy("init", make_job())
+
+    world.bring("worker-1", _BOTH)
+
+    assert world.list_running() == ["store@worker-1"]
 
 
 def make_nodes(storage_host, *hosts):
