@@ -16,6 +16,7 @@ import pathlib
 import posixpath
 import re
 import stat
+from collections.abc import Iterator
 from typing import Any
 
 from azure_swarm import user_files
@@ -39,6 +40,11 @@ _LEFTOVERS = (
     "__pycache__",
 )
 _LEFTOVER = re.compile("|".join(map(fnmatch.translate, _LEFTOVERS)))
+# Files that keep an empty folder in git.
+_PLACEHOLDERS = (".gitignore", ".gitkeep", ".keep")
+# A key may follow its certificate in the same file.
+_PRIVATE_KEY = re.compile(rb"^-----BEGIN [A-Z0-9 ]*PRIVATE KEY", re.MULTILINE)
+_ADD_READ_ONLY = "add :ro (read_only: true in the long form)"
 
 
 def attach(project: model.Project) -> None:
@@ -110,21 +116,21 @@ def _replace_mount(
     if not volume.get("target"):
         raise errors.Refusal("must have a target, since its type is bind.")
 
+    if not os.path.exists(source):
+        raise errors.Refusal(
+            "must name a file or folder that exists, or a named volume for data; "
+            f"{source} does not exist."
+        )
+
     is_file = user_files.is_file(source)
-    if not volume.get("read_only"):
-        if not is_file:
-            raise errors.Refusal(
-                f"must be read-only, since the nodes only get a copy of {source}; "
-                "end it with :ro, or use a named volume for data."
-            )
+    if not is_file:
+        _check_folder(project, path, volume)
+    elif not volume.get("read_only"):
         reason = (
             "is mounted read-only, since the nodes only get a copy of the file; "
-            "end it with :ro, or use a named volume if the container writes to it"
+            f"{_ADD_READ_ONLY}, or use a named volume if the container writes to it"
         )
         project.warn(path, reason)
-    if not os.path.exists(source):
-        text = f"must name a file or folder that exists; {source} does not."
-        raise errors.Refusal(text)
 
     files = [source] if is_file else _list_files(project, path, source)
     configs = []
@@ -137,9 +143,55 @@ def _replace_mount(
         configs.append({"source": key, "target": target, "mode": mode})
     service["configs"] = [*service.get("configs", []), *configs]
 
+    if keys := list(filter(_has_private_key, files)):
+        reason = (
+            f"has a private key in {_join_names(keys, project.directory)}, which "
+            "travels as a config, readable in the state and by every user of the "
+            "container; list it under secrets, with target, uid and mode: 0400"
+        )
+        project.warn(path, reason)
+
     if is_file:
         return []
     return [{"type": "tmpfs", "target": volume["target"], "place": volume["place"]}]
+
+
+def _check_folder(
+    project: model.Project,
+    path: errors.Path,
+    volume: dict[str, Any],
+) -> None:
+    """Refuse a folder that is to be written to, and warn of one that seems to be."""
+    folder = pathlib.Path(volume["source"])
+    files = filter(user_files.is_file, _find_entries(folder))
+    is_empty = all(
+        file.name in _PLACEHOLDERS or not file.stat().st_size for file in files
+    )
+
+    if not volume.get("read_only"):
+        if is_empty:
+            raise errors.Refusal(
+                "must be a named volume, since the nodes cannot write to this "
+                f"machine; got the empty folder {folder}."
+            )
+        raise errors.Refusal(
+            f"must be read-only, since the nodes only get a copy of {folder}; "
+            f"use a named volume for data, or else {_ADD_READ_ONLY}."
+        )
+    if is_empty:
+        # The mount stays writable: a change would restart tasks, and so lose that data.
+        reason = (
+            "is an empty folder in memory, and what the container writes there "
+            "is lost when the task ends; use a named volume for data"
+        )
+        project.warn(path, reason)
+
+
+def _find_entries(folder: pathlib.Path) -> Iterator[pathlib.Path]:
+    """Find all that is in a folder, except leftovers and the content of linked folders."""
+    for entry in folder.rglob("*"):
+        if not any(map(is_leftover, entry.relative_to(folder).parts)):
+            yield entry
 
 
 def _list_files(
@@ -147,25 +199,48 @@ def _list_files(
     path: errors.Path,
     folder: pathlib.Path,
 ) -> list[pathlib.Path]:
-    """List the files of a folder that travel, and warn of empty ones, which cannot."""
+    """List the files of a folder that travel, and warn of those that may surprise."""
     files = []
     empty = []
-    for file in sorted(folder.rglob("*")):
-        relative = file.relative_to(folder)
-        if not file.is_file() or any(map(is_leftover, relative.parts)):
-            continue
-        if file.stat().st_size:
-            files.append(file)
-        else:
-            empty.append(_decode(relative))
+    links = []
+    for entry in sorted(_find_entries(folder)):
+        is_file = user_files.is_file(entry)
+        if is_file and entry.stat().st_size:
+            files.append(entry)
+        elif is_file:
+            empty.append(entry)
+        elif os.path.islink(entry):
+            links.append(entry)
 
     if len(files) > _MOST_FILES:
         text = f"must have at most {_MOST_FILES} files; {folder} has {len(files)}."
         raise errors.Refusal(text)
-    if empty:
-        reason = f"is mounted without {', '.join(empty)}: an empty file cannot travel"
+    for missing, why in (
+        (empty, "an empty file cannot travel"),
+        (links, "a link travels only if it leads to a file"),
+    ):
+        if missing:
+            names = _join_names(missing, folder)
+            project.warn(path, f"is mounted without {names}: {why}")
+
+    root = project.directory.resolve()
+    outside = [file for file in files if not file.resolve().is_relative_to(root)]
+    if outside and not project.options.allow_outside:
+        reason = (
+            f"takes {_join_names(outside, folder)} from outside the project; "
+            f"a link should stay inside {project.directory}, {sections.UNLESS_ALLOWED}"
+        )
         project.warn(path, reason)
     return files
+
+
+def _has_private_key(file: pathlib.Path) -> bool:
+    """True if a file has a private key in the format of PEM or OpenSSH."""
+    try:
+        return _PRIVATE_KEY.search(user_files.read(file)) is not None
+    except OSError:
+        # The conversion refuses a file that cannot be read.
+        return False
 
 
 def _declare_config(project: model.Project, file: pathlib.Path) -> str:
@@ -189,6 +264,11 @@ def _declare_config(project: model.Project, file: pathlib.Path) -> str:
     return key
 
 
-def _decode(path: pathlib.Path) -> str:
+def _join_names(files: list[pathlib.Path], folder: pathlib.Path) -> str:
+    """Return the paths of files from a folder, for a message."""
+    return ", ".join(_decode(os.path.relpath(file, folder)) for file in files)
+
+
+def _decode(path: pathlib.Path | str) -> str:
     """Return a path as UTF-8 reads it, whatever the locale."""
     return os.fsencode(path).decode(errors="replace")

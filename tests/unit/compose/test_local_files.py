@@ -110,6 +110,86 @@ def test_the_empty_files_of_a_folder_stay_behind_with_a_warning(folder):
     ]
 
 
+@pytest.fixture(params=[{}, {".gitkeep": ""}, {".gitignore": "*"}, {".DS_Store": "x"}])
+def data(folder, request):
+    """Add a folder for data, as a checkout has it."""
+    (folder / "data").mkdir()
+    for name, content in request.param.items():
+        (folder / "data" / name).write_text(content)
+
+
+def test_an_empty_folder_is_refused_without_the_advice_to_add_ro(folder, data):
+    with pytest.raises(compose.KeyRefused) as refused:
+        _convert(folder, "./data:/x")
+
+    assert refused.value.text.startswith("must be a named volume")
+    assert ":ro" not in refused.value.text
+
+
+def test_an_empty_folder_with_ro_keeps_its_mount_and_warns_of_loss(folder, data):
+    spec = _convert(folder, "./data:/x:ro")
+
+    assert spec.services["a"]["TaskTemplate"]["ContainerSpec"]["Mounts"] == [
+        {"Type": "tmpfs", "Target": "/x"}
+    ]
+    assert "is lost when the task ends" in spec.warnings[0].reason
+
+
+@pytest.mark.parametrize("volume", ["./conf/k:/x:ro", "./conf:/x:ro"])
+@pytest.mark.parametrize(
+    "start",
+    [
+        "-----BEGIN PRIVATE KEY-----",
+        "-----BEGIN OPENSSH PRIVATE KEY-----",
+        "-----BEGIN CERTIFICATE-----\nabc\n-----BEGIN RSA PRIVATE KEY-----",
+    ],
+)
+def test_a_private_key_travels_with_a_warning(folder, volume, start):
+    (folder / "conf/k").write_text(f"{start}\ns3cret\n")
+
+    [notice] = _convert(folder, volume).warnings
+
+    assert notice.reason.startswith("has a private key in conf/k,")
+    assert "s3cret" not in str(notice)
+
+
+def test_a_public_key_is_no_warning(folder):
+    (folder / "conf/k").write_text("-----BEGIN PUBLIC KEY-----\nabc\n")
+
+    assert _convert(folder, "./conf:/x:ro").warnings == []
+
+
+@pytest.mark.parametrize(
+    ("target", "allow_outside", "warned"),
+    [
+        ("../../nginx.conf", False, ["takes link from outside the project"]),
+        ("../../nginx.conf", True, []),
+        ("../a.conf", False, []),
+    ],
+)
+def test_a_link_out_of_the_project_travels_with_a_warning(
+    folder, target, allow_outside, warned
+):
+    (folder / "conf/more/link").symlink_to(target)
+
+    spec = _convert(folder / "conf", "./more:/x:ro", allow_outside=allow_outside)
+
+    assert "/x/link" in _list_files(spec)
+    assert [notice.reason.partition(";")[0] for notice in spec.warnings] == warned
+
+
+@pytest.mark.parametrize("target", ["more", "gone", "link"])
+def test_a_link_to_no_file_stays_behind_with_a_warning(folder, target):
+    (folder / "conf/link").symlink_to(target)
+
+    spec = _convert(folder, "./conf:/x:ro")
+
+    assert sorted(_list_files(spec)) == ["/x/a.conf", "/x/more/run.sh"]
+    assert [notice.reason for notice in spec.warnings] == [
+        "is mounted without link: a link travels only if it leads to a file"
+    ]
+
+
 def test_a_name_that_is_not_utf_8_travels(folder):
     (folder / "conf" / os.fsdecode(b"gr\xfcn")).write_text("x")
 
@@ -142,15 +222,24 @@ def test_a_path_of_the_nodes_stays_a_mount(folder):
         (
             "./conf:/x",
             "must be read-only, since the nodes only get a copy of FOLDER/conf; "
-            "end it with :ro",
+            "use a named volume for data, or else add :ro "
+            "(read_only: true in the long form).",
+        ),
+        (
+            "{type: bind, source: ./conf, target: /x}",
+            "must be read-only, since the nodes only get a copy of FOLDER/conf; "
+            "use a named volume for data, or else add :ro "
+            "(read_only: true in the long form).",
         ),
         (
             "./gone:/x",
-            "must be read-only, since the nodes only get a copy of FOLDER/gone; end it with :ro",
+            "must name a file or folder that exists, or a named volume for data; "
+            "FOLDER/gone does not exist.",
         ),
         (
             "./gone:/x:ro",
-            "must name a file or folder that exists; FOLDER/gone does not.",
+            "must name a file or folder that exists, or a named volume for data; "
+            "FOLDER/gone does not exist.",
         ),
         (
             "../x:/x:ro",
