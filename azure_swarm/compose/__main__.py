@@ -134,7 +134,7 @@ def _add_command(
         "--profile",
         action="append",
         default=[],
-        help="a profile to activate",
+        help="a profile to activate, in place of those in COMPOSE_PROFILES",
     )
     command.add_argument(
         "--as-deployed",

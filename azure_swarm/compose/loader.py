@@ -4,8 +4,11 @@ One reader knows every key and form. `choose_dialect` says in which dialect a fi
 read: the words of the file decide, never what a dialect refuses.
 """
 
+import collections
 import dataclasses
+import os
 import pathlib
+import re
 from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence
 from typing import Any
 
@@ -29,6 +32,14 @@ _Chain = tuple[tuple[str, str], ...]
 _LONGEST_CHAIN = 100
 # Entries of lists and mappings that services may inherit, all together.
 _MAXIMUM_INHERITED = 200_000
+# The names of the files to which Docker Compose adds an override file by itself.
+_DEFAULT_FILE = re.compile(r"(docker-)?compose\.ya?ml")
+_OVERRIDE_FILES = (
+    "compose.override.yml",
+    "compose.override.yaml",
+    "docker-compose.override.yml",
+    "docker-compose.override.yaml",
+)
 
 
 def load(
@@ -48,7 +59,7 @@ def load(
     Variables come from `environment`, or else from a `.env` file beside the first file.
     Without a `dialect`, the files decide. With `strict`, a key without effect is an
     error. With `allow_outside`, paths may leave the project's directory. `profiles`
-    lists the active ones.
+    lists the active ones; without any, the variable `COMPOSE_PROFILES` does.
 
     Raise a `ComposeError` if a file is refused.
     """
@@ -133,6 +144,35 @@ def _find_new(files: list[documents.Document]) -> Iterator[errors.Path]:
         yield from (path for path, _, _ in found)
 
 
+def _find_unread(project: model.Project, first: pathlib.Path) -> model.Notice | None:
+    """Return the warning about files that Docker Compose would merge with the first."""
+    directory = project.directory
+    environment = project.options.environment
+    if listed := environment.get("COMPOSE_FILE"):
+        names = listed.split(environment.get("COMPOSE_PATH_SEPARATOR") or ":")
+        key = "COMPOSE_FILE"
+        problem = "has no effect"
+        # No message shows the value of a variable.
+        example = "FIRST, SECOND"
+    elif _DEFAULT_FILE.fullmatch(first.name):
+        found = (name for name in _OVERRIDE_FILES if os.path.isfile(directory / name))
+        key = next(found, "")
+        if not key:
+            return None
+        names = [first.name, key]
+        problem = "is not read"
+        example = ", ".join(names)
+    else:
+        return None
+
+    merged = {os.path.abspath(directory / name) for name in names}
+    read = {os.path.abspath(document.file) for document in project.files}
+    if os.path.abspath(first) not in merged or merged <= read:
+        return None
+    advice = f"to merge files, deploy a file with include: [{{path: [{example}]}}]"
+    return model.Notice(str(first), 1, "", key, f"{problem}; {advice}")
+
+
 class _Loader:
     """Loads the files of one project, and the files that they include and extend."""
 
@@ -155,9 +195,9 @@ class _Loader:
         self._dialect = dialect
         self._root = root
         self._inherited = 0
-        # The file and name of each service that the project has or inherits from. Each
-        # merged file is also listed with the name "".
-        self._used: set[tuple[str, str]] = set()
+        # By the file and name of a service, the project's services that are it or inherit
+        # from it. Each merged file is also listed, with the name "" for both.
+        self._users: dict[tuple[str, str], set[str]] = collections.defaultdict(set)
 
     def load_project(self, files: list[documents.Document]) -> model.Project:
         """Load the files that the caller has named."""
@@ -177,9 +217,13 @@ class _Loader:
             [*self._documents, *files],
             **merged,
         )
+        if unread := _find_unread(project, files[0].file):
+            project.add(unread)
+        normalization.apply_profiles(project)
+        active = {"", *project.services}
         for notice in self._notices:
-            # A file may have more than the service that others extend.
-            if (notice.file, notice.service) in self._used:
+            # Files also have services that are inactive, or that nobody extends.
+            if self._users[notice.file, notice.service] & active:
                 project.add(notice)
         normalization.normalize(project)
         if is_spec:
@@ -254,8 +298,8 @@ class _Loader:
         `chain` has the inclusions that led to them.
         """
         merged: _Sections = {}
-        self._used |= {(str(document.file), "") for document in files}
         for document in files:
+            self._users[str(document.file), ""].add("")
             source = self._interpolate(document, directory, environment)
             read = self._read(source)
             includes = schema.INCLUDES(source.value.get("include") or [])
@@ -375,7 +419,8 @@ class _Loader:
         The service it extends may extend another one.
         """
         link = (str(source.document.file), name)
-        self._used.add(link)
+        _, heir = chain[0] if chain else link
+        self._users[link].add(heir)
         service = dict(services[name])
         if "extends" not in service:
             return service

@@ -24,17 +24,34 @@ _JOB_MODES = {"": "replicated-job", "global": "global-job"}
 _PULL_POLICIES = frozenset(("always", "missing", "if_not_present"))
 
 
-def normalize(project: model.Project) -> None:
-    """Normalize the services of a project."""
+def apply_profiles(project: model.Project) -> None:
+    """Drop the services that have profiles, but no active one."""
+    for service in project.services.values():
+        project.profiles.update(service.get("profiles", []))
+
     active = project.options.profiles
+    # A lookup counts as a use of the variable, so a file without profiles makes none.
+    if project.profiles and not active:
+        listed = project.options.environment.get("COMPOSE_PROFILES", "")
+        active = frozenset(profile.strip() for profile in listed.split(","))
+
     for name, service in list(project.services.items()):
         profiles = service.pop("profiles", [])
-        project.profiles.update(profiles)
         if profiles and "*" not in active and active.isdisjoint(profiles):
             reason = f"none of its profiles {', '.join(profiles)} is active"
             project.ignore(("services", name), reason)
             del project.services[name]
 
+    if project.profiles and not project.services:
+        reason = (
+            "has no active service; set the variable COMPOSE_PROFILES to some of "
+            f"{', '.join(sorted(project.profiles))}"
+        )
+        project.warn(("services",), reason)
+
+
+def normalize(project: model.Project) -> None:
+    """Normalize the services of a project."""
     is_stack = project.dialect is model.Dialect.STACK
     for name, service in project.services.items():
         _move_to_deploy(project, name, service)
