@@ -49,7 +49,7 @@ class Orchestrator:
         self._objects = objects
         # What the API does not show: the endpoint and the account of a new task, and
         # when it started to stop or ended.
-        self.endpoints: dict[str, Any] = {}
+        self._endpoints: dict[str, Any] = {}
         self._accounts: dict[str, Any] = {}
         self._stopping: dict[str, float] = {}
         self._ended: dict[str, float] = {}
@@ -262,7 +262,7 @@ class Orchestrator:
             "UpdatedAt": task_id,
         }
         self._objects.tasks[task_id] = task if is_global else task | {"Slot": slot}
-        self.endpoints[task_id] = copy.deepcopy(service["Spec"].get("EndpointSpec"))
+        self._endpoints[task_id] = copy.deepcopy(service["Spec"].get("EndpointSpec"))
         self._accounts[task_id] = self._objects.accounts.get(service["ID"])
         self._assign(self._objects.tasks[task_id])
         return self._objects.tasks[task_id]
@@ -316,9 +316,9 @@ class Orchestrator:
         taken = [
             port
             for other in others
-            for port in _list_host_ports(self.endpoints.get(other["ID"]))
+            for port in _list_host_ports(self._endpoints.get(other["ID"]))
         ]
-        return not set(taken) & set(_list_host_ports(self.endpoints.get(task["ID"])))
+        return not set(taken) & set(_list_host_ports(self._endpoints.get(task["ID"])))
 
     def _update(self, service: Service) -> None:
         """Replace outdated tasks, as many at once as the service allows."""
@@ -414,7 +414,7 @@ class Orchestrator:
             for key in _read_fields(wanted) | _read_fields(actual)
         )
         if _read_placement(wanted) == _read_placement(actual):
-            same_endpoint = self.endpoints.get(task["ID"]) == service["Spec"].get(
+            same_endpoint = self._endpoints.get(task["ID"]) == service["Spec"].get(
                 "EndpointSpec"
             )
             return not (same_template and same_endpoint)

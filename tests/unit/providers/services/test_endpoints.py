@@ -32,7 +32,7 @@ def _read_ports(provider, service):
     found = {}
     for task in objects.tasks.values():
         if task["ServiceID"] == service.id and task["Status"]["State"] == "running":
-            ports = objects.orchestrator.endpoints[task["ID"]]["Ports"]
+            ports = objects.orchestrator._endpoints[task["ID"]]["Ports"]
             found[task["ID"]] = [port["PublishedPort"] for port in ports]
     return found
 
