@@ -114,7 +114,7 @@ class Cluster:
     network: networks.ClusterNetwork
     """Resource group, virtual network and access."""
     ingress: load_balancers.Ingress | None
-    """The load balancer; None if no application publishes a port."""
+    """The load balancer; None if no application has a port for the internet."""
     hosts: dict[str, container_host.ContainerHost]
     """The hosts, by their names in the plan."""
     registry: container_image.Registry
@@ -190,7 +190,7 @@ class Cluster:
 
     @property
     def urls(self) -> dict[str, pulumi.Output[str]]:
-        """The addresses of the published ports by service, such as `shop_edge:80` or
+        """The addresses of the forwarded ports by service, such as `shop_edge:80` or
         `dns_server:53/udp`.
         """
         if self.ingress is None:
@@ -198,6 +198,8 @@ class Cluster:
         urls = {}
         for application in self.applications.values():
             for service, port in application.ports:
+                if port not in self._forwarding.tcp_ports:
+                    continue
                 template = _URLS.get(port, f"http://{{address}}:{port}")
                 url = pulumi.Output.format(template, address=self.ingress.address)
                 urls[f"{service}:{port}"] = url
@@ -210,14 +212,16 @@ class Cluster:
     def _plan_forwarding(self) -> forwarding.Forwarding:
         """Decide what the load balancer forwards, and tell what the files do not show."""
         hosts = volume_disk.label_host(self._plan)
-        planned = forwarding.make_forwarding(self._applications.models, hosts)
+        name = f"{self._prefix}edge"
+        kept = load_balancers.list_open_tcp_ports(name, self._applications.ports)
+        planned = forwarding.make_forwarding(self._applications.models, hosts, kept)
         for note in planned.notes:
             pulumi.info(note)
         for warning in planned.warnings:
             pulumi.warn(warning)
 
         for service, ports in planned.udp_ports.items():
-            if new := load_balancers.list_new_udp_ports(f"{self._prefix}edge", ports):
+            if new := load_balancers.list_new_udp_ports(name, ports):
                 pulumi.warn(
                     f"This update opens UDP {forwarding.name_ports(new)} of {service} "
                     "to the whole internet. A port stays closed if it has an address, "
@@ -228,7 +232,7 @@ class Cluster:
     def _create_network(self, name: str) -> networks.ClusterNetwork:
         """Create the network, which refuses a wrong plan unless the cluster runs already."""
         access = self._args["access_options"]
-        ports = self._applications.ports
+        ports = self._forwarding.tcp_ports
         udp_ports = sorted(set().union(*self._forwarding.udp_ports.values()))
         image = self._host_options.host_image
         machines = []
@@ -263,11 +267,11 @@ class Cluster:
         return networks.ClusterNetwork(f"{self._prefix}net", args, self._opts)
 
     def _create_ingress(self) -> load_balancers.Ingress | None:
-        if not self._applications.ports and not self.network.open_udp_ports:
+        if not self._forwarding.tcp_ports and not self.network.open_udp_ports:
             return None
         args: load_balancers.IngressArgs = {
             "network": self.network,
-            "ports": self._applications.ports,
+            "ports": self._forwarding.tcp_ports,
             "udp_ports": self.network.open_udp_ports,
             "udp_probes": self._forwarding.udp_probes,
             "zones": self._args.get("zones", ()),

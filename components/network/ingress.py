@@ -153,6 +153,12 @@ class Ingress(pulumi.ComponentResource):
         self.register_outputs({"address": self.address})
 
 
+def list_open_tcp_ports(name: str, ports: Sequence[int]) -> list[int]:
+    """List those of the TCP ports that the ingress with this name forwards already."""
+    rules = present.list_balancing_rules(f"{name}-lb")
+    return [port for port in ports if f"tcp-{port}" in rules]
+
+
 def list_new_udp_ports(name: str, ports: Sequence[int]) -> list[int]:
     """List those of the UDP ports that the ingress with this name does not forward yet."""
     rules = present.list_balancing_rules(f"{name}-lb")

@@ -1,7 +1,8 @@
-"""Which hosts and UDP ports get the load balancer's traffic, and what it cannot reach. Pure."""
+"""Which hosts and ports get the load balancer's traffic, and what it cannot reach. Pure."""
 
 import dataclasses
-from collections.abc import Iterator, Mapping, Sequence
+import ipaddress
+from collections.abc import Collection, Iterator, Mapping, Sequence
 
 from azure_swarm import compose
 from azure_swarm.components.host import plans
@@ -15,10 +16,12 @@ _EVERY_ADDRESS = ("", "0.0.0.0", "::")
 
 @dataclasses.dataclass(frozen=True)
 class Forwarding:
-    """What the load balancer forwards, beside every published TCP port."""
+    """What the load balancer forwards."""
 
     pool: Sequence[str]
     """The hosts that receive traffic."""
+    tcp_ports: Sequence[int]
+    """The TCP ports."""
     udp_ports: Mapping[str, Sequence[int]]
     """The UDP ports, by service."""
     udp_probes: Mapping[int, int]
@@ -26,7 +29,7 @@ class Forwarding:
     notes: Sequence[str]
     """Why hosts receive traffic although their role does not."""
     warnings: Sequence[str]
-    """The published ports that clients may not reach."""
+    """The published ports that clients may not reach, or reach against the file's will."""
 
 
 @dataclasses.dataclass(frozen=True)
@@ -55,9 +58,16 @@ class _Publisher:
 def make_forwarding(
     models: Mapping[str, compose.StackSpec],
     hosts: Sequence[plans.HostPlan],
+    open_ports: Collection[int] = (),
 ) -> Forwarding:
-    """Return what the load balancer needs to reach the services on these hosts."""
-    publishers, warnings = _drop_closed_ports(_list_publishers(models, hosts))
+    """Return what the load balancer needs to reach the services on these hosts.
+
+    `open_ports` are the TCP ports that it forwards already. They may have clients, so
+    they stay open whatever their address.
+    """
+    publishers = _list_publishers(models, hosts)
+    publishers = [_drop_local_ports(one, open_ports) for one in publishers]
+    publishers, warnings = _drop_closed_ports(publishers)
 
     role = plans.find_balanced_role(hosts)
     usual = {host.name for host in hosts if host.role == role}
@@ -77,17 +87,35 @@ def make_forwarding(
             "That includes a share of all ports in ingress mode."
         )
 
+    tcp_ports = []
     udp_ports = {}
     udp_probes = {}
     for publisher in publishers:
         warnings += _list_unreached(publisher, pool)
+        limited = [port.published for port in publisher.ports if _has_address(port)]
+        if limited:
+            warnings.append(
+                f"The whole internet reaches TCP {name_ports(limited)} of "
+                f"{publisher.name}, despite the address in the file. To close a port, "
+                "remove it from 'ports' and deploy; it stays closed if you then add it "
+                "with the address 127.0.0.1."
+            )
+
+        tcp_ports += publisher.list_ports("tcp")
         if numbers := publisher.list_ports("udp"):
             udp_ports[publisher.name] = numbers
         for port in publisher.ports:
             probe = publisher.find_probe(port)
             if port.protocol == "udp" and probe and not _is_shared(port, publishers):
                 udp_probes[port.published] = probe
-    return Forwarding(sorted(pool), udp_ports, udp_probes, notes, warnings)
+    return Forwarding(
+        pool=sorted(pool),
+        tcp_ports=sorted(tcp_ports),
+        udp_ports=udp_ports,
+        udp_probes=udp_probes,
+        notes=notes,
+        warnings=warnings,
+    )
 
 
 def name_ports(numbers: Sequence[int]) -> str:
@@ -114,6 +142,31 @@ def _list_publishers(
     return publishers
 
 
+def _drop_local_ports(publisher: _Publisher, open_ports: Collection[int]) -> _Publisher:
+    """Return a service without the ports that its file keeps from the internet."""
+    ports = []
+    for port in publisher.ports:
+        if port.protocol == "tcp":
+            is_local = _is_loopback(port.host_ip) and port.published not in open_ports
+        else:
+            is_local = _has_address(port)
+        if not is_local:
+            ports.append(port)
+    return dataclasses.replace(publisher, ports=ports)
+
+
+def _has_address(port: compose.PublishedPort) -> bool:
+    return port.host_ip not in _EVERY_ADDRESS
+
+
+def _is_loopback(address: str) -> bool:
+    try:
+        return ipaddress.ip_address(address.strip("[]")).is_loopback
+    except ValueError:
+        # The long form of a port takes any text.
+        return address == "localhost"
+
+
 def _drop_closed_ports(
     publishers: Sequence[_Publisher],
 ) -> tuple[list[_Publisher], list[str]]:
@@ -131,8 +184,6 @@ def _drop_closed_ports(
 
         tcp = [port for port in publisher.ports if port.protocol == "tcp"]
         udp = [port for port in publisher.ports if port.protocol == "udp"]
-        # With an address, as in 127.0.0.1:514:514/udp, a port is not meant for the internet.
-        udp = [port for port in udp if port.host_ip in _EVERY_ADDRESS]
         if len(udp) > max(room, 0):
             warnings.append(
                 f"Clients cannot reach the {len(udp)} UDP ports of {publisher.name}: "

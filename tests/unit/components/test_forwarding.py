@@ -7,7 +7,7 @@ import yaml
 
 from azure_swarm import testing
 from azure_swarm.components import cluster, options
-from azure_swarm.components.host import plans
+from azure_swarm.components.host import plans, present
 from azure_swarm.components.swarm import compose_stack, forwarding
 
 _BALANCER = "azure-native:network:LoadBalancer"
@@ -247,3 +247,62 @@ def test_a_udp_port_alone_is_open_and_goes_to_all_members(deploy):
         (rule["protocol"], rule["sourceAddressPrefix"], rule["destinationPortRange"])
         for rule in group["securityRules"][-3:-1]
     ] == [("Udp", "Internet", "5353"), ("Tcp", "AzureLoadBalancer", "7946")]
+
+
+@pytest.mark.parametrize(
+    "port",
+    [
+        "127.0.0.1:5432:5432",
+        "127.0.1.1:5432:5432",
+        "[::1]:5432:5432",
+        {**on_host(5432), "host_ip": "127.0.0.1"},
+        {**on_host(5432), "host_ip": "localhost"},
+    ],
+)
+def test_a_tcp_port_on_a_loopback_address_stays_closed(plan, port):
+    planned = plan(db=make_service(port, where="node.role == manager"))
+
+    assert (planned.tcp_ports, planned.pool, planned.warnings) == ([], _WORKERS, [])
+
+
+def test_a_tcp_port_on_another_address_is_open_with_a_warning(plan):
+    planned = plan(db=make_service("10.0.0.4:5432:5432", "0.0.0.0:80:80"))
+
+    assert planned.tcp_ports == [80, 5432]
+    assert planned.warnings == [
+        "The whole internet reaches TCP port 5432 of app_db, despite the address in the "
+        "file. To close a port, remove it from 'ports' and deploy; it stays closed if "
+        "you then add it with the address 127.0.0.1."
+    ]
+
+
+def test_a_closed_port_is_no_probe_of_a_udp_port(plan):
+    assert plan(dns=make_service("127.0.0.1:53:53", "53:53/udp")).udp_probes == {}
+
+
+def test_closed_ports_alone_need_no_load_balancer(deploy):
+    assert deploy(db=make_service("127.0.0.1:5432:5432")).all(_BALANCER) == []
+
+
+@pytest.mark.parametrize(
+    ("rules", "ports"),
+    [([], [80]), (["tcp-80", "udp-5432"], [80]), (["tcp-5432"], [80, 5432])],
+)
+def test_a_loopback_port_is_open_only_if_it_has_a_rule_already(
+    write, monkeypatch, rules, ports
+):
+    monkeypatch.setattr(present, "list_balancing_rules", {"edge-lb": rules}.get)
+    args: cluster.ClusterArgs = {
+        "access_options": options.AccessOptions(operator_networks=("10.0.0.0/8",)),
+        "applications": {
+            "app": write({"a": make_service("80:80", "127.0.0.1:5432:5432")})
+        },
+    }
+    clusters = []
+
+    deployed = testing.deploy(lambda: clusters.append(cluster.Cluster("", args)))
+
+    balanced = deployed.one(_BALANCER).inputs["loadBalancingRules"]
+    assert [rule["frontendPort"] for rule in balanced] == ports
+    assert list(clusters[0].network.open_ports) == ports
+    assert list(clusters[0].urls) == [f"app_a:{port}" for port in ports]
