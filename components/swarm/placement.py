@@ -182,7 +182,14 @@ def _check_service(
         if service.is_global or service.replicas == 0:
             return []
         nodes = _count(len(hosts), "node")
-        return [f"{service.title} fits on none of {nodes}: {_group(reasons)}."]
+        refusal = f"{service.title} fits on none of {nodes}: {_group(reasons)}."
+        if _needs_missing_label(service, hosts):
+            refusal += (
+                " Remove the constraint, or use node.role: the only setting that gives "
+                "a label is storageHost (storage=true); others need HostPlan(labels=…) "
+                "in a program."
+            )
+        return [refusal]
 
     others = [other for other in services if other.is_global and other is not service]
     room: float = 0
@@ -212,6 +219,17 @@ def _check_service(
         return []
     wanted = _count(tasks, "task")
     return [f"{service.title} has room for {room:g} of {wanted}: {_group(reasons)}."]
+
+
+def _needs_missing_label(service: _Service, hosts: Sequence[plans.HostPlan]) -> bool:
+    """True if no host satisfies one of the service's constraints on node labels."""
+    for text in service.constraints:
+        constraint = constraints.parse(text)
+        if constraint is None or not constraint.key.startswith("node.labels."):
+            continue
+        if not any(host.satisfies(constraint) for host in hosts):
+            return True
+    return False
 
 
 def _check_total(
