@@ -70,8 +70,7 @@ def make_container(project: model.Project, name: str) -> dict[str, Any]:
         ulimits.append({"Name": key, "Soft": limits["soft"], "Hard": limits["hard"]})
 
     optional = {
-        "Command": service.get("entrypoint"),
-        "Args": service.get("command"),
+        **_make_command(project, name),
         "Hostname": service.get("hostname"),
         "Hosts": hosts,
         "Env": sorted(variables),
@@ -111,6 +110,18 @@ def make_container(project: model.Project, name: str) -> dict[str, Any]:
         **filled(optional),
         **present(kept_if_empty),
     }
+
+
+def _make_command(project: model.Project, name: str) -> dict[str, Any]:
+    """Return `Command`, which replaces the image's entrypoint unless empty, and `Args`."""
+    entrypoint = project.services[name].get("entrypoint")
+    command = project.services[name].get("command")
+    if entrypoint == []:
+        if command and project.dialect is model.Dialect.SPEC:
+            return {"Command": command}
+        reason = "the image's entrypoint runs if this is empty; name the program here"
+        project.ignore(("services", name, "entrypoint"), reason)
+    return {"Command": entrypoint, "Args": command}
 
 
 def _normalize_capabilities(names: list[str]) -> set[str]:

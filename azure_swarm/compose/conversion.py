@@ -82,7 +82,7 @@ class StackSpec:
     built_by: dict[str, str] = dataclasses.field(default_factory=dict)
     """For each service that runs an image which another one builds, that builder."""
     reading: str = ""
-    """A sentence that names the dialect and the reason; empty if the caller chose it."""
+    """Why a file with version 3 is read as Docker Compose reads it; otherwise empty."""
     needs: list[versions.Need] = dataclasses.field(default_factory=list)
     """The keys that need a newer engine than the oldest supported one."""
 
@@ -283,6 +283,12 @@ def _make_networks(project: model.Project) -> model.Section:
             "Options": ipam.get("options"),
         }
 
+        driver = declaration.get("driver") or "overlay"
+        if driver == "bridge":
+            reason = "a bridge does not connect nodes, so the network is an overlay"
+            project.ignore(("networks", key, "driver"), reason)
+            driver = "overlay"
+
         optional = {
             "Options": declaration.get("driver_opts"),
             "Internal": declaration.get("internal"),
@@ -292,7 +298,7 @@ def _make_networks(project: model.Project) -> model.Section:
         }
         networks[key] = {
             "Name": project.object_name("networks", key),
-            "Driver": declaration.get("driver") or "overlay",
+            "Driver": driver,
             "Labels": project.make_labels(declaration.get("labels")),
             **filled(optional),
         }
@@ -412,7 +418,7 @@ def _list_warnings(project: model.Project) -> list[model.Notice]:
             if port.get("host_ip"):
                 number = port.get("published") or port.get("target", 0)
                 reason = (
-                    f"has port {number} on every address, not only on "
+                    f"has port {number} on every address of the nodes, not only on "
                     f"{port['host_ip']}, since a swarm cannot choose one"
                 )
                 project.warn((*path, "ports"), reason)
@@ -425,6 +431,14 @@ def _list_warnings(project: model.Project) -> list[model.Notice]:
                 "or is replaced; remove the key unless the service runs once"
             )
             project.warn((*path, "restart"), reason)
+        action = deploy.get("update_config", {}).get("failure_action")
+        policy = service_specs.make_restart(project, name) or {}
+        if action == "rollback" and policy.get("Condition") == "none":
+            reason = (
+                "undoes an update whose task ends within the time of monitor, even "
+                "with success; remove the key if the service runs once"
+            )
+            project.warn((*path, "deploy", "update_config", "failure_action"), reason)
         for index, volume in enumerate(service.get("volumes", [])):
             mounted.add(volume.get("source"))
             for option in volume.get("ignored", []):

@@ -24,7 +24,7 @@ _LEAST_MEMORY = 4 * 1024**2
 _LEAST_INTERVAL = 10**6
 _CONDITIONS = ("none", "on-failure", "any")
 _FAILURE_ACTIONS = ("pause", "continue", "rollback")
-_NODE_DRIVERS = ("bridge", "host", "ipvlan", "macvlan", "none", "null")
+_NODE_DRIVERS = ("host", "ipvlan", "macvlan", "none", "null")
 
 _CAPABILITY = re.compile(
     "(CAP_)?(ALL|AUDIT_(CONTROL|READ|WRITE)|BLOCK_SUSPEND|BPF|CHECKPOINT_RESTORE|CHOWN|"
@@ -39,6 +39,11 @@ _SYSCTL = re.compile(
     r"kernel\.(domainname|msgmax|msgmnb|msgmni|sem|shmall|shmmax|shmmni|shm_rmid_forced)"
 )
 _LARGEST_PORT = 2**16 - 1
+# A host in a command: http://web, redis://user@web, -h web, --host=web or web:80.
+_HOST = re.compile(
+    r"(://([^\s/@]*@)?|\s-h\s+|\s--host[=\s])(?P<after_prefix>[\w.-]+)|"
+    r"\s(?P<before_port>[\w.-]+):\d"
+)
 
 # The parts of a Go template, and the fields that a swarm fills in.
 _ACTION = re.compile(r"\{\{(.*?)\}\}", re.DOTALL)
@@ -314,6 +319,9 @@ def find_hindrances(project: model.Project) -> Refusals:
         if test and test[0] not in ("CMD", "CMD-SHELL", "NONE"):
             text = "a list must begin with CMD, CMD-SHELL or NONE"
             yield (*path, "healthcheck", "test"), text
+        if test and (own := _find_own_name(name, service, " ".join(test))):
+            text = f"the name {own} leads only to tasks that are healthy; use localhost"
+            yield (*path, "healthcheck", "test"), text
 
         for entry in service.get("extra_hosts", []):
             _, colon, address = entry.partition(":")
@@ -341,3 +349,20 @@ def find_hindrances(project: model.Project) -> Refusals:
             hard = limits.get("hard", 0) % 2**64
             if soft > hard:
                 yield (*path, "ulimits", key), "soft must not be more than hard"
+
+
+def _find_own_name(name: str, service: dict[str, Any], command: str) -> str | None:
+    """Return a name of the service that a command uses as a host and asks the swarm for."""
+    names = {name}
+    for attachment in service.get("networks", {}).values():
+        names.update((attachment or {}).get("aliases", []))
+    # These are in the container's /etc/hosts.
+    names.discard(service.get("hostname", ""))
+    for entry in service.get("extra_hosts", []):
+        names.discard(entry.partition(":")[0])
+
+    for match in _HOST.finditer(command):
+        host = match["after_prefix"] or match["before_port"]
+        if host in names:
+            return host
+    return None

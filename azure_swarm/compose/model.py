@@ -135,7 +135,7 @@ class Project:
     profiles: set[str] = dataclasses.field(default_factory=set, init=False)
     """The profiles that services have, active or not."""
     reading: str = dataclasses.field(default="", init=False)
-    """A sentence that names the dialect and the reason; empty if the caller chose it."""
+    """Why a file with version 3 is read as Docker Compose reads it; otherwise empty."""
     dependencies: dict[str, dict[str, str]] = dataclasses.field(
         default_factory=dict,
         init=False,

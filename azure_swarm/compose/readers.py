@@ -353,10 +353,10 @@ def mode(value: Any) -> int:
     return truncated(value)
 
 
-def command(value: Any) -> str | list[str]:
+def command(value: Any) -> str | list[str] | None:
     """Accept a command line or a list of words. None means the image's own command."""
     if value is None:
-        return []
+        return None
     if isinstance(value, str):
         return text(value)
     if isinstance(value, list):

@@ -28,6 +28,8 @@ _SUBSTITUTES: dict[str, dict[str, Any]] = {
     "configs": {"external": True},
     "secrets": {"external": True},
 }
+# The keys of a service that name entries by their keys, and the section of these.
+_REFERENCES = {"networks": "networks", "depends_on": "services"}
 _IMAGE_KEYS = ("image", "build", "extends")
 
 
@@ -107,7 +109,8 @@ class _Search:
                 if file is None or not isinstance(error, errors.KeyRefused):
                     refusals[str(error)] = error
                     break
-                if not file.is_consequence(error.path):
+                is_dangling = any(one.has_lost(error.path) for one in self._files)
+                if not is_dangling and not file.is_consequence(error.path):
                     original = file.describe(error)
                     refusals[str(original)] = original
                 if not self._remove(file, error.path):
@@ -150,6 +153,14 @@ class _PrunedFile:
         """True if a refusal at `path` may result from a removal there or below it."""
         original = self._find_original(path)
         return any(removed[: len(original)] == original for removed in self._removed)
+
+    def has_lost(self, reference: errors.Path) -> bool:
+        """True if a path refers to an entry that is gone, since its very name is refused."""
+        match reference:
+            case ("services", _, str(key), name) if key in _REFERENCES:
+                entry = (_REFERENCES[key], name)
+                return entry in self._removed and not self.document.holds(entry)
+        return False
 
     def remove(self, path: errors.Path) -> bool:
         """Remove the value at `path`, or else its nearest parent; True if one exists."""

@@ -30,7 +30,11 @@ TMPFS_EXEC_ENGINE = 27
 _NO_SETTING = "a swarm service has no such setting"
 _HOST_NETWORK = (
     "a service joins the networks that it lists; for host, "
-    "list an external network called host"
+    "list an external network called host, and ports with mode: host for the load balancer"
+)
+_OTHER_NAME = (
+    "only the name of a service resolves; "
+    "for another name, give that service aliases under its networks"
 )
 _SHARED_NETWORK = (
     "containers of a swarm cannot share a network stack, "
@@ -317,14 +321,10 @@ SERVICE = Table(
             engine={"exec": TMPFS_EXEC_ENGINE},
         ),
         # Both dialects ignore these.
-        **_ignored("the swarm names the containers of a service", "container_name"),
+        **_ignored(_OTHER_NAME, "container_name links"),
         **_ignored("services on one network reach each other on every port", "expose"),
-        **_ignored("services on one network reach each other by name", "links"),
         **_ignored(f"{_NO_SETTING}; add what it needs with cap_add", "privileged"),
-        **_ignored(
-            f"{_NO_SETTING}; for GPUs, use deploy.resources.reservations.devices",
-            "devices",
-        ),
+        **_ignored(_NO_SETTING, "devices"),
         "network_mode": Key(
             ignored=_HOST_NETWORK,
             ignored_values={

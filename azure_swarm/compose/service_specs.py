@@ -101,7 +101,7 @@ def _make_task(project: model.Project, name: str) -> dict[str, Any]:
             "Resources": resources,
             "Placement": filled(placement),
             "Networks": _make_attachments(project, name),
-            "RestartPolicy": _make_restart(project, name),
+            "RestartPolicy": make_restart(project, name),
             "LogDriver": log_driver,
         }
     )
@@ -151,7 +151,7 @@ def _make_attachments(
     return sorted(attachments, key=lambda attachment: str(attachment["Target"]))
 
 
-def _make_restart(project: model.Project, name: str) -> dict[str, Any] | None:
+def make_restart(project: model.Project, name: str) -> dict[str, Any] | None:
     """Return the policy of `deploy`, or else that of `restart`.
 
     Docker says that it ignores `restart`, but it ignores only `no`, and so restarts

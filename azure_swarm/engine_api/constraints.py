@@ -16,7 +16,7 @@ from typing import Any
 from azure_swarm.engine_api import ApiObject
 
 _CONSTRAINT = re.compile(
-    r"\s*([A-Za-z_][\w.\-]+)\s*(==|!=)\s*([\w:\-\s.*()?+\[\]\\^$|/]+?)\s*",
+    r"\s*([A-Za-z_][\w.\-]+)\s*(==|!=)\s*(?=\S)([\w:\-\s.*()?+\[\]\\^$|/]+?)\s*",
     re.ASCII,
 )
 # The prefixes of keys that end with the name of a label.

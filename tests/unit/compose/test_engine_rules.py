@@ -39,6 +39,21 @@ def _list_warnings(folder, keys):
             "healthcheck.test",
             "a list must begin with CMD, CMD-SHELL or NONE",
         ),
+        (
+            "healthcheck: {test: curl -f http://a/}",
+            "healthcheck.test",
+            "the name a leads only to tasks that are healthy; use localhost",
+        ),
+        (
+            "healthcheck: {test: [CMD, pg_isready, -h, a]}",
+            "healthcheck.test",
+            "the name a leads only to tasks that are healthy; use localhost",
+        ),
+        (
+            "healthcheck: {test: 'wget w:80'}, networks: {default: {aliases: [w]}}",
+            "healthcheck.test",
+            "the name w leads only to tasks that are healthy; use localhost",
+        ),
         ("extra_hosts: ['db:server']", "extra_hosts", "'server' is no IP address"),
         ("cap_add: [NET_ADMN]", "cap_add", "Linux has no capability NET_ADMN"),
         (
@@ -70,6 +85,9 @@ def test_what_keeps_tasks_from_starting_is_a_warning(tmp_path, keys, key, reason
         "volumes: [{type: volume, target: /x}], working_dir: /app, isolation: default",
         "healthcheck: {test: curl x}",
         "healthcheck: {test: [NONE]}",
+        "healthcheck: {test: a -U a http://a.example/a http://a:pw@localhost}",
+        "healthcheck: {test: curl http://a/}, hostname: a",
+        "healthcheck: {test: curl http://a/}, extra_hosts: ['a:127.0.0.1']",
         "extra_hosts: ['db:::1', 'host.docker.internal:host-gateway']",
         "cap_add: [cap_net_admin], cap_drop: [ALL]",
         "sysctls: {net.core.somaxconn: 1024, kernel.shmmax: 1}",
@@ -118,3 +136,11 @@ def test_networks_may_share_a_subnet_in_ranges(tmp_path):
     second = "subnet: 10.0.9.0/24, ip_range: 10.0.9.128/25"
 
     assert sorted(_convert_pools(tmp_path, first, second).networks) == ["p", "q"]
+
+
+@pytest.mark.parametrize("text", ["node.hostname == ", "node.labels.a!=  "])
+def test_a_constraint_without_a_value_is_refused(tmp_path, text):
+    keys = f"deploy: {{placement: {{constraints: ['{text}']}}}}"
+
+    with pytest.raises(compose.KeyRefused, match="must be such as node"):
+        _list_warnings(tmp_path, keys)

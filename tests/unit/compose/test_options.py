@@ -102,7 +102,7 @@ def test_many_equal_warnings_are_one(tmp_path):
         ("service:vpn", "the traffic of this service does not go through vpn"),
         ("container:vpn", "the traffic of this service does not go through vpn"),
         ("none", "to cut it off, list only a network with internal: true"),
-        ("host", "list an external network called host"),
+        ("host", "called host, and ports with mode: host for the load balancer"),
     ],
 )
 def test_the_warning_of_a_network_mode_says_what_is_lost(tmp_path, mode, end):

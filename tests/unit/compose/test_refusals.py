@@ -129,3 +129,24 @@ def test_many_refusals_are_found_quickly(tmp_path):
 
     assert len(refused) == 100
     assert time.process_time() - started < 20
+
+
+@pytest.mark.parametrize(
+    ("texts", "key"),
+    [
+        (["services: {a: {image: x, networks: [a.b]}}\nnetworks: {a.b: }"], "networks"),
+        (
+            ["services: {a: {image: x, networks: [a.b]}}", "networks: {a.b: }"],
+            "networks",
+        ),
+        (["services: {a.b: {image: x}, c: {image: x, depends_on: [a.b]}}"], "services"),
+    ],
+)
+def test_references_to_a_refused_name_are_not_refused(tmp_path, texts, key):
+    files = [tmp_path / f"{number}.yaml" for number, _ in enumerate(texts)]
+    for file, text in zip(files, texts, strict=True):
+        file.write_text(text)
+
+    refused = refusals.find_refusals(files, "st", model.Options({}), None)
+
+    assert [refusal.path for refusal in refused] == [(key, "a.b")]

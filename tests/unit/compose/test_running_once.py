@@ -115,3 +115,20 @@ def test_a_key_that_contradicts_a_job_stays_and_has_a_warning(tmp_path, keys, ke
 
     assert spec.services["a"]["Mode"] == {"Replicated": {}}
     assert _list_warned(spec) == [key]
+
+
+@pytest.mark.parametrize(
+    ("restart", "policy", "warned"),
+    [
+        ("restart: no,", "", True),
+        ("", "restart_policy: {condition: none}", True),
+        ("", "restart_policy: {condition: on-failure}", False),
+        ("", "", False),
+    ],
+)
+def test_a_rollback_of_what_runs_once_has_a_warning(tmp_path, restart, policy, warned):
+    update = "update_config: {failure_action: rollback}"
+
+    spec = _convert(tmp_path, f"{restart} deploy: {{{update}, {policy}}}")
+
+    assert _list_warned(spec) == ["deploy.update_config.failure_action"] * warned

@@ -1,6 +1,6 @@
-# warned: services.a.ports has port 8001 on every address, not only on 127.0.0.1, since a swarm cannot choose one.
-# warned: services.a.ports has port 8004 on every address, not only on ::1, since a swarm cannot choose one.
-# warned: services.a.ports has port 83 on every address, not only on 10.0.0.1, since a swarm cannot choose one.
+# warned: services.a.ports has port 8001 on every address of the nodes, not only on 127.0.0.1, since a swarm cannot choose one.
+# warned: services.a.ports has port 8004 on every address of the nodes, not only on ::1, since a swarm cannot choose one.
+# warned: services.a.ports has port 83 on every address of the nodes, not only on 10.0.0.1, since a swarm cannot choose one.
 # The host address of a port is a warning unless it means every address.
 services:
   a:

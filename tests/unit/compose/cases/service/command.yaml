@@ -1,4 +1,5 @@
 # A command line is split as Go's shlex splits it.
+# warned: services.b.entrypoint has no effect: the image's entrypoint runs if this is empty; name the program here.
 services:
   a:
     image: nginx

@@ -1,4 +1,4 @@
-# warned: services.a.container_name has no effect: the swarm names the containers of a service.
+# warned: services.a.container_name has no effect: only the name of a service resolves; for another name, give that service aliases under its networks.
 # warned: services.a.expose has no effect: services on one network reach each other on every port.
 # Deprecated keys are dropped with a warning.
 services:

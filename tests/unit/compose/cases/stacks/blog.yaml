@@ -1,5 +1,5 @@
 # A blog with its database, as in many public files.
-# warned: services.db.container_name has no effect: the swarm names the containers of a service.
+# warned: services.db.container_name has no effect: only the name of a service resolves; for another name, give that service aliases under its networks.
 version: '3.1'
 
 services:

@@ -1,7 +1,7 @@
 # warned: services.api.build has no effect: docker stack deploy does not build images.
 # warned: services.api.privileged has no effect: a swarm service has no such setting; add what it needs with cap_add.
-# warned: services.api.network_mode has no effect: a service joins the networks that it lists; for host, list an external network called host.
-# warned: services.api.devices has no effect: a swarm service has no such setting; for GPUs, use deploy.resources.reservations.devices.
+# warned: services.api.network_mode has no effect: a service joins the networks that it lists; for host, list an external network called host, and ports with mode: host for the load balancer.
+# warned: services.api.devices has no effect: a swarm service has no such setting.
 # warned: services.api.shm_size has no effect: use a tmpfs volume at /dev/shm with a size.
 # warned: services.api.ipc has no effect: a swarm service has no such setting.
 # warned: services.api.pid has no effect: a swarm service has no such setting.

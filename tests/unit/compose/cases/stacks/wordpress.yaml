@@ -1,5 +1,5 @@
-# warned: services.wordpress.container_name has no effect: the swarm names the containers of a service.
-# warned: services.wordpress.links has no effect: services on one network reach each other by name.
+# warned: services.wordpress.container_name has no effect: only the name of a service resolves; for another name, give that service aliases under its networks.
+# warned: services.wordpress.links has no effect: only the name of a service resolves; for another name, give that service aliases under its networks.
 # A web site written for a single host, deployed to a swarm.
 version: '3'
 services:

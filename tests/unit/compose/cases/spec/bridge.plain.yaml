@@ -1,0 +1,3 @@
+services:
+  a: {image: nginx, networks: [n]}
+networks: {n: {driver: overlay}}
