@@ -52,6 +52,7 @@ _READY = "swarm:index:HostReady"
 _PROVIDER = "pulumi:providers:swarm"
 _SWARM = "swarm:index:Swarm"
 _DISK = "swarm:index:AttachedDisk"
+_BALANCER = "azure-native:network:LoadBalancer"
 _INTERFACE = "azure-native:network:NetworkInterface"
 # Pulumi's own entries and our components deploy nothing themselves.
 VIRTUAL_TYPES = ("pulumi:", "azure-swarm:")
@@ -67,7 +68,8 @@ class DesiredSwarm:
 
     `nodes` has the inputs of its nodes by host, `services` the specs of its services by
     name, and `disk` the inputs of the `AttachedDisk`. `pool` has the hosts whose
-    interfaces are in a load balancer's pool.
+    interfaces are in a load balancer's pool, and `forwarded` the TCP ports that load
+    balancers send to hosts.
     """
 
     nodes: Mapping[str, _Inputs] = dataclasses.field(default_factory=dict)
@@ -75,6 +77,7 @@ class DesiredSwarm:
     disk: _Inputs | None = None
     is_protected: bool = False
     pool: Sequence[str] = ()
+    forwarded: Sequence[int] = ()
 
     @property
     def managers(self) -> list[str]:
@@ -98,13 +101,15 @@ class DesiredSwarm:
 
     @property
     def published_ports(self) -> list[int]:
-        """List the TCP ports that the services publish."""
+        """List the TCP ports that the services publish, except those that stay closed."""
         published = set()
         for spec in self.services.values():
             endpoint = spec.get("EndpointSpec") or {}
             for port in endpoint.get("Ports") or []:
                 if port.get("Protocol", "tcp") == "tcp" and port.get("PublishedPort"):
                     published.add(int(port["PublishedPort"]))
+        if self.pool and self.forwarded:
+            published.intersection_update(self.forwarded)
         return sorted(published)
 
 
@@ -127,12 +132,19 @@ def read_swarm(export: _Export | None) -> DesiredSwarm:
         if any(address.get("loadBalancerBackendAddressPools") for address in addresses):
             pool.append(host)
 
+    forwarded = []
+    for balancer in _list_inputs(export, _BALANCER):
+        for rule in balancer.get("loadBalancingRules") or []:
+            if rule.get("protocol") == "Tcp" and "backendPort" in rule:
+                forwarded.append(int(rule["backendPort"]))
+
     return DesiredSwarm(
         nodes=nodes,
         services=specs,
         disk=find_disk(export),
         is_protected=has_protected(export),
         pool=[host for host in pool if host in nodes],
+        forwarded=forwarded,
     )
 
 

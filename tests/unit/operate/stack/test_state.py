@@ -337,3 +337,23 @@ def test_the_interfaces_say_which_hosts_get_requests(pooled, targets):
     swarm = state.read_swarm({"deployment": {"resources": resources}})
 
     assert swarm.targets == targets
+
+
+def test_hosts_are_not_asked_about_a_port_that_stays_closed():
+    ports = [{"PublishedPort": 80}, {"PublishedPort": 5432}]
+    spec = {"TaskTemplate": {}, "EndpointSpec": {"Ports": ports}}
+    export = make_export(
+        make_node("worker-0"),
+        make_service("shop_web", spec=spec),
+        make_resource(
+            "azure-native:network:NetworkInterface",
+            networkInterfaceName="worker-0-nic",
+            ipConfigurations=[{"loadBalancerBackendAddressPools": [{"id": "pool"}]}],
+        ),
+        make_resource(
+            "azure-native:network:LoadBalancer",
+            loadBalancingRules=[{"protocol": "Tcp", "backendPort": 80}],
+        ),
+    )
+
+    assert state.read_swarm(export).published_ports == [80]
