@@ -83,7 +83,7 @@ config:
     description: >-
       When services whose image has a tag get the digest that the registry gives for it, as in `docker stack deploy`.
       always: at every `up`, also if only the tag has moved; changed: when the image in the file changes; never: not at
-      all, so each node pulls what the tag means at that moment.
+      all, so each node pulls what the tag means at that moment. Copies of `mirroredImages` always follow their tag.
     default: always
   requireDigests:
     type: boolean

@@ -31,7 +31,7 @@ class Applications:
     on_disk: Mapping[str, Sequence[str]]
     """The volumes that are on the disk for volumes, by service."""
     ports: Sequence[int]
-    """The published TCP ports: the source of all balancing rules, openings and probes."""
+    """The published TCP ports, also those that stay closed to the internet."""
 
     @property
     def ready_paths(self) -> dict[int, str]:
