@@ -313,6 +313,19 @@ def test_the_program_of_another_project_runs_in_its_own_folder(wrapper, text, ma
     assert yaml.safe_load(wrapper.with_program(text)) == {"name": "web", "main": main}
 
 
+def test_a_stack_finds_a_compose_file_beside_the_checkout(wrapper, tmp_path):
+    settings = "config: {applications: [web=../compose.yaml]}"
+    (tmp_path / "checkout/Pulumi.dev.yaml").write_text(settings)
+    (tmp_path / "checkout/Pulumi.yaml").write_text("name: web")
+    (tmp_path / "compose.yaml").touch()
+    mirror = tmp_path / "home/project"
+
+    wrapper.mirror(mirror)
+
+    main = yaml.safe_load((mirror / "Pulumi.yaml").read_text())["main"]
+    assert (mirror / main / "../compose.yaml").is_file()
+
+
 @pytest.mark.parametrize(
     ("arguments", "created"),
     [
