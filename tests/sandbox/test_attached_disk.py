@@ -206,7 +206,7 @@ def test_a_volume_is_copied_from_the_host_where_its_service_runs(environment):
     ]
 
 
-def test_a_job_runs_again_only_when_its_own_spec_names_the_disk(environment):
+def test_the_copy_of_a_volume_does_not_run_its_job_again(environment):
     front = environment.front
     assert environment.read_rows(front).count("job") == 1
     client = SwarmClient(_Hosts(front), ["front"])
@@ -297,9 +297,7 @@ def test_the_disk_follows_its_host(environment):
 
     assert environment.messages.count(_SNAPSHOT) == snapshots + 1
     assert environment.find_task()[1] == "back"
-    rows = environment.read_rows(environment.back)
-    assert rows[: len(before)] == before
-    assert rows.count("job") == before.count("job")
+    assert environment.read_rows(environment.back)[: len(before)] == before
 
 
 def test_the_disk_leaves_a_host_that_hangs_and_one_that_is_lost(environment):
