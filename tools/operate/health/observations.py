@@ -193,7 +193,7 @@ class Swarm:
 
 def may_end(spec: Plain) -> bool:
     """True if a task of a ServiceSpec that ends with 0 is done, and not restarted."""
-    if any(kind.endswith("Job") for kind in spec.get("Mode") or ()):
+    if judgement.is_job(spec):
         return True
     policy = spec["TaskTemplate"].get("RestartPolicy") or {}
     return policy.get("Condition") in ("none", "on-failure")

@@ -137,10 +137,8 @@ class _Course:
         now = waiting.get_time()
         for task in result.running:
             self._started.setdefault(task, now)
-        youngest = max(
-            (self._started[task] for task in result.running), default=-math.inf
-        )
-        up_at = youngest + judgement.get_monitor_seconds(service)
+        starts = [self._started[task] for task in result.running]
+        up_at = max(starts, default=-math.inf) + judgement.get_monitor_seconds(service)
         self.seconds_until_up = max(0.0, up_at - now)
 
         # A task that runs for a moment, again and again, advances only the first time.

@@ -102,7 +102,7 @@ def get_update_state(service: ApiObject) -> str:
 
 def is_job(spec: ApiObject) -> bool:
     """True if the tasks of a ServiceSpec run to their end, again after every write."""
-    return "ReplicatedJob" in spec["Mode"] or "GlobalJob" in spec["Mode"]
+    return any(mode.endswith("Job") for mode in spec.get("Mode") or ())
 
 
 def runs_once(service: ApiObject, tasks: Sequence[ApiObject]) -> bool:

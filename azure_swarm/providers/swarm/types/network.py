@@ -335,8 +335,11 @@ def _refuse_overlap(name: str, spec: Plain, networks: list[Plain]) -> None:
 
 
 def _list_subnets(network: Mapping[str, Any]) -> list[str]:
+    """List the ranges that a network takes addresses from; these may share a subnet."""
     pools = (network.get("IPAM") or {}).get("Config") or []
-    return [pool["Subnet"] for pool in pools if pool.get("Subnet")]
+    return [
+        pool.get("IPRange") or pool["Subnet"] for pool in pools if pool.get("Subnet")
+    ]
 
 
 def _overlap(first: str, second: str) -> bool:

@@ -564,7 +564,8 @@ async def _update(
 
     differences = changes.list_changes(wanted, live["Spec"])
     failed = judgement.judge(live, tasks, nodes).verdict is judgement.Verdict.FAILED
-    if not (differences or failed or sends_account):
+    paused = judgement.get_update_state(live) == "paused"
+    if not (differences or failed or paused or sends_account):
         return judgement.Baseline(running=baseline.running)
 
     overwrite = functools.partial(changes.overwrite, wanted=wanted)

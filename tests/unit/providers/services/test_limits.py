@@ -171,6 +171,19 @@ def test_an_update_without_its_image_fails_and_keeps_the_other_tasks(
     assert _list_images(provider) == ["web@sha256:1"] * 2
 
 
+def test_the_next_run_goes_on_once_the_registry_has_the_image(provider):
+    web = _create(provider, _spec(replicas=3))
+    for machine in provider.machines.all.values():
+        machine.journal = 'msg="pulling image failed" error="manifest unknown"'
+    _fail_nodes(provider, "offline", 600)
+    _fail(provider.update, web, spec=_spec("web@sha256:2", 3))
+    provider.swarm.objects.faults = {}
+
+    provider.update(web, spec=_spec("web@sha256:2", 3))
+
+    assert _list_images(provider) == ["web@sha256:2"] * 3
+
+
 @pytest.mark.parametrize(
     ("status", "words"),
     [

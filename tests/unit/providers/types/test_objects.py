@@ -244,6 +244,21 @@ def test_a_network_spec_with_the_same_meaning_has_no_changes():
     )
 
 
+def test_networks_may_share_a_subnet_if_each_has_a_range_of_its_own():
+    provider = _manager()
+
+    def create(name, addresses):
+        pool = {"Subnet": "10.0.9.0/24", "IPRange": addresses}
+        spec = {"Driver": "overlay", "IPAM": {"Config": [pool]}}
+        provider.create("Network", {"name": name, "spec": spec})
+
+    create("front", "10.0.9.0/25")
+    create("back", "10.0.9.128/25")
+
+    with pytest.raises(kit.ResourceError, match="which network 'back' uses"):
+        create("side", "10.0.9.192/26")
+
+
 def test_two_new_networks_whose_subnets_overlap_are_refused(tmp_path):
     provider = _manager()
     file = tmp_path / "compose.yaml"
