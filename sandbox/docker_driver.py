@@ -441,12 +441,16 @@ class DockerDriver:
                 await self._engine.remove(f"/volumes/{self._shared_volume}")
             return
 
+        forwards = layout.forwards()
+        has_udp = any(forward.protocol == "udp" for forward in forwards)
         edge = await self._engine.find_running(self._edge)
-        # The image of an older checkout may lack what the script needs.
-        if edge is None or edge["Config"]["Image"] != names.services_image():
+        # The image of an older checkout lacks the relay. A new edge loses requests.
+        is_older = (
+            edge is not None and edge["Config"]["Image"] != names.services_image()
+        )
+        if edge is None or (is_older and has_udp):
             edge = await self._start_edge()
 
-        forwards = layout.forwards()
         gateway_ports = [forward.port for forward in forwards if not forward.public]
         script = ""
         for bridge in bridges:

@@ -75,7 +75,7 @@ def test_the_engine_keeps_the_security_options_that_docker_drops(engine, tmp_pat
     sent = spec.services["a"]["TaskTemplate"]["ContainerSpec"]
     kept = live["TaskTemplate"]["ContainerSpec"]
     assert len(sent["Privileges"]) == 4
-    assert comparison.find_drift(sent, kept, "") == {}
+    assert comparison.find_drift(sent, kept, "ContainerSpec") == {}
 
 
 def _inspect_after(engine, create):
