@@ -33,7 +33,6 @@ __all__ = [
     "Quorum",
     "Swarm",
     "list_drift",
-    "may_end",
 ]
 
 Plain = Mapping[str, Any]
@@ -191,14 +190,6 @@ class Swarm:
         return loops
 
 
-def may_end(spec: Plain) -> bool:
-    """True if a task of a ServiceSpec that ends with 0 is done, and not restarted."""
-    if judgement.is_job(spec):
-        return True
-    policy = spec["TaskTemplate"].get("RestartPolicy") or {}
-    return policy.get("Condition") in ("none", "on-failure")
-
-
 def _list_loop(spec: Plain, tasks: Sequence[Plain], now: float) -> list[Plain]:
     """List the tasks of a slot that have ended too early; none if that is no loop."""
     ended = []
@@ -206,7 +197,7 @@ def _list_loop(spec: Plain, tasks: Sequence[Plain], now: float) -> list[Plain]:
         state = task["Status"]["State"]
         if state in judgement.FAILED_STATES:
             ended.append(task)
-        elif state == "complete" and may_end(spec):
+        elif state == "complete" and judgement.may_end(spec):
             # What has failed before a success is over.
             break
         elif state == "complete" and _get_age(task, now) < _LOOP_SECONDS:
@@ -420,7 +411,7 @@ def _compare_services(desired: state.DesiredSwarm, swarm: Swarm) -> list[Drift]:
         external = any(path.startswith("TaskTemplate.Networks[net:") for path in before)
         # A scheduler, such as swarm-cronjob, starts such a service by scaling it.
         counts = [count for path, count in before.items() if path.startswith("Mode.")]
-        is_scheduled = may_end(spec) and 0 in counts
+        is_scheduled = judgement.may_end(spec) and 0 in counts
         for path in sorted(before.keys() | after.keys()):
             if is_scheduled and path.startswith("Mode."):
                 continue

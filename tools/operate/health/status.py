@@ -10,7 +10,7 @@ from typing import Any
 from azure_swarm.providers.swarm.services import judgement
 from tools.operate import messages
 from tools.operate.health import endpoints
-from tools.operate.health.observations import DIGEST_LENGTH, Swarm, list_drift, may_end
+from tools.operate.health.observations import DIGEST_LENGTH, Swarm, list_drift
 from tools.operate.stack import pulumi_cli, state
 
 __all__ = [
@@ -288,13 +288,13 @@ def _list_services(swarm: Swarm) -> list[dict[str, str]]:
         image, _, digest = container["Image"].partition("@")
         running = len(swarm.list_running(spec["Name"]))
         desired = (service.get("ServiceStatus") or {}).get("DesiredTasks", 0)
-        update = (service.get("UpdateStatus") or {}).get("State", "")
+        update = judgement.get_update_state(service)
 
         if swarm.judge(service).verdict is judgement.Verdict.DONE:
             states = [
                 task["Status"]["State"] for task in swarm.list_tasks(spec["Name"])
             ]
-            if not running and may_end(spec) and "complete" in states:
+            if not running and judgement.may_end(spec) and "complete" in states:
                 desired = 0
                 update = "done"
             elif update == "paused":

@@ -105,6 +105,13 @@ def is_job(spec: ApiObject) -> bool:
     return any(mode.endswith("Job") for mode in spec.get("Mode") or ())
 
 
+def may_end(spec: ApiObject) -> bool:
+    """True if a task of a ServiceSpec that ends with 0 is done, and not restarted."""
+    if is_job(spec):
+        return True
+    return _get_policy({"Spec": spec}).get("Condition") in ("none", "on-failure")
+
+
 def runs_once(service: ApiObject, tasks: Sequence[ApiObject]) -> bool:
     """True for a job, and for a service whose tasks have ended for good, and well."""
     if is_job(service["Spec"]):
@@ -230,9 +237,7 @@ def _list_ids(tasks: Iterable[ApiObject]) -> frozenset[str]:
 
 def _is_complete(service: ApiObject, task: ApiObject) -> bool:
     """True if a task has ended with success and its restart policy leaves it so."""
-    if task["Status"]["State"] != "complete":
-        return False
-    return _get_policy(service).get("Condition") in ("none", "on-failure")
+    return task["Status"]["State"] == "complete" and may_end(service["Spec"])
 
 
 def _has_given_up(service: ApiObject, failures: Sequence[ApiObject]) -> bool:
