@@ -74,7 +74,8 @@ run_azure := env PULUMI_OPTION_SUPPRESS_OUTPUTS=true VIRTUAL_ENV="$(CURDIR)/.ven
 
 .DEFAULT_GOAL := help
 .PHONY: $(call targets_of,$(command_files)) help setup completion record arm policy cost goldens check unit test smoke test-ci \
-	test-long test-all test-edits test-suites test-kernel test-day-two test-disasters fuzz simulate bench mutants lock audit-deps
+	test-long test-all test-edits test-suites test-kernel test-day-two test-engines test-disasters fuzz simulate bench mutants \
+	lock audit-deps
 
 # All commands. With --make-variables, each one takes its options from its variables: HOST=worker-0 is --host worker-0.
 $(call targets_of,$(full_setup_files)): setup
@@ -155,6 +156,13 @@ test-kernel: ## Test the sandbox on an ordinary kernel in a virtual machine (4 t
 
 test-day-two: setup ## Change everything and follow the runbooks under load, and write docs/day-two.md (nearly three hours)
 	@$(python) -m pytest tests/day_two
+
+test-engines: setup ## Run the contract suite and a part of day two on Docker 20.10, 26, 28 and 29 (ENGINE=28.5.2: on one)
+	@set -e; for ENGINE in $${ENGINE:-20.10 26.1 28.5.2 29.8.1}; do \
+		export ENGINE; $(python) -m tests.engines; \
+		$(python) -m pytest -m 'not long' tests/sandbox/test_contract.py tests/sandbox/compose; \
+		$(python) -m pytest -m every_engine tests/day_two; \
+	done
 
 test-disasters: setup ## Lose hosts, managers and data under a PostgreSQL that is written to, and write docs/disasters.md (under 20 minutes)
 	@$(python) -m pytest -x tests/disasters

@@ -13,7 +13,7 @@ from azure_swarm import failures, sites, transformations
 from azure_swarm.arm import images
 from azure_swarm.components import inputs, options, validators
 from azure_swarm.components.azure import lock
-from azure_swarm.components.host import capacity, container_host, plans, present
+from azure_swarm.components.host import capacity, container_host, engine, plans, present
 from azure_swarm.components.network import ingress as load_balancers
 from azure_swarm.components.network import network as networks
 from azure_swarm.components.registry import (
@@ -164,6 +164,7 @@ class Cluster:
         ]
 
         # All that can be refused is refused before the first resource is declared.
+        self._check_engine(name)
         self._applications = applications.read(
             args.get("applications", {}),
             self._plan,
@@ -241,6 +242,15 @@ class Cluster:
                     "as in '127.0.0.1:514:514/udp'."
                 )
         return planned
+
+    def _check_engine(self, name: str) -> None:
+        hosts = [host.name for host in self._plan]
+        if self._has_blobs:
+            hosts.append(f"{self._prefix}registry")
+        with inputs.Checks(f"Cluster '{name}'") as checks:
+            checks.refuse(
+                engine.list_conflicts(self._host_options.docker_version, hosts)
+            )
 
     def _create_network(self, name: str) -> networks.ClusterNetwork:
         """Create the network, which refuses a wrong plan unless the cluster runs already."""

@@ -107,7 +107,7 @@ class DockerDriver:
     ) -> None:
         """Boot a machine. First remove the container and disk that a killed one left."""
         user_data = machines.decode_user_data(inputs)
-        machines.refuse_other_engine(record.name, user_data)
+        engine = machines.read_engine(record.name, user_data)
         await self.remove(record)
 
         subnet_id = arm.id_of(interface.inputs["ipConfigurations"][0]["subnet"])
@@ -121,7 +121,7 @@ class DockerDriver:
         offer = inputs["storageProfile"]["imageReference"]["offer"]
         container = machines.Container(
             name=self._name(record),
-            image=names.node_image(offer),
+            image=names.engine_image(engine, offer),
             labels=self._labels(record),
             network=self._name(subnet),
             address=interface.facts["address"],
@@ -287,14 +287,9 @@ class DockerDriver:
         if await self._engine.find(f"/images/{image}/json") is not None:
             return
 
-        targets = [offer for offer in names.HOSTS if names.node_image(offer) == image]
-        if image in (names.registry_image(), names.storage_image()):
-            targets.append("blobs")
-        if image == names.acme_image():
-            targets.append("acme")
         process = await asyncio.create_subprocess_exec(
             names.BUILD,
-            *targets,
+            *names.list_build_arguments(image),
             stdin=asyncio.subprocess.DEVNULL,
             stderr=asyncio.subprocess.PIPE,
         )

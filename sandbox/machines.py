@@ -8,6 +8,7 @@ import base64
 import binascii
 import dataclasses
 import json
+import re
 import shlex
 from collections.abc import Mapping
 from typing import Any
@@ -31,7 +32,7 @@ FILTER = "/var/lib/sandbox/filter"
 _ENTRYPOINT = "/usr/local/sbin/sandbox-entrypoint"
 # The command that succeeds in a machine once its init is running.
 BOOTING = "test -d /run/systemd/system"
-_DOCKER_SITE = b"download.docker.com"
+_PINNED_ENGINE = re.compile(rb"install-pinned-docker\.sh\W+(\d+\.\d+\.\d+)")
 # The authorities that programs on a machine trust.
 AUTHORITIES = "/etc/ssl/certs/ca-certificates.crt"
 REGISTRY_ARCHIVE = "/var/lib/sandbox/registry.tar"
@@ -130,14 +131,22 @@ def container_body(computer_name: str, container: Container) -> kit.Plain:
     }
 
 
-def refuse_other_engine(name: str, user_data: bytes) -> None:
-    """Raise an error if the user-data installs a Docker engine other than the image's."""
-    if _DOCKER_SITE in user_data:
+def read_engine(name: str, user_data: bytes) -> str:
+    """Return the version of Docker's engine that the user-data installs; empty for Debian's.
+
+    The machine's image must bring it. Raise an error if there is no such image.
+    """
+    pinned = _PINNED_ENGINE.search(user_data)
+    if pinned is None:
+        return ""
+    version = pinned[1].decode()
+    engines = names.list_engines()
+    if version not in engines:
         raise kit.ResourceError(
-            f"Machine '{name}': a host of the sandbox has Debian's engine in its "
-            f"image and installs none from {_DOCKER_SITE.decode()}; "
-            "set dockerVersion to '' here."
+            f"Machine '{name}': dockerVersion must be {', '.join(engines)} or '' "
+            f"in the sandbox; got '{version}'."
         )
+    return version
 
 
 def expected_image(reference: Mapping[str, Any]) -> str | None:

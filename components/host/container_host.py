@@ -12,7 +12,7 @@ from azure_swarm.arm import images
 from azure_swarm.boot import upkeep
 from azure_swarm.components import inputs, options, validators
 from azure_swarm.components.azure import resources
-from azure_swarm.components.host import machine, plans
+from azure_swarm.components.host import engine, machine, plans
 from azure_swarm.providers.swarm import sdk
 
 # Not every region has three.
@@ -153,6 +153,7 @@ class ContainerHost(pulumi.ComponentResource):
             if "availability_set" in args and args.get("zone"):
                 expected = "absent if there is a zone"
                 checks.require("availability_set", args["availability_set"], expected)
+            checks.refuse(engine.list_conflicts(host_options.docker_version, [name]))
 
         image = images.get_image(host_options.host_image)
         software = boot.Software(
@@ -163,6 +164,7 @@ class ContainerHost(pulumi.ComponentResource):
         )
         facts = {"size": size, "image": image.text, "zone": args.get("zone", "")}
         super().__init__("azure-swarm:components:ContainerHost", name, facts, opts)
+        engine.warn(software.docker_version, self)
 
         place = args["network"].place
         availability_set = args.get("availability_set")

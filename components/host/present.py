@@ -50,6 +50,16 @@ def list_hosts(name: str) -> Iterator[Host]:
             yield Host(host, machine, ready[host].get("dockerVersion", ""), version)
 
 
+def list_docker_versions(name: str) -> Iterator[str]:
+    """List the versions of Docker that hosts with a logical name were to have.
+
+    A host whose machine is lost counts, too.
+    """
+    for kind, state in _read_resources():
+        if kind == _READY and host_names.strip_generation(state["host"]) == name:
+            yield state.get("dockerVersion", "")
+
+
 def find_disk_gib(name: str) -> int:
     """Return the size of a managed disk; 0 if there is none."""
     sizes = [

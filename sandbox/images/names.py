@@ -2,9 +2,9 @@
 
 A tag ends with the hash of the files that the image is built from.
 
-As a script it prints the names, one `key=name` per line; the argument is the hosts'
-Debian. It uses the standard library only, since the set-up runs it before there is a
-virtual environment.
+As a script it prints the names, one `key=name` per line; the arguments are the
+hosts' Debian and their engine. It uses the standard library only, since the set-up runs
+it before there is a virtual environment.
 """
 
 import hashlib
@@ -47,6 +47,18 @@ def node_image(offer: str = _DEFAULT) -> str:
     return f"azure-swarm/node:{HOSTS[offer]}-{_make_tag('node')}"
 
 
+def list_engines() -> list[str]:
+    """List the versions of Docker's engine that hosts can have in place of Debian's."""
+    lines = (_FOLDER / "engine/modules").read_text(encoding="utf-8").splitlines()
+    return sorted({line.split()[0] for line in lines if not line.startswith("#")})
+
+
+def engine_image(version: str, offer: str = _DEFAULT) -> str:
+    """Return the image of a host with a version of Docker's engine; empty is Debian's."""
+    node = node_image(offer)
+    return f"{node}-{version}-{_make_tag('engine')}" if version else node
+
+
 def services_image() -> str:
     """Return the image that stands in for Azure's load balancer and registry."""
     return f"azure-swarm/services:{_make_tag('services')}"
@@ -67,6 +79,19 @@ def acme_image() -> str:
     return f"azure-swarm/acme:{_make_tag('acme')}"
 
 
+def list_build_arguments(image: str) -> list[str]:
+    """List the arguments with which `BUILD` builds an image."""
+    if image in (registry_image(), storage_image()):
+        return ["blobs"]
+    if image == acme_image():
+        return ["acme"]
+    for offer in HOSTS:
+        for version in ("", *list_engines()):
+            if image == engine_image(version, offer):
+                return [offer, version]
+    return []
+
+
 def _make_tag(name: str) -> str:
     digest = hashlib.sha256()
     # Files only: when tests import mesh.py, Python adds a folder beside it.
@@ -83,10 +108,15 @@ if __name__ == "__main__":
     if hosts not in HOSTS:
         offers = ", ".join(HOSTS)
         sys.exit(f"azure-swarm: the image of hosts is one of {offers}; got '{hosts}'.")
+    engine = sys.argv[2] if len(sys.argv) > 2 else ""
+    if engine not in ("", *list_engines()):
+        engines = ", ".join(list_engines())
+        sys.exit(f"azure-swarm: the engine is one of {engines}; got '{engine}'.")
     print(f"release={HOSTS[hosts]}")
     print(f"base={base_image(hosts)}")
     print(f"pulled={pulled_image(hosts)}")
     print(f"node={node_image(hosts)}")
+    print(f"engine={engine_image(engine, hosts)}")
     print(f"services={services_image()}")
     print(f"registry={registry_image()}")
     print(f"storage={storage_image()}")

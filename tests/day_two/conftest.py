@@ -4,6 +4,7 @@ import pathlib
 
 import pytest
 
+from tests import engines
 from tests.day_two import table
 from tests.day_two.scenarios import create
 
@@ -30,7 +31,7 @@ def scenarios(session, request):
     yield session
     if request.session.testsfailed > before:
         session.failed = True
-    else:
+    elif engines.choose() == engines.DEFAULT:
         new = {name: row for name, row in session.rows.items() if name not in known}
         table.write(new)
 

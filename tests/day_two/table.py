@@ -22,6 +22,7 @@ ALLOWED: Mapping[str, str] = {
     "workers 2 to 4, 4 to 2": "0",
     "workers 2 to 0, 0 to 1, 1 to 0": "0",
     "every worker and the single manager replaced (new host image)": VOLUME,
+    "every host gets the newest engine, and the old one back": VOLUME,
     "managers 1 to 3": "0",
     "managers 3 to 5": "0",
     "managers 5 to 3": "0",

@@ -1,11 +1,14 @@
 """A host is drained for a while, under load."""
 
+import pytest
+
 from tests.day_two import runbooks
 
 COMPOSE = "examples/shop/compose.yaml"
 TWO = "    deploy:\n      replicas: 2\n      endpoint_mode: dnsrr\n"
 
 
+@pytest.mark.every_engine
 def test_the_only_task_of_a_service_leaves_a_drained_node_without_a_lost_request(
     scenarios,
 ):

@@ -15,6 +15,7 @@ ON_WORKERS = "      placement: {constraints: [node.role == worker]}\n"
 NOTICED_SECONDS = 20
 
 
+@pytest.mark.every_engine
 def test_workers_scale_from_two_to_four_and_back(scenarios):
     def change():
         scenarios.configure(workers=4)
@@ -123,6 +124,7 @@ def test_all_three_managers_are_replaced_in_one_up(scenarios, version):
     assert scenarios.env.swarm_id() == before
 
 
+@pytest.mark.every_engine
 def test_one_of_three_managers_is_lost(scenarios):
     def change():
         environment.docker("rm", "--force", scenarios.env.find("manager-1"))
@@ -206,6 +208,7 @@ def test_a_manager_is_locked_for_good(scenarios):
     env.up()
 
 
+@pytest.mark.every_engine
 def test_managers_scale_down_to_one(scenarios):
     scenarios.settle(managers=3)
     scenarios.configure(managers=1)

@@ -38,6 +38,7 @@ class Absences(Poller):
         self.most = max(self.most, len(absent))
 
 
+@pytest.mark.every_engine
 def test_a_new_image_rolls_out_start_first(scenarios):
     scenarios.settle()
     scenarios.env.edit(
@@ -57,6 +58,7 @@ def test_a_configuration_file_changes(scenarios):
     scenarios.lossless("configuration file of a service changes", scenarios.env.up)
 
 
+@pytest.mark.every_engine
 def test_a_secret_rotates(scenarios):
     scenarios.settle()
     env = scenarios.env
@@ -97,6 +99,7 @@ def _read_notes(env):
     return notes
 
 
+@pytest.mark.every_engine
 def test_a_service_gains_limits_ulimits_and_a_network(scenarios):
     scenarios.settle()
     scenarios.env.edit(
@@ -234,6 +237,7 @@ def test_the_edge_proxy_gets_a_new_image(scenarios):
         ),
     ],
 )
+@pytest.mark.every_engine
 def test_a_bad_image_fails_the_up_without_a_lost_request(
     scenarios, name, file, damage, reason
 ):
@@ -251,6 +255,7 @@ def test_a_bad_image_fails_the_up_without_a_lost_request(
     assert reason in output
 
 
+@pytest.mark.every_engine
 def test_a_missing_digest_fails_the_up_without_a_lost_request(scenarios):
     scenarios.settle()
 

@@ -17,7 +17,7 @@ from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence
 from typing import Any
 
 from sandbox import home
-from tests import certificates, checkout, load, waiting
+from tests import certificates, checkout, engines, load, waiting
 
 CHECKOUT = checkout.ROOT
 SECONDS = 600.0
@@ -368,6 +368,8 @@ def create(
     environment = Environment(copy_checkout(folder), folder / "sandbox", prefix, stack)
     try:
         environment.pulumi("stack", "init")
+        if engines.choose() != engines.DEFAULT:
+            environment.configure(**engines.choose().settings)
         environment.configure(**settings)
         yield environment
     finally:

@@ -1,5 +1,6 @@
 """A host stays while its machine is as planned: what else has changed, it gets in place."""
 
+import json
 import re
 
 import pytest
@@ -47,6 +48,25 @@ def test_a_preview_says_why_hosts_are_replaced(stack):
         ("worker-0", "another size, another version of Docker"),
         ("manager-0", "another version of Docker"),
     }
+
+
+def test_a_faulty_engine_stays_where_it_runs_and_comes_to_no_other_host(stack):
+    state = stack.project.save().state
+    for resource in state["deployment"]["resources"]:
+        if resource["type"] == "swarm:index:HostReady":
+            resource["inputs"]["dockerVersion"] = "29.1.3"
+            resource["outputs"]["dockerVersion"] = "29.1.3"
+    stack.project._run("stack", "import", data=json.dumps(state))
+
+    stack.configure(dockerVersion="29.1.3")
+    kept = stack.project.preview()
+    warnings = stack.project._run("preview").stdout
+    stack.configure(dockerVersion="29.1.3", workers="2")
+    grown = stack.project.preview()
+
+    assert (kept.error, list_machines(kept.changes)) == ("", [])
+    assert "Docker 29.1.3 cuts the connections of tasks that stop: set" in warnings
+    assert "docker_version must be another version for host 'worker-1'" in grown.error
 
 
 def test_a_host_returns_to_its_old_name_with_its_old_settings(stack):

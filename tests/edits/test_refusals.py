@@ -37,6 +37,12 @@ def stack(tmp_path_factory):
             "the size of host 'worker-0' must be a size with Trusted Launch",
         ),
         (
+            "dockerVersion",
+            "29.1.3",
+            "docker_version must be another version for host 'manager-0', such as "
+            "'28.5.2', since this one cuts the connections of tasks that stop",
+        ),
+        (
             "jumpSize",
             "Standard_A2_v2",
             "the size of the jump host must be a size with Trusted Launch",

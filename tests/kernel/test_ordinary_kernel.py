@@ -7,11 +7,13 @@ import pytest
 
 from azure_swarm import boot
 from sandbox.images import names
+from tests import engines
 from tests.doubles import host_keys
 from tests.sandbox import docker
 from tests.sandbox.azure import USER, make_rule, run_sandbox
 
 PORT = 8080
+HOST_PORT = 8081
 # An emulated machine is ten times slower.
 SECONDS = 300
 # The equivalent of `ports: ["8080:80"]`. The answer is /etc/hostname, which Docker
@@ -19,7 +21,8 @@ SECONDS = 300
 DEPLOY = f"""
 docker swarm init --advertise-addr eth0
 tar --create --directory=/bin busybox | docker import - web
-docker service create --name web --hostname web --publish {PORT}:80 web /busybox httpd -f -p 80 -h /etc
+docker service create --name web --hostname web --publish {PORT}:80 \\
+    --publish mode=host,published={HOST_PORT},target=80 web /busybox httpd -f -p 80 -h /etc
 """
 
 
@@ -45,8 +48,12 @@ def public(azure):
 def node(azure, public):
     """A swarm of one, with a service."""
     pool = azure.id_of("loadBalancers/lb/backendAddressPools/hosts")
-    user_data = boot.make_container_host(host_keys.KEYS, USER)
-    machine = azure.create_machine("node", user_data, pools=[pool])
+    engine = engines.choose()
+    software = boot.Software(engine.docker_version)
+    user_data = boot.make_container_host(host_keys.KEYS, USER, software)
+    machine = azure.create_machine(
+        "node", user_data, pools=[pool], offer=engine.host_image
+    )
     # One command that waits, since under emulation every command takes a second to start.
     machine.run(
         f"timeout {SECONDS} sh -c 'until test -e /run/cloud-init/result.json; do sleep 1; done'"
@@ -57,6 +64,16 @@ def node(azure, public):
 
 def test_a_published_port_answers_on_the_node(node):
     answer = node.run(f"curl -fsS http://{node.address}:{PORT}/hostname")
+
+    assert answer == "web"
+
+
+@pytest.mark.parametrize("port", [PORT, HOST_PORT], ids=["ingress", "host"])
+def test_a_task_reaches_a_published_port_at_the_address_of_its_own_node(node, port):
+    task = node.run("docker ps --quiet --filter name=web")
+    url = f"http://{node.address}:{port}/hostname"
+
+    answer = node.run(f"docker exec {task} /busybox wget -T 20 -qO- {url}")
 
     assert answer == "web"
 

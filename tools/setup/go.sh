@@ -40,10 +40,16 @@ fetch_go() {
         aarch64) architecture=arm64 && sum=$go_aarch64 ;;
         *) echo "There is no pinned Go for $(uname -m): install Go $go_release or newer and try again."; return 1 ;;
     esac
-    GOTOOLCHAIN=local GOFLAGS=-modcacherw go mod download -json \
-        "golang.org/toolchain@v0.0.1-go$go_release.linux-$architecture" >"$work/go.json"
-    grep -qF "\"Sum\": \"$sum\"" "$work/go.json" || { echo "The hash of the Go toolchain is not the pinned one."; return 1; }
-    ln -s "$(sed -n 's/^\t"Dir": "\(.*\)".*/\1/p' "$work/go.json")" "$work/go"
+    toolchain=$(fetch_module "golang.org/toolchain@v0.0.1-go$go_release.linux-$architecture" "$sum") || return
+    ln -s "$toolchain" "$work/go"
     # Modules do not preserve executable bits.
     chmod +x "$work"/go/bin/* "$work"/go/pkg/tool/*/*
+}
+
+# fetch_module MODULE@VERSION HASH: download a module, and print its folder if it has the pinned hash.
+fetch_module() {
+    GOTOOLCHAIN=local GOFLAGS=-modcacherw go mod download -json "$1" >"$work/module.json" ||
+        { cat "$work/module.json" >&2; return 1; }
+    grep -qF "\"Sum\": \"$2\"" "$work/module.json" || { say "The hash of $1 is not the pinned one."; return 1; }
+    sed -n 's/^\t"Dir": "\(.*\)".*/\1/p' "$work/module.json"
 }

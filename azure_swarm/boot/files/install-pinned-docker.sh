@@ -3,6 +3,10 @@
 # are signed by the key with this fingerprint are accepted.
 set -eu
 version=$1
+# The machine's image may bring this version in another form than Docker's package.
+if ! dpkg -s docker-ce >/dev/null 2>&1 && dockerd --version 2>/dev/null | grep -qF "version $version,"; then
+    exit
+fi
 fingerprint=9DC858229FC7DD38854AE2D88D81803C0EBFCD88
 key=/etc/apt/keyrings/docker.asc
 . /etc/os-release

@@ -16,7 +16,7 @@ from collections.abc import Iterator, Mapping
 from typing import Any
 
 from sandbox.images import names
-from tests import waiting
+from tests import engines, waiting
 
 CLIENT = shutil.which("docker")
 _LABEL = "azure-swarm.tests=compose"
@@ -77,7 +77,7 @@ def find_image() -> str | None:
     if CLIENT is None:
         return None
     done = subprocess.run(
-        [CLIENT, "images", "--format", "{{.ID}}", names.node_image()],
+        [CLIENT, "images", "--format", "{{.ID}}", engines.choose().image],
         capture_output=True,
         text=True,
         check=False,

@@ -28,6 +28,7 @@ def test_the_script_prints_what_the_functions_return():
         f"base={names.base_image()}",
         f"pulled={names.pulled_image()}",
         f"node={names.node_image()}",
+        f"engine={names.node_image()}",
         f"services={names.services_image()}",
         f"registry={names.registry_image()}",
         f"storage={names.storage_image()}",
@@ -41,6 +42,17 @@ def test_each_release_of_debian_has_its_own_image():
     assert "base=debian:bookworm-slim\n" in older
     assert f"node={names.node_image('debian-12')}\n" in older
     assert names.node_image("debian-12") != names.node_image()
+
+
+@pytest.mark.parametrize("offer", names.HOSTS)
+@pytest.mark.parametrize("version", ["", *names.list_engines()])
+def test_a_missing_image_of_hosts_is_built_with_its_own_arguments(offer, version):
+    image = names.engine_image(version, offer)
+
+    built = print_names(IMAGES, *names.list_build_arguments(image))
+
+    assert f"engine={image}\n" in built
+    assert names.list_build_arguments(image) == [offer, version]
 
 
 def test_a_tag_is_a_release_and_a_short_hash():

@@ -20,16 +20,18 @@ def make_user_data(version):
     ).encode()
 
 
-def test_user_data_that_installs_another_engine_is_refused():
-    machines.refuse_other_engine("worker-0", make_user_data(""))
+@pytest.mark.parametrize("version", ["", "28.5.2", "29.8.1"])
+def test_a_machine_gets_the_engine_that_its_user_data_installs(version):
+    assert machines.read_engine("worker-0", make_user_data(version)) == version
 
+
+def test_an_engine_that_the_sandbox_cannot_build_is_refused():
     with pytest.raises(kit.ResourceError) as caught:
-        machines.refuse_other_engine("worker-0", make_user_data("28.5.1"))
+        machines.read_engine("worker-0", make_user_data("28.5.1"))
 
     assert str(caught.value) == (
-        "Machine 'worker-0': a host of the sandbox has Debian's engine in its image "
-        "and installs none from "
-        "download.docker.com; set dockerVersion to '' here."
+        "Machine 'worker-0': dockerVersion must be 28.5.2, 29.8.1 or '' "
+        "in the sandbox; got '28.5.1'."
     )
 
 
