@@ -132,3 +132,11 @@ unpack() {
 apt_in_work() {
     apt-get -q -o Debug::NoLocking=true -o "Dir::State::Lists=$work/lists" -o "Dir::Cache=$work/cache" "$@"
 }
+
+# unpack_conda PACKAGE==VERSION: unpack a package of conda-forge and those that it needs into $work/packages.
+unpack_conda() {
+    conda=$(command -v micromamba || command -v mamba || command -v conda) ||
+        fail "conda-forge's package $1 is needed: install micromamba, mamba or conda, and try again."
+    step "Fetching $1 from conda-forge" \
+        "$conda" create --yes --prefix "$work/packages" --override-channels -c conda-forge "$1"
+}
