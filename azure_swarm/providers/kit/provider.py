@@ -321,11 +321,13 @@ class Provider(experimental.Provider):
         type_ = self._find_type(request)
         state = wire.to_plain_map(request.olds)
         inputs = wire.to_plain_map(request.news)
+        context = dataclasses.replace(
+            self._make_context(request, request.timeout),
+            inputs=wire.get_old_inputs(request.olds),
+        )
         if request.preview:
-            context = self._make_context(request)
             outputs = await type_.preview_update(context, state, inputs)
         else:
-            context = self._make_context(request, request.timeout)
             try:
                 outputs = await type_.update(
                     context,

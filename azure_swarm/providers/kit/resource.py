@@ -135,7 +135,7 @@ class Context:
     - `timeout` is the user's customTimeouts in seconds, 0 if there is none.
     - `progress` shows a line beside the resource while the operation runs.
     - `warn` leaves a warning in the output, `info` a plain line.
-    - `inputs` are those in the state; only a read has them.
+    - `inputs` are those in the state; only a read and an update have them.
     - `is_claimed` returns whether a resource of this type keeps an id. Then the object
       with that id must not be deleted.
     - `former_configs` are the configurations of the providers that resources move here

@@ -72,6 +72,12 @@ class _Servicer(experimental_server.ProviderServicer):
         field.struct_value.CopyFrom(request.old_inputs)
         return await super().Diff(request, context)
 
+    async def Update(self, request: Any, context: Any) -> Any:
+        """Add the old inputs to the old state, as `Diff` does."""
+        field = request.olds.fields[wire.OLD_INPUTS]
+        field.struct_value.CopyFrom(request.old_inputs)
+        return await super().Update(request, context)
+
     async def close(self) -> None:
         """Leave nothing behind."""
         self._claims.close()

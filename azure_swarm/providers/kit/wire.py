@@ -27,7 +27,7 @@ _UNKNOWNS: Final = frozenset(
         "dd056dcd-154b-4c76-9bd3-c8f88648b5ff",
     }
 )
-# The key under which the server adds the old inputs to a state, for `Provider.diff`.
+# The key under which the server adds the old inputs to a state, in a diff and an update.
 OLD_INPUTS: Final = "__inputs"
 
 
