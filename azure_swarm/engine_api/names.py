@@ -30,6 +30,9 @@ KINDS: Mapping[str, str] = {
 DOCKER_HUB = "docker.io"
 """The registry of an image whose name does not begin with a registry."""
 
+OLD_DOCKER_HUB = "index.docker.io"
+"""Another name of it, which Docker still reads."""
+
 _HASH_DIGITS = 10
 _HASH_LENGTH = 1 + _HASH_DIGITS
 
@@ -83,13 +86,15 @@ def get_registry(image: str) -> str:
     """Return the server of the registry that an image comes from."""
     first, slash, _ = image.partition("/")
     is_server = "." in first or ":" in first or first == "localhost"
-    return first if slash and is_server else DOCKER_HUB
+    if slash and is_server and first != OLD_DOCKER_HUB:
+        return first
+    return DOCKER_HUB
 
 
 def split_reference(image: str) -> tuple[str, str, str]:
     """Return server, name and digest or tag of an image, as Docker reads it."""
     server = get_registry(image)
-    name = image.removeprefix(f"{server}/")
+    name = image.removeprefix(f"{OLD_DOCKER_HUB}/").removeprefix(f"{server}/")
     name, _, digest = name.partition("@")
     name, _, tag = name.partition(":")
     if server == DOCKER_HUB and "/" not in name:

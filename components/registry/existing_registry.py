@@ -8,6 +8,7 @@ import pulumi_docker as docker
 
 from azure_swarm.components import inputs, validators
 from azure_swarm.components.registry import container_image
+from azure_swarm.engine_api import names
 
 
 class ExistingRegistryArgs(TypedDict):
@@ -43,7 +44,14 @@ class ExistingRegistry(pulumi.ComponentResource):
         args: ExistingRegistryArgs,
         opts: pulumi.ResourceOptions | None = None,
     ) -> None:
-        inputs.check(f"ExistingRegistry '{name}'", ExistingRegistryArgs, args)
+        with inputs.Checks(f"ExistingRegistry '{name}'") as checks:
+            checks.check(ExistingRegistryArgs, args)
+            if args.get("server") == names.DOCKER_HUB:
+                expected = (
+                    "a registry other than docker.io, where the name of an image begins "
+                    "with that of a user"
+                )
+                checks.require("server", args["server"], expected)
         facts = {"server": args["server"]}
         super().__init__("azure-swarm:components:ExistingRegistry", name, facts, opts)
         self.server = pulumi.Output.from_input(args["server"])

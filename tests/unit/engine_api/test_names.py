@@ -37,6 +37,7 @@ def test_a_network_needs_room_for_a_hash(kind, longest):
         ("nginx", "docker.io"),
         ("team/web:1.2", "docker.io"),
         ("docker.io/team/web", "docker.io"),
+        ("index.docker.io/team/web", "docker.io"),
         ("localhost/web", "localhost"),
         ("localhost:5000/web", "localhost:5000"),
         ("registry.example.org/web@sha256:1", "registry.example.org"),
@@ -119,6 +120,7 @@ def test_known_references_are_replaced_and_the_spec_stays_as_it_was():
     ("image", "parts"),
     [
         ("redis", ("docker.io", "library/redis", "latest")),
+        ("index.docker.io/redis:8", ("docker.io", "library/redis", "8")),
         ("docker.io/grafana/grafana:12", ("docker.io", "grafana/grafana", "12")),
         ("127.0.0.1:5000/web:1@sha256:0", ("127.0.0.1:5000", "web", "sha256:0")),
     ],
