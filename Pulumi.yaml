@@ -267,8 +267,9 @@ config:
       type: string
     description: >-
       Which images of other registries are copied into the private registry, so that hosts pull nothing from outside:
-      patterns of their full names, such as "*", "docker.io/*" or "docker.io/library/redis". The preview says what their
-      tags mean, and which have moved.
+      patterns of their full names, such as "*", "docker.io/*" or "docker.io/library/redis". An image with only a tag is
+      copied for the hosts' processor, one with a digest whole. The preview says what tags mean, which have moved, and how
+      large the copies are.
     default: []
   registryAuthorities:
     type: object

@@ -1,7 +1,7 @@
 """An image that another cluster runs, copied into the private registry by its digest."""
 
 import dataclasses
-from collections.abc import Mapping
+from collections.abc import Mapping, Sequence
 from typing import Annotated, NotRequired, TypedDict
 
 import pulumi
@@ -39,6 +39,8 @@ class CopiedImageArgs(TypedDict):
     """
     source: NotRequired[ImageSource]
     """The other cluster; default none, so the registry must have the image."""
+    platforms: NotRequired[Sequence[str]]
+    """What is copied of an image that is named by a tag, such as linux/amd64; default all."""
 
 
 class CopiedImage(pulumi.ComponentResource):
@@ -86,6 +88,7 @@ class CopiedImage(pulumi.ComponentResource):
                 "repository": repository,
                 "login": registry.push_login,
                 "authorities": [*registry.authorities.values()],
+                "platforms": args.get("platforms"),
             },
             # Once it can be reached.
             pulumi.ResourceOptions(

@@ -448,20 +448,7 @@ class ComposeStack(pulumi.ComponentResource):
             container["Sysctls"] = {**comparison.KEEPALIVE, **own}
 
         if image is None:
-            server, repository, _ = engine_names.split_reference(container["Image"])
-            full_name = f"{server}/{repository}"
-            patterns = self._args.get("mirrored_images", ())
-            if any(fnmatch.fnmatchcase(full_name, pattern) for pattern in patterns):
-                account = self._find_login(container["Image"]) or {}
-                images = {name: container["Image"]}
-                copy_args: copied_image.CopiedImageArgs = {
-                    "registry": self._args["registry"],
-                    # A port is no part of a repository's name.
-                    "repository": f"mirror/{full_name.replace(':', '-')}",
-                    "source": copied_image.ImageSource(server, images, account),
-                }
-                child = pulumi.ResourceOptions(parent=self)
-                image = copied_image.CopiedImage(name, copy_args, child)
+            image = self._mirror_image(name, container["Image"])
 
         if image is None:
             login = self._find_login(container["Image"])
@@ -487,12 +474,38 @@ class ComposeStack(pulumi.ComponentResource):
         depends_on = parts.apply(lambda lists: [*itertools.chain(*lists)])
         self.services[service] = sdk.Service(name, args, self._make_options(depends_on))
 
+    def _mirror_image(self, name: str, image: str) -> copied_image.CopiedImage | None:
+        """Copy an image of another registry into the private one, if a pattern asks for it."""
+        server, repository, _ = engine_names.split_reference(image)
+        full_name = f"{_get_written_registry(image)}/{repository}"
+        patterns = self._args.get("mirrored_images", ())
+        if not _matches(full_name, patterns):
+            if _matches(f"{server}/{repository}", patterns):
+                pulumi.warn(
+                    f"The image of service '{name}' must begin with {server} to be "
+                    f"copied as mirroredImages says; got '{image}'.",
+                    self,
+                )
+            return None
+
+        account = self._find_login(image) or {}
+        args: copied_image.CopiedImageArgs = {
+            "registry": self._args["registry"],
+            # A port is no part of a repository's name.
+            "repository": f"mirror/{full_name.replace(':', '-')}",
+            "source": copied_image.ImageSource(server, {name: image}, account),
+        }
+        if self._cluster.platform:
+            args["platforms"] = [self._cluster.platform]
+        return copied_image.CopiedImage(name, args, pulumi.ResourceOptions(parent=self))
+
     def _find_login(self, image: str) -> pulumi.Input[Any] | None:
         """Return the account for the registry of an image, or None if none is known."""
         server = engine_names.get_registry(image)
         accounts = self._args.get("registry_accounts", {})
-        if server in accounts:
-            return container_image.make_login(server, accounts[server])
+        for key in (_get_written_registry(image), server):
+            if key in accounts:
+                return container_image.make_login(key, accounts[key])
         if "registry" not in self._args:
             return None
 
@@ -504,6 +517,20 @@ class ComposeStack(pulumi.ComponentResource):
         return own_server.apply(
             lambda known: pulumi.Output.all(**login) if known == server else None
         )
+
+
+def _get_written_registry(image: str) -> str:
+    """Return the registry of an image, Docker Hub by the name that the image uses.
+
+    Settings and copies may have its old name, and another one would restart services.
+    """
+    if image.startswith(f"{engine_names.OLD_DOCKER_HUB}/"):
+        return engine_names.OLD_DOCKER_HUB
+    return engine_names.get_registry(image)
+
+
+def _matches(name: str, patterns: Sequence[str]) -> bool:
+    return any(fnmatch.fnmatchcase(name, pattern) for pattern in patterns)
 
 
 def _without_name(spec: Mapping[str, Any]) -> dict[str, Any]:

@@ -23,6 +23,7 @@ from azure_swarm.providers.kit import provider
 from azure_swarm.providers.swarm import plugin
 from azure_swarm.providers.swarm.transport import (
     hosts,
+    image_copier,
     image_registry,
     resource_manager,
     ssh_hosts,
@@ -112,15 +113,13 @@ class _Repository:
             else _find_digest(f"{self._image}:{reference}")
         )
 
-    find_manifest = find_digest
 
-
-class _Copier:
+class _Copier(image_copier.Copier):
     """Copies images between registries that have them all."""
 
-    def copy(self, source: _Repository, reference: str, _copies: _Repository) -> str:
-        """Return the digest of a copy."""
-        return source.find_digest(reference)
+    def plan(self, order: image_copier.Order) -> image_copier.Plan:
+        """Return a plan with nothing to send."""
+        return image_copier.Plan(order.digest)
 
 
 class _Image(kit.ResourceType):
@@ -182,7 +181,7 @@ class World:
         for module, name, double in (
             (ssh_hosts, "SshHosts", lambda _access: self.machines),
             (image_registry, "Repository", _Repository),
-            (image_registry, "Copier", _Copier),
+            (image_copier, "Copier", _Copier),
             (resource_manager, "_OPERATION_SECONDS", 100_000),
         ):
             self._closing.callback(setattr, module, name, getattr(module, name))

@@ -173,16 +173,21 @@ class ImageCopyArgs(TypedDict):
     """The account that may pull it, with username and password; default none. Always a secret."""
     authorities: NotRequired[pulumi.Input[Sequence[Any] | None]]
     """Authorities in PEM form to trust in addition to the system's; default none."""
+    platforms: NotRequired[pulumi.Input[Sequence[Any] | None]]
+    """What is copied of an image that is named by a tag, such as linux/amd64; default all."""
 
 
 class ImageCopy(base.Resource):
-    """An image copied from another registry, with all its architectures, so that it has the same digest."""
+    """An image copied from another registry. One that is named by its digest is copied whole, so that it keeps the
+    digest."""
 
     token = "swarm:index:ImageCopy"
     secret_inputs = ["source_login", "login"]
 
     digest: pulumi.Output[str]
-    """The digest of the image."""
+    """The digest of the copy."""
+    source_digest: pulumi.Output[str]
+    """The digest of the source."""
 
     def __init__(self, name: str, args: ImageCopyArgs, opts: pulumi.ResourceOptions | None = None) -> None:
         super().__init__(name, args, opts)

@@ -2,6 +2,7 @@
 
 from typing import Any
 
+import pulumi
 import pytest
 
 from azure_swarm import testing
@@ -32,6 +33,12 @@ def _deploy(image, patterns):
         ("redis:8", "*", "mirror/docker.io/library/redis", None),
         ("grafana/grafana:12", "docker.io/*", "mirror/docker.io/grafana/grafana", None),
         (
+            "index.docker.io/team/web",
+            "index.docker.io/*",
+            "mirror/index.docker.io/team/web",
+            None,
+        ),
+        (
             "registry.example.org:5000/web",
             "*/web",
             "mirror/registry.example.org-5000/web",
@@ -55,6 +62,19 @@ def test_nodes_pull_a_copy_from_the_private_registry(
     pulled = service["spec"]["TaskTemplate"]["ContainerSpec"]["Image"]
     assert pulled == f"images.azurecr.io/{repository}@{testing.DIGEST}"
     assert service["registryAuth"]["username"] == "images-pull"
+
+
+def test_an_image_with_the_old_name_of_docker_hub_stays_with_a_warning(monkeypatch):
+    warned = []
+    monkeypatch.setattr(pulumi, "warn", lambda text, _resource: warned.append(text))
+
+    deployed = _deploy("index.docker.io/team/web", ("docker.io/*",))
+
+    assert deployed.names(_COPY) == []
+    assert warned == [
+        "The image of service 'shop_web' must begin with docker.io to be copied as "
+        "mirroredImages says; got 'index.docker.io/team/web'."
+    ]
 
 
 @pytest.mark.parametrize("pattern", ["quay.io/*", "docker.io/library/red"])

@@ -5,6 +5,8 @@ from typing import Any
 import pytest
 
 from azure_swarm import testing
+from azure_swarm.components import inputs
+from azure_swarm.components.registry import existing_registry
 from azure_swarm.components.swarm import compose_stack
 from tests.unit.components import samples
 
@@ -53,6 +55,27 @@ def test_nodes_pull_from_the_registry_with_its_account():
 )
 def test_images_from_elsewhere_need_no_account(image, preview):
     assert _find_account(image, preview=preview) is None
+
+
+@pytest.mark.parametrize("server", ["docker.io", "index.docker.io"])
+def test_the_old_name_of_docker_hub_gets_the_account_of_either_name(server):
+    services = {"web": samples.make_service("index.docker.io/team/web")}
+
+    deployed = _deploy(services, registry_accounts={server: "team:2"})
+
+    assert deployed.one(_SERVICE).inputs["registryAuth"]["username"] == "team"
+
+
+def test_docker_hub_cannot_be_the_private_registry():
+    args: Any = {"server": "docker.io", "account": "team:2"}
+
+    with pytest.raises(inputs.ComponentError) as caught:
+        testing.deploy(lambda: existing_registry.ExistingRegistry("hub", args))
+
+    assert str(caught.value) == (
+        "ExistingRegistry 'hub': server must be a registry other than docker.io, where "
+        "the name of an image begins with that of a user; got 'docker.io'."
+    )
 
 
 def test_each_image_is_pulled_with_the_account_of_its_registry():

@@ -2,4 +2,7 @@
 
 Open `swarm_client.py` first: it finds a manager that answers, and sends requests to it.
 It uses the protocols in `hosts.py`, which `ssh_hosts.py` implements.
+
+For registries, open `image_copier.py`. It uses the repositories of `image_registry.py`,
+whose requests and logins `registry_session.py` sends.
 """

@@ -1,14 +1,19 @@
 """ImageCopy: an image of another registry, copied by its digest."""
 
 import asyncio
+import contextlib
+import functools
+import math
+from collections.abc import Mapping
 
 from azure_swarm.engine_api import names
 from azure_swarm.providers import kit
 from azure_swarm.providers.kit import Plain
-from azure_swarm.providers.swarm.transport import image_registry
+from azure_swarm.providers.swarm.transport import image_copier, image_registry
 
 # A registry that does not answer must not hold up a preview.
 _SECONDS = 5.0
+_TO_PLAN = ("source", "sourceLogin", "authorities", "platforms")
 
 
 class ImageCopy(kit.ResourceType):
@@ -19,8 +24,8 @@ class ImageCopy(kit.ResourceType):
 
     token = "swarm:index:ImageCopy"
     description = (
-        "An image copied from another registry, with all its architectures, "
-        "so that it has the same digest."
+        "An image copied from another registry. One that is named by its digest is "
+        "copied whole, so that it keeps the digest."
     )
     inputs = {
         "source": kit.Property(
@@ -52,26 +57,34 @@ class ImageCopy(kit.ResourceType):
             "default none.",
             default=[],
         ),
+        "platforms": kit.Property(
+            "array",
+            "What is copied of an image that is named by a tag, such as linux/amd64; "
+            "default all.",
+        ),
     }
-    outputs = {"digest": kit.Property("string", "The digest of the image.")}
+    outputs = {
+        "digest": kit.Property("string", "The digest of the copy."),
+        "sourceDigest": kit.Property("string", "The digest of the source."),
+    }
 
     def __init__(self) -> None:
-        self._copier = image_registry.Copier()
+        self._copier = image_copier.Copier()
         # The digests of tags; a run asks for each once.
         self._digests: dict[str, str] = {}
 
     def diff(self, state: Plain, inputs: Plain) -> dict[str, kit.Change]:
-        """Compare the inputs.
+        """Compare the inputs, but for the platforms: the copy may have the new ones, too.
 
         If the digest stays, the source and its login do not count: the copy is there.
         """
-        changes = super().diff(state, inputs)
-        if _find_digest(inputs["source"]) != state["digest"]:
-            return changes
+        ignored: tuple[str, ...] = ("platforms",)
+        if _find_digest(inputs["source"]) == state["digest"]:
+            ignored += ("source",)
         return {
             path: change
-            for path, change in changes.items()
-            if not path.startswith("source")
+            for path, change in super().diff(state, inputs).items()
+            if not path.startswith(ignored)
         }
 
     async def find_drift(
@@ -81,16 +94,24 @@ class ImageCopy(kit.ResourceType):
         state: Plain,
         inputs: Plain,
     ) -> dict[str, kit.Change]:
-        """Find out whether the tag has moved."""
-        moved = await self._resolve(inputs) not in ("", state["digest"])
-        return {"source": kit.Change(kit.ChangeKind.UPDATE)} if moved else {}
+        """Find out whether the tag has moved, or the copy lacks a new platform."""
+        previous = _get_previous(state, state)
+        digest = await self._resolve(inputs)
+        if digest not in ("", previous.digest, previous.source_digest):
+            return {"source": kit.Change(kit.ChangeKind.UPDATE)}
+
+        if _has_same_hosts(previous, inputs):
+            return {}
+        # If the plan is refused, the update says why.
+        with contextlib.suppress(kit.ResourceError):
+            plan = await self._try_plan(inputs, previous.source_digest, previous)
+            if plan and plan.digest == previous.digest:
+                return {}
+        return {"platforms": kit.Change(kit.ChangeKind.UPDATE)}
 
     async def preview_create(self, context: kit.Context, inputs: Plain) -> Plain:
-        """Say which digest a tag means."""
-        digest = await self._resolve(inputs)
-        if digest and not _find_digest(inputs["source"]):
-            context.info(f"The tag of {inputs['source']} means {digest}.")
-        return {"digest": digest or kit.UNKNOWN}
+        """Say which digest a tag means, and how large the copy is."""
+        return await self._preview(context, inputs, None)
 
     async def preview_update(
         self,
@@ -98,21 +119,33 @@ class ImageCopy(kit.ResourceType):
         state: Plain,
         inputs: Plain,
     ) -> Plain:
-        """Say where a tag has moved."""
+        """Say where a tag has moved, and how large the copy is."""
+        previous = _get_previous(state, context.inputs)
         if inputs["source"] != state["source"]:
-            return await self.preview_create(context, inputs)
-        digest = await self._resolve(inputs)
-        if digest not in ("", state["digest"]):
+            return await self._preview(context, inputs, previous)
+
+        digest = await self._resolve(inputs) or previous.source_digest
+        plan = await self._try_plan(inputs, digest, previous)
+        outputs = _predict(context, inputs, digest, plan)
+        if digest == previous.source_digest:
+            if plan is None and _has_same_hosts(previous, inputs):
+                outputs["digest"] = previous.digest
+        elif outputs["digest"] == previous.digest:
+            context.info(
+                f"The tag of {inputs['source']} has moved, but the image for the hosts "
+                "is the same."
+            )
+        else:
             context.warn(
                 f"The tag of {inputs['source']} has moved: "
-                f"{state['digest']} -> {digest}."
+                f"{previous.source_digest} -> {digest}."
             )
-        return {"digest": digest or state["digest"]}
+        return outputs
 
     async def create(self, context: kit.Context, inputs: Plain) -> kit.CreateResult:
         """Copy what the registry lacks."""
-        digest = await asyncio.to_thread(self._copy, inputs)
-        return kit.CreateResult(inputs["repository"], {"digest": digest})
+        outputs = await self._copy(context, inputs, None)
+        return kit.CreateResult(inputs["repository"], outputs)
 
     async def update(
         self,
@@ -122,7 +155,7 @@ class ImageCopy(kit.ResourceType):
         inputs: Plain,
     ) -> Plain:
         """Copy what the registry lacks."""
-        return {"digest": await asyncio.to_thread(self._copy, inputs)}
+        return await self._copy(context, inputs, _get_previous(state, context.inputs))
 
     async def read(
         self,
@@ -135,19 +168,84 @@ class ImageCopy(kit.ResourceType):
             return None
         try:
             copies = _open_copies(state)
-            manifest = await asyncio.to_thread(copies.find_manifest, state["digest"])
-            if manifest is None:
+            if not await asyncio.to_thread(copies.find_digest, state["digest"]):
                 return None
         except image_registry.RegistryError as error:
             if not error.is_passing:
                 raise
             context.warn(str(error))
         inputs = self.pick_inputs(state)
+        if "platforms" in context.inputs:
+            # They change without an update, so the state may have older ones.
+            inputs["platforms"] = context.inputs["platforms"]
         return kit.ReadResult(resource_id, state, inputs)
 
-    def _copy(self, inputs: Plain) -> str:
-        source, reference = _open_source(inputs)
-        return self._copier.copy(source, reference, _open_copies(inputs))
+    async def _preview(
+        self,
+        context: kit.Context,
+        inputs: Plain,
+        previous: image_copier.Previous | None,
+    ) -> Plain:
+        """Return the outputs for a new source."""
+        digest = await self._resolve(inputs)
+        if digest and not _find_digest(inputs["source"]):
+            context.info(f"The tag of {inputs['source']} means {digest}.")
+        plan = await self._try_plan(inputs, digest, previous)
+        return _predict(context, inputs, digest, plan)
+
+    async def _try_plan(
+        self,
+        inputs: Plain,
+        digest: str,
+        previous: image_copier.Previous | None,
+    ) -> image_copier.Plan | None:
+        """Return the plan of a preview; None if an input is unknown or a registry fails."""
+        needed = [inputs.get(key) for key in _TO_PLAN]
+        if not digest or kit.contains_unknown(needed):
+            return None
+        target = None
+        if not kit.contains_unknown([inputs["login"], inputs["repository"]]):
+            target = _open_copies(inputs, _SECONDS)
+        elif previous:
+            # Only the target can say whether the previous copy stays.
+            return None
+
+        source, _ = _open_source(inputs, _SECONDS)
+        platforms = _list_platforms(inputs)
+        order = image_copier.Order(source, digest, target, platforms, previous)
+        try:
+            return await asyncio.to_thread(self._copier.plan, order)
+        except image_registry.RegistryError:
+            return None
+
+    async def _copy(
+        self,
+        context: kit.Context,
+        inputs: Plain,
+        previous: image_copier.Previous | None,
+    ) -> Plain:
+        source, tag = _open_source(inputs)
+        target = _open_copies(inputs)
+        digest = await self._resolve(inputs)
+        if not digest:
+            # Now the registry gets more time, and its error counts.
+            find_digest = functools.partial(source.find_digest, tag)
+            digest = await asyncio.to_thread(image_registry.repeat, find_digest)
+        if not digest:
+            raise kit.ResourceError(
+                f"Registry {source.server} has no image {source.name}:{tag}."
+            )
+
+        platforms = _list_platforms(inputs)
+        order = image_copier.Order(source, digest, target, platforms, previous)
+        make_plan = functools.partial(self._copier.plan, order)
+        plan = await asyncio.to_thread(image_registry.repeat, make_plan)
+
+        lacking = await asyncio.to_thread(self._copier.list_lacking, plan, target)
+        if lacking:
+            context.info(f"Copying {_format_size(lacking)} of {inputs['source']}.")
+        await asyncio.to_thread(self._copier.send, plan, lacking, source, target)
+        return {"digest": plan.digest, "sourceDigest": digest}
 
     async def _resolve(self, inputs: Plain) -> str:
         """Return the source's digest; empty if it is unknown or the registry fails."""
@@ -166,6 +264,49 @@ class ImageCopy(kit.ResourceType):
         return self._digests[image]
 
 
+def _get_previous(state: Plain, old_inputs: Plain) -> image_copier.Previous:
+    # A state without the source's digest is that of a whole copy.
+    source_digest = state.get("sourceDigest") or state["digest"]
+    platforms = old_inputs.get("platforms", [])
+    return image_copier.Previous(state["digest"], source_digest, platforms)
+
+
+def _has_same_hosts(previous: image_copier.Previous, inputs: Plain) -> bool:
+    """True if the platforms give no reason to look at the previous copy."""
+    # Without platforms, or by its digest, it was made whole.
+    if not previous.platforms or _find_digest(inputs["source"]):
+        return True
+    return previous.platforms == inputs.get("platforms")
+
+
+def _list_platforms(inputs: Plain) -> list[str]:
+    """List the platforms to copy; none means all, which a digest demands."""
+    return [] if _find_digest(inputs["source"]) else inputs.get("platforms", [])
+
+
+def _predict(
+    context: kit.Context,
+    inputs: Plain,
+    source_digest: str,
+    plan: image_copier.Plan | None,
+) -> Plain:
+    """Say how large a copy is, and return its outputs as far as they are known."""
+    digest = "" if _list_platforms(inputs) else source_digest
+    if plan:
+        digest = plan.digest
+        if plan.blobs:
+            size = _format_size(plan.blobs)
+            context.info(f"Up to {size} of {inputs['source']} will be copied.")
+    return {
+        "digest": digest or kit.UNKNOWN,
+        "sourceDigest": source_digest or kit.UNKNOWN,
+    }
+
+
+def _format_size(blobs: Mapping[str, int]) -> str:
+    return f"{math.ceil(sum(blobs.values()) / 1e6):,} MB"
+
+
 def _open_source(
     inputs: Plain,
     seconds: float | None = None,
@@ -178,13 +319,17 @@ def _open_source(
     return source, reference
 
 
-def _open_copies(inputs: Plain) -> image_registry.Repository:
+def _open_copies(
+    inputs: Plain,
+    seconds: float | None = None,
+) -> image_registry.Repository:
     login = inputs["login"]
     return image_registry.Repository(
         login["serveraddress"],
         inputs["repository"],
         login,
         inputs["authorities"],
+        seconds,
     )
 
 

@@ -1,0 +1,290 @@
+"""HTTP requests to an image registry, with the login that it asks for, and their errors.
+
+The login follows the token specification of the Distribution project.
+
+RegistryError
+├── Missing     the registry does not have what was asked for
+├── Untrusted   its certificate is not valid
+└── PullLimit   it allows no more pulls for some hours
+"""
+
+import base64
+import contextlib
+import http.client
+import json
+import re
+import ssl
+import time
+import urllib.error
+import urllib.parse
+import urllib.request
+from collections.abc import Callable, Iterable, Iterator, Mapping
+from typing import Any, TypeVar
+
+from azure_swarm.engine_api import names
+from azure_swarm.providers import kit
+
+_T = TypeVar("_T")
+_DOCKER_HUB = "registry-1.docker.io"
+_PARAMETER = re.compile(r'(\w+)=(?:"([^"]*)"|([^\s,]*))')
+_PORTS = {"http": ":80", "https": ":443"}
+_SECONDS = 60.0
+_WAITS = (1.0, 2.0, 4.0, 8.0)
+_LONGEST_WAIT = 30.0
+
+
+class RegistryError(kit.ResourceError):
+    """A registry refused a request; `status` is the HTTP status, 0 if there was no answer."""
+
+    def __init__(
+        self,
+        sentence: str,
+        status: int,
+        seconds: float | None = None,
+    ) -> None:
+        super().__init__(sentence)
+        self.status = status
+        self.seconds = seconds
+
+    @property
+    def is_passing(self) -> bool:
+        """True if the same request may succeed later."""
+        return self.status in (0, 408, 429) or self.status >= 500
+
+
+class Missing(RegistryError):
+    """The registry does not have what was asked for."""
+
+
+class Untrusted(RegistryError):
+    """This machine does not trust the registry's certificate; it may have expired."""
+
+    @property
+    def is_passing(self) -> bool:
+        """False: nobody renews a certificate within seconds."""
+        return False
+
+
+class PullLimit(RegistryError):
+    """The account, or this machine's address, has used up its pulls."""
+
+    @property
+    def is_passing(self) -> bool:
+        """False: the limit lasts for hours."""
+        return False
+
+
+class Session:
+    """Requests about one repository. Several threads may send them at once."""
+
+    def __init__(
+        self,
+        server: str,
+        name: str,
+        login: Mapping[str, str] | None,
+        authorities: Iterable[str],
+        seconds: float | None,
+    ) -> None:
+        self._server = server
+        self._name = name
+        self._seconds = seconds or _SECONDS
+        self._basic = ""
+        if login:
+            account = f"{login['username']}:{login['password']}"
+            self._basic = f"Basic {base64.b64encode(account.encode()).decode()}"
+        # By the actions that they allow, so that a read takes no token from an upload.
+        self._authorizations: dict[str, str] = {}
+
+        # Like Docker's engine, use no TLS on this machine itself. The sandbox's
+        # registries, on port 443, do have it.
+        is_plain = server.startswith(("127.", "localhost:")) and ":" in server
+        scheme = "http" if is_plain else "https"
+        host = _DOCKER_HUB if server == names.DOCKER_HUB else server
+        self._root = f"{scheme}://{host}"
+
+        handlers: list[urllib.request.BaseHandler] = [_Redirects()]
+        # Loading the system's authorities takes a tenth of a second.
+        if authorities or not is_plain:
+            context = ssl.create_default_context()
+            for authority in authorities:
+                context.load_verify_locations(cadata=authority)
+            handlers.append(urllib.request.HTTPSHandler(context=context))
+        self._opener = urllib.request.build_opener(*handlers)
+
+    def send(
+        self,
+        method: str,
+        path: str,
+        headers: Mapping[str, str] | None = None,
+        content: Iterable[bytes] | bytes | None = None,
+    ) -> http.client.HTTPResponse:
+        """Send a request, and log in if the registry asks for it.
+
+        `path` starts at the repository, or is an address that the registry has named.
+        """
+        url = urllib.parse.urljoin(f"{self._root}/v2/{self._name}/", path)
+        actions = "pull" if method in ("GET", "HEAD") else "pull,push"
+        tried = self._authorizations.get(actions, "")
+
+        def attempt(authorization: str) -> http.client.HTTPResponse:
+            request = urllib.request.Request(url, content, dict(headers or {}))
+            request.method = method
+            # The registry may name another host for an upload, or for the next page.
+            if authorization and _is_same_host(url, self._root):
+                request.add_unredirected_header("Authorization", authorization)
+            answer: http.client.HTTPResponse = self._opener.open(
+                request,
+                timeout=self._seconds,
+            )
+            return answer
+
+        with self.explain_errors():
+            try:
+                return attempt(tried)
+            except urllib.error.HTTPError as error:
+                # Only the registry itself may say where the password goes.
+                is_own = _is_same_host(error.url, self._root)
+                if error.code != http.HTTPStatus.UNAUTHORIZED or not is_own:
+                    raise
+                challenges = error.headers.get_all("WWW-Authenticate", [])
+                authorization = self._log_in(challenges, actions)
+                if authorization == tried:
+                    raise
+                self._authorizations[actions] = authorization
+                if isinstance(content, Iterator):
+                    # The content is used up, so the caller must begin again.
+                    raise RegistryError(str(self._explain(error)), 0) from error
+            # Not the stored one: another thread may have replaced it with a token for
+            # other repositories.
+            return attempt(authorization)
+
+    @contextlib.contextmanager
+    def explain_errors(self) -> Iterator[None]:
+        """Raise a `RegistryError` if a request fails, or the reading of its answer."""
+        try:
+            yield
+        except urllib.error.HTTPError as error:
+            raise self._explain(error) from error
+        except (OSError, http.client.HTTPException) as error:
+            reason = getattr(error, "reason", error)
+            if isinstance(reason, ssl.SSLCertVerificationError):
+                raise Untrusted(
+                    f"Registry {self._server} has no valid certificate: "
+                    f"{reason.verify_message}.",
+                    0,
+                ) from error
+            if isinstance(reason, http.client.IncompleteRead):
+                sentence = f"Registry {self._server} breaks off sending {self._name}."
+            else:
+                sentence = f"Registry {self._server} does not answer: {reason}."
+            raise RegistryError(sentence, 0) from error
+
+    def _log_in(self, challenges: Iterable[str], actions: str) -> str:
+        """Return the header Authorization that the registry asks for."""
+        asked = {}
+        for challenge in challenges:
+            if challenge.lower().startswith("bearer "):
+                for key, quoted, plain in _PARAMETER.findall(challenge):
+                    asked[key.lower()] = quoted or plain
+        if "realm" not in asked:
+            return self._basic
+
+        # A challenge separates scopes by spaces; a request has a parameter for each.
+        scopes = asked.get("scope") or f"repository:{self._name}:{actions}"
+        parameters = [("scope", scope) for scope in scopes.split()]
+        if "service" in asked:
+            parameters.append(("service", asked["service"]))
+        realm = urllib.parse.urljoin(self._root, asked["realm"])
+        request = urllib.request.Request(add_query(realm, parameters))
+        if self._basic:
+            request.add_unredirected_header("Authorization", self._basic)
+
+        try:
+            with self._opener.open(request, timeout=self._seconds) as answer:
+                fields = json.load(answer)
+            return f"Bearer {fields.get('token') or fields['access_token']}"
+        except urllib.error.HTTPError as error:
+            # A token server's 404 says nothing about an image, so it is not `Missing`.
+            refusal = self._explain(error)
+            raise RegistryError(str(refusal), error.code, refusal.seconds) from error
+        except (json.JSONDecodeError, UnicodeError, KeyError, AttributeError) as error:
+            raise RegistryError(
+                f"Registry {self._server} answers the login for {self._name} "
+                "without a token.",
+                http.HTTPStatus.UNAUTHORIZED,
+            ) from error
+
+    def _explain(self, error: urllib.error.HTTPError) -> RegistryError:
+        """Return an error of one sentence, with the registry's own words if it has any."""
+        try:
+            said = json.load(error)["errors"][0]["message"]
+        except (ValueError, LookupError, TypeError, OSError, http.client.HTTPException):
+            said = error.reason
+        said = " ".join(str(said).split()).rstrip(".")
+
+        if error.code == http.HTTPStatus.TOO_MANY_REQUESTS and "pull rate" in said:
+            account = "an account with a higher limit" if self._basic else "an account"
+            return PullLimit(
+                f"Registry {self._server} allows no more pulls of {self._name} for "
+                f'now: wait some hours, or set registryAccounts["{self._server}"] to '
+                f"{account}.",
+                error.code,
+            )
+
+        what = f"answers {error.code} about"
+        if error.code in (401, 403):
+            what = "refuses the login for"
+        sentence = f"Registry {self._server} {what} {self._name}: {said}."
+
+        wait = error.headers.get("Retry-After", "")
+        seconds = float(wait) if wait.isdecimal() else None
+        kind = Missing if error.code == http.HTTPStatus.NOT_FOUND else RegistryError
+        return kind(sentence, error.code, seconds)
+
+
+class _Redirects(urllib.request.HTTPRedirectHandler):
+    """Follows a redirect with the same method, and with the login on the same host only."""
+
+    def redirect_request(
+        self,
+        request: urllib.request.Request,
+        *answer: Any,
+    ) -> urllib.request.Request | None:
+        following = super().redirect_request(request, *answer)
+        if following is None:
+            return None
+        # A storage signs an address for one method, and before 3.13 Python follows a
+        # HEAD with a GET.
+        following.method = request.get_method()
+        authorization = request.get_header("Authorization")
+        if authorization and _is_same_host(request.full_url, following.full_url):
+            following.add_unredirected_header("Authorization", authorization)
+        return following
+
+
+def _is_same_host(first: str, second: str) -> bool:
+    """True if two addresses have the same scheme, host and port."""
+    hosts = set()
+    for url in (first, second):
+        parts = urllib.parse.urlsplit(url)
+        host = parts.netloc.lower().removesuffix(_PORTS.get(parts.scheme, ""))
+        hosts.add((parts.scheme, host))
+    return len(hosts) == 1
+
+
+def add_query(url: str, parameters: list[tuple[str, str]]) -> str:
+    """Return an address with more parameters."""
+    separator = "&" if "?" in url else "?"
+    return url + separator + urllib.parse.urlencode(parameters)
+
+
+def repeat(action: Callable[[], _T]) -> _T:
+    """Do something that may fail because a registry is busy, up to five times."""
+    for wait in _WAITS:
+        try:
+            return action()
+        except RegistryError as error:
+            if not error.is_passing:
+                raise
+            time.sleep(min(error.seconds or wait, _LONGEST_WAIT))
+    return action()
