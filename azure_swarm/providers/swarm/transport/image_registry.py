@@ -98,6 +98,10 @@ class Repository:
         with contextlib.suppress(Missing):
             images = self._read_pages(f"/acr/v1/{self.name}/_manifests", "manifests")
             return [image["digest"] for image in images]
+        return self.list_tags()
+
+    def list_tags(self) -> list[str]:
+        """List the tags of all images."""
         with contextlib.suppress(Missing):
             return list(self._read_pages("tags/list", "tags"))
         return []

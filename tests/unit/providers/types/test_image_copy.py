@@ -327,6 +327,19 @@ def test_images_with_common_layers_are_copied_at_once(source, target):
     assert source.pulls == [digest]
 
 
+def test_layers_are_mounted_from_several_repositories_at_once(source, target):
+    layers = [bytes([number]) * 100 for number in range(12)]
+    type_ = image_copy.ImageCopy()
+    for number, layer in enumerate(layers):
+        digest = source.add_image("shop/web", layer)
+        copy(make_inputs(source, target, digest, f"base/{number}"), type_)
+    target.sent.clear()
+
+    copy(make_inputs(source, target, source.add_image("shop/web", *layers)), type_)
+
+    assert target.sent == []
+
+
 def test_a_layer_is_sent_if_the_registry_refuses_to_mount_it(source, target):
     digest = source.add_image("shop/web", BASE)
     type_ = image_copy.ImageCopy()
