@@ -4,33 +4,26 @@ Azure has policies for old images, too. They do not know what runs, and services
 digest (docs/adr/images.md).
 """
 
-import dataclasses
+import collections
 import datetime
-import functools
 import json
 import re
-from collections.abc import Collection, Iterable
+from collections.abc import Iterable, Sequence
 
 import tools
 from azure_swarm.providers.swarm.transport import image_registry
-from azure_swarm.providers.swarm.transport.image_registry import Repository
 from tools.operate import messages, terminal
 from tools.operate.access import connections, forwarding
 from tools.operate.cloud import Cloud
 from tools.operate.commands import Command, Option
+from tools.operate.registry import entries, repositories, retention
 from tools.operate.stack import pulumi_cli, state
 
 COMMAND = Command(options=[Option("--days", "how old images must be", default="30")])
 
 _DIGEST = re.compile("sha256:[0-9a-f]{64}")
 _EXISTING = "azure-swarm:components:ExistingRegistry"
-
-
-@dataclasses.dataclass(frozen=True)
-class _Image:
-    repository: Repository
-    digest: str
-    created: datetime.datetime
+_SHORT = len("sha256:") + 12
 
 
 def run(
@@ -66,29 +59,29 @@ def run(
         needed |= _list_needed(stack, limit)
 
     with forwarding.forward_ports(export, connect):
-        catalogue = Repository(server, "its images", login)
-        images: list[_Image] = []
+        catalogue = image_registry.Repository(server, "its images", login)
+        by_name = {}
+        found = []
         for name in image_registry.repeat(catalogue.list_repositories):
-            images += _list_old(Repository(server, name, login), needed, limit)
-        if not images:
+            by_name[name] = image_registry.Repository(server, name, login)
+            found += repositories.list_entries(by_name[name], needed)
+
+        plan = retention.make_plan(found, needed, limit)
+        _show_plan(plan)
+        if not plan.deletions:
+            has_doubts = plan.undated or plan.unattached
+            start = "Otherwise, registry" if has_doubts else "Registry"
             print(
-                f"Registry {server} has only images that are needed, "
+                f"{start} {server} has only images that are needed, "
                 f"or newer than {limit:%Y-%m-%d}."
             )
             return 0
 
-        rows = [
-            [image.repository.name, image.digest, f"{image.created:%Y-%m-%d}"]
-            for image in images
-        ]
-        terminal.show(messages.make_table(["image", "digest", "built"], rows))
-        counted = messages.count(len(images), "image")
+        doomed = [deletion.entry for deletion in plan.deletions]
+        counted = _count_kinds(doomed)
         if cloud is Cloud.AZURE and not messages.confirm(f"Delete {counted}?"):
             return 1
-
-        for image in images:
-            delete = functools.partial(image.repository.delete_image, image.digest)
-            image_registry.repeat(delete)
+        repositories.delete_entries(by_name, doomed)
         print(f"Deleted {counted}.")
         return 0
 
@@ -113,39 +106,27 @@ def _list_needed(stack: pulumi_cli.Pulumi, limit: datetime.datetime) -> set[str]
     return set(_DIGEST.findall(text))
 
 
-def _list_old(
-    repository: Repository,
-    needed: Collection[str],
-    limit: datetime.datetime,
-) -> list[_Image]:
-    """List the images older than a moment, with their parts, except what is needed."""
-    manifests = {}
-    for name in repository.list_images():
-        find_manifest = functools.partial(repository.find_manifest, name)
-        if manifest := image_registry.repeat(find_manifest):
-            manifests[manifest.digest] = manifest
+def _show_plan(plan: retention.Plan) -> None:
+    rows = []
+    for deletion in plan.deletions:
+        entry = deletion.entry
+        built = f"{deletion.built:%Y-%m-%d}" if deletion.built else ""
+        owners = " ".join(owner[:_SHORT] for owner in sorted(deletion.owners))
+        rows.append([entry.repository, entry.digest, entry.kind, built, owners])
+    if rows:
+        heads = ["repository", "digest", "kind", "built", "belongs to"]
+        terminal.show(messages.make_table(heads, rows))
 
-    old = {}
-    for digest, manifest in manifests.items():
-        if digest in needed:
-            continue
-        find_creation = functools.partial(repository.find_creation, manifest)
-        created = image_registry.repeat(find_creation)
-        if created < limit:
-            old[digest] = created
+    if plan.undated:
+        images = messages.count(plan.undated, "image")
+        terminal.show(f"Keeping {images} without a real build date.")
+    if plan.unattached:
+        artifacts = messages.count(plan.unattached, "artifact")
+        terminal.show(f"Keeping {artifacts} without an image here, such as charts.")
 
-    # An old image may share a part with one that stays.
-    kept = set(needed)
-    doomed = {}
-    for digest, manifest in manifests.items():
-        parts = (digest, *manifest.images)
-        if digest in old:
-            doomed.update(dict.fromkeys(parts, old[digest]))
-        else:
-            kept.update(parts)
 
-    return [
-        _Image(repository, digest, created)
-        for digest, created in doomed.items()
-        if digest not in kept
-    ]
+def _count_kinds(doomed: Sequence[entries.Entry]) -> str:
+    """Return how many there are of each kind: '2 images, 1 signature'."""
+    numbers = collections.Counter(entry.kind for entry in doomed)
+    kinds = [kind for kind in entries.Kind if kind in numbers]
+    return ", ".join(messages.count(numbers[kind], kind) for kind in kinds)

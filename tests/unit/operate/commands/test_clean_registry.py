@@ -1,13 +1,16 @@
 """The deletion of old images from a registry on this machine."""
 
 import datetime
+import itertools
 import json
+import pathlib
 import time
 
 import pytest
 
 import tools
 from azure_swarm.providers import kit
+from azure_swarm.providers.swarm.transport import image_registry
 from tests.doubles import memory_registry
 from tests.doubles.fake_pulumi import FakePulumi
 from tests.unit.operate.stack import test_state as states
@@ -15,6 +18,8 @@ from tools.operate.cloud import Cloud
 from tools.operate.commands import clean_registry
 
 _NOW = datetime.datetime(2026, 12, 31, tzinfo=datetime.UTC)
+# What cosign, oras and helm have pushed; `python -m tests.e2e.artifacts` records it.
+RECORDED = json.loads(pathlib.Path(__file__).with_name("artifacts.json").read_text())
 
 
 def make_stack(*resources, history=None):
@@ -62,6 +67,29 @@ def clean(registry, *stacks, days="30"):
     return clean_registry.run(own, Cloud.SANDBOX, days, [own, *stacks], _NOW)
 
 
+def make_running(*digests):
+    return make_stack(states.make_resource("swarm:index:Service", images=digests))
+
+
+def list_digests(registry):
+    return {manifest.digest for manifest in registry.manifests.values()}
+
+
+def add_recorded(registry):
+    """Add the recorded manifests, and return the digests of those that must stay."""
+    for item in RECORDED["stays"] + RECORDED["goes"]:
+        fields = json.loads(item["content"])
+        manifest = image_registry.Manifest(item["kind"], item["content"].encode())
+        for reference in (manifest.digest, *item["tags"]):
+            registry.manifests[item["repository"], reference] = manifest
+        if "config" in fields:
+            for layer in fields["layers"]:
+                registry.blobs[item["repository"], layer["digest"]] = b""
+            config = fields["config"]["digest"]
+            registry.blobs[item["repository"], config] = item["config"].encode()
+    return {item["digest"] for item in RECORDED["stays"]}
+
+
 def test_old_images_go_unless_a_stack_runs_them_or_can_go_back_to_them(
     registry, capsys
 ):
@@ -103,8 +131,9 @@ def test_old_images_go_unless_a_stack_runs_them_or_can_go_back_to_them(
 
 
 def test_the_parts_of_an_image_for_several_architectures_stay_and_go_with_it(registry):
+    config = b'{"created": "2026-01-01T00:00:00Z"}'
     parts = [
-        registry.add_image("mirror/redis", part)
+        registry.add_image("mirror/redis", part, config=config)
         for part in (b"amd64", b"arm64", b"old amd64", b"old arm64")
     ]
     needed = registry.add_index("mirror/redis", *parts[:2])
@@ -123,6 +152,100 @@ def test_the_parts_of_an_image_for_several_architectures_stay_and_go_with_it(reg
     )
 
     assert {digest for _, digest in registry.manifests} == {*parts[:2], needed, "8"}
+
+
+def test_what_cosign_oras_and_helm_pushed_stays_and_goes_with_its_image(
+    registry, capsys
+):
+    staying = add_recorded(registry)
+
+    assert clean(registry, make_running(RECORDED["running"])) == 0
+
+    assert list_digests(registry) == staying
+    head, *rows, undated, unattached, deleted = capsys.readouterr().out.splitlines()
+    assert head.split() == ["repository", "digest", "kind", "built", "belongs", "to"]
+    assert len(rows) == len(RECORDED["goes"])
+    assert undated == "Keeping 1 image without a real build date."
+    assert unattached == "Keeping 2 artifacts without an image here, such as charts."
+    assert deleted == (
+        "Deleted 2 images, 5 manifest lists, 9 signatures, 2 attestations, 2 SBOMs."
+    )
+
+
+def test_the_listing_says_what_each_thing_is_and_belongs_to(registry, capsys):
+    image = add_image(registry, "2026-01-01")
+    other = registry.add_index("shop/web")
+    tag = image.replace(":", "-")
+    registry.manifests["shop/web", tag] = registry.manifests["shop/web", other]
+
+    clean(registry)
+
+    assert capsys.readouterr().out.splitlines()[1:] == [
+        f"shop/web    {other}  manifest list              {image[:19]}",
+        f"shop/web    {image}  image          2026-01-01",
+        "Deleted 1 image, 1 manifest list.",
+    ]
+
+
+@pytest.mark.parametrize("is_azure", [False, True])
+def test_an_interrupted_run_breaks_nothing_and_the_next_ends_it(is_azure, monkeypatch):
+    delete_image = image_registry.Repository.delete_image
+    deletions = itertools.count()
+
+    def delete_every_other(repository, digest):
+        if next(deletions) % 2:
+            raise KeyboardInterrupt
+        delete_image(repository, digest)
+
+    monkeypatch.setattr(image_registry.Repository, "delete_image", delete_every_other)
+    with memory_registry.serve(is_azure=is_azure) as registry:
+        add_recorded(registry)
+        for item in RECORDED["stays"]:
+            for reference in (item["digest"], *item["tags"]):
+                del registry.manifests[item["repository"], reference]
+
+        for _ in RECORDED["goes"][1:]:
+            with pytest.raises(KeyboardInterrupt):
+                clean(registry)
+            for manifest in registry.manifests.values():
+                assert set(manifest.images) <= list_digests(registry)
+        clean(registry)
+
+        assert registry.manifests == {}
+
+
+def test_a_running_list_without_a_tag_keeps_its_parts(registry):
+    part = add_image(registry, "2026-01-01")
+    running = registry.add_index("shop/web", part)
+
+    clean(registry, make_running(running))
+
+    assert list_digests(registry) == {running, part}
+
+
+def test_an_image_without_its_configuration_stays(registry, capsys):
+    image = add_image(registry, "2026-01-01")
+    registry.blobs.clear()
+
+    clean(registry)
+
+    assert list_digests(registry) == {image}
+    assert capsys.readouterr().out.splitlines() == [
+        "Keeping 1 image without a real build date.",
+        f"Otherwise, registry {registry.address} has only images that are needed, "
+        "or newer than 2026-12-01.",
+    ]
+
+
+def test_a_part_that_has_lost_a_layer_goes_with_its_list(registry):
+    old = registry.add_index("shop/web", add_image(registry, "2026-01-01"))
+    del registry.manifests["shop/web", "2026-01-01"]
+    registry.manifests["shop/web", "1"] = registry.manifests["shop/web", old]
+    del registry.blobs["shop/web", memory_registry.hash_content(b"2026-01-01")]
+
+    clean(registry)
+
+    assert registry.manifests == {}
 
 
 def test_only_azure_lists_images_that_have_lost_their_tag(registry):

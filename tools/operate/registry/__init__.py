@@ -1,0 +1,1 @@
+"""What the private registry holds, and what of it may be deleted."""
