@@ -120,11 +120,6 @@ class Entry:
         return any(tag.startswith(DELETING) for tag in self.tags)
 
     @property
-    def config_digest(self) -> str:
-        """The digest of an image's configuration."""
-        return self._config["digest"]
-
-    @property
     def built(self) -> datetime.datetime | None:
         """When an image was built, or None if it has no real date."""
         try:

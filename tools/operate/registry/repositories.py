@@ -37,7 +37,7 @@ def list_entries(
 
     for entry in found.values():
         if entry.kind is entries.Kind.IMAGE:
-            read = functools.partial(_read_config, repository, entry.config_digest)
+            read = functools.partial(_read_config, repository, entry.manifest)
             entry.config = image_registry.repeat(read)
     return list(found.values())
 
@@ -73,10 +73,13 @@ def _find_manifest(
         raise
 
 
-def _read_config(repository: image_registry.Repository, digest: str) -> bytes:
+def _read_config(
+    repository: image_registry.Repository,
+    manifest: image_registry.Manifest,
+) -> bytes:
+    size = manifest.blobs[manifest.config]
     try:
-        with repository.open_blob(digest) as content:
-            return content.read()
+        return b"".join(repository.read_blob(manifest.config, size))
     except image_registry.Missing:
         return b""
 

@@ -1,7 +1,6 @@
 """The images in a registry. The requests follow the OCI Distribution Specification."""
 
 import contextlib
-import datetime
 import http.client
 import json
 import re
@@ -19,7 +18,6 @@ repeat = registry_session.repeat
 
 _ACCEPT = {"Accept": ", ".join(manifests.KINDS)}
 _NEXT_PAGE = re.compile(r'<([^>]*)>; *rel="?next')
-_LONG_AGO = datetime.datetime.fromtimestamp(0, datetime.UTC)
 _BLOCK = 2**20
 
 
@@ -105,22 +103,6 @@ class Repository:
         with contextlib.suppress(Missing):
             return list(self._read_pages("tags/list", "tags"))
         return []
-
-    def find_creation(self, manifest: Manifest) -> datetime.datetime:
-        """Return when an image was built; long ago if it does not say.
-
-        For an index, the image of the first architecture counts.
-        """
-        if manifest.images:
-            first = self.find_manifest(manifest.images[0])
-            return self.find_creation(first) if first else _LONG_AGO
-
-        config_digest = next(iter(manifest.blobs))
-        with self.open_blob(config_digest) as content:
-            config = json.load(content)
-        if not config.get("created"):
-            return _LONG_AGO
-        return datetime.datetime.fromisoformat(config["created"])
 
     def _read_pages(self, path: str, key: str) -> Iterator[Any]:
         while path:
