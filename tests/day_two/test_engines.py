@@ -1,5 +1,7 @@
 """Hosts have the engine that the settings name, and get another one under load."""
 
+import re
+
 import pytest
 
 from tests import engines
@@ -23,7 +25,20 @@ def test_nothing_is_left_to_change_or_to_mend(scenarios):
     _assert_engine(scenarios, engines.choose())
     assert scenarios.env.changes() == {}
     scenarios.env.make("doctor")
-    scenarios.env.make("audit")
+
+
+def test_the_audit_finds_only_what_the_second_application_lacks(scenarios):
+    scenarios.settle()
+
+    output = scenarios.env.make("audit", check=False)
+
+    # Limits of memory, CPU and processes, and a read-only file system.
+    assert re.findall(r"(?m)^([\d.]+) fail:", output) == [
+        "5.11",
+        "5.12",
+        "5.13",
+        "5.29",
+    ]
 
 
 @pytest.mark.skipif(engines.choose() == _NEWEST, reason="there is no newer engine")
