@@ -83,7 +83,9 @@ config:
     description: >-
       When services whose image has a tag get the digest that the registry gives for it, as in `docker stack deploy`.
       always: at every `up`, also if only the tag has moved; changed: when the image in the file changes; never: not at
-      all, so each node pulls what the tag means at that moment. Copies of `mirroredImages` always follow their tag.
+      all, so each node pulls what the tag means at that moment, and tasks are placed without regard to the image's
+      platforms. A tag that has not moved costs no pull if your machine reaches the registry. Copies of `mirroredImages`
+      always follow their tag.
     default: always
   requireDigests:
     type: boolean

@@ -10,6 +10,7 @@ from collections.abc import Callable, Iterator, Mapping
 from typing import Any
 
 from azure_swarm import values
+from azure_swarm.engine_api import platforms
 
 _Changes = dict[str, values.Change]
 
@@ -50,8 +51,8 @@ _FILLED = {**DEFAULTS, "ReplicatedJob": {"MaxConcurrent": 1, "TotalCompletions":
 # If a spec has the object around one of these but omits the field, it does not get the
 # default.
 _AMBIGUOUS = ("Delay", "Order", "FailureAction", "Monitor", "Parallelism")
-# `docker service update --force` raises ForceUpdate to get new tasks; the engine adds
-# Platforms by itself.
+# `docker service update --force` raises ForceUpdate to get new tasks; Platforms come
+# with the image, from Docker's client or from the provider.
 _IGNORED = ("ForceUpdate", "Platforms")
 # Maps whose keys people choose: an entry with an empty value differs from no entry.
 _FREE_KEYS = ("Labels", "Options", "Sysctls")
@@ -320,6 +321,8 @@ def _normalize_map(
     for key in [*stated, *only_live]:
         wanted_value = stated.get(key)
         live_value = live.get(key)
+        if key == "Constraints":
+            live_value = _copy_exclusions(wanted_value, live_value)
         if key in _IGNORED:
             value = wanted_value
         elif key not in stated and _is_filled(holder, key, live_value):
@@ -334,6 +337,19 @@ def _normalize_map(
     if wanted is None and not normalized:
         return None
     return normalized
+
+
+def _copy_exclusions(wanted: Any, live: Any) -> Any:
+    """Return live constraints with the wanted ones for platforms in place of their own.
+
+    Like the platforms, they are no reason for an update.
+    """
+    old = platforms.list_exclusions(live)
+    new = platforms.list_exclusions(wanted) if isinstance(wanted, list) else []
+    if old == new:
+        return live
+    kept = [text for text in live or () if text not in old]
+    return [*kept, *new]
 
 
 def _is_filled(holder: str, key: str, value: Any) -> bool:

@@ -43,8 +43,11 @@ class Objects:
         self.digests: dict[str, str] = {}
         self.resolved: list[str] = []
         self.registry_seconds = 0.0
+        # The architectures of images, by digest. An image without any runs everywhere.
+        self.architectures: dict[str, list[str]] = {}
         # Nodes (by id) that run no tasks: "broken" ones fail them, "slow" ones delay
-        # them, "full" ones take none, "offline" ones get no image.
+        # them, "full" ones take none, "offline" ones get no image. "emulating" ones
+        # run images for all processors.
         self.faults: dict[str, str] = {}
         # How long tasks take to stop.
         self.stopping_seconds = 0.0
@@ -93,9 +96,18 @@ class Objects:
                 500,
                 f'Get "http://{registry}/v2/": dial tcp {registry}: connect: connection refused',
             )
-        if image not in self.digests:
+        digest = self.get_digest(image)
+        if digest not in {*self.digests.values(), *self.architectures}:
             raise EngineError(404, "manifest unknown: manifest unknown")
-        return {"Descriptor": {"digest": self.digests[image]}}
+        platforms = [
+            {"os": "unknown" if name == "unknown" else "linux", "architecture": name}
+            for name in self.architectures.get(digest, ())
+        ]
+        return {"Descriptor": {"digest": digest}, "Platforms": platforms or None}
+
+    def get_digest(self, image: str) -> str:
+        """Return the digest of an image; empty for an unknown tag."""
+        return image.partition("@")[2] or self.digests.get(image, "")
 
     def _find(self, kind: str, object_id: str) -> dict[str, Any]:
         if object_id not in self.stored[kind]:

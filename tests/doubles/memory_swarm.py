@@ -34,6 +34,7 @@ class Machine:
     name: str
     address: str
     up: bool = True
+    architecture: str = "x86_64"
     state: str = "inactive"
     node_id: str = ""
     swarm: "Swarm | None" = None
@@ -96,7 +97,7 @@ class Swarm:
             "Spec": {"Role": role, "Availability": availability, "Labels": {}},
             "Description": {
                 "Hostname": machine.name,
-                "Platform": {"OS": "linux", "Architecture": "x86_64"},
+                "Platform": {"OS": "linux", "Architecture": machine.architecture},
             },
             "Status": {"State": "ready", "Addr": machine.address},
             "silence": 0,

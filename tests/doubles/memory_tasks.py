@@ -24,6 +24,7 @@ _FAILED = ("failed", "rejected")
 _SECONDS = 5.0
 """The default of a restart's delay and of an update's monitor period."""
 _NANO = 1e9
+_ARCHITECTURES = {"x86_64": "amd64", "aarch64": "arm64"}
 
 
 class PassingFault(dict[str, str]):
@@ -129,12 +130,25 @@ class Orchestrator:
                     "Timestamp": virtual_time.format_time(ahead),
                 }
         elif task["Status"]["State"] == "preparing" and fault != "slow":
+            if not self._can_execute(task) and fault != "emulating":
+                fault = "broken"
+                image = task["Spec"]["ContainerSpec"]["Image"]
+                self._objects.logs[image] = b"exec /bin/app: exec format error\n"
             task["Status"] = {
                 **_start(task, fault),
                 "Timestamp": virtual_time.format_time(ahead),
             }
         if task["Status"]["State"] in _ENDED:
             self._ended[task["ID"]] = _now()
+
+    def _can_execute(self, task: Task) -> bool:
+        """True if the task's image has a program for the processor of its node."""
+        digest = self._objects.get_digest(task["Spec"]["ContainerSpec"]["Image"])
+        built = self._objects.architectures.get(digest)
+        if not built:
+            return True
+        node = self._objects.swarm.nodes[task["NodeID"]]
+        return _read_architecture(node["Description"]["Platform"]) in built
 
     def _list_slots(self, service: Service) -> list[Any]:
         """List the slots that need a task: numbers, or the nodes of a global service."""
@@ -281,8 +295,9 @@ class Orchestrator:
             for node in self._list_takers(task["Spec"])
             if task["NodeID"] in ("", node["ID"])
         ]
+        able = [node for node in nodes if _has_platform(task["Spec"], node)]
         takers = sorted(
-            (node for node in nodes if self._has_free_ports(task, node["ID"])),
+            (node for node in able if self._has_free_ports(task, node["ID"])),
             key=lambda node: loads.count(node["ID"]),
         )
         if takers:
@@ -292,7 +307,8 @@ class Orchestrator:
         excluded = 0 if task["NodeID"] else len(self._objects.swarm.nodes) - len(nodes)
         reasons = [
             ("scheduling constraints not satisfied", excluded),
-            ("host-mode port already in use", len(nodes)),
+            ("unsupported platform", len(nodes) - len(able)),
+            ("host-mode port already in use", len(able)),
         ]
         error = "; ".join(
             f"{reason} on {count} node{'s' * (count > 1)}"
@@ -455,6 +471,22 @@ def fits(template: Mapping[str, Any], node: Mapping[str, Any]) -> bool:
     """True if a node satisfies the constraints of a template."""
     wanted: Iterable[str] = (template.get("Placement") or {}).get("Constraints") or []
     return all(constraints.satisfies(node, constraint) for constraint in wanted)
+
+
+def _has_platform(template: Mapping[str, Any], node: Mapping[str, Any]) -> bool:
+    """True if the scheduler's filter lets a task pass. Nothing else looks at platforms."""
+    own = node["Description"]["Platform"]
+    wanted = (template.get("Placement") or {}).get("Platforms") or [{}]
+    return any(
+        platform.get("OS", "") in ("", own["OS"])
+        and _read_architecture(platform) in ("", _read_architecture(own))
+        for platform in wanted
+    )
+
+
+def _read_architecture(platform: Mapping[str, str]) -> str:
+    name = platform.get("Architecture", "")
+    return _ARCHITECTURES.get(name, name)
 
 
 def _list_host_ports(endpoint: Mapping[str, Any] | None) -> list[int]:

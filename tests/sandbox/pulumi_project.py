@@ -8,6 +8,7 @@ import subprocess
 import sys
 from typing import Any
 
+from azure_swarm.providers.swarm.transport import tags
 from sandbox import certificates, home
 
 _ROOT = pathlib.Path(__file__).parents[2]
@@ -33,6 +34,8 @@ def make_environment(folder: pathlib.Path) -> dict[str, str]:
         "PULUMI_SKIP_UPDATE_CHECK": "true",
         # It would wait for an answer about newer plugins, although all are here.
         "PULUMI_DISABLE_AUTOMATIC_PLUGIN_ACQUISITION": "true",
+        # See tests/conftest.py.
+        tags.ONLY_MANAGERS: "1",
         # As in the Makefile.
         "PULUMI_PARALLEL": "64",
         # Without this, there is no --event-log.

@@ -9,7 +9,8 @@ import itertools
 
 import pytest
 
-from azure_swarm.engine_api import nodes
+from azure_swarm.engine_api import nodes, platforms
+from azure_swarm.providers.swarm.services import judgement
 from azure_swarm.providers.swarm.transport.hosts import EngineError
 from tests.sandbox import contract_swarm
 from tests.sandbox.contract_swarm import (
@@ -608,3 +609,71 @@ def test_a_new_leader_does_not_know_at_first_which_nodes_are_alive(swarm):
 
     assert next(states) == "unknown"
     assert next(state for state in states if state != "unknown") == "ready"
+
+
+def _make_placed(name, *wanted, **placement):
+    return make_spec(name, Placement={"Platforms": list(wanted), **placement})
+
+
+def _wait_for_verdict(swarm, service):
+    """Return "running", or the scheduler's error, for the first task of a service."""
+
+    def find():
+        for task in list_tasks(swarm, service):
+            return "running" if runs(task) else task["Status"].get("Err")
+        return None
+
+    return wait_for(swarm, find)
+
+
+def test_the_scheduler_reads_platforms_as_we_do(swarm):
+    (node,) = swarm.request("GET", "/nodes")
+    names = ["amd64", "x86_64", "arm64", "aarch64", "AMD64", "386", ""]
+    cases = [{"OS": "linux", "Architecture": name} for name in names]
+    cases += [{"OS": "windows"}, {"OS": "unknown", "Architecture": "unknown"}]
+    services = [
+        create(swarm, _make_placed(f"web{index}", platform))
+        for index, platform in enumerate(cases)
+    ]
+
+    verdicts = [_wait_for_verdict(swarm, service) for service in services]
+
+    refusal = "no suitable node (unsupported platform on 1 node)"
+    assert verdicts == [
+        "running" if platforms.supports(node, [platform]) else refusal
+        for platform in cases
+    ]
+
+
+def test_a_task_stays_on_a_node_that_its_new_platforms_exclude(swarm):
+    service = create(swarm, _make_placed("web", {"OS": "linux"}))
+    task = _wait_for_task(swarm, service)
+
+    update(
+        swarm,
+        f"/services/{service}",
+        lambda spec: spec.update(
+            TaskTemplate=_make_placed("web", {"OS": "windows"})["TaskTemplate"],
+            Mode={"Replicated": {"Replicas": 2}},
+        ),
+    )
+    wait_for(swarm, lambda: judgement.finds_no_node(list_tasks(swarm, service)))
+
+    assert _wait_for_task(swarm, service) == task
+
+
+def test_only_a_constraint_keeps_a_global_service_off_another_platform(swarm):
+    foreign = [{"OS": "linux", "Architecture": "s390x"}]
+    spec = _make_placed("agent", *foreign) | {"Mode": {"Global": {}}}
+    service = create(swarm, spec)
+    assert "unsupported platform on 1 node" in _wait_for_verdict(swarm, service)
+
+    restricted = platforms.restrict(spec, foreign, swarm.request("GET", "/nodes"))
+    update(swarm, f"/services/{service}", lambda live: live.update(restricted))
+
+    wait_for(
+        swarm,
+        lambda: all(
+            task["DesiredState"] != "running" for task in list_tasks(swarm, service)
+        ),
+    )

@@ -219,6 +219,10 @@ class RealEngine:
         for command in (("pull", image), ("tag", image, tag), ("push", tag)):
             self.docker(*command)
 
+    def read_registry_log(self) -> str:
+        """Return the registry's log, which has a line for each request."""
+        return _run("logs", self._companions[-1])
+
     def _registry_answers(self) -> bool:
         try:
             self.execute("bash", "-ec", "exec 3<>/dev/tcp/127.0.0.1/5000")

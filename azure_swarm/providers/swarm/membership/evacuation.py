@@ -22,7 +22,7 @@ import functools
 from collections.abc import Callable, Container, Sequence
 from typing import Any
 
-from azure_swarm.engine_api import ApiObject, constraints
+from azure_swarm.engine_api import ApiObject, constraints, platforms
 from azure_swarm.providers import kit
 from azure_swarm.providers.swarm.membership import moves, quorum, successors
 from azure_swarm.providers.swarm.services import convergence, judgement
@@ -132,6 +132,9 @@ async def evacuate(
     `ResourceError` if a drain would stop a healthy service.
     """
     services = await _list_services_on(client, node_id, "Replicated")
+    if not returns:
+        everywhere = await _list_services_on(client, node_id, "Global")
+        await _refuse_last_of_platform(client, [*services, *everywhere], host, node_id)
     staying = await _find_and_hold_staying(client, services, node_id, returns=returns)
     for service in staying:
         name = service["Spec"]["Name"]
@@ -181,6 +184,39 @@ async def evacuate(
             f"Node '{host}' is not drained, since that would stop healthy tasks "
             f"without a replacement: service {', '.join(losses)}; "
             "fix that, then run again."
+        )
+
+
+async def _refuse_last_of_platform(
+    client: SwarmClient,
+    services: Sequence[ApiObject],
+    host: str,
+    node_id: str,
+) -> None:
+    """Raise a `ResourceError` if only their platforms keep services off the other nodes.
+
+    Unlike a constraint, that is nothing that somebody has asked for.
+    """
+    nodes = await client.request("GET", "/nodes")
+    others = [node for node in nodes if node["ID"] != node_id]
+    tasks = await convergence.list_tasks(client, {"node": [node_id]})
+    running = {
+        task["ServiceID"] for task in tasks if task["Status"]["State"] == "running"
+    }
+
+    stranded = []
+    for service in services:
+        spec = service["Spec"]
+        if service["ID"] not in running or judgement.list_eligible(service, others):
+            continue
+        if judgement.list_eligible({"Spec": platforms.lift(spec)}, others):
+            wanted = platforms.describe(platforms.list_platforms(spec))
+            stranded.append(f"'{spec['Name']}' ({wanted})")
+    if stranded:
+        raise kit.ResourceError(
+            f"Node '{host}' is not drained, since no other node has a platform of "
+            f"service {', '.join(stranded)}; use an image for the other nodes, "
+            "then run again."
         )
 
 

@@ -6,7 +6,8 @@ The resource itself is `types/service.py`, which calls these modules. Open
 - `convergence` waits until a service is complete or gone, and explains a failure.
 - `judgement` decides from its tasks whether a service is done, pending or failed.
 - `changes` describes what an update changes in a spec.
-- `images` pins the tag of an image to a digest.
+- `images` pins the tag of an image to a digest, and finds its platforms.
+- `placement` keeps tasks on the nodes that have one of these platforms.
 - `networks` moves services to a network that replaces another one.
 - `ports` hands a published port from one service to another.
 """

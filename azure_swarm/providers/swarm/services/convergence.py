@@ -7,7 +7,7 @@ import json
 import math
 from collections.abc import Awaitable, Callable, Iterable, Mapping, Sequence
 
-from azure_swarm.engine_api import ApiObject
+from azure_swarm.engine_api import ApiObject, platforms
 from azure_swarm.providers import kit
 from azure_swarm.providers.swarm.services import explanations, judgement
 from azure_swarm.providers.swarm.services.judgement import Verdict
@@ -81,6 +81,8 @@ async def wait_until_complete(
         if result.lacks_image:
             is_new = course.has_new_failure
             has_failed = is_new and await explanations.is_image_unknown(client, failed)
+        if course.has_new_failure:
+            await _check_processor(client, service, failed, nodes)
         if has_failed:
             raise _Failure(f"failed: {result.text}.")
         if course.keeps_failing:
@@ -110,6 +112,22 @@ async def wait_until_complete(
         reason = error if isinstance(error, _Failure) else f"did not converge. {error}"
         explanation = await explanations.explain(client, failed)
         raise kit.ResourceError(f"Service '{name}' {reason}{explanation}") from error
+
+
+async def _check_processor(
+    client: SwarmClient,
+    service: ApiObject,
+    failed: Sequence[ApiObject],
+    nodes: Sequence[ApiObject],
+) -> None:
+    """Raise a `_Failure` if a node cannot execute the image, and all others are alike."""
+    own = [node for node in nodes if judgement.suits(service, node)]
+    present = {platforms.describe([platforms.get_platform(node)]) for node in own}
+    if len(present) == 1 and await explanations.is_unexecutable(client, failed):
+        raise _Failure(
+            f"failed: its nodes are {present.pop()}, and cannot execute its image; "
+            "use one for that platform."
+        )
 
 
 class _Failure(Exception):
@@ -179,7 +197,12 @@ async def find_failure(client: SwarmClient, service_id: str) -> str | None:
     service, tasks, nodes = await read_service(client, service_id)
     result = judgement.judge(service, tasks, nodes)
     restarts = result.failures >= _MOST_RESTARTS and not result.running
-    stuck = judgement.finds_no_node(judgement.list_alive(tasks, nodes))
+    # A global service has a task that never starts on a new node of another platform.
+    wanted = platforms.list_platforms(service["Spec"])
+    foreign = {node["ID"] for node in nodes if not platforms.supports(node, wanted)}
+    alive = judgement.list_alive(tasks, nodes)
+    expected = [task for task in alive if task.get("NodeID") not in foreign]
+    stuck = judgement.finds_no_node(expected)
     updating = judgement.get_update_state(service) == "updating"
     if result.verdict is Verdict.FAILED or restarts or stuck or updating:
         return result.text

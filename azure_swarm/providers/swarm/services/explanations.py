@@ -17,6 +17,10 @@ _FRAME_HEADER = 8
 _EXPLAIN_SECONDS = 20
 # What a registry says about an image that it does not have.
 _NO_SUCH_IMAGE = re.compile("manifest unknown|not found|no matching manifest")
+# What runc writes into the log in place of a program, since 1.1 and before.
+_UNEXECUTABLE = re.compile(
+    r"\n +(exec \S+|\S+ exec user process caused): exec format error\s*\Z"
+)
 _RUNS_ONCE = (
     " Its tasks end with success; if it is meant to run once, "
     "write 'restart: \"no\"' or 'deploy.mode: replicated-job'."
@@ -47,6 +51,11 @@ async def explain(client: SwarmClient, tasks: Sequence[ApiObject]) -> str:
 async def is_image_unknown(client: SwarmClient, tasks: Sequence[ApiObject]) -> bool:
     """True if the registry has answered that it lacks the image of these tasks."""
     return bool(_NO_SUCH_IMAGE.search(await quote_pull_error(client, tasks)))
+
+
+async def is_unexecutable(client: SwarmClient, tasks: Sequence[ApiObject]) -> bool:
+    """True if the kernel has refused the program of the latest task that has exited."""
+    return bool(_UNEXECUTABLE.search(await _quote_log(client, tasks)))
 
 
 def _find_last_exit(tasks: Sequence[ApiObject]) -> ApiObject | None:

@@ -1,33 +1,40 @@
 """Pins the images of services to digests, so that all their tasks run the same one.
 
 This is what `docker stack deploy --resolve-image` does: the registry says which digest
-a tag means now.
+a tag means now, and which platforms the image has.
 """
 
 import asyncio
-from collections.abc import Mapping
-from typing import Any
+import functools
+from collections.abc import Awaitable, Callable, Mapping
+from typing import Any, TypeVar
 
-from azure_swarm.engine_api import comparison, names
+from azure_swarm.engine_api import ApiObject, comparison, names, platforms
 from azure_swarm.providers import kit
 from azure_swarm.providers.kit import Plain
 from azure_swarm.providers.swarm.options import ResolveImage
+from azure_swarm.providers.swarm.transport import tags
 from azure_swarm.providers.swarm.transport.swarm_client import SwarmClient
 
+_T = TypeVar("_T")
 # A registry that does not answer must not hold up a preview.
 _SECONDS = 5
 _NO_ANSWER = f"none within {_SECONDS} seconds"
 
 
 class Images:
-    """The digests of tags.
+    """The digests of tags, and the platforms of images.
 
     A run asks for each tag once, and no longer asks a registry that did not answer in
     time.
     """
 
     def __init__(self) -> None:
-        self._answers: dict[str, asyncio.Task[tuple[str, str]]] = {}
+        self._tags = tags.Tags()
+        # What this machine has learned, and what a manager has.
+        self._digests: dict[str, asyncio.Future[str]] = {}
+        self._answers: dict[str, asyncio.Future[tuple[str, str]]] = {}
+        self._platforms: dict[str, list[ApiObject]] = {}
         self._silent: set[str] = set()
 
     async def has_moved(self, client: SwarmClient, inputs: Plain, live: Plain) -> bool:
@@ -36,7 +43,7 @@ class Images:
         old = _get_image(live)
         if not _is_same(image, old) or not _needs_digest(client, image, old):
             return False
-        digest, _ = await self._find_digest(client, image, inputs.get("registryAuth"))
+        digest, _ = await self._find_digest(client, inputs, old)
         return bool(digest) and old != f"{image}@{digest}"
 
     async def pin(
@@ -55,8 +62,7 @@ class Images:
         old = _get_image(live)
         if not _needs_digest(client, image, old):
             return spec
-        account = inputs.get("registryAuth")
-        digest, error = await self._find_digest(client, image, account)
+        digest, error = await self._find_digest(client, inputs, old)
         pinned = f"{image}@{digest}" if digest else image
 
         name = inputs["name"]
@@ -79,43 +85,104 @@ class Images:
         container = {**template["ContainerSpec"], "Image": pinned}
         return {**spec, "TaskTemplate": {**template, "ContainerSpec": container}}
 
+    async def learn_platforms(
+        self,
+        client: SwarmClient,
+        inputs: Plain,
+        live: Plain | None,
+    ) -> None:
+        """Ask for the platforms of a new image that has a digest.
+
+        That costs a pull, so previews do without. Those of a tag come with its digest.
+        """
+        image = _get_image(inputs["spec"])
+        if client.options.resolve_image is ResolveImage.NEVER:
+            return
+        if "@" in image and image != _get_image(live):
+            await self._ask_manager(client, image, _get_account(inputs))
+
+    def list_platforms(self, spec: Plain, live: Plain | None) -> list[ApiObject]:
+        """List the platforms of a pinned ServiceSpec's image, as far as they are known."""
+        image = _get_image(spec)
+        if live and _is_same(image, _get_image(live)):
+            return platforms.list_platforms(live)
+        return self._platforms.get(image, [])
+
     async def _find_digest(
         self,
         client: SwarmClient,
-        image: str,
-        account: Any,
+        inputs: Plain,
+        old: str,
     ) -> tuple[str, str]:
-        """Return the digest of a tag and an error text; one of the two is empty."""
-        if image not in self._answers:
-            question = self._ask_registry(client, image, account)
-            self._answers[image] = asyncio.ensure_future(question)
-        # Shielded, since a caller that gives up must not cancel it for the others.
-        return await asyncio.shield(self._answers[image])
+        """Return the digest of a tag and an error text; one of the two is empty.
 
-    async def _ask_registry(
+        This machine only confirms the `old` digest. A new one comes from a manager, for
+        which the name of the registry may mean another server.
+        """
+        image = _get_image(inputs["spec"])
+        account = _get_account(inputs)
+        if comparison.is_pinned(image, old):
+            ask = functools.partial(self._tags.find_digest, image, account)
+            digest = await _share(self._digests, image, ask)
+            if old == f"{image}@{digest}":
+                return digest, ""
+        return await self._ask_manager(client, image, account)
+
+    async def _ask_manager(
         self,
         client: SwarmClient,
         image: str,
         account: Any,
     ) -> tuple[str, str]:
+        ask = functools.partial(self._inspect, client, image, account)
+        return await _share(self._answers, image, ask)
+
+    async def _inspect(
+        self,
+        client: SwarmClient,
+        image: str,
+        account: Any,
+    ) -> tuple[str, str]:
+        """Let an engine read the manifest, which a registry counts as a pull."""
         registry = names.get_registry(image)
         if registry in self._silent:
             return "", _NO_ANSWER
 
         path = f"/distribution/{image}/json"
-        auth = None if kit.contains_unknown(account) else account
         try:
             # `SwarmClient.request` would take some of a registry's errors for an
             # election, so ask a manager directly.
             manager = await client.manager()
             async with asyncio.timeout(_SECONDS):
-                answer = await manager.request("GET", path, registry_auth=auth)
+                answer = await manager.request("GET", path, registry_auth=account)
         except TimeoutError:
             self._silent.add(registry)
             return "", _NO_ANSWER
         except kit.ResourceError as error:
             return "", " ".join(str(error).split())
-        return str(answer["Descriptor"]["digest"]), ""
+
+        digest = str(answer["Descriptor"]["digest"])
+        pinned = image if "@" in image else f"{image}@{digest}"
+        self._platforms[pinned] = platforms.convert(answer.get("Platforms") or ())
+        return digest, ""
+
+
+async def _share(
+    tasks: dict[str, asyncio.Future[_T]],
+    image: str,
+    ask: Callable[[], Awaitable[_T]],
+) -> _T:
+    """Return the answer about an image, for which only the first caller asks."""
+    if image not in tasks:
+        tasks[image] = asyncio.ensure_future(ask())
+    # Shielded, since a caller that gives up must not cancel it for the others.
+    return await asyncio.shield(tasks[image])
+
+
+def _get_account(inputs: Plain) -> Any:
+    """Return the registry's account; None if there is none, or it is unknown."""
+    account = inputs.get("registryAuth")
+    return None if kit.contains_unknown(account) else account
 
 
 def _needs_digest(client: SwarmClient, image: str, old: str) -> bool:

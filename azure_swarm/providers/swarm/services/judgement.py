@@ -9,7 +9,7 @@ import math
 from collections.abc import Iterable, Mapping, Sequence
 from typing import Any
 
-from azure_swarm.engine_api import ApiObject, comparison, constraints
+from azure_swarm.engine_api import ApiObject, comparison, constraints, platforms
 
 # A service fails once nodes have rejected the tasks of a slot this often, for example
 # because the image is missing.
@@ -169,7 +169,9 @@ def _judge_tasks(
         if task["DesiredState"] != "running":
             continue
         node = nodes_by_id.get(task.get("NodeID"))
-        if runs_wanted(service, task) and (node is None or suits(service, node)):
+        # Platforms count only when a task starts.
+        may_stay = node is None or meets_constraints(service, node)
+        if runs_wanted(service, task) and may_stay:
             current.append(task)
 
     busy_slots = {_get_slot(task) for task in alive}
@@ -277,7 +279,13 @@ def list_eligible(service: ApiObject, nodes: Sequence[ApiObject]) -> list[str]:
 
 
 def suits(service: ApiObject, node: ApiObject) -> bool:
-    """True if a node satisfies a service's constraints, whatever its availability."""
+    """True if a node could start a service's tasks, whatever its availability."""
+    wanted = platforms.list_platforms(service["Spec"])
+    return meets_constraints(service, node) and platforms.supports(node, wanted)
+
+
+def meets_constraints(service: ApiObject, node: ApiObject) -> bool:
+    """True if a node satisfies a service's constraints."""
     texts = constraints.list_constraints(service["Spec"])
     return all(constraints.satisfies(node, text) for text in texts)
 

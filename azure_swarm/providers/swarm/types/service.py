@@ -6,7 +6,7 @@ import math
 from collections.abc import Mapping, Sequence
 from typing import Any
 
-from azure_swarm.engine_api import comparison, constraints, names
+from azure_swarm.engine_api import comparison, constraints, names, platforms
 from azure_swarm.providers import kit
 from azure_swarm.providers.kit import Plain
 from azure_swarm.providers.swarm.services import (
@@ -15,6 +15,7 @@ from azure_swarm.providers.swarm.services import (
     images,
     judgement,
     networks,
+    placement,
     ports,
 )
 from azure_swarm.providers.swarm.transport.swarm_client import (
@@ -215,11 +216,12 @@ class Service(kit.ResourceType):
                 existing = await _find_existing(client, inputs)
             await self._warn_of_moves(client, context, inputs)
             if existing is None:
-                await self._images.pin(context, client, inputs, spec)
+                await self._resolve(context, client, inputs, spec, None)
                 return None
 
             live = existing["Spec"]
-            await data_loss.check_placement(client, context, existing, spec)
+            resolved = await self._resolve(context, client, inputs, spec, live)
+            await data_loss.check_placement(client, context, existing, resolved)
             if _get_mode(spec) not in ("", _get_mode(live)):
                 context.warn(
                     f"Service '{name}' is deleted and created again, since swarm "
@@ -228,8 +230,8 @@ class Service(kit.ResourceType):
                 )
                 return None
 
-            pinned = await self._images.pin(context, client, inputs, spec, live)
-            changed = changes.list_changes(names.replace_references(pinned, ids), live)
+            wanted = names.replace_references(resolved, ids)
+            changed = changes.list_changes(wanted, live)
             # To Pulumi an adoption is a create without a diff, and with `--diff` it
             # only shows warnings and errors.
             show = context.warn if changed else context.info
@@ -257,8 +259,8 @@ class Service(kit.ResourceType):
             service_id = state["serviceId"]
             live = await _find_live_spec(client, service_id)
             existing = {"ID": service_id, "Spec": live}
-            await data_loss.check_placement(client, context, existing, inputs["spec"])
-            await self._images.pin(context, client, inputs, inputs["spec"], live)
+            spec = await self._resolve(context, client, inputs, inputs["spec"], live)
+            await data_loss.check_placement(client, context, existing, spec)
             _warn_of_kept_volumes(context, inputs, live)
 
             before = state.get("registryAuth")
@@ -275,6 +277,19 @@ class Service(kit.ResourceType):
         if _has_known_fields(inputs["spec"]):
             await self._client.try_read(read)
         return self.predict_update(state, inputs)
+
+    async def _resolve(
+        self,
+        context: kit.Context,
+        client: SwarmClient,
+        inputs: Plain,
+        spec: Plain,
+        live: Plain | None,
+    ) -> Plain:
+        """Return a ServiceSpec with the digest and the platforms of its image."""
+        pinned = await self._images.pin(context, client, inputs, spec, live)
+        of_image = self._images.list_platforms(pinned, live)
+        return await placement.place(context, client, inputs["name"], pinned, of_image)
 
     async def _warn_of_moves(
         self,
@@ -346,13 +361,17 @@ class Service(kit.ResourceType):
     ) -> str:
         """Write the spec and wait until the service is complete. Return its id."""
         client = self._client.get()
-        await data_loss.check_placement(client, context, service, inputs["spec"])
-
         live = service["Spec"] if service else None
         ids = await self._find_ids(client, inputs)
         spec = names.replace_references(inputs["spec"], ids)
-        spec = await self._images.pin(context, client, inputs, spec, live)
-        if "diskId" in inputs and live and changes.restarts_tasks(spec, live):
+        await self._images.learn_platforms(client, inputs, live)
+        spec = await self._resolve(context, client, inputs, spec, live)
+        await data_loss.check_placement(client, context, service, spec)
+
+        starts_tasks = not live or changes.restarts_tasks(spec, live)
+        if starts_tasks:
+            await placement.refuse_foreign(client, inputs["name"], inputs["spec"])
+        if "diskId" in inputs and live and starts_tasks:
             await self._precaution.take(context, inputs["diskId"])
 
         # The service takes ports from others last, once it runs without them.
@@ -483,7 +502,17 @@ class Service(kit.ResourceType):
         A new account alone restarts no task.
         """
         live = await _find_live_spec(self._client.get(), resource_id)
-        await self._deploy(context, inputs, {"ID": resource_id, "Spec": live})
+        spec = inputs["spec"]
+        stated = platforms.list_platforms(state["spec"])
+        if live and stated != platforms.list_platforms(spec):
+            # The live platforms are not the image's, and swarm moves no task for others.
+            live = platforms.lift(live)
+            forced = live["TaskTemplate"].get("ForceUpdate", 0) + 1
+            template = {**spec["TaskTemplate"], "ForceUpdate": forced}
+            spec = {**spec, "TaskTemplate": template}
+
+        service = {"ID": resource_id, "Spec": live}
+        await self._deploy(context, {**inputs, "spec": spec}, service)
         return await self._read_outputs(resource_id, inputs)
 
     async def _read_outputs(self, service_id: str, inputs: Plain) -> Plain:

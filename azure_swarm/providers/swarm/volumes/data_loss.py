@@ -104,7 +104,7 @@ async def check_placement(
     service: ApiObject | None,
     spec: ApiObject,
 ) -> None:
-    """Raise a `ResourceError` if new constraints would take a service from its data."""
+    """Raise a `ResourceError` if a new placement would take a service from its data."""
     placement = spec["TaskTemplate"].get("Placement")
     if service is None or not service["Spec"]:
         return

@@ -144,9 +144,11 @@ async def _is_back(client: SwarmClient, service: ApiObject) -> bool:
     mode = service["Spec"]["Mode"].get("Replicated") or {}
     if mode.get("Replicas") == 0 or judgement.runs_once(service, tasks):
         return True
-    return any(
-        task["Status"]["State"] == task["DesiredState"] == "running" for task in tasks
-    )
+    # On a host with another processor, it waits for the image that this `up` brings.
+    wanted = [task for task in tasks if task["DesiredState"] == "running"]
+    if "unsupported platform" in judgement.quote_errors(wanted):
+        return True
+    return any(task["Status"]["State"] == "running" for task in wanted)
 
 
 def name(services: Iterable[ApiObject]) -> str:
