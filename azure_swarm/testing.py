@@ -427,6 +427,7 @@ _OUTPUTS: dict[str, _Compute] = {
         "memoryBytes": 4_000_000_000,
     },
     "swarm:index:RandomToken": lambda name, inputs: {"value": f"token-{name}"},
+    "swarm:index:FixedOutput": lambda name, inputs: {"value": inputs.get("output")},
     "swarm:index:RegistryPassword": lambda name, inputs: {"value": "pass-word"},
     "swarm:index:ImageCopy": lambda name, inputs: {
         "digest": inputs["source"].partition("@")[2] or DIGEST

@@ -115,7 +115,7 @@ def make_repository(stack: str, service: str) -> str:
 def find_registry_server(wanted_name: str, name: str, server: str) -> str:
     """Return the server of a container registry, or an empty string if it is unknown.
 
-    A preview does not know that of a new or changed registry, but Azure derives it from
+    A preview does not know that of a new registry, but Azure derives it from
     the name. An existing registry may have another name than the wanted one.
     """
     if not pulumi.contains_unknowns(server):

@@ -99,6 +99,17 @@ def make_dependent(
     return pulumi.Output.all(value, *others).apply(lambda known: str(known[0]))
 
 
+def keep_known(
+    name: str,
+    owner: pulumi.CustomResource,
+    output: pulumi.Output[Any],
+    parent: pulumi.Resource,
+) -> pulumi.Output[str]:
+    """Return an output that no update changes, so that the preview of one knows it too."""
+    args: sdk.FixedOutputArgs = {"owner_id": owner.id, "output": output}
+    return sdk.FixedOutput(name, args, pulumi.ResourceOptions(parent=parent)).value
+
+
 def create_public_address(
     name: str,
     place: Place,

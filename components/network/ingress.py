@@ -92,13 +92,15 @@ class Ingress(pulumi.ComponentResource):
         super().__init__("azure-swarm:components:Ingress", name, {"ports": ports}, opts)
 
         place = args["network"].place
-        address = args.get("private_address")
+        address: pulumi.Input[str] | None = args.get("private_address")
         frontend: dict[str, Any]
         if address is None:
             kept = resources.make_options(self, protect=args.get("protect", False))
             zones = args.get("zones", ())
             public = resources.create_public_address(f"{name}-ip", place, kept, zones)
-            address = public.ip_address
+            address = resources.keep_known(
+                f"{name}-ip", public, public.ip_address, self
+            )
             self.address_id = public.id
             frontend = {"name": "public", "public_ip_address": {"id": public.id}}
         else:

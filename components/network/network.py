@@ -204,7 +204,12 @@ class ClusterNetwork(pulumi.ComponentResource):
             place,
             subnet_id=self._subnet.id,
             interface_group_id=None,
-            way_out=way_out.ip_address.apply(str),
+            way_out=resources.keep_known(
+                f"{self._name}-nat-ip",
+                way_out,
+                way_out.ip_address,
+                self,
+            ),
         )
 
     def _create_access(

@@ -103,8 +103,23 @@ def create_store(
         resource_name_=f"{name}-identity",
         opts=resources.make_options(parent),
     )
+    principal_id = resources.keep_known(
+        f"{name}-principal",
+        identity,
+        identity.principal_id,
+        parent,
+    )
+    client_id = resources.keep_known(
+        f"{name}-client",
+        identity,
+        identity.client_id,
+        parent,
+    )
+    blobs = account.primary_endpoints.apply(lambda endpoints: str(endpoints.blob))
+    endpoint = resources.keep_known(f"{name}-endpoint", account, blobs, parent)
+
     # Azure wants a UUID. This one is the same in every run.
-    role_name = pulumi.Output.all(container.id, identity.principal_id).apply(
+    role_name = pulumi.Output.all(container.id, principal_id).apply(
         lambda known: str(uuid.uuid5(uuid.NAMESPACE_URL, "/".join(known)))
     )
     subscription = container.id.apply(lambda known: known.split("/")[2])
@@ -112,7 +127,7 @@ def create_store(
         f"{name}-role",
         role_assignment_name=role_name,
         scope=container.id,
-        principal_id=identity.principal_id,
+        principal_id=principal_id,
         principal_type="ServicePrincipal",
         role_definition_id=pulumi.Output.concat("/subscriptions/", subscription, _ROLE),
         opts=resources.make_options(parent),
@@ -121,7 +136,7 @@ def create_store(
     return ImageStore(
         account_name=account.name,
         account_id=resources.make_dependent(account.id, container.id, role.id),
-        endpoint=account.primary_endpoints.apply(lambda endpoints: str(endpoints.blob)),
+        endpoint=endpoint,
         identity_id=resources.make_dependent(identity.id, role.id),
-        client_id=identity.client_id,
+        client_id=client_id,
     )

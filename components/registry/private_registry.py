@@ -169,7 +169,12 @@ class PrivateRegistry(pulumi.ComponentResource):
             ),
         )
 
-        login_server = self._registry.login_server
+        login_server = resources.keep_known(
+            f"{name}-server",
+            self._registry,
+            self._registry.login_server,
+            self,
+        )
         names_so_far = pulumi.Output.all(
             registry_name,
             self._registry.name,

@@ -38,6 +38,7 @@ _KEYS = (
     "swarm:index:SshAuthority",
     "swarm:index:HostIdentity",
     "swarm:index:RandomToken",
+    "swarm:index:FixedOutput",
 )
 _PROVIDERS = "pulumi:providers:"
 _EMPTY = {"outputs": {}, "parent": "", "provider": "", "dependencies": ()}

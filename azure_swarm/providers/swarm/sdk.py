@@ -130,6 +130,27 @@ class RandomToken(base.Resource):
         super().__init__(name, args, opts)
 
 
+class FixedOutputArgs(TypedDict):
+    """Arguments of `FixedOutput`."""
+
+    owner_id: pulumi.Input[str]
+    """The id of the other resource. A change replaces the resource."""
+    output: pulumi.Input[str]
+    """Its output."""
+
+
+class FixedOutput(base.Resource):
+    """An output of another resource that stays known in a preview, unless that resource is replaced."""
+
+    token = "swarm:index:FixedOutput"
+
+    value: pulumi.Output[str]
+    """The output as it was last known."""
+
+    def __init__(self, name: str, args: FixedOutputArgs, opts: pulumi.ResourceOptions | None = None) -> None:
+        super().__init__(name, args, opts)
+
+
 class RegistryPasswordArgs(TypedDict):
     """Arguments of `RegistryPassword`."""
 

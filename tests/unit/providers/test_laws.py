@@ -28,6 +28,7 @@ _STATES: dict[str, dict[str, Any]] = {
         "caPrivateKey": "k",
         "publicKey": "k",
     },
+    "FixedOutput": {"ownerId": "/o", "output": "v", "value": "v"},
     "RandomToken": {"length": 32, "value": "v"},
     "RegistryPassword": {
         "tokenId": "t",

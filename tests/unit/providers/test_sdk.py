@@ -102,6 +102,7 @@ def test_the_tables_name_every_type_and_every_key():
 _ARGS: dict[str, dict[str, Any]] = {
     "SshAuthority": {"comment": "c"},
     "HostIdentity": {"name": "h", "principals": ["h"], "ca_private_key": "k"},
+    "FixedOutput": {"owner_id": "/o", "output": "v"},
     "RandomToken": {"length": 20},
     "ServerCertificate": {"address": "10.0.0.4"},
     "RegistryPassword": {"token_id": "t", "rotation": "2027"},

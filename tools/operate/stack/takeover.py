@@ -78,6 +78,7 @@ _TEXTS = (
     "swarm:index:SshAuthority",
     "swarm:index:HostIdentity",
     "swarm:index:RandomToken",
+    "swarm:index:FixedOutput",
     "swarm:index:ServerCertificate",
 )
 # An entry of our own, which a refresh leaves alone. It has the inputs of the resources
