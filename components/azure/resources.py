@@ -107,7 +107,9 @@ def keep_known(
 ) -> pulumi.Output[str]:
     """Return an output that no update changes, so that the preview of one knows it too."""
     args: sdk.FixedOutputArgs = {"owner_id": owner.id, "output": output}
-    return sdk.FixedOutput(name, args, pulumi.ResourceOptions(parent=parent)).value
+    # An older release, which does not know the type, forgets it without a request.
+    opts = pulumi.ResourceOptions(parent=parent, retain_on_delete=True)
+    return sdk.FixedOutput(name, args, opts).value
 
 
 def create_public_address(
