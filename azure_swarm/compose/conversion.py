@@ -17,7 +17,7 @@ from azure_swarm.compose import (
 from azure_swarm.compose.container_specs import filled
 from azure_swarm.engine_api import names
 
-MAXIMUM_DATA = {"secrets": 512_000, "configs": 1_023_999}
+MAXIMUM_DATA = {"secrets": 511_999, "configs": 1_023_999}
 """The engine's limits, in bytes."""
 
 _DATA_SOURCES = ("file", "content", "environment")
