@@ -193,9 +193,9 @@ config:
   unattendedUpgrades:
     type: boolean
     description: >-
-      Whether hosts install security upgrades by themselves. They leave out Docker's engine, and only the jump host
-      restarts by itself; for the others, run `make reboot`. Flatcar upgrades as a whole, with its engine. A change
-      replaces the jump host only.
+      Whether hosts install security upgrades by themselves; if false, the image's own upgrades are turned off, too.
+      They include the distribution's Docker on Debian, but not on Ubuntu. Only the jump host restarts by itself; for the
+      others, run `make reboot`. Flatcar upgrades as a whole, with its engine. A change replaces the jump host only.
     default: false
   metadataForContainers:
     type: boolean

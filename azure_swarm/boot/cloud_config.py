@@ -61,7 +61,11 @@ def make_jump_host(keys: HostKeys, user: str, wanted: Software = PLAIN) -> str:
 
     `user` is the admin user, who may not use sudo there.
     """
-    return _render(keys, jump_host_facts(user, wanted))
+    facts = jump_host_facts(user, wanted)
+    if not wanted.unattended_upgrades:
+        # Not among the facts, where it would replace the jump hosts that run without it.
+        facts["write_files"] += _write_files(software.NO_UPGRADES)
+    return _render(keys, facts)
 
 
 def list_files(wanted: Software) -> dict[str, str]:

@@ -25,6 +25,10 @@ _OTHER_PATHS = {
 }
 _OMITTED = ("/usr/local/lib/azure-swarm/harden.sh",)
 READINESS = "/opt/azure-swarm/readiness.sh"
+# Since release 3761 Docker is a system extension, which is not there yet when units are
+# enabled. So its unit needs the link that enabling would make.
+DOCKER_LINK = "/etc/systemd/system/multi-user.target.wants/docker.service"
+DOCKER_UNIT = "/usr/lib/systemd/system/docker.service"
 
 # Replaces the image's sshd_config, which includes further files only in some releases.
 _SSHD_BASE = f"""\
@@ -102,6 +106,7 @@ def container_host_facts(user: str, wanted: Software = PLAIN) -> dict[str, Any]:
     # Unless it is enabled, Docker starts only when a client connects, and tasks would
     # stay down after a restart.
     units = [{"name": "docker.service", "enabled": True}]
+    link = {"path": DOCKER_LINK, "target": DOCKER_UNIT, "overwrite": True}
     for name, text in list_units(wanted).items():
         unit: dict[str, object] = {"name": name, "contents": text}
         # A template is not enabled: its socket starts it.
@@ -118,7 +123,7 @@ def container_host_facts(user: str, wanted: Software = PLAIN) -> dict[str, Any]:
     return {
         "ignition": {"version": _VERSION},
         "passwd": {"users": [{"name": user, "groups": ["docker", "sudo"]}]},
-        "storage": {"files": files},
+        "storage": {"files": files, "links": [link]},
         "systemd": {"units": units},
     }
 

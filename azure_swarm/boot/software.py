@@ -4,8 +4,8 @@ Both cloud-init and Ignition get them from here.
 
 The engine comes from the distribution, or in a pinned version from Docker's own
 repository. Unattended upgrades come from the distribution's security archive. They
-leave out the engine, since its upgrade restarts every container. They never restart the
-machine: `make reboot` restarts hosts one at a time (docs/adr/restarts.md).
+include the engine on Debian only, whose packages leave containers running. They never
+restart the machine: `make reboot` restarts hosts one at a time (docs/adr/restarts.md).
 
 Each hardening rule has its number in the CIS Docker Benchmark 1.6, if there is one.
 docs/hardening.md has the table, and `make audit` checks a running stack. Left out:
@@ -30,7 +30,11 @@ READINESS_PORT = 9180
 # network's namespace, too late for its settings in that namespace: connections to tasks
 # that have ended would hang.
 MODULES = {"/etc/modules-load.d/azure-swarm.conf": "ip_vs\n"}
+_UPGRADES = "/etc/apt/apt.conf.d/52-azure-swarm"
+# The images of Debian and Ubuntu upgrade themselves unless they are told otherwise.
+NO_UPGRADES = {_UPGRADES: 'APT::Periodic::Unattended-Upgrade "0";\n'}
 _FOLDER = "/usr/local/lib/azure-swarm"
+ALLOW_ENGINE_UPGRADES = f"{_FOLDER}/allow-engine-upgrades.sh"
 _INSTALL_DOCKER = f"{_FOLDER}/install-docker.sh"
 _INSTALL_PINNED = f"{_FOLDER}/install-pinned-docker.sh"
 _HARDEN = f"{_FOLDER}/harden.sh"
@@ -152,17 +156,22 @@ WantedBy=docker.service
 
     def make_jump_files(self) -> dict[str, str]:
         """Return the files of a jump host by path."""
-        upgrades = {
-            path: text + read_file("upgrades-jump.conf")
-            for path, text in self.make_upgrade_files().items()
-        }
-        return {**_make_common_files("sshd-jump.conf"), **upgrades}
+        files = _make_common_files("sshd-jump.conf")
+        if self.unattended_upgrades:
+            restarts = read_file("upgrades-jump.conf")
+            files[_UPGRADES] = read_file("upgrades.conf") + restarts
+        return files
 
     def make_upgrade_files(self) -> dict[str, str]:
-        """Return the files that turn on unattended upgrades, by path."""
+        """Return the files that turn a container host's upgrades on or off, by path."""
         if not self.unattended_upgrades:
-            return {}
-        return {"/etc/apt/apt.conf.d/52-azure-swarm": read_file("upgrades.conf")}
+            return NO_UPGRADES
+        return {
+            _UPGRADES: read_file("upgrades.conf"),
+            ALLOW_ENGINE_UPGRADES: read_file("allow-engine-upgrades.sh"),
+            f"{_FOLDER}/restart-policy.sh": read_file("restart-policy.sh"),
+            f"{_FOLDER}/upgrades-debian.conf": read_file("upgrades-debian.conf"),
+        }
 
     def make_engine_files(self) -> dict[str, str]:
         """Return the files that install the engine, by path."""
@@ -180,6 +189,8 @@ WantedBy=docker.service
         if self.docker_version:
             commands.append([_INSTALL_PINNED, self.docker_version])
         commands.append([_INSTALL_DOCKER, user])
+        if self.unattended_upgrades:
+            commands.append([ALLOW_ENGINE_UPGRADES])
         commands.append(self.make_harden_command())
         for unit in self.make_metrics_units():
             commands.append(["systemctl", "enable", "--now", unit])

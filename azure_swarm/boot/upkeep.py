@@ -5,6 +5,7 @@ files, so a new one has nothing to change.
 """
 
 import hashlib
+import posixpath
 import shlex
 
 from azure_swarm.boot import cloud_config, ignition, software
@@ -12,15 +13,19 @@ from azure_swarm.boot.software import Software
 
 _START = """\
 set -eu
-changed=
+# The list outlives a run that fails, so that the next one puts these files into effect.
+pending=/var/lib/azure-swarm/changed
+mkdir -p "${pending%/*}"
+changed=$(cat $pending 2>/dev/null || true)
 # put PATH PERMISSIONS TEXT
 put() {
     [ "$(cat "$1" 2>/dev/null; echo x)" != "$3x" ] || return 0
     mkdir -p "${1%/*}"
     printf %s "$3" >"$1.new"
     chmod "$2" "$1.new"
-    mv "$1.new" "$1"
     changed="$changed $1"
+    echo "$changed" >$pending
+    mv "$1.new" "$1"
 }
 """
 # The command to run when a file has changed, by a word in the file's path. The engine
@@ -35,7 +40,6 @@ _RELOADS = {
     "sshd": "sshd -t; systemctl reload sshd.service",
     "metrics": f"systemctl try-restart {software.METRICS}",
 }
-_UPGRADES = "/etc/apt/apt.conf.d/52-azure-swarm"
 
 
 def make_script(wanted: Software, *, flatcar: bool = False) -> str:
@@ -69,17 +73,22 @@ def make_script(wanted: Software, *, flatcar: bool = False) -> str:
         lines.append(f"systemctl disable --now --quiet {metrics} 2>/dev/null || true")
 
     if flatcar:
-        verb = "unmask" if wanted.unattended_upgrades else "mask --now"
-        lines.append(f"systemctl {verb} --quiet update-engine.service")
+        link = ignition.DOCKER_LINK
+        lines.append(f"mkdir -p {posixpath.dirname(link)}")
+        lines.append(f"ln -sf {ignition.DOCKER_UNIT} {link}")
+        if wanted.unattended_upgrades:
+            lines.append("systemctl unmask --quiet update-engine.service")
+            lines.append("systemctl start update-engine.service")
+        else:
+            lines.append("systemctl mask --now --quiet update-engine.service")
         lines.append("case $changed in *sysctl*) sysctl --quiet --system ;; esac")
     else:
-        if not wanted.unattended_upgrades:
-            # Debian's own file turns upgrades on once their package is installed.
-            off = shlex.quote('APT::Periodic::Unattended-Upgrade "0";\n')
-            lines.append(f"[ ! -e {_UPGRADES} ] || put {_UPGRADES} 0644 {off}")
+        if wanted.unattended_upgrades:
+            lines.append(software.ALLOW_ENGINE_UPGRADES)
         harden = shlex.join(wanted.make_harden_command())
         lines.append(f'[ -z "$changed" ] || {harden}')
 
+    lines.append("rm -f $pending")
     lines.append("echo $changed")
     return "\n".join(lines) + "\n"
 

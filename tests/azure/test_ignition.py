@@ -57,6 +57,7 @@ def test_ignition_accepts_the_config_that_all_hosts_share(validate):
         (("storage", "files", 0, "contents", "source"), "data:"),
         (("storage", "files", 0, "mode"), 0o10000),
         (("storage", "files", 0, "path"), "/etc/hostname"),
+        (("storage", "links", 0, "path"), "/etc/hostname"),
         (("systemd", "units", 0, "name"), "docker"),
         (("systemd", "units", 1, "contents"), "[Unit"),
         (("passwd", "users", 0, "name"), 1),

@@ -71,8 +71,10 @@ def hosts(azure):
     back.run(
         f"docker run -d --restart always -p {PUBLISHED}:80 tools /busybox httpd -f"
     )
+    # A task tries to pull its image, so the name is of a registry on the host.
+    back.run("docker tag tools 127.0.0.1:5000/tools")
     back.run(
-        f"docker service create --no-resolve-image --publish {INGRESS}:80 tools /busybox httpd -f"
+        f"docker service create --no-resolve-image --publish {INGRESS}:80 127.0.0.1:5000/tools /busybox httpd -f"
     )
     return front, back
 

@@ -6,6 +6,8 @@ import yaml
 from azure_swarm import boot
 from tests.doubles import host_keys
 
+_UPGRADED = boot.Software(unattended_upgrades=True)
+
 
 def test_a_container_host_has_its_keys_and_installs_docker():
     text = boot.make_container_host(host_keys.KEYS, "azureuser")
@@ -52,8 +54,8 @@ def test_the_user_data_is_far_below_azures_limit():
             boot.container_host_facts("azureuser"),
         ),
         (
-            boot.make_jump_host(host_keys.KEYS, "azureuser"),
-            boot.jump_host_facts("azureuser"),
+            boot.make_jump_host(host_keys.KEYS, "azureuser", _UPGRADED),
+            boot.jump_host_facts("azureuser", _UPGRADED),
         ),
     ],
 )
@@ -63,6 +65,16 @@ def test_the_generation_depends_on_everything_except_the_keys(text, facts):
 
     # Azure cannot change the user-data of a machine, so every change must lead to a new generation.
     assert document == facts
+
+
+def test_turning_the_images_upgrades_off_is_not_in_the_generation_of_a_jump_host():
+    document = yaml.safe_load(boot.make_jump_host(host_keys.KEYS, "azureuser"))
+    del document["ssh_keys"]
+
+    added = document["write_files"].pop()
+
+    assert added["content"] == 'APT::Periodic::Unattended-Upgrade "0";\n'
+    assert document == boot.jump_host_facts("azureuser")
 
 
 def test_a_generation_depends_on_the_facts_but_not_on_their_order():

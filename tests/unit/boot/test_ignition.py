@@ -101,7 +101,12 @@ def test_docker_has_the_settings_of_other_hosts():
 
 
 def test_flatcar_hosts_have_the_other_files_too():
-    other_paths = ("/usr/", "/etc/ssh/sshd_config.d/", "/etc/systemd/system/")
+    other_paths = (
+        "/usr/",
+        "/etc/apt/",
+        "/etc/ssh/sshd_config.d/",
+        "/etc/systemd/system/",
+    )
     expected = {
         path: text
         for path, text in _read_cloud_files().items()
@@ -142,6 +147,30 @@ def test_probes_are_answered_on_the_same_port():
         in units["swarm-ready@.service"]["contents"]
     )
     assert _read_files(config)["/opt/azure-swarm/readiness.sh"][0] == 0o755
+
+
+def test_docker_starts_at_boot_although_it_is_a_system_extension():
+    assert _make_config()["storage"]["links"] == [
+        {
+            "path": "/etc/systemd/system/multi-user.target.wants/docker.service",
+            "target": "/usr/lib/systemd/system/docker.service",
+            "overwrite": True,
+        }
+    ]
+
+
+def test_every_other_unit_that_is_enabled_comes_with_its_text():
+    units = _read_units(
+        boot.container_host_facts(
+            "azureuser", boot.Software(monitoring=True), _IGNITION
+        )
+    )
+
+    assert [
+        name
+        for name, unit in units.items()
+        if unit.get("enabled") and "[Install]" not in unit.get("contents", "")
+    ] == ["docker.service"]
 
 
 def test_automatic_upgrades_and_restarts_are_off():

@@ -67,12 +67,11 @@ def test_other_software_makes_a_new_generation(software):
     assert plain != other
 
 
-def test_unattended_upgrades_install_security_fixes_without_the_engine_or_a_restart():
+def test_unattended_upgrades_install_security_fixes_without_a_restart():
     commands, files = read_host(UPGRADED)
 
     assert commands[-1][1:] == ["apparmor", "auditd", "chrony", "unattended-upgrades"]
     assert 'Automatic-Reboot "false"' in files[UPGRADES]
-    assert "docker\\.io$" in files[UPGRADES]
     assert 'label=Debian"' not in files[UPGRADES]
 
 

@@ -43,7 +43,7 @@ _DAY = 86_400.0
 # every grace period.
 _LONGEST_LEAVE = 900.0
 # By certificate: how long before its expiry it becomes a finding, and the command that
-# renews it. Swarm itself renews a node's certificate in the second half of its 90 days.
+# renews it. Swarm itself renews a node's certificate after 50 to 80% of its 90 days.
 _RENEWALS = {
     "swarm node": (7 * _DAY, "sudo systemctl restart docker"),
     "swarm root": (60 * _DAY, "docker swarm ca --rotate"),
@@ -142,7 +142,7 @@ def check_leaving(observation: Observation) -> list[Finding]:
 def check_restarts(observation: Observation) -> list[Finding]:
     """Find hosts that need a restart, or that an interrupted one left drained."""
     reasons = {
-        "pending": "An upgrade, usually of the kernel, takes effect after it.",
+        "pending": "An upgrade, usually of the kernel or Docker, takes effect after it.",
         "interrupted": (
             "'make reboot' was interrupted after it had drained the host. "
             "The same command continues it."

@@ -353,7 +353,10 @@ def test_a_refused_login_is_found_with_the_registrys_answer():
 @pytest.mark.parametrize(
     ("restart", "why"),
     [
-        ("pending", "An upgrade, usually of the kernel, takes effect after it."),
+        (
+            "pending",
+            "An upgrade, usually of the kernel or Docker, takes effect after it.",
+        ),
         (
             "interrupted",
             "'make reboot' was interrupted after it had drained the host. "
