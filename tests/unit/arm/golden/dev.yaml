@@ -1,8 +1,8 @@
 generations:
-  manager-0: 47df02
+  manager-0: e012b0
   net-jump: 92270f
-  worker-0: 47df02
-  worker-1: 47df02
+  worker-0: e012b0
+  worker-1: e012b0
 resources:
 - type: azure-native:compute:Disk
   name: volumes

@@ -1,11 +1,11 @@
 generations:
-  manager-0: c31ef6
-  manager-1: 65e3f2
-  manager-2: 3559ca
+  manager-0: 0c9b3f
+  manager-1: bb2ee5
+  manager-2: 8c6ac4
   net-jump: c88ac0
-  worker-0: 6d973f
-  worker-1: ab2149
-  worker-2: 2c896e
+  worker-0: d46e31
+  worker-1: bcf9b3
+  worker-2: '378821'
 resources:
 - type: azure-native:authorization:ManagementLockByScope
   name: registry-lock

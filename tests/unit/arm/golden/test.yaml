@@ -1,8 +1,8 @@
 generations:
-  manager-0: be8daa
+  manager-0: dc6269
   net-jump: 54869c
-  worker-0: be8daa
-  worker-1: be8daa
+  worker-0: dc6269
+  worker-1: dc6269
 resources:
 - type: azure-native:compute:Disk
   name: volumes
