@@ -20,6 +20,11 @@ class Engine:
     docker_version: str = ""
 
     @property
+    def major(self) -> int:
+        """Return the first number of the version."""
+        return int(self.version.partition(".")[0])
+
+    @property
     def image(self) -> str:
         """Return the image of a host in the sandbox."""
         return names.engine_image(self.docker_version, self.host_image)

@@ -98,6 +98,7 @@ def convert(project: model.Project, engine: int | None = None) -> StackSpec:
     """
     needs = versions.list_engine_needs(project)
     if engine is not None:
+        versions.refuse_ipv6(project, engine)
         versions.drop_too_new(project, engine)
 
     services = dict(sorted(project.services.items()))

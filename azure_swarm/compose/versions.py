@@ -10,6 +10,8 @@ from typing import Any
 
 from azure_swarm.compose import errors, model, readers, schema
 
+_LAST_WITH_IPV6 = 26
+
 
 @dataclasses.dataclass(frozen=True, order=True)
 class Need(model.Notice):
@@ -50,6 +52,26 @@ def drop_too_new(project: model.Project, engine: int) -> None:
             holder = holder[parent]
         # Services that extend each other may share the holder.
         holder.pop(key, None)
+
+
+def refuse_ipv6(project: model.Project, engine: int) -> None:
+    """Raise a `ComposeError` for an IPv6 subnet that an engine cannot allocate.
+
+    The engine would accept the network, and never start a task in it.
+    """
+    if engine <= _LAST_WITH_IPV6:
+        return
+    for key in project.list_used_networks():
+        network = project.networks.get(key, {})
+        if (network.get("driver") or "overlay") != "overlay":
+            continue
+        for index, pool in enumerate(network.get("ipam", {}).get("config", [])):
+            if ":" in pool.get("subnet", ""):
+                raise project.refuse(
+                    ("networks", key, "ipam", "config", index, "subnet"),
+                    f"must be an IPv4 subnet, since a swarm of Docker {engine} starts "
+                    f"no task in others; got {errors.show(pool['subnet'])}.",
+                )
 
 
 def _find_new_keys(project: model.Project) -> Iterator[tuple[errors.Path, int]]:

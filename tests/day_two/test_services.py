@@ -266,5 +266,5 @@ def test_a_missing_digest_fails_the_up_without_a_lost_request(scenarios):
 
     assert tally.failures == []
     assert "Service 'shop_api' failed: the update is rollback_" in output
-    assert f"No such image: {image}" in output
-    assert "could not pull it: manifest for" in output
+    assert re.search(f"{re.escape(image)}:? not found", output)
+    assert "health check" not in output

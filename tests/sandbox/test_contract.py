@@ -677,3 +677,16 @@ def test_only_a_constraint_keeps_a_global_service_off_another_platform(swarm):
             task["DesiredState"] != "running" for task in list_tasks(swarm, service)
         ),
     )
+
+
+@pytest.mark.parametrize(
+    "image", [f"{contract_swarm.REGISTRY}/missing:1", "127.0.0.1:9/missing:1"]
+)
+def test_a_task_whose_image_cannot_be_pulled_is_known_as_such(swarm, image):
+    service = create(swarm, make_spec("web", ContainerSpec={"Image": image}))
+
+    def list_rejected():
+        tasks = list_tasks(swarm, service)
+        return [task for task in tasks if task["Status"]["State"] == "rejected"]
+
+    assert judgement.lacks_image(wait_for(swarm, list_rejected)[0])

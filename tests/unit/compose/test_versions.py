@@ -86,6 +86,23 @@ def test_an_engine_gets_only_what_it_knows(
     assert [need.key for need in spec.list_too_new(engine)] == too_new
 
 
+def test_an_ipv6_subnet_is_refused_for_an_engine_that_cannot_allocate_it(tmp_path):
+    file = tmp_path / "c.yaml"
+    file.write_text(
+        "services: {a: {image: x, networks: [n]}}\n"
+        "networks: {n: {ipam: {config: [{subnet: 10.3.0.0/24}, {subnet: 'fd00::/64'}]}}}"
+    )
+    compose.convert(compose.load([file], "s", environment={}), 26)
+
+    with pytest.raises(compose.ComposeError) as caught:
+        compose.convert(compose.load([file], "s", environment={}), 27)
+
+    assert str(caught.value) == (
+        f"{file}:2: networks.n.ipam.config[1].subnet must be an IPv4 subnet, since a "
+        "swarm of Docker 27 starts no task in others; got 'fd00::/64'."
+    )
+
+
 def test_the_reference_has_the_engine_of_each_key():
     listed = {key.path: key.engine for key in reference.list_keys()}
 

@@ -5,7 +5,7 @@ import functools
 import shlex
 from collections.abc import Callable, Sequence
 
-from azure_swarm.engine_api import constraints, names
+from azure_swarm.engine_api import constraints, names, platforms
 from azure_swarm.providers.swarm.services import judgement, ports
 from tools.operate import messages
 from tools.operate.health import lost_quorum
@@ -466,6 +466,8 @@ def _explain_refusal(task: Plain, node: Plain) -> str:
         constraint = constraints.parse(text)
         if constraint is not None and not constraints.satisfies(node, text):
             return constraint.lack
+    if not platforms.supports(node, placement.get("Platforms") or []):
+        return f"is {platforms.describe([platforms.get_platform(node)])}"
 
     description = node.get("Description") or {}
     resources = description.get("Resources") or {}

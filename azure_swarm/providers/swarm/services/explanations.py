@@ -50,7 +50,11 @@ async def explain(client: SwarmClient, tasks: Sequence[ApiObject]) -> str:
 
 async def is_image_unknown(client: SwarmClient, tasks: Sequence[ApiObject]) -> bool:
     """True if the registry has answered that it lacks the image of these tasks."""
-    return bool(_NO_SUCH_IMAGE.search(await quote_pull_error(client, tasks)))
+    task = _find_latest([task for task in tasks if judgement.lacks_image(task)])
+    if task is None:
+        return False
+    cause = task["Status"]["Err"] + await quote_pull_error(client, [task])
+    return bool(_NO_SUCH_IMAGE.search(cause))
 
 
 async def is_unexecutable(client: SwarmClient, tasks: Sequence[ApiObject]) -> bool:
@@ -72,11 +76,11 @@ def _find_latest(tasks: Sequence[ApiObject]) -> ApiObject | None:
 async def quote_pull_error(client: SwarmClient, tasks: Sequence[ApiObject]) -> str:
     """Say why the latest task without an image could not pull it; empty if unknown.
 
-    To swarm, a wrong digest, a refused login and a full disk are all "No such image".
-    Only the log of the node's engine has the cause.
+    To older engines, a wrong digest, a refused login and a full disk are all "No such
+    image". Only the log of the node's engine has the cause.
     """
     task = _find_latest([task for task in tasks if judgement.lacks_image(task)])
-    if task is None:
+    if task is None or not task["Status"]["Err"].startswith(judgement.NO_IMAGE):
         return ""
 
     pattern = shlex.quote(f"pulling image failed.*task.id={task['ID']}")

@@ -6,6 +6,7 @@ These are pure functions on objects of the Engine API.
 import dataclasses
 import enum
 import math
+import re
 from collections.abc import Iterable, Mapping, Sequence
 from typing import Any
 
@@ -19,7 +20,13 @@ FAILED_STATES = ("failed", "rejected")
 _UPDATE_FAILED = ("paused", "rollback_started", "rollback_paused", "rollback_completed")
 _ENDED = ("complete", "shutdown", "failed", "rejected", "remove", "orphaned")
 _MOST_ERRORS = 3
-_NO_IMAGE = "No such image"
+NO_IMAGE = "No such image"
+"""All that a task says about a failed pull before Docker 29.6."""
+# Newer engines pass on the error of the pull.
+_PULL_ERROR = re.compile(
+    f"{NO_IMAGE}|error from registry|pull access denied|no matching manifest"
+    "|failed to (resolve reference|copy|extract layer|authorize)|short read"
+)
 _NANO = 1e9
 _STOPPED = (*FAILED_STATES, "complete")
 # swarmkit's default.
@@ -59,10 +66,11 @@ class Judgement:
 
 @dataclasses.dataclass(frozen=True)
 class Baseline:
-    """The tasks of a service before a write: those that had failed or were running."""
+    """The tasks of a service before a write: those that had ended or were running."""
 
     failed: frozenset[str] = frozenset()
     running: frozenset[str] = frozenset()
+    complete: frozenset[str] = frozenset()
 
 
 def make_baseline(tasks: Iterable[ApiObject]) -> Baseline:
@@ -70,7 +78,8 @@ def make_baseline(tasks: Iterable[ApiObject]) -> Baseline:
     states = {str(task["ID"]): task["Status"]["State"] for task in tasks}
     running = frozenset(task for task, state in states.items() if state == "running")
     failed = frozenset(task for task, state in states.items() if state in FAILED_STATES)
-    return Baseline(failed, running)
+    complete = frozenset(task for task, state in states.items() if state == "complete")
+    return Baseline(failed, running, complete)
 
 
 def judge(
@@ -89,7 +98,8 @@ def judge(
         text = f"the update is {state}: {service['UpdateStatus'].get('Message', '')}"
         ended = [task for task in tasks if task["Status"]["State"] in _STOPPED]
         text += quote_errors(tasks)
-        return Judgement(Verdict.FAILED, text, failed=_list_ids(ended))
+        failed = _list_ids(ended) - baseline.complete
+        return Judgement(Verdict.FAILED, text, failed=failed)
     if is_job(service["Spec"]):
         return _judge_job(service, tasks, nodes)
     return _judge_tasks(service, tasks, nodes)
@@ -258,7 +268,9 @@ def _is_rejected(failures: Sequence[ApiObject]) -> bool:
 
 def lacks_image(task: ApiObject) -> bool:
     """True if a task was rejected since its node could not pull the image."""
-    return str(task["Status"].get("Err") or "").startswith(_NO_IMAGE)
+    status = task["Status"]
+    error = str(status.get("Err") or "")
+    return status["State"] == "rejected" and bool(_PULL_ERROR.search(error))
 
 
 def _lack_image(tasks: Sequence[ApiObject]) -> bool:

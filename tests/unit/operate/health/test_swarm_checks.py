@@ -565,6 +565,20 @@ def test_a_task_that_cannot_be_scheduled_is_found_with_the_reason_of_every_node(
     )
 
 
+def test_a_pending_task_of_another_platform_is_found_with_that_of_the_node():
+    status = {"State": "pending", "Err": "no suitable node"}
+    spec = {"Placement": {"Platforms": [{"OS": "linux", "Architecture": "arm64"}]}}
+    node = samples.make_node("worker-0")
+    node["Description"]["Platform"] = {"OS": "linux", "Architecture": "x86_64"}
+    task = samples.make_task("pending", Spec=spec, Status=status)
+
+    findings = swarm_checks.check_pending_tasks(
+        change_swarm(tasks=[task], nodes=[node])
+    )
+
+    assert "worker-0: is linux/amd64." in str(take_only(findings))
+
+
 def test_a_pending_task_that_would_fit_on_an_empty_node_lacks_room():
     status = {
         "State": "pending",

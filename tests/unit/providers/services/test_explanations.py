@@ -2,7 +2,7 @@
 
 import pytest
 
-from azure_swarm.providers.swarm.services import explanations
+from azure_swarm.providers.swarm.services import explanations, judgement
 from azure_swarm.providers.swarm.transport.swarm_client import SwarmClient
 from tests.doubles import swarm_provider, virtual_time
 
@@ -45,6 +45,23 @@ def test_the_engines_log_has_the_cause_of_a_missing_image():
         " Host 'worker-0' could not pull it: write /var/lib/docker/tmp/GetImageBlob1: "
         "no space left on device."
     )
+
+
+@pytest.mark.parametrize(
+    ("error", "is_unknown"),
+    [
+        ('failed to resolve reference "r/a@sha256:0": r/a@sha256:0: not found', True),
+        ('failed to resolve reference "r/a:1": connect: connection refused', False),
+    ],
+)
+def test_a_newer_engine_gives_the_task_the_cause_itself(error, is_unknown):
+    provider, node_id = _join(_LINE.format(_FULL))
+    task = _make_task(node_id, error)
+    client = SwarmClient(provider.machines, provider.managers)
+
+    assert judgement.lacks_image(task)
+    assert virtual_time.run(explanations.is_image_unknown(client, [task])) == is_unknown
+    assert _quote(provider, task) == ""
 
 
 def test_other_failures_have_no_pull_error():

@@ -326,3 +326,12 @@ def test_the_latest_three_distinct_errors_are_quoted():
     text = judgement.judge(make_service(), tasks, [make_node()]).text
 
     assert text.endswith("; its tasks say: a; d; c")
+
+
+def test_a_task_of_an_earlier_update_does_not_explain_a_rollback():
+    earlier = make_task("complete", ID="unhealthy", **_OLD)
+    baseline = judgement.make_baseline([earlier])
+    service = make_service(UpdateStatus={"State": "rollback_started"})
+    tasks = [earlier, make_task("rejected", ID="new", error="No such image")]
+
+    assert judgement.judge(service, tasks, [make_node()], baseline).failed == {"new"}
