@@ -189,8 +189,8 @@ config:
   dockerVersion:
     type: string
     description: >-
-      The version of Docker's engine to install from Docker's repository, such as 28.5.1; the distribution's engine if
-      empty. A change replaces every host.
+      The version of Docker's engine to install from Docker's repository, such as 28.5.2; the distribution's engine if
+      empty. A change replaces every host. docs/azure-reference.md lists the versions that ran, and those that are refused.
     default: ""
   unattendedUpgrades:
     type: boolean
