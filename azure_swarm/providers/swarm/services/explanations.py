@@ -128,12 +128,13 @@ async def quote_health_check(client: SwarmClient, tasks: Sequence[ApiObject]) ->
     if health.get("Status") != "unhealthy" or not health.get("Log"):
         return ""
 
-    # The last checks often say nothing, since the application is stopping already.
+    # The last checks often say nothing or something else, since the application is
+    # stopping already. So take what most of them say.
     failed = [check for check in health["Log"] if check["ExitCode"] != 0]
     outputs = [check["Output"].strip() for check in failed]
     reasons = [output for output in outputs if output]
-    reason = reasons[-1][:_LONGEST_LINE] if reasons else "it gave no reason"
-    return f" Its health check failed on host '{host}': {reason}."
+    reason = max(reversed(reasons), key=reasons.count, default="it gave no reason")
+    return f" Its health check failed on host '{host}': {reason[:_LONGEST_LINE]}."
 
 
 def read_logged_error(line: str) -> str:

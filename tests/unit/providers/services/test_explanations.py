@@ -94,6 +94,11 @@ def test_an_unreachable_node_adds_nothing():
         ),
         (
             "unhealthy",
+            ["no route", "no route", "connection refused"],
+            " Its health check failed on host 'worker-0': no route.",
+        ),
+        (
+            "unhealthy",
             [""],
             " Its health check failed on host 'worker-0': it gave no reason.",
         ),
