@@ -109,7 +109,7 @@ def keep_known(
     args: sdk.FixedOutputArgs = {"owner_id": owner.id, "output": output}
     # An older release, which does not know the type, forgets it without a request.
     opts = pulumi.ResourceOptions(parent=parent, retain_on_delete=True)
-    return sdk.FixedOutput(name, args, opts).value
+    return sdk.FixedOutput(f"{name}-known", args, opts).value
 
 
 def create_public_address(
