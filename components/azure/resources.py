@@ -109,7 +109,9 @@ def keep_known(
     args: sdk.FixedOutputArgs = {"owner_id": owner.id, "output": output}
     # An older release, which does not know the type, forgets it without a request.
     opts = pulumi.ResourceOptions(parent=parent, retain_on_delete=True)
-    return sdk.FixedOutput(f"{name}-known", args, opts).value
+    fixed = sdk.FixedOutput(f"{name}-known", args, opts)
+    # An ARM template has only the owner to wait for.
+    return make_dependent(fixed.value, owner.id)
 
 
 def create_public_address(

@@ -482,6 +482,7 @@ resources:
   dependsOn:
   - net-group
   - net-nat-ip
+  - net-nat-ip-known
   inputs:
     adminUserEnabled: false
     anonymousPullEnabled: false
