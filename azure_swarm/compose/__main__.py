@@ -22,6 +22,7 @@ from azure_swarm.compose import (
     local_files,
     model,
     readers,
+    versions,
 )
 
 _REFUSED = 1
@@ -212,6 +213,7 @@ def _load(
         sentence = f"--profile must {expected}; got {profile!r}."
         raise errors.FileError(paths[0], sentence)
 
+    versions.refuse_ipv6(project, options.engine)
     local_files.attach(project)
     return conversion.convert(project)
 

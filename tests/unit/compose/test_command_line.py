@@ -268,6 +268,18 @@ def test_a_key_that_needs_a_newer_engine_is_a_warning(files):
     ]
 
 
+def test_check_refuses_what_the_engine_could_not_start(files):
+    (files / "ipv6.yaml").write_text(
+        "services: {a: {image: x, networks: [n]}}\n"
+        "networks: {n: {ipam: {config: [{subnet: 10.3.0.0/24}, {subnet: 'fd00::/64'}]}}}"
+    )
+
+    checked = _run(files, "check", "ipv6.yaml", "--engine", "28")
+
+    assert checked.returncode == 1
+    assert "must be an IPv4 subnet, since a swarm of Docker 28" in checked.stdout
+
+
 def test_the_version_of_the_engine_can_be_set(files):
     (files / "new.yaml").write_text(
         "services: {web: {image: nginx, healthcheck: {test: [CMD, x], start_interval: 1s}}}"
