@@ -1,4 +1,4 @@
-"""Environments whose managers are locked when a command needs them."""
+"""Environments whose hosts are locked or silent when a command needs them."""
 
 import dataclasses
 
@@ -44,3 +44,20 @@ def test_lost_workers_are_replaced_while_the_only_manager_is_locked():
         0,
         [],
     )
+
+
+def test_a_replaced_worker_that_was_silent_joins_again_if_the_edit_is_taken_back():
+    virtual_time.set_time(0)
+    stage = environment.deploy(program.Plan(managers=1), model.Model)
+    [old] = [name for name in stage.world.all if name.startswith("worker-1")]
+    stage.plan = dataclasses.replace(stage.plan, worker_size=1)
+    stage.world.refusals = 2
+    stage.up()
+    stage.world.stop(old)
+    stage.world.pass_time(30)
+    stage.up()
+    stage.plan = stage.deployed
+    code = stage.up()
+    stage.world.after(10, "return_machine", old)
+
+    assert (code, judge.find_problems(stage)) == (0, [])

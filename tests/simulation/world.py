@@ -85,15 +85,15 @@ class World(memory_swarm.Machines):
 
     def _look(self) -> None:
         """Note which hosts serve, and which volumes they have."""
+        if self.unsettled:
+            # A host that is removed now may be silent until a later `up`.
+            self.members.clear()
         for swarm in self.swarms:
             for node_id, node in swarm.nodes.items():
                 machine = swarm.machine_of(node_id)
                 if machine is None or node["Spec"]["Availability"] != "active":
                     continue
-                if (
-                    self.members.get(machine.name, node_id) != node_id
-                    and not self.unsettled
-                ):
+                if self.members.get(machine.name, node_id) != node_id:
                     self.rejoined.add(machine.name)
                 self.members[machine.name] = node_id
             for task in swarm.objects.tasks.values():
@@ -246,11 +246,12 @@ class World(memory_swarm.Machines):
 
     def _choose(self, choice: float, *, spare_quorum: bool = False) -> list[str]:
         """Return one of the running hosts in the swarm, or none."""
-        names = [
+        # Sorted, since Pulumi's real engine boots them in any order.
+        names = sorted(
             name
             for name, machine in self.all.items()
             if machine.up and machine.engine_up and machine.swarm
-        ]
+        )
         if spare_quorum:
             names = [name for name in names if self._is_spare(self.all[name])]
         return names[int(choice * len(names)) :][:1]
