@@ -265,6 +265,7 @@ def test_a_missing_digest_fails_the_up_without_a_lost_request(scenarios):
         scenarios.env.up()
 
     assert tally.failures == []
-    assert "Service 'shop_api' failed: the update is rollback_" in output
+    # Whether swarm has begun its rollback by then is a matter of moments.
+    assert "Service 'shop_api' failed: " in output
     assert re.search(f"{re.escape(image)}:? not found", output)
     assert "health check" not in output
