@@ -11,6 +11,7 @@ import pulumi
 
 from azure_swarm import failures, sites, transformations
 from azure_swarm.arm import images
+from azure_swarm.boot import automation
 from azure_swarm.components import inputs, options, validators
 from azure_swarm.components.azure import lock
 from azure_swarm.components.host import capacity, container_host, engine, plans, present
@@ -181,6 +182,7 @@ class Cluster:
         models = {key: self._applications.models[key] for key in given}
         order = compose_stack.order_stacks(models)
         self._forwarding = self._plan_forwarding()
+        self._automation = self._plan_automation()
 
         parent = opts.parent if opts else None
         failures.prevent_later_deletes(parent)
@@ -243,6 +245,20 @@ class Cluster:
                 )
         return planned
 
+    def _plan_automation(self) -> bool:
+        """Return whether a service needs the managers to start or scale it."""
+        models = self._applications.models.values()
+        specs = [spec for model in models for spec in model.services.values()]
+        if not automation.is_needed(specs):
+            return False
+
+        if automation.USE_PORT in self._applications.ports:
+            raise inputs.ComponentError(
+                f"No service may publish port {automation.USE_PORT} while one has a "
+                "schedule or a cpu-target, since the hosts use it then."
+            )
+        return True
+
     def _check_engine(self, name: str) -> None:
         hosts = [host.name for host in self._plan]
         if self._has_blobs:
@@ -276,13 +292,17 @@ class Cluster:
         conflicts += self._network_options.list_size_conflicts(count)
         conflicts += options.list_lockouts(access)
 
+        inside_ports = [blob_registry.PULL_PORT] if self._has_blobs else []
+        if self._automation:
+            inside_ports.append(automation.USE_PORT)
+
         args: networks.ClusterNetworkArgs = {
             "network_options": self._network_options,
             "access_options": access,
             "host_options": self._host_options,
             "open_ports": ports,
             "open_udp_ports": udp_ports,
-            "inside_ports": [blob_registry.PULL_PORT] if self._has_blobs else [],
+            "inside_ports": inside_ports,
             "protect": self._protect,
         }
         if conflicts:
@@ -325,6 +345,7 @@ class Cluster:
                 "host_options": self._host_options,
                 "zone": host.zone,
                 "protect": self._protect and holds_data,
+                "automation": self._automation,
             }
             if self.ingress is not None:
                 args["ingress"] = self.ingress

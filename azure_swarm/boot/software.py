@@ -106,6 +106,8 @@ class Software:
     unattended_upgrades: bool = False
     metadata_for_containers: bool = False
     monitoring: bool = False
+    automation: bool = False
+    """Whether managers start jobs by the clock and scale services. Not in the user-data."""
 
     def make_host_files(self) -> dict[str, str]:
         """Return the files of a container host by path, without the engine's installers."""

@@ -8,7 +8,7 @@ import hashlib
 import posixpath
 import shlex
 
-from azure_swarm.boot import cloud_config, ignition, software
+from azure_swarm.boot import automation, cloud_config, ignition, software
 from azure_swarm.boot.software import Software
 
 _START = """\
@@ -54,6 +54,8 @@ def make_script(wanted: Software, *, flatcar: bool = False) -> str:
             files[f"/etc/systemd/system/{name}"] = text
     else:
         files = cloud_config.list_files(wanted)
+    if wanted.automation:
+        files.update(automation.list_files())
 
     lines = [_START]
     for path, text in files.items():
@@ -71,6 +73,8 @@ def make_script(wanted: Software, *, flatcar: bool = False) -> str:
         lines.append(f"systemctl enable --now --quiet {metrics}")
     else:
         lines.append(f"systemctl disable --now --quiet {metrics} 2>/dev/null || true")
+    if wanted.automation:
+        lines.append(automation.START)
 
     if flatcar:
         link = ignition.DOCKER_LINK

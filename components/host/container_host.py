@@ -112,6 +112,11 @@ class ContainerHostArgs(TypedDict):
     """Whether the machine, and with it the volumes on its disk, is protected from
     deletion; default no.
     """
+    automation: NotRequired[bool]
+    """Whether it helps to start jobs by the clock and to scale services; default no.
+
+    For scaling, the network must have 9181 among its `inside_ports`.
+    """
 
 
 class ContainerHost(pulumi.ComponentResource):
@@ -161,6 +166,7 @@ class ContainerHost(pulumi.ComponentResource):
             host_options.unattended_upgrades,
             host_options.metadata_for_containers,
             host_options.monitoring,
+            automation=args.get("automation", False),
         )
         facts = {"size": size, "image": image.text, "zone": args.get("zone", "")}
         super().__init__("azure-swarm:components:ContainerHost", name, facts, opts)
@@ -232,6 +238,8 @@ class ContainerHost(pulumi.ComponentResource):
             "monitoring": self._software.monitoring,
             "metadata_for_containers": self._software.metadata_for_containers,
         }
+        if self._software.automation:
+            args["automation"] = True
         # An older release, which does not know the type, forgets it without a request.
         kept = pulumi.ResourceOptions(retain_on_delete=True)
         opts = pulumi.ResourceOptions.merge(opts, kept)

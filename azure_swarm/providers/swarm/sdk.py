@@ -49,7 +49,9 @@ class Provider(base.Provider):
     token = "swarm"
     secret_inputs = ["operator_private_key"]
 
-    def __init__(self, name: str, args: ProviderArgs, opts: pulumi.ResourceOptions | None = None) -> None:
+    def __init__(
+        self, name: str, args: ProviderArgs, opts: pulumi.ResourceOptions | None = None
+    ) -> None:
         super().__init__(name, args, opts)
 
 
@@ -75,7 +77,12 @@ class SshAuthority(base.Resource):
     operator_private_key: pulumi.Output[str]
     """The operator's private key in OpenSSH form."""
 
-    def __init__(self, name: str, args: SshAuthorityArgs, opts: pulumi.ResourceOptions | None = None) -> None:
+    def __init__(
+        self,
+        name: str,
+        args: SshAuthorityArgs,
+        opts: pulumi.ResourceOptions | None = None,
+    ) -> None:
         super().__init__(name, args, opts)
 
 
@@ -104,7 +111,12 @@ class HostIdentity(base.Resource):
     certificate: pulumi.Output[str]
     """The host certificate in OpenSSH form."""
 
-    def __init__(self, name: str, args: HostIdentityArgs, opts: pulumi.ResourceOptions | None = None) -> None:
+    def __init__(
+        self,
+        name: str,
+        args: HostIdentityArgs,
+        opts: pulumi.ResourceOptions | None = None,
+    ) -> None:
         super().__init__(name, args, opts)
 
 
@@ -126,7 +138,12 @@ class RandomToken(base.Resource):
     hash: pulumi.Output[str]
     """Its bcrypt hash, for files of accounts as htpasswd writes them."""
 
-    def __init__(self, name: str, args: RandomTokenArgs, opts: pulumi.ResourceOptions | None = None) -> None:
+    def __init__(
+        self,
+        name: str,
+        args: RandomTokenArgs,
+        opts: pulumi.ResourceOptions | None = None,
+    ) -> None:
         super().__init__(name, args, opts)
 
 
@@ -147,7 +164,12 @@ class FixedOutput(base.Resource):
     value: pulumi.Output[str]
     """The output as it was last known."""
 
-    def __init__(self, name: str, args: FixedOutputArgs, opts: pulumi.ResourceOptions | None = None) -> None:
+    def __init__(
+        self,
+        name: str,
+        args: FixedOutputArgs,
+        opts: pulumi.ResourceOptions | None = None,
+    ) -> None:
         super().__init__(name, args, opts)
 
 
@@ -177,7 +199,12 @@ class RegistryPassword(base.Resource):
     creation_time: pulumi.Output[str]
     """When Azure created it, which tells it from a later one."""
 
-    def __init__(self, name: str, args: RegistryPasswordArgs, opts: pulumi.ResourceOptions | None = None) -> None:
+    def __init__(
+        self,
+        name: str,
+        args: RegistryPasswordArgs,
+        opts: pulumi.ResourceOptions | None = None,
+    ) -> None:
         super().__init__(name, args, opts)
 
 
@@ -210,7 +237,9 @@ class ImageCopy(base.Resource):
     source_digest: pulumi.Output[str]
     """The digest of the source."""
 
-    def __init__(self, name: str, args: ImageCopyArgs, opts: pulumi.ResourceOptions | None = None) -> None:
+    def __init__(
+        self, name: str, args: ImageCopyArgs, opts: pulumi.ResourceOptions | None = None
+    ) -> None:
         super().__init__(name, args, opts)
 
 
@@ -234,7 +263,12 @@ class ServerCertificate(base.Resource):
     private_key: pulumi.Output[str]
     """The server's private key."""
 
-    def __init__(self, name: str, args: ServerCertificateArgs, opts: pulumi.ResourceOptions | None = None) -> None:
+    def __init__(
+        self,
+        name: str,
+        args: ServerCertificateArgs,
+        opts: pulumi.ResourceOptions | None = None,
+    ) -> None:
         super().__init__(name, args, opts)
 
 
@@ -268,7 +302,9 @@ class HostReady(base.Resource):
     memory_bytes: pulumi.Output[int]
     """How much memory."""
 
-    def __init__(self, name: str, args: HostReadyArgs, opts: pulumi.ResourceOptions | None = None) -> None:
+    def __init__(
+        self, name: str, args: HostReadyArgs, opts: pulumi.ResourceOptions | None = None
+    ) -> None:
         super().__init__(name, args, opts)
 
 
@@ -289,6 +325,8 @@ class HostSoftwareArgs(TypedDict):
     """Whether the host writes metrics. Default no."""
     metadata_for_containers: NotRequired[pulumi.Input[bool | None]]
     """Whether containers reach Azure's metadata service. Default no."""
+    automation: NotRequired[pulumi.Input[bool | None]]
+    """Whether the host helps to start jobs by the clock and to scale services."""
 
 
 class HostSoftware(base.Resource):
@@ -296,7 +334,12 @@ class HostSoftware(base.Resource):
 
     token = "swarm:index:HostSoftware"
 
-    def __init__(self, name: str, args: HostSoftwareArgs, opts: pulumi.ResourceOptions | None = None) -> None:
+    def __init__(
+        self,
+        name: str,
+        args: HostSoftwareArgs,
+        opts: pulumi.ResourceOptions | None = None,
+    ) -> None:
         super().__init__(name, args, opts)
 
 
@@ -318,7 +361,9 @@ class HostText(base.Resource):
     token = "swarm:index:HostText"
     secret_inputs = ["text"]
 
-    def __init__(self, name: str, args: HostTextArgs, opts: pulumi.ResourceOptions | None = None) -> None:
+    def __init__(
+        self, name: str, args: HostTextArgs, opts: pulumi.ResourceOptions | None = None
+    ) -> None:
         super().__init__(name, args, opts)
 
 
@@ -344,7 +389,12 @@ class AttachedDisk(base.Resource):
 
     token = "swarm:index:AttachedDisk"
 
-    def __init__(self, name: str, args: AttachedDiskArgs, opts: pulumi.ResourceOptions | None = None) -> None:
+    def __init__(
+        self,
+        name: str,
+        args: AttachedDiskArgs,
+        opts: pulumi.ResourceOptions | None = None,
+    ) -> None:
         super().__init__(name, args, opts)
 
 
@@ -370,7 +420,9 @@ class Container(base.Resource):
     container_id: pulumi.Output[str]
     """The container's id."""
 
-    def __init__(self, name: str, args: ContainerArgs, opts: pulumi.ResourceOptions | None = None) -> None:
+    def __init__(
+        self, name: str, args: ContainerArgs, opts: pulumi.ResourceOptions | None = None
+    ) -> None:
         super().__init__(name, args, opts)
 
 
@@ -414,7 +466,9 @@ class Swarm(base.Resource):
     unlock_key: pulumi.Output[str]
     """The key that managers need after a restart; empty without autolock."""
 
-    def __init__(self, name: str, args: SwarmArgs, opts: pulumi.ResourceOptions | None = None) -> None:
+    def __init__(
+        self, name: str, args: SwarmArgs, opts: pulumi.ResourceOptions | None = None
+    ) -> None:
         super().__init__(name, args, opts)
 
 
@@ -448,7 +502,9 @@ class SwarmNode(base.Resource):
     address: pulumi.Output[str]
     """The node's address on the subnet."""
 
-    def __init__(self, name: str, args: SwarmNodeArgs, opts: pulumi.ResourceOptions | None = None) -> None:
+    def __init__(
+        self, name: str, args: SwarmNodeArgs, opts: pulumi.ResourceOptions | None = None
+    ) -> None:
         super().__init__(name, args, opts)
 
 
@@ -475,7 +531,9 @@ class Network(base.Resource):
     replaced: pulumi.Output[Sequence[Any]]
     """The ids of the networks that it replaces, until Pulumi deletes them."""
 
-    def __init__(self, name: str, args: NetworkArgs, opts: pulumi.ResourceOptions | None = None) -> None:
+    def __init__(
+        self, name: str, args: NetworkArgs, opts: pulumi.ResourceOptions | None = None
+    ) -> None:
         super().__init__(name, args, opts)
 
 
@@ -502,7 +560,9 @@ class Config(base.Resource):
     object_name: pulumi.Output[str]
     """The name on the swarm, with the hash of the content."""
 
-    def __init__(self, name: str, args: ConfigArgs, opts: pulumi.ResourceOptions | None = None) -> None:
+    def __init__(
+        self, name: str, args: ConfigArgs, opts: pulumi.ResourceOptions | None = None
+    ) -> None:
         super().__init__(name, args, opts)
 
 
@@ -533,7 +593,9 @@ class Secret(base.Resource):
     object_name: pulumi.Output[str]
     """The name on the swarm, with the hash of the content."""
 
-    def __init__(self, name: str, args: SecretArgs, opts: pulumi.ResourceOptions | None = None) -> None:
+    def __init__(
+        self, name: str, args: SecretArgs, opts: pulumi.ResourceOptions | None = None
+    ) -> None:
         super().__init__(name, args, opts)
 
 
@@ -562,5 +624,7 @@ class Service(base.Resource):
     service_id: pulumi.Output[str]
     """The service's id."""
 
-    def __init__(self, name: str, args: ServiceArgs, opts: pulumi.ResourceOptions | None = None) -> None:
+    def __init__(
+        self, name: str, args: ServiceArgs, opts: pulumi.ResourceOptions | None = None
+    ) -> None:
         super().__init__(name, args, opts)

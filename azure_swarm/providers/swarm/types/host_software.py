@@ -3,7 +3,7 @@
 import shlex
 
 from azure_swarm import boot
-from azure_swarm.boot import upkeep
+from azure_swarm.boot import automation, upkeep
 from azure_swarm.providers import kit
 from azure_swarm.providers.kit import Plain
 from azure_swarm.providers.swarm.transport.swarm_client import SwarmClientSource
@@ -57,6 +57,10 @@ class HostSoftware(kit.ResourceType):
             "Whether containers reach Azure's metadata service.",
             default=False,
         ),
+        "automation": kit.Property(
+            "boolean",
+            "Whether the host helps to start jobs by the clock and to scale services.",
+        ),
     }
 
     def __init__(self, client: SwarmClientSource) -> None:
@@ -68,6 +72,7 @@ class HostSoftware(kit.ResourceType):
             unattended_upgrades=inputs["unattendedUpgrades"],
             monitoring=inputs["monitoring"],
             metadata_for_containers=inputs["metadataForContainers"],
+            automation=bool(inputs.get("automation")),
         )
         script = upkeep.make_script(wanted, flatcar=inputs["flatcar"])
         command = shlex.join(["sudo", "sh", "-c", script])
@@ -98,6 +103,10 @@ class HostSoftware(kit.ResourceType):
         inputs: Plain,
     ) -> Plain:
         """Write the files that differ, as `create` does."""
+        if state.get("automation") and not inputs.get("automation"):
+            command = shlex.join(["sudo", "sh", "-c", automation.REMOVE])
+            hosts = self._client.get().hosts
+            await hosts.run(inputs["host"], command, seconds=_SECONDS)
         return (await self.create(context, inputs)).outputs
 
     async def delete(
