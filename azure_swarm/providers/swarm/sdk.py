@@ -49,9 +49,7 @@ class Provider(base.Provider):
     token = "swarm"
     secret_inputs = ["operator_private_key"]
 
-    def __init__(
-        self, name: str, args: ProviderArgs, opts: pulumi.ResourceOptions | None = None
-    ) -> None:
+    def __init__(self, name: str, args: ProviderArgs, opts: pulumi.ResourceOptions | None = None) -> None:
         super().__init__(name, args, opts)
 
 
@@ -77,12 +75,7 @@ class SshAuthority(base.Resource):
     operator_private_key: pulumi.Output[str]
     """The operator's private key in OpenSSH form."""
 
-    def __init__(
-        self,
-        name: str,
-        args: SshAuthorityArgs,
-        opts: pulumi.ResourceOptions | None = None,
-    ) -> None:
+    def __init__(self, name: str, args: SshAuthorityArgs, opts: pulumi.ResourceOptions | None = None) -> None:
         super().__init__(name, args, opts)
 
 
@@ -111,12 +104,7 @@ class HostIdentity(base.Resource):
     certificate: pulumi.Output[str]
     """The host certificate in OpenSSH form."""
 
-    def __init__(
-        self,
-        name: str,
-        args: HostIdentityArgs,
-        opts: pulumi.ResourceOptions | None = None,
-    ) -> None:
+    def __init__(self, name: str, args: HostIdentityArgs, opts: pulumi.ResourceOptions | None = None) -> None:
         super().__init__(name, args, opts)
 
 
@@ -138,12 +126,7 @@ class RandomToken(base.Resource):
     hash: pulumi.Output[str]
     """Its bcrypt hash, for files of accounts as htpasswd writes them."""
 
-    def __init__(
-        self,
-        name: str,
-        args: RandomTokenArgs,
-        opts: pulumi.ResourceOptions | None = None,
-    ) -> None:
+    def __init__(self, name: str, args: RandomTokenArgs, opts: pulumi.ResourceOptions | None = None) -> None:
         super().__init__(name, args, opts)
 
 
@@ -164,12 +147,7 @@ class FixedOutput(base.Resource):
     value: pulumi.Output[str]
     """The output as it was last known."""
 
-    def __init__(
-        self,
-        name: str,
-        args: FixedOutputArgs,
-        opts: pulumi.ResourceOptions | None = None,
-    ) -> None:
+    def __init__(self, name: str, args: FixedOutputArgs, opts: pulumi.ResourceOptions | None = None) -> None:
         super().__init__(name, args, opts)
 
 
@@ -199,12 +177,7 @@ class RegistryPassword(base.Resource):
     creation_time: pulumi.Output[str]
     """When Azure created it, which tells it from a later one."""
 
-    def __init__(
-        self,
-        name: str,
-        args: RegistryPasswordArgs,
-        opts: pulumi.ResourceOptions | None = None,
-    ) -> None:
+    def __init__(self, name: str, args: RegistryPasswordArgs, opts: pulumi.ResourceOptions | None = None) -> None:
         super().__init__(name, args, opts)
 
 
@@ -237,9 +210,7 @@ class ImageCopy(base.Resource):
     source_digest: pulumi.Output[str]
     """The digest of the source."""
 
-    def __init__(
-        self, name: str, args: ImageCopyArgs, opts: pulumi.ResourceOptions | None = None
-    ) -> None:
+    def __init__(self, name: str, args: ImageCopyArgs, opts: pulumi.ResourceOptions | None = None) -> None:
         super().__init__(name, args, opts)
 
 
@@ -263,12 +234,7 @@ class ServerCertificate(base.Resource):
     private_key: pulumi.Output[str]
     """The server's private key."""
 
-    def __init__(
-        self,
-        name: str,
-        args: ServerCertificateArgs,
-        opts: pulumi.ResourceOptions | None = None,
-    ) -> None:
+    def __init__(self, name: str, args: ServerCertificateArgs, opts: pulumi.ResourceOptions | None = None) -> None:
         super().__init__(name, args, opts)
 
 
@@ -302,9 +268,7 @@ class HostReady(base.Resource):
     memory_bytes: pulumi.Output[int]
     """How much memory."""
 
-    def __init__(
-        self, name: str, args: HostReadyArgs, opts: pulumi.ResourceOptions | None = None
-    ) -> None:
+    def __init__(self, name: str, args: HostReadyArgs, opts: pulumi.ResourceOptions | None = None) -> None:
         super().__init__(name, args, opts)
 
 
@@ -334,12 +298,7 @@ class HostSoftware(base.Resource):
 
     token = "swarm:index:HostSoftware"
 
-    def __init__(
-        self,
-        name: str,
-        args: HostSoftwareArgs,
-        opts: pulumi.ResourceOptions | None = None,
-    ) -> None:
+    def __init__(self, name: str, args: HostSoftwareArgs, opts: pulumi.ResourceOptions | None = None) -> None:
         super().__init__(name, args, opts)
 
 
@@ -361,9 +320,7 @@ class HostText(base.Resource):
     token = "swarm:index:HostText"
     secret_inputs = ["text"]
 
-    def __init__(
-        self, name: str, args: HostTextArgs, opts: pulumi.ResourceOptions | None = None
-    ) -> None:
+    def __init__(self, name: str, args: HostTextArgs, opts: pulumi.ResourceOptions | None = None) -> None:
         super().__init__(name, args, opts)
 
 
@@ -389,12 +346,7 @@ class AttachedDisk(base.Resource):
 
     token = "swarm:index:AttachedDisk"
 
-    def __init__(
-        self,
-        name: str,
-        args: AttachedDiskArgs,
-        opts: pulumi.ResourceOptions | None = None,
-    ) -> None:
+    def __init__(self, name: str, args: AttachedDiskArgs, opts: pulumi.ResourceOptions | None = None) -> None:
         super().__init__(name, args, opts)
 
 
@@ -420,9 +372,7 @@ class Container(base.Resource):
     container_id: pulumi.Output[str]
     """The container's id."""
 
-    def __init__(
-        self, name: str, args: ContainerArgs, opts: pulumi.ResourceOptions | None = None
-    ) -> None:
+    def __init__(self, name: str, args: ContainerArgs, opts: pulumi.ResourceOptions | None = None) -> None:
         super().__init__(name, args, opts)
 
 
@@ -466,9 +416,7 @@ class Swarm(base.Resource):
     unlock_key: pulumi.Output[str]
     """The key that managers need after a restart; empty without autolock."""
 
-    def __init__(
-        self, name: str, args: SwarmArgs, opts: pulumi.ResourceOptions | None = None
-    ) -> None:
+    def __init__(self, name: str, args: SwarmArgs, opts: pulumi.ResourceOptions | None = None) -> None:
         super().__init__(name, args, opts)
 
 
@@ -502,9 +450,7 @@ class SwarmNode(base.Resource):
     address: pulumi.Output[str]
     """The node's address on the subnet."""
 
-    def __init__(
-        self, name: str, args: SwarmNodeArgs, opts: pulumi.ResourceOptions | None = None
-    ) -> None:
+    def __init__(self, name: str, args: SwarmNodeArgs, opts: pulumi.ResourceOptions | None = None) -> None:
         super().__init__(name, args, opts)
 
 
@@ -531,9 +477,7 @@ class Network(base.Resource):
     replaced: pulumi.Output[Sequence[Any]]
     """The ids of the networks that it replaces, until Pulumi deletes them."""
 
-    def __init__(
-        self, name: str, args: NetworkArgs, opts: pulumi.ResourceOptions | None = None
-    ) -> None:
+    def __init__(self, name: str, args: NetworkArgs, opts: pulumi.ResourceOptions | None = None) -> None:
         super().__init__(name, args, opts)
 
 
@@ -560,9 +504,7 @@ class Config(base.Resource):
     object_name: pulumi.Output[str]
     """The name on the swarm, with the hash of the content."""
 
-    def __init__(
-        self, name: str, args: ConfigArgs, opts: pulumi.ResourceOptions | None = None
-    ) -> None:
+    def __init__(self, name: str, args: ConfigArgs, opts: pulumi.ResourceOptions | None = None) -> None:
         super().__init__(name, args, opts)
 
 
@@ -593,9 +535,7 @@ class Secret(base.Resource):
     object_name: pulumi.Output[str]
     """The name on the swarm, with the hash of the content."""
 
-    def __init__(
-        self, name: str, args: SecretArgs, opts: pulumi.ResourceOptions | None = None
-    ) -> None:
+    def __init__(self, name: str, args: SecretArgs, opts: pulumi.ResourceOptions | None = None) -> None:
         super().__init__(name, args, opts)
 
 
@@ -624,7 +564,5 @@ class Service(base.Resource):
     service_id: pulumi.Output[str]
     """The service's id."""
 
-    def __init__(
-        self, name: str, args: ServiceArgs, opts: pulumi.ResourceOptions | None = None
-    ) -> None:
+    def __init__(self, name: str, args: ServiceArgs, opts: pulumi.ResourceOptions | None = None) -> None:
         super().__init__(name, args, opts)
