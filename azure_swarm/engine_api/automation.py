@@ -1,0 +1,135 @@
+"""The labels by which a service runs by the clock, or within a range of replicas.
+
+`parse_` reads a label's text and raises ValueError. `find_` reads a ServiceSpec, which
+anybody may have written, and takes a label that makes no sense for none.
+
+Hosts run this file too, so it needs no more than the standard library of Python 3.10.
+"""
+
+import dataclasses
+import re
+from collections.abc import Callable, Mapping
+from typing import Any, TypeVar
+
+from azure_swarm.engine_api import cron
+
+ENABLE = "swarm.cronjob.enable"
+SCHEDULE = "swarm.cronjob.schedule"
+RUN_SIZE = "swarm.cronjob.replicas"
+RANGE = "azure-swarm.replicas"
+CPU_TARGET = "azure-swarm.cpu-target"
+
+_Spec = Mapping[str, Any]
+_Value = TypeVar("_Value")
+
+
+@dataclasses.dataclass(frozen=True)
+class Range:
+    """The numbers of replicas that are right for a service, both ends included."""
+
+    low: int
+    high: int
+
+    def clamp(self, replicas: int) -> int:
+        """Return the number in the range that is nearest to `replicas`."""
+        return max(self.low, min(replicas, self.high))
+
+
+def parse_switch(text: str) -> bool:
+    """Read true or false as swarm-cronjob does."""
+    if text in ("true", "True", "TRUE", "t", "T", "1"):
+        return True
+    if text in ("false", "False", "FALSE", "f", "F", "0"):
+        return False
+    raise ValueError(f"expected true or false, found {text!r}")
+
+
+def parse_run_size(text: str) -> int:
+    """Read the number of tasks that a run has."""
+    if not re.fullmatch(r"[0-9]{1,9}", text) or int(text) == 0:
+        raise ValueError(f"expected a number of tasks above 0, found {text!r}")
+    return int(text)
+
+
+def parse_range(text: str) -> Range:
+    """Read a range such as `2-20`."""
+    match = re.fullmatch(r" *([0-9]{1,9}) *- *([0-9]{1,9}) *", text)
+    if not match or int(match[1]) > int(match[2]):
+        raise ValueError(
+            f"expected the lowest and the highest number, such as 2-20, found {text!r}"
+        )
+    return Range(int(match[1]), int(match[2]))
+
+
+def parse_cpu_target(text: str) -> float:
+    """Read a share such as `50%`, and return 0.5."""
+    match = re.fullmatch(r" *([0-9]{1,2}) *% *", text)
+    # A task never uses more than its limit, so 100% would never add one.
+    if not match or int(match[1]) == 0:
+        raise ValueError(f"expected a share from 1% to 99%, found {text!r}")
+    return int(match[1]) / 100
+
+
+def is_enabled(spec: _Spec) -> bool:
+    """True if the labels ask for runs by the clock, whoever starts them."""
+    return bool(_find_label(spec, ENABLE, parse_switch))
+
+
+def find_schedule(spec: _Spec) -> cron.Schedule | None:
+    """Return when the managers start a service.
+
+    They start only replicated jobs. A labelled service of another mode is
+    swarm-cronjob's.
+    """
+    if not is_enabled(spec) or "ReplicatedJob" not in (spec.get("Mode") or {}):
+        return None
+    return _find_label(spec, SCHEDULE, cron.parse)
+
+
+def get_run_size(spec: _Spec) -> int:
+    """Return how many tasks each run of a scheduled job has, all at the same time."""
+    return _find_label(spec, RUN_SIZE, parse_run_size) or 1
+
+
+def find_range(spec: _Spec) -> Range | None:
+    """Return the range of a replicated service."""
+    if "Replicated" not in (spec.get("Mode") or {}):
+        return None
+    return _find_label(spec, RANGE, parse_range)
+
+
+def find_cpu_target(spec: _Spec) -> float | None:
+    """Return the share of its limit that each task should use, such as 0.5.
+
+    A service that has a target also has a range and a limit.
+    """
+    if not find_range(spec) or not get_cpu_limit(spec):
+        return None
+    return _find_label(spec, CPU_TARGET, parse_cpu_target)
+
+
+def get_cpu_limit(spec: _Spec) -> float:
+    """Return how many processors each task may use, or 0 if it has no limit."""
+    template = spec.get("TaskTemplate") or {}
+    resources = template.get("Resources") or {}
+    limits = resources.get("Limits") or {}
+    return float(limits.get("NanoCPUs") or 0) / 1e9
+
+
+def needs_managers(spec: _Spec) -> bool:
+    """True if the managers start or scale a service."""
+    return bool(find_schedule(spec) or find_cpu_target(spec))
+
+
+def _find_label(
+    spec: _Spec,
+    name: str,
+    parse: Callable[[str], _Value],
+) -> _Value | None:
+    text = (spec.get("Labels") or {}).get(name)
+    if not isinstance(text, str):
+        return None
+    try:
+        return parse(text)
+    except ValueError:
+        return None
