@@ -13,6 +13,7 @@ reads it. A file passes through the modules in this order:
 `attach_local_files`
     local_files      turns mounts of local files into configs
 `convert`, which `conversion` leads
+    labels           makes scheduled jobs, and checks ranges of replicas
     engine_rules     refuses what a swarm would refuse
     service_specs    makes the spec of each service, with `container_specs`
     versions         finds the keys that need a newer engine
@@ -23,6 +24,7 @@ reads it. A file passes through the modules in this order:
 
 from azure_swarm.compose.conversion import Build, PublishedPort, StackSpec, convert
 from azure_swarm.compose.errors import ComposeError, FileError, KeyRefused, StrictError
+from azure_swarm.compose.labels import runs_cronjob
 from azure_swarm.compose.loader import load
 from azure_swarm.compose.local_files import attach as attach_local_files
 from azure_swarm.compose.model import STACK_NAME, Dialect, Notice, Project
@@ -42,4 +44,5 @@ __all__ = [
     "attach_local_files",
     "convert",
     "load",
+    "runs_cronjob",
 ]

@@ -9,6 +9,7 @@ from azure_swarm import user_files
 from azure_swarm.compose import (
     engine_rules,
     errors,
+    labels,
     model,
     service_specs,
     short_syntax,
@@ -96,6 +97,7 @@ def convert(project: model.Project, engine: int | None = None) -> StackSpec:
 
     With the major version of the hosts' engine, leave out what that would ignore.
     """
+    labels.apply(project)
     needs = versions.list_engine_needs(project)
     if engine is not None:
         versions.refuse_ipv6(project, engine)

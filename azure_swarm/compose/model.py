@@ -138,6 +138,8 @@ class Project:
     """The networks of services that were removed after loading. Others may use them."""
     reading: str = dataclasses.field(default="", init=False)
     """Why a file with version 3 is read as Docker Compose reads it; otherwise empty."""
+    has_cronjob: bool = dataclasses.field(default=False, init=False)
+    """Whether swarm-cronjob runs elsewhere, or may, and starts the labelled services."""
     dependencies: dict[str, dict[str, str]] = dataclasses.field(
         default_factory=dict,
         init=False,

@@ -81,9 +81,18 @@ def find_schedule(spec: _Spec) -> cron.Schedule | None:
     They start only replicated jobs. A labelled service of another mode is
     swarm-cronjob's.
     """
-    if not is_enabled(spec) or "ReplicatedJob" not in (spec.get("Mode") or {}):
+    if not is_enabled(spec) or "ReplicatedJob" not in _get_part(spec, "Mode"):
         return None
     return _find_label(spec, SCHEDULE, cron.parse)
+
+
+def awaits_schedule(spec: _Spec) -> bool:
+    """True for a scheduled job that is scaled to 0, as the program writes it.
+
+    The managers raise its count to start a run, and it stays there after the run.
+    """
+    job = _get_part(spec, "Mode", "ReplicatedJob")
+    return job.get("TotalCompletions") == 0 and find_schedule(spec) is not None
 
 
 def get_run_size(spec: _Spec) -> int:
@@ -93,9 +102,32 @@ def get_run_size(spec: _Spec) -> int:
 
 def find_range(spec: _Spec) -> Range | None:
     """Return the range of a replicated service."""
-    if "Replicated" not in (spec.get("Mode") or {}):
+    if "Replicated" not in _get_part(spec, "Mode"):
         return None
     return _find_label(spec, RANGE, parse_range)
+
+
+def find_replicas(spec: _Spec) -> int | None:
+    """Return the number of replicas that a spec states."""
+    replicas = _get_part(spec, "Mode", "Replicated").get("Replicas")
+    return int(replicas) if isinstance(replicas, int | float) else None
+
+
+def keep_replicas(wanted: _Spec, live: _Spec) -> _Spec:
+    """Return the wanted spec with the live number of replicas, as far as its range goes."""
+    allowed = find_range(wanted)
+    replicas = find_replicas(live)
+    if allowed is None or replicas is None:
+        return wanted
+    return {**wanted, "Mode": {"Replicated": {"Replicas": allowed.clamp(replicas)}}}
+
+
+def is_scaled(wanted: _Spec, live: _Spec) -> bool:
+    """True if the wanted spec leaves the live count of tasks to others, and allows it."""
+    if allowed := find_range(wanted):
+        replicas = find_replicas(live)
+        return replicas is not None and allowed.clamp(replicas) == replicas
+    return awaits_schedule(wanted) and "ReplicatedJob" in _get_part(live, "Mode")
 
 
 def find_cpu_target(spec: _Spec) -> float | None:
@@ -110,15 +142,31 @@ def find_cpu_target(spec: _Spec) -> float | None:
 
 def get_cpu_limit(spec: _Spec) -> float:
     """Return how many processors each task may use, or 0 if it has no limit."""
-    template = spec.get("TaskTemplate") or {}
-    resources = template.get("Resources") or {}
-    limits = resources.get("Limits") or {}
+    limits = _get_part(spec, "TaskTemplate", "Resources", "Limits")
     return float(limits.get("NanoCPUs") or 0) / 1e9
 
 
 def needs_managers(spec: _Spec) -> bool:
-    """True if the managers start or scale a service."""
-    return bool(find_schedule(spec) or find_cpu_target(spec))
+    """True if a spec, as the program has it, asks the managers to start or scale it."""
+    return awaits_schedule(spec) or bool(find_cpu_target(spec))
+
+
+def is_cronjob_image(image: str) -> bool:
+    """True for swarm-cronjob itself, from whichever registry."""
+    return bool(re.fullmatch(r"(.*/)?swarm-cronjob([:@][^/]*)?", image))
+
+
+def runs_cronjob(spec: _Spec) -> bool:
+    """True if a service is swarm-cronjob itself."""
+    image = _get_part(spec, "TaskTemplate", "ContainerSpec").get("Image")
+    return is_cronjob_image(str(image))
+
+
+def _get_part(value: Any, *path: str) -> _Spec:
+    """Return an object in a spec; empty if it is absent, or unknown in a preview."""
+    for key in path:
+        value = value.get(key) if isinstance(value, Mapping) else None
+    return value if isinstance(value, Mapping) else {}
 
 
 def _find_label(
@@ -126,7 +174,7 @@ def _find_label(
     name: str,
     parse: Callable[[str], _Value],
 ) -> _Value | None:
-    text = (spec.get("Labels") or {}).get(name)
+    text = _get_part(spec, "Labels").get(name)
     if not isinstance(text, str):
         return None
     try:

@@ -10,7 +10,7 @@ from collections.abc import Callable, Iterator, Mapping
 from typing import Any
 
 from azure_swarm import values
-from azure_swarm.engine_api import platforms
+from azure_swarm.engine_api import automation, platforms
 
 _Changes = dict[str, values.Change]
 
@@ -323,7 +323,7 @@ def _normalize_map(
         live_value = live.get(key)
         if key == "Constraints":
             live_value = _copy_exclusions(wanted_value, live_value)
-        if key in _IGNORED:
+        if key in _IGNORED or (key == "Mode" and automation.is_scaled(stated, live)):
             value = wanted_value
         elif key not in stated and _is_filled(holder, key, live_value):
             continue

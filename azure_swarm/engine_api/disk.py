@@ -7,7 +7,7 @@ import re
 from collections.abc import Mapping, Sequence
 from typing import Any
 
-from azure_swarm.engine_api import ApiObject, constraints
+from azure_swarm.engine_api import ApiObject, automation, constraints
 
 LABEL = "azure-swarm.volumes"
 """The label of the node that has the disk. Only `AttachedDisk` sets it."""
@@ -67,8 +67,14 @@ def find_obstacle(spec: ApiObject) -> str:
 
     job = mode.get("ReplicatedJob") or {}
     at_once = job.get("MaxConcurrent", 1)
+    if automation.awaits_schedule(spec):
+        at_once = automation.get_run_size(spec)
     if at_once > 1:
         return f"it has {at_once} tasks at once"
+
+    allowed = automation.find_range(spec)
+    if allowed and allowed.high > 1:
+        return f"it has up to {allowed.high} tasks"
 
     replicated = mode.get("Replicated") or {}
     replicas = replicated.get("Replicas", 1)

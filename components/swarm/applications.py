@@ -13,6 +13,7 @@ from azure_swarm.components.swarm import (
     addresses,
     compose_stack,
     placement,
+    schedules,
     volume_disk,
 )
 from azure_swarm.components.swarm.sites import built_in
@@ -122,12 +123,17 @@ def read(
     else:
         sites.warn_of_missing_proxy(projects)
 
+    has_cronjob = schedules.has_cronjob(projects)
     for project in projects:
+        project.has_cronjob = has_cronjob
         files[project.stack] = compose_stack.convert_project(project, engine)
     for name in sorted(environment.keys() - environment.used):
         pulumi.warn(f"variables.{name} has no effect: no compose file uses it.")
 
     models = {name: file.model for name, file in files.items()}
+    schedules.explain_cronjob(projects, models)
+    if images.get_image(hosts.host_image).is_flatcar:
+        schedules.refuse_on_flatcar(models)
     if routes is not None:
         _join_proxies(models, routes)
     on_disk = volume_disk.put_on_disk(models, plan)

@@ -107,8 +107,12 @@ def read_compose_files(
 
     With the major version of the hosts' engine, keys that it would ignore are left out,
     with a warning. Raise a `ComponentError` that names file and key.
+
+    Services with swarm-cronjob's labels stay as they are written: only the applications
+    of a `Cluster` are started by its managers.
     """
     project = load_project(name, files, environment, allow_outside=allow_outside)
+    project.has_cronjob = True
     return convert_project(project, engine)
 
 

@@ -14,7 +14,7 @@ from azure_swarm import compose
 from azure_swarm.arm import sizes
 from azure_swarm.components import inputs
 from azure_swarm.components.host import plans
-from azure_swarm.engine_api import constraints, disk
+from azure_swarm.engine_api import automation, constraints, disk
 
 _NANO = 1e9
 _MIB = 2**20
@@ -58,6 +58,11 @@ class _Service:
 
     @property
     def replicas(self) -> int:
+        """How many tasks must find room at the same time."""
+        if automation.awaits_schedule(self.spec):
+            return automation.get_run_size(self.spec)
+        if allowed := automation.find_range(self.spec):
+            return allowed.low
         mode = self.spec.get("Mode") or {}
         replicas = (mode.get("Replicated") or {}).get("Replicas")
         concurrent = (mode.get("ReplicatedJob") or {}).get("MaxConcurrent")
@@ -246,6 +251,9 @@ def _check_total(
     reserved_cpus = 0
     reserved_memory = 0
     for service in services:
+        # Scheduled jobs can take turns.
+        if automation.awaits_schedule(service.spec):
+            continue
         tasks = service.count_tasks(len(service.list_suitable(hosts)))
         reserved_cpus += service.get_reserved("NanoCPUs") * tasks
         reserved_memory += service.get_reserved("MemoryBytes") * tasks

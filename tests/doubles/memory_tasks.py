@@ -2,11 +2,12 @@
 
 tests/sandbox/test_contract.py holds it to a real engine. An image whose name contains
 "broken" fails at every start, one with "missing" is rejected, and a command `exit N`
-ends at once; other containers run.
+ends at once. Other containers run, but those of a job only if their command is `sleep N`.
 """
 
 import asyncio
 import copy
+import math
 from collections.abc import Iterable, Mapping
 from typing import TYPE_CHECKING, Any
 
@@ -75,6 +76,9 @@ class Orchestrator:
                 if get_slot(task) not in slots and not (
                     self._is_frozen(task) and self._suits(service, task)
                 ):
+                    _stop(task)
+                is_earlier_run = task.get("JobIteration") != _read_iteration(service)
+                if is_job(service) and is_earlier_run and is_alive(task):
                     _stop(task)
             for slot in slots:
                 self._fill(
@@ -208,10 +212,10 @@ class Orchestrator:
         if task["NodeID"] not in swarm.nodes:
             return False
         node = swarm.describe(task["NodeID"])
-        works = (
-            node["Status"]["State"] == "ready"
-            and node["Spec"]["Availability"] != "drain"
-        )
+        # Nothing looks for the tasks of jobs on a drained node.
+        is_drained = node["Spec"]["Availability"] == "drain"
+        must_leave = is_drained and task["DesiredState"] != "complete"
+        works = node["Status"]["State"] == "ready" and not must_leave
         return works and fits(task["Spec"], node)
 
     def _fill(self, service: Service, slot: Any, tasks: list[Task]) -> None:
@@ -296,8 +300,10 @@ class Orchestrator:
             if task["NodeID"] in ("", node["ID"])
         ]
         able = [node for node in nodes if _has_platform(task["Spec"], node)]
+        most = (task["Spec"].get("Placement") or {}).get("MaxReplicas") or math.inf
+        roomy = [node for node in able if loads.count(node["ID"]) < most]
         takers = sorted(
-            (node for node in able if self._has_free_ports(task, node["ID"])),
+            (node for node in roomy if self._has_free_ports(task, node["ID"])),
             key=lambda node: loads.count(node["ID"]),
         )
         if takers:
@@ -308,7 +314,8 @@ class Orchestrator:
         reasons = [
             ("scheduling constraints not satisfied", excluded),
             ("unsupported platform", len(nodes) - len(able)),
-            ("host-mode port already in use", len(able)),
+            ("max replicas per node limit exceed", len(able) - len(roomy)),
+            ("host-mode port already in use", len(roomy)),
         ]
         error = "; ".join(
             f"{reason} on {count} node{'s' * (count > 1)}"
@@ -557,14 +564,14 @@ def _start(task: Task, fault: str) -> dict[str, Any]:
     container = task["Spec"]["ContainerSpec"]
     image = container["Image"]
     command = (container.get("Command") or [""])[-1]
+    sleeps = command.startswith("sleep")
     if "missing" in image or fault == "offline":
         return {"State": "rejected", "Err": f"No such image: {image}"}
-    code = (
-        1
-        if "broken" in image or fault == "broken"
-        else int(command.removeprefix("exit ") or 0)
-    )
+    code = 0 if sleeps else int(command.removeprefix("exit ") or 0)
+    if "broken" in image or fault == "broken":
+        code = 1
     if code:
         return {"State": "failed", "Err": f"task: non-zero exit ({code})"}
-    ends = command.startswith("exit") or task["DesiredState"] == "complete"
+    is_short_job = task["DesiredState"] == "complete" and not sleeps
+    ends = command.startswith("exit") or is_short_job
     return {"State": "complete" if ends else "running"}

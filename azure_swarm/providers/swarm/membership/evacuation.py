@@ -22,7 +22,7 @@ import functools
 from collections.abc import Callable, Container, Sequence
 from typing import Any
 
-from azure_swarm.engine_api import ApiObject, constraints, platforms
+from azure_swarm.engine_api import ApiObject, automation, constraints, platforms
 from azure_swarm.providers import kit
 from azure_swarm.providers.swarm.membership import moves, quorum, successors
 from azure_swarm.providers.swarm.services import convergence, judgement
@@ -324,6 +324,43 @@ async def evacuate_global(
     await await_end(client, node_id, ids, "tasks of global services", seconds)
 
 
+async def await_drained(
+    client: SwarmClient,
+    host: str,
+    node_id: str,
+    *,
+    seconds: float,
+    warn: Callable[[str], None],
+) -> None:
+    """Wait until a drained node runs no task.
+
+    A drain does not stop the tasks of jobs. The run of a scheduled one may take hours, and
+    has a successor anyway, so it gets until the deadline and is then left to its fate.
+    """
+    try:
+        await await_end(client, node_id, None, f"the tasks of node '{host}'", seconds)
+    except waiting.DeadlineReached:
+        tasks = await convergence.list_tasks(client, {"node": [node_id]})
+        busy = {task["ServiceID"] for task in tasks if _runs(task)}
+        services = await client.request("GET", "/services") or []
+        jobs = {
+            service["ID"]: service["Spec"]["Name"]
+            for service in services
+            if service["ID"] in busy and automation.find_schedule(service["Spec"])
+        }
+        if not jobs or busy - jobs.keys():
+            raise
+        for name in jobs.values():
+            warn(
+                f"Job '{name}' still runs on '{host}'; "
+                "this run ends if the host leaves or restarts."
+            )
+
+
+def _runs(task: ApiObject) -> bool:
+    return bool(task["Status"]["State"] == "running")
+
+
 async def await_end(
     client: SwarmClient,
     node_id: str,
@@ -338,7 +375,7 @@ async def await_end(
 
     async def list_running() -> list[Any]:
         tasks = await convergence.list_tasks(client, {"node": [node_id]})
-        running = [task for task in tasks if task["Status"]["State"] == "running"]
+        running = [task for task in tasks if _runs(task)]
         if services is None:
             return running
         return [task for task in running if task["ServiceID"] in services]

@@ -187,8 +187,13 @@ class Membership:
                 case Verb.RELEASE:
                     await evacuation.release(client, argument, seconds)
                 case Verb.AWAIT_DRAINED:
-                    what = f"the tasks of node '{self._host}'"
-                    await evacuation.await_end(client, argument, None, what, seconds)
+                    await evacuation.await_drained(
+                        client,
+                        self._host,
+                        argument,
+                        seconds=seconds,
+                        warn=self._warn,
+                    )
 
                 case _:
                     assert_never(action.verb)

@@ -3,7 +3,7 @@
 from collections.abc import Mapping, Sequence
 from typing import Any
 
-from azure_swarm.engine_api import comparison, disk
+from azure_swarm.engine_api import automation, comparison, disk
 from azure_swarm.providers import kit
 
 _TEMPLATE = "TaskTemplate"
@@ -17,7 +17,8 @@ def list_changes(
 ) -> list[str]:
     """List the paths at which two ServiceSpecs differ, as "path: live -> wanted"."""
     template = comparison.merge_template(wanted[_TEMPLATE], live[_TEMPLATE])
-    after = {**wanted, _TEMPLATE: {"ForceUpdate": 0, **template}}
+    after = dict(automation.keep_replicas(wanted, live))
+    after[_TEMPLATE] = {"ForceUpdate": 0, **template}
     compared = dict(live)
     if "Name" not in after:
         compared.pop("Name", None)
@@ -57,13 +58,13 @@ def overwrite(live: dict[str, Any], wanted: Mapping[str, Any]) -> None:
     """Turn a live ServiceSpec into the wanted one.
 
     Swarm then replaces the tasks if the meaning of their template or of the endpoint
-    changes, and only then.
+    changes, and only then. A number of replicas within the wanted range stays.
     """
     changes = list_changes(wanted, live)
     before = dict(live)
     template = comparison.merge_template(wanted[_TEMPLATE], before[_TEMPLATE])
     live.clear()
-    live.update(wanted, TaskTemplate=template)
+    live.update(automation.keep_replicas(wanted, before), TaskTemplate=template)
 
     if any(change.startswith(_ENDPOINT) for change in changes):
         template["ForceUpdate"] = before[_TEMPLATE].get("ForceUpdate", 0)

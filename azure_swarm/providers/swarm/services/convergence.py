@@ -7,9 +7,9 @@ import json
 import math
 from collections.abc import Awaitable, Callable, Iterable, Mapping, Sequence
 
-from azure_swarm.engine_api import ApiObject, platforms
+from azure_swarm.engine_api import ApiObject, automation, platforms
 from azure_swarm.providers import kit
-from azure_swarm.providers.swarm.services import explanations, judgement
+from azure_swarm.providers.swarm.services import explanations, judgement, ranges
 from azure_swarm.providers.swarm.services.judgement import Verdict
 from azure_swarm.providers.swarm.transport import waiting
 from azure_swarm.providers.swarm.transport.swarm_client import SwarmClient
@@ -62,6 +62,7 @@ async def wait_until_complete(
     shown = ""
     failed: list[ApiObject] = []
     course = _Course(baseline.running)
+    room = ranges.Room(client, service_id, progress)
 
     async def probe(waiter: waiting.Waiter) -> bool | None:
         nonlocal shown, failed
@@ -85,6 +86,11 @@ async def wait_until_complete(
             await _check_processor(client, service, failed, nodes)
         if has_failed:
             raise _Failure(f"failed: {result.text}.")
+        if course.is_overwritten:
+            raise _Failure(
+                "failed: swarm has rolled it back, or somebody else has changed its "
+                f"tasks{judgement.quote_errors(tasks)}."
+            )
         if course.keeps_failing:
             loop = f"tasks have kept ending for {_LONGEST_FAILURE} s"
             raise _Failure(f"failed: {loop}{judgement.quote_errors(failed)}.")
@@ -97,6 +103,7 @@ async def wait_until_complete(
             elif result.verdict is Verdict.DONE:
                 return True
 
+        await room.make(service, tasks, nodes, course.seconds_still)
         stopping = judgement.find_grace_seconds(tasks)
         patience = seconds + max(judgement.get_step_seconds(service), stopping)
         if course.seconds_still > patience:
@@ -111,7 +118,9 @@ async def wait_until_complete(
     except (_Failure, waiting.DeadlineReached) as error:
         reason = error if isinstance(error, _Failure) else f"did not converge. {error}"
         explanation = await explanations.explain(client, failed)
+        await room.give_back()
         raise kit.ResourceError(f"Service '{name}' {reason}{explanation}") from error
+    await room.give_back()
 
 
 async def _check_processor(
@@ -143,6 +152,9 @@ class _Course:
         self._fewest_left = math.inf
         self._last_advance = waiting.get_time()
         self._first_failure = math.inf
+        self._template: ApiObject | None = None
+        self.is_overwritten = False
+        """Whether a service with a range has another template than at the first look."""
         self.has_new_failure = False
         """Whether a task has ended since the look before."""
         self.seconds_until_up = 0.0
@@ -155,7 +167,8 @@ class _Course:
         now = waiting.get_time()
         for task in result.running:
             self._started.setdefault(task, now)
-        starts = [self._started[task] for task in result.running]
+        starts = sorted(self._started[task] for task in result.running)
+        starts = starts[: judgement.find_enough(service["Spec"])]
         up_at = max(starts, default=-math.inf) + judgement.get_monitor_seconds(service)
         self.seconds_until_up = max(0.0, up_at - now)
 
@@ -177,6 +190,13 @@ class _Course:
         stays_paused = self.is_paused and not state and result.left > 0
         self.is_paused = state == "paused" or stays_paused
 
+        # Whoever scales a service clears the state that tells of a rollback.
+        if self._template is not None:
+            first = {"Spec": self._template}
+            self.is_overwritten = not judgement.runs_wanted(service, first)
+        elif automation.find_range(service["Spec"]):
+            self._template = service["Spec"]["TaskTemplate"]
+
     @property
     def seconds_still(self) -> float:
         """How long nothing has advanced."""
@@ -196,9 +216,14 @@ async def find_failure(client: SwarmClient, service_id: str) -> str | None:
     """
     service, tasks, nodes = await read_service(client, service_id)
     result = judgement.judge(service, tasks, nodes)
+    spec = service["Spec"]
+    is_counted_by_others = automation.find_schedule(spec) or automation.find_range(spec)
+    if is_counted_by_others and result.verdict is Verdict.DONE:
+        return None
+
     restarts = result.failures >= _MOST_RESTARTS and not result.running
     # A global service has a task that never starts on a new node of another platform.
-    wanted = platforms.list_platforms(service["Spec"])
+    wanted = platforms.list_platforms(spec)
     foreign = {node["ID"] for node in nodes if not platforms.supports(node, wanted)}
     alive = judgement.list_alive(tasks, nodes)
     expected = [task for task in alive if task.get("NodeID") not in foreign]

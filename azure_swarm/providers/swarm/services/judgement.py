@@ -10,7 +10,13 @@ import re
 from collections.abc import Iterable, Mapping, Sequence
 from typing import Any
 
-from azure_swarm.engine_api import ApiObject, comparison, constraints, platforms
+from azure_swarm.engine_api import (
+    ApiObject,
+    automation,
+    comparison,
+    constraints,
+    platforms,
+)
 
 # A service fails once nodes have rejected the tasks of a slot this often, for example
 # because the image is missing.
@@ -90,8 +96,11 @@ def judge(
 ) -> Judgement:
     """Judge a service by its tasks and the swarm's nodes.
 
-    Failures before the baseline do not count.
+    Failures before the baseline do not count, nor do the runs of a scheduled job.
     """
+    if automation.find_schedule(service["Spec"]):
+        return Judgement(Verdict.DONE, "the job runs by its schedule")
+
     tasks = [task for task in tasks if task.get("ID") not in baseline.failed]
     state = get_update_state(service)
     if state in _UPDATE_FAILED and not _is_false_alarm(service, tasks, baseline):
@@ -195,10 +204,13 @@ def _judge_tasks(
     # Count the tasks that are missing or superfluous.
     counted = [*current, *complete.values()]
     mode = service["Spec"]["Mode"]
+    enough = find_enough(service["Spec"])
     if "Replicated" in mode:
         replicas = (mode["Replicated"] or {}).get("Replicas")
         wanted = 1 if replicas is None else int(replicas)
         missing = abs(wanted - len(counted))
+        if enough is not None:
+            missing = max(enough - len(counted), 0)
     else:
         # A global service needs one on every node that takes tasks.
         eligible = set(list_eligible(service, nodes))
@@ -229,7 +241,9 @@ def _judge_tasks(
         left=missing + outdated,
         is_well=begun <= well,
     )
-    if not result.left and get_update_state(service) != "updating":
+    # An update never ends while one of its tasks finds no node.
+    is_full = enough is not None and finds_no_node(alive)
+    if not result.left and (is_full or get_update_state(service) != "updating"):
         return result
 
     unreplaced = [task for task in failures if _get_slot(task) not in busy_slots]
@@ -241,6 +255,18 @@ def _judge_tasks(
         text=text + quote_errors(tasks),
         lacks_image=not given_up and _lack_image(failures),
     )
+
+
+def find_enough(spec: ApiObject) -> int | None:
+    """Return how many tasks make a service with a range complete.
+
+    That is its lower number, but one if that is 0: a version that never starts must fail.
+    """
+    allowed = automation.find_range(spec)
+    replicas = automation.find_replicas(spec)
+    if allowed is None or replicas is None:
+        return None
+    return min(replicas, max(allowed.low, 1))
 
 
 def _list_ids(tasks: Iterable[ApiObject]) -> frozenset[str]:

@@ -6,7 +6,13 @@ import math
 from collections.abc import Mapping, Sequence
 from typing import Any
 
-from azure_swarm.engine_api import comparison, constraints, names, platforms
+from azure_swarm.engine_api import (
+    automation,
+    comparison,
+    constraints,
+    names,
+    platforms,
+)
 from azure_swarm.providers import kit
 from azure_swarm.providers.kit import Plain
 from azure_swarm.providers.swarm.services import (
@@ -17,6 +23,7 @@ from azure_swarm.providers.swarm.services import (
     networks,
     placement,
     ports,
+    schedules,
 )
 from azure_swarm.providers.swarm.transport.swarm_client import (
     SwarmClient,
@@ -29,6 +36,7 @@ from azure_swarm.providers.swarm.volumes import data_loss, snapshots
 _CONVERGE_SECONDS = 600
 _SHARED_SECONDS = 1
 _IMAGE = "spec.TaskTemplate.ContainerSpec.Image"
+_REPLICAS = "spec.Mode.Replicated.Replicas"
 _MODES = ("Replicated", "Global", "ReplicatedJob", "GlobalJob")
 
 
@@ -112,9 +120,12 @@ class Service(kit.ResourceType):
         """
         changed = super().diff({**state, "spec": None}, {**inputs, "spec": None})
 
-        # A deferred sysctl is a change only if other changes restart the tasks anyway.
         old: Any = state.get("spec")
         new: Any = inputs.get("spec")
+        # Beside a range, the number is only that of a new service.
+        new = automation.keep_replicas(new, old)
+
+        # A deferred sysctl is a change only if other changes restart the tasks anyway.
         deferred = comparison.defer_keepalive(new, old)
         in_spec = comparison.compare(old, deferred, "spec")
         if any(path.startswith("spec.TaskTemplate") for path in in_spec):
@@ -140,6 +151,7 @@ class Service(kit.ResourceType):
     ) -> dict[str, kit.Change]:
         """Find a deleted service, a moved tag, and ports or nodes lost to a successor.
 
+        A number of replicas outside its range counts, too.
         Raises a `ResourceError` if it would start without its data, in another swarm.
         """
         await self._refuse_other_swarm(context, resource_id, state)
@@ -154,6 +166,8 @@ class Service(kit.ResourceType):
                 return {}
             moved = await self._images.has_moved(client, inputs, live)
             changed = {_IMAGE: kit.Change(kit.ChangeKind.UPDATE)} if moved else {}
+            if _find_bound(inputs["spec"], live) is not None:
+                changed[_REPLICAS] = kit.Change(kit.ChangeKind.UPDATE)
             return changed | ports.find_losses(inputs["spec"], live, nodes)
 
         deletion = await objects.find_deletion(
@@ -215,6 +229,7 @@ class Service(kit.ResourceType):
             if not kit.contains_unknown(name):
                 existing = await _find_existing(client, inputs)
             await self._warn_of_moves(client, context, inputs)
+            await schedules.warn_of_cronjob(client, context, inputs)
             if existing is None:
                 await self._resolve(context, client, inputs, spec, None)
                 return None
@@ -262,6 +277,13 @@ class Service(kit.ResourceType):
             spec = await self._resolve(context, client, inputs, inputs["spec"], live)
             await data_loss.check_placement(client, context, existing, spec)
             _warn_of_kept_volumes(context, inputs, live)
+            await schedules.warn_of_cronjob(client, context, inputs)
+            await schedules.warn_of_run(client, context, inputs, service_id)
+            if live and (bound := _find_bound(spec, live)) is not None:
+                context.warn(
+                    f"Service '{inputs['name']}' has {automation.find_replicas(live)} "
+                    f"replicas, which is outside its range, so it gets {bound}."
+                )
 
             before = state.get("registryAuth")
             after = inputs.get("registryAuth")
@@ -511,6 +533,7 @@ class Service(kit.ResourceType):
             template = {**spec["TaskTemplate"], "ForceUpdate": forced}
             spec = {**spec, "TaskTemplate": template}
 
+        await schedules.warn_of_run(self._client.get(), context, inputs, resource_id)
         service = {"ID": resource_id, "Spec": live}
         await self._deploy(context, {**inputs, "spec": spec}, service)
         return await self._read_outputs(resource_id, inputs)
@@ -589,7 +612,8 @@ async def _update(
     runs_once = judgement.runs_once(live, tasks)
     if not runs_once:
         wanted = networks.keep_networks(wanted, live["Spec"], replaced_networks)
-    sends_account = auth and not runs_once
+    # A scheduled job is written with a count of 0, and needs the account for later runs.
+    sends_account = auth and (automation.awaits_schedule(spec) or not runs_once)
 
     differences = changes.list_changes(wanted, live["Spec"])
     failed = judgement.judge(live, tasks, nodes).verdict is judgement.Verdict.FAILED
@@ -600,6 +624,15 @@ async def _update(
     overwrite = functools.partial(changes.overwrite, wanted=wanted)
     await client.change(f"/services/{service_id}", overwrite, registry_auth=auth)
     return baseline
+
+
+def _find_bound(wanted: Plain, live: Plain) -> int | None:
+    """Return the number of replicas that a service gets if it is outside its range."""
+    allowed = automation.find_range(wanted)
+    replicas = automation.find_replicas(live)
+    if allowed is None or replicas is None or allowed.clamp(replicas) == replicas:
+        return None
+    return allowed.clamp(replicas)
 
 
 def _warn_of_kept_volumes(

@@ -7,7 +7,7 @@ what an interrupted run has left.
 from collections.abc import Iterable, Sequence
 from typing import Any
 
-from azure_swarm.engine_api import ApiObject, disk
+from azure_swarm.engine_api import ApiObject, automation, disk
 from azure_swarm.providers import kit
 from azure_swarm.providers.swarm.services import changes, convergence, judgement
 from azure_swarm.providers.swarm.transport import waiting
@@ -82,11 +82,20 @@ async def _wait_for_job(
         waiter.last_seen = result.text
         return None
 
-    await waiting.wait_for(
-        f"the job {name([job])} to end",
-        probe,
-        seconds=context.timeout or STOP_SECONDS,
-    )
+    try:
+        await waiting.wait_for(
+            f"the job {name([job])} to end",
+            probe,
+            seconds=context.timeout or STOP_SECONDS,
+        )
+    except waiting.DeadlineReached:
+        # Nobody chose to run it now, and it may take hours.
+        if not automation.find_schedule(job["Spec"]):
+            raise
+        context.warn(
+            f"Job '{name([job])}' still runs; it is stopped, "
+            "and starts again when the disk has moved."
+        )
 
 
 def _list_placed(

@@ -1,0 +1,72 @@
+"""Decides who starts the services with a schedule: the managers, or swarm-cronjob."""
+
+from collections.abc import Mapping, Sequence
+
+import pulumi
+
+from azure_swarm import compose
+from azure_swarm.components import inputs
+from azure_swarm.components.host import present
+from azure_swarm.engine_api import ApiObject, automation
+
+_SERVICE = "swarm:index:Service"
+
+
+def has_cronjob(projects: Sequence[compose.Project]) -> bool:
+    """True if the applications run swarm-cronjob, or it may run outside the program.
+
+    It may if the stack has labelled services that the managers do not start, and has not
+    run swarm-cronjob itself until now.
+    """
+    if any(map(compose.runs_cronjob, projects)):
+        return True
+    deployed = {
+        state["name"]: state["spec"]
+        for kind, state in present._read_resources()
+        if kind == _SERVICE
+    }
+    if any(map(automation.runs_cronjob, deployed.values())):
+        return False
+    names = [f"{each.stack}_{key}" for each in projects for key in each.services]
+    return any(_is_left_to_cronjob(deployed.get(name, {})) for name in names)
+
+
+def _is_left_to_cronjob(spec: ApiObject) -> bool:
+    return automation.is_enabled(spec) and not automation.awaits_schedule(spec)
+
+
+def explain_cronjob(
+    projects: Sequence[compose.Project],
+    models: Mapping[str, compose.StackSpec],
+) -> None:
+    """Say which services the managers do not start, and how to change that."""
+    specs = _list_specs(models)
+    left = ", ".join(spec["Name"] for spec in specs if _is_left_to_cronjob(spec))
+    if not left:
+        return
+    if any(map(compose.runs_cronjob, projects)):
+        pulumi.info(
+            f"swarm-cronjob starts {left}. If you remove it, the managers do that by the "
+            "same labels, and no container needs Docker's socket for it."
+        )
+    else:
+        pulumi.warn(
+            f"The managers do not start {left}, since this stack has left its schedules "
+            "to swarm-cronjob so far. To hand them over, remove swarm-cronjob if it "
+            "runs, and write 'mode: replicated-job' and 'replicas: 0' under deploy."
+        )
+
+
+def refuse_on_flatcar(models: Mapping[str, compose.StackSpec]) -> None:
+    """Raise a `ComponentError` for a service that needs the managers' program."""
+    for spec in filter(automation.needs_managers, _list_specs(models)):
+        is_job = automation.awaits_schedule(spec)
+        label = automation.SCHEDULE if is_job else automation.CPU_TARGET
+        raise inputs.ComponentError(
+            f"The label {label} of service '{spec['Name']}' needs hosts with Python, "
+            "such as Debian or Ubuntu; got Flatcar."
+        )
+
+
+def _list_specs(models: Mapping[str, compose.StackSpec]) -> list[ApiObject]:
+    return [spec for model in models.values() for spec in model.services.values()]
