@@ -379,6 +379,61 @@ def test_the_restart_policy_decides_how_often_a_task_runs(
     assert read() == [(state, "shutdown") for state in states]
 
 
+def _set_count(count):
+    job = {"MaxConcurrent": count, "TotalCompletions": count}
+    return lambda spec: spec.update(Mode={"ReplicatedJob": job})
+
+
+def test_the_run_of_a_job_outlasts_a_drain_but_no_write(swarm):
+    spec = make_spec("job", command="sleep 999")
+    del spec["UpdateConfig"]
+    _set_count(0)(spec)
+    job = create(swarm, spec)
+    other = create(swarm, make_spec("web"))
+    _wait_for_task(swarm, other)
+    assert list_tasks(swarm, job) == []
+    update(swarm, f"/services/{job}", _set_count(1))
+    wait_for(swarm, lambda: any(map(runs, list_tasks(swarm, job))))
+
+    _set_availability(swarm, "drain")
+    wait_for(swarm, lambda: not any(map(runs, list_tasks(swarm, other))))
+    swarm.sleep(0.5)
+    (task,) = list_tasks(swarm, job)
+    _set_availability(swarm, "active")
+    update(swarm, f"/services/{job}", _set_count(0))
+
+    assert (runs(task), task["DesiredState"]) == (True, "complete")
+    wait_for(swarm, lambda: not any(map(runs, list_tasks(swarm, job))))
+
+
+def test_an_update_on_full_nodes_goes_on_once_the_service_is_scaled_down(swarm):
+    spec = make_spec("web", Placement={"MaxReplicas": 2})
+    spec["Mode"]["Replicated"]["Replicas"] = 3
+    spec["UpdateConfig"] |= {"Order": "start-first", "Parallelism": 1}
+    service = create(swarm, spec)
+    path = f"/services/{service}"
+
+    def list_versions():
+        running = filter(runs, list_tasks(swarm, service))
+        return [task["Spec"].get("ForceUpdate", 0) for task in running]
+
+    def has_a_homeless_successor():
+        tasks = list_tasks(swarm, service)
+        new = [task for task in tasks if task["Spec"].get("ForceUpdate")]
+        return judgement.finds_no_node(new)
+
+    wait_for(swarm, lambda: list_versions() == [0, 0])
+    update(swarm, path, lambda spec: spec["TaskTemplate"].update(ForceUpdate=1))
+    wait_for(swarm, has_a_homeless_successor)
+    assert (_read_status(swarm, service), list_versions()) == ("updating", [0, 0])
+
+    update(swarm, path, lambda spec: spec["Mode"]["Replicated"].update(Replicas=1))
+
+    wait_for(swarm, lambda: list_versions() == [1])
+    previous = swarm.request("GET", path)["PreviousSpec"]
+    assert previous["TaskTemplate"]["ForceUpdate"] == 1
+
+
 def test_neither_the_mode_nor_the_name_of_a_service_can_change(swarm):
     path = f"/services/{create(swarm, make_spec('web'))}"
 

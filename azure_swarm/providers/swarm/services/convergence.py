@@ -95,12 +95,14 @@ async def wait_until_complete(
             loop = f"tasks have kept ending for {_LONGEST_FAILURE} s"
             raise _Failure(f"failed: {loop}{judgement.quote_errors(failed)}.")
 
+        # On full hosts, `room` ends the update: the managers scale nothing during one.
+        is_updating = judgement.get_update_state(service) == "updating"
         waiter.next_look = course.seconds_until_up or math.inf
         if not course.seconds_until_up:
             if course.is_paused and result.is_well:
                 # Any write lets a paused update go on.
                 await client.change(f"/services/{service_id}", lambda _: None)
-            elif result.verdict is Verdict.DONE:
+            elif result.verdict is Verdict.DONE and not is_updating:
                 return True
 
         await room.make(service, tasks, nodes, course.seconds_still)

@@ -48,8 +48,8 @@ class Room:
             return
         alive = judgement.list_alive(tasks, nodes)
         running = [task for task in alive if task["Status"]["State"] == "running"]
-        is_updated = all(judgement.runs_wanted(service, task) for task in running)
-        if is_updated or not judgement.finds_no_node(alive):
+        is_updating = judgement.get_update_state(service) == "updating"
+        if not is_updating or not judgement.finds_no_node(alive):
             return
 
         # Only once: if the new tasks fit nowhere, the old ones must go on serving.

@@ -146,7 +146,9 @@ def test_a_rollback_fails_the_update_although_a_scaling_has_hidden_it(shop):
 
     shop.before_each_request(roll_back_and_scale)
 
-    with pytest.raises(kit.InitializationFailed, match="failed: swarm has rolled it back"):
+    with pytest.raises(
+        kit.InitializationFailed, match="failed: swarm has rolled it back"
+    ):
         shop.update(image="broken@sha256:2")
 
 
@@ -157,6 +159,18 @@ def test_full_hosts_do_not_fail_an_update(shop, order):
     shop.update(image="web@sha256:2", order=order)
 
     assert (set(shop.images), shop.replicas) == ({"web@sha256:2"}, 12)
+
+
+def test_an_update_that_full_hosts_hold_up_is_brought_to_its_end(shop):
+    shop.scale(12)
+    shop.provider.delete(shop.nodes["worker-0"])
+    shop.scale(12)
+    assert shop.stored["UpdateStatus"]["State"] == "updating"
+
+    shop.update()
+    shop.scale(shop.replicas)
+
+    assert (shop.stored["UpdateStatus"], shop.replicas) == (None, 12)
 
 
 def test_tasks_that_fit_nowhere_cost_one_old_task_and_not_the_number(shop):

@@ -372,6 +372,18 @@ def test_no_service_stops_for_a_move_while_a_job_does_not_end(world, store):
     assert world.list_running() == ["init@worker-0", "store@worker-0"]
 
 
+def test_a_long_run_of_a_scheduled_job_starts_again_after_a_move(world, store):
+    spec = following(make_job())
+    spec["TaskTemplate"]["ContainerSpec"]["Command"] = ["sleep 9999"]
+    labels = {"swarm.cronjob.enable": "true", "swarm.cronjob.schedule": "@daily"}
+    world.deploy("init", spec | {"Labels": spec.get("Labels", {}) | labels})
+
+    world.bring("worker-1", _BOTH)
+
+    assert world.list_running() == ["init@worker-1", "store@worker-1"]
+    assert world.provider.warnings[0].startswith("Job 'init' still runs; it is stopped")
+
+
 def test_a_job_that_keeps_failing_does_not_hold_the_disk(world, store):
     spec = following(make_job())
     spec["TaskTemplate"]["ContainerSpec"]["Image"] = "broken@sha256:1"
