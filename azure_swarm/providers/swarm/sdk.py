@@ -289,6 +289,8 @@ class HostSoftwareArgs(TypedDict):
     """Whether the host writes metrics. Default no."""
     metadata_for_containers: NotRequired[pulumi.Input[bool | None]]
     """Whether containers reach Azure's metadata service. Default no."""
+    automation: NotRequired[pulumi.Input[bool | None]]
+    """Whether the host helps to start jobs by the clock and to scale services."""
 
 
 class HostSoftware(base.Resource):
