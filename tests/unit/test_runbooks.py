@@ -17,6 +17,7 @@ SCENARIOS = [
 NOT_RUN: Mapping[str, str] = {
     "Pull from other registries": "needs a registry outside the sandbox, and asks for its account",
     "Stop an environment for a while": "needs Azure",
+    "Working hours": "needs GitHub and Azure; test_power.py runs its command with a stand-in",
     "Values that differ by environment": "needs an application with variables, which unit tests have",
     "make up STACK=staging CLOUD=azure": "needs Azure",
     "pulumi stack init prod --secrets-provider=…": "needs Pulumi Cloud or a key in Azure",
