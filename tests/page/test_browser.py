@@ -7,6 +7,7 @@ import pytest
 
 from tests import browser
 from tests.unit.operate import samples
+from tests.unit.operate.health import test_jobs, test_room
 from tests.unit.operate.stack import test_state
 from tools.operate.health import endpoints, site_probes
 from tools.operate.page import server, view
@@ -90,9 +91,15 @@ def make_unwell():
         samples.make_node("worker-0", state="down"),
     ]
     tasks = [samples.make_task(), samples.make_task("pending", 2, NodeID="", Slot=2)]
-    return make_view(
-        {**UP, "running": False}, swarm=samples.make_swarm(nodes=down, tasks=tasks)
+    job = test_jobs.make_job("CRON_TZ=America/Argentina/Buenos_Aires 0 3 1 1 *")
+    services = [samples.make_service(test_room.make_spec(2)), job]
+    swarm = samples.make_swarm(
+        nodes=down,
+        services=services,
+        tasks=[*tasks, test_jobs.make_task("failed")],
+        read_at=NOW,
     )
+    return make_view({**UP, "running": False}, swarm=swarm)
 
 
 @pytest.fixture(scope="module")
@@ -145,7 +152,43 @@ def test_a_healthy_stack_is_well_and_its_tasks_are_with_their_hosts(tab, served)
         == "shop_web.1"
     )
     assert "Zone 2" in tab.read()
+    assert "jobs" not in tab.read()
+    assert "range" not in tab.read()
     assert tab.messages == []
+
+
+def read_row(tab, name):
+    return " ".join(
+        tab.evaluate(f"document.getElementById('{name}').innerText").split()
+    )
+
+
+def test_a_job_has_its_last_and_next_run_and_follows_a_failure(tab, served):
+    def show(state):
+        seen = test_jobs.observe(test_jobs.make_task(state))
+        served.view = make_view(swarm=seen.swarm, desired=seen.desired)
+
+    show("complete")
+    tab.open(served.server.url)
+    tab.wait_for("All is well")
+    before = read_row(tab, "job-shop_cleanup")
+    show("failed")
+    tab.wait_for("The last run of job shop_cleanup has failed")
+
+    assert before == "shop_cleanup 03:00 today succeeded 03:00 tomorrow UTC"
+    assert "03:00 today failed" in read_row(tab, "job-shop_cleanup")
+    assert read_row(tab, "service-shop_cleanup").startswith("shop_cleanup 0/0 ")
+    assert tab.messages == []
+
+
+def test_a_service_has_its_range(tab, served):
+    services = [samples.make_service(test_room.make_spec(1))]
+    served.view = make_view(swarm=samples.make_swarm(services=services))
+
+    tab.open(served.server.url)
+    tab.wait_for("Services")
+
+    assert read_row(tab, "service-shop_web").startswith("shop_web 1/1 range 1-20 ")
 
 
 def test_findings_come_with_the_command_that_helps_and_are_never_read_as_html(

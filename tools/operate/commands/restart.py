@@ -1,13 +1,13 @@
 """Replace the tasks of a service by new ones, without losing a request: SERVICE=web."""
 
-from azure_swarm.engine_api import ApiObject
+from azure_swarm.engine_api import ApiObject, automation
 from azure_swarm.providers.swarm.transport.hosts import Hosts
 from azure_swarm.providers.swarm.transport.swarm_client import SwarmClient
 from tools.operate import messages, terminal
 from tools.operate.access import connections, tasks
 from tools.operate.cloud import Cloud
 from tools.operate.commands import Command, Option
-from tools.operate.hosts import restarts
+from tools.operate.hosts import job_runs, restarts
 from tools.operate.stack import pulumi_cli, recorded_swarm
 
 COMMAND = Command(options=[Option("--service", "the service, such as web")])
@@ -19,13 +19,20 @@ def run(
     service: str,
     connect: connections.Connect = connections.connect,
 ) -> int:
-    """Show the plan, and replace the tasks in the order of the service's updates."""
+    """Show the plan, and replace the tasks in the order of the service's updates.
+
+    Run a scheduled job instead.
+    """
     swarm = recorded_swarm.read(pulumi)
 
     async def plan(hosts: Hosts) -> ApiObject:
         client = SwarmClient(hosts, swarm.desired.managers)
         found = await tasks.require_service(client, service, swarm.desired.services)
-        terminal.show(await restarts.plan_service(client, swarm.desired, found["ID"]))
+        if automation.find_schedule(found["Spec"]):
+            text = await job_runs.plan_run(client, found["ID"])
+        else:
+            text = await restarts.plan_service(client, swarm.desired, found["ID"])
+        terminal.show(text)
         return found
 
     found = connect(swarm.access, plan)
@@ -33,14 +40,22 @@ def run(
     if cloud is Cloud.AZURE and not messages.confirm(f"Restart {name}?"):
         return 1
 
+    work = restarts.restart_service
+    rest = "the swarm restarts the other tasks by itself"
+    result = f"Restarted {name}."
+    if automation.find_schedule(found["Spec"]):
+        work = job_runs.run_job
+        rest = "the run goes on"
+        result = f"The run of {name} has succeeded."
+
     async def restart(hosts: Hosts) -> None:
         client = SwarmClient(hosts, swarm.desired.managers)
-        await restarts.restart_service(client, found["ID"], terminal.show)
+        await work(client, found["ID"], terminal.show)
 
     try:
         connect(swarm.access, restart)
     except KeyboardInterrupt:
-        terminal.log("Interrupted: the swarm restarts the other tasks by itself.")
+        terminal.log(f"Interrupted: {rest}.")
         return 130
-    print(f"Restarted {name}.")
+    print(result)
     return 0

@@ -29,7 +29,7 @@ from azure_swarm.providers.swarm.types import host_ready
 from tools import settings_files
 from tools.operate import messages
 from tools.operate.access import connections
-from tools.operate.health import endpoints, site_checks, site_probes, swarm_checks
+from tools.operate.health import endpoints, jobs, site_checks, site_probes, swarm_checks
 from tools.operate.health.observations import (
     Host,
     HostReport,
@@ -169,6 +169,9 @@ def make_collector(
             tasks = []
             for ended in list(loops.values())[:_LOGGED_LOOPS]:
                 tasks += [task["ID"] for task in ended[:2]]
+            for job in jobs.list_jobs(swarm):
+                if job.last_run and job.last_run.failure:
+                    tasks.append(job.last_run.failure["ID"])
             logs = await read_logs(hosts, swarm.manager, tasks)
             volumes = await _read_volumes(hosts, inspected, swarm)
 
@@ -248,7 +251,7 @@ async def read_swarm(hosts: Hosts, manager: str) -> Swarm:
     nodes = await _get(hosts, manager, "/nodes")
     services = await _get(hosts, manager, "/services", status="true")
     tasks = await _get(hosts, manager, "/tasks")
-    return Swarm(manager, nodes or (), services or (), tasks or ())
+    return Swarm(manager, nodes or (), services or (), tasks or (), time.time())
 
 
 async def _query_swarm(

@@ -12,7 +12,7 @@ from collections.abc import Mapping, Sequence
 from typing import Any
 
 from azure_swarm.boot import host_names
-from azure_swarm.engine_api import comparison, disk
+from azure_swarm.engine_api import automation, comparison, disk
 from azure_swarm.engine_api.nodes import has_expired, read_hostname, read_node
 from azure_swarm.providers.swarm.membership import quorum
 from azure_swarm.providers.swarm.services import judgement
@@ -116,6 +116,8 @@ class Swarm:
     nodes: Sequence[Plain] = ()
     services: Sequence[Plain] = ()
     tasks: Sequence[Plain] = ()
+    read_at: float = 0
+    """When it did, in seconds since 1970."""
 
     def name_node(self, node_id: str) -> str:
         """Return a node's host name, or its id if the name is unknown."""
@@ -175,6 +177,9 @@ class Swarm:
         """List the ended tasks of each restart loop by its slot, the latest first."""
         loops = {}
         for name, spec in self.specs.items():
+            # Its tasks are separate runs.
+            if automation.find_schedule(spec):
+                continue
             slots: dict[str, list[Plain]] = collections.defaultdict(list)
             for task in self.list_tasks(name):
                 if task.get("Slot"):

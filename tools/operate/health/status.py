@@ -4,12 +4,14 @@ They show the swarm if a manager answers, and otherwise the stack's outputs.
 """
 
 import dataclasses
+import datetime
 from collections.abc import Mapping, Sequence
 from typing import Any
 
+from azure_swarm.engine_api import automation
 from azure_swarm.providers.swarm.services import judgement
 from tools.operate import messages
-from tools.operate.health import endpoints, site_checks, site_probes
+from tools.operate.health import endpoints, jobs, site_checks, site_probes
 from tools.operate.health.observations import DIGEST_LENGTH, Swarm, list_drift
 from tools.operate.stack import pulumi_cli, state
 
@@ -141,6 +143,7 @@ def make_text(
         drift = "\n        ".join(differences) or "none"
         for rows in _list_rows(status, swarm).values():
             parts.append(_tabulate(rows))
+        parts.append(_tabulate_jobs(swarm))
         parts.append(f"QUORUM  {swarm.quorum}")
         parts.append(f"DRIFT   {drift}")
         if status.backup:
@@ -216,6 +219,8 @@ def make_report(
             "quorum": quorum,
             "drift": drift,
         }
+        if rows := _list_jobs(swarm):
+            details["jobs"] = rows
 
     return {
         **dataclasses.asdict(status),
@@ -240,6 +245,15 @@ def _tabulate(rows: Sequence[Mapping[str, str]]) -> str:
             cells["error"] = f"{row['error'][:_LONGEST_ERROR]}..."
         lines.append([cell or _NONE for cell in cells.values()])
     return messages.make_table([key.upper() for key in rows[0]], lines)
+
+
+def _tabulate_jobs(swarm: Swarm) -> str:
+    """Return the table of the scheduled jobs, with their times in words."""
+    lines = []
+    for row in _list_jobs(swarm):
+        last = ", ".join(filter(None, [row["last"], row["result"]]))
+        lines.append([row["job"], last, row["next"], row["zone"]])
+    return messages.make_table(["JOB", "LAST RUN", "NEXT RUN", "TIME ZONE"], lines)
 
 
 def _list_rows(status: Status, swarm: Swarm) -> dict[str, list[dict[str, str]]]:
@@ -291,6 +305,7 @@ def _list_nodes(status: Status, swarm: Swarm) -> list[dict[str, str]]:
 
 def _list_services(swarm: Swarm) -> list[dict[str, str]]:
     """List the services, with the number of their tasks and their last update."""
+    has_ranges = any(map(automation.find_range, swarm.specs.values()))
     rows = []
     for service in swarm.services:
         spec = service["Spec"]
@@ -299,8 +314,13 @@ def _list_services(swarm: Swarm) -> list[dict[str, str]]:
         running = len(swarm.list_running(spec["Name"]))
         desired = (service.get("ServiceStatus") or {}).get("DesiredTasks", 0)
         update = judgement.get_update_state(service)
+        mode = _MODES[next(iter(spec["Mode"]))]
 
-        if swarm.judge(service).verdict is judgement.Verdict.DONE:
+        if automation.find_schedule(spec):
+            mode = "scheduled job"
+            tasks = swarm.list_tasks(spec["Name"])
+            desired = len(judgement.list_alive(tasks, swarm.nodes))
+        elif swarm.judge(service).verdict is judgement.Verdict.DONE:
             states = [
                 task["Status"]["State"] for task in swarm.list_tasks(spec["Name"])
             ]
@@ -312,25 +332,65 @@ def _list_services(swarm: Swarm) -> list[dict[str, str]]:
 
         row = {
             "service": spec["Name"],
-            "mode": _MODES[next(iter(spec["Mode"]))],
+            "mode": mode,
             "running": f"{running}/{desired}",
             "image": image,
             "digest": digest,
             "update": update,
             "since": _shorten(service.get("UpdatedAt")),
         }
+        if has_ranges:
+            row["range"] = _describe_range(spec)
         rows.append(row)
     return sorted(rows, key=lambda row: row["service"])
+
+
+def _describe_range(spec: Mapping[str, Any]) -> str:
+    """Return a service's range, with the share at which the managers aim."""
+    allowed = automation.find_range(spec)
+    if allowed is None:
+        return ""
+    text = f"{allowed.low}-{allowed.high}"
+    if target := automation.find_cpu_target(spec):
+        text += f" at {target:.0%} CPU"
+    return text
+
+
+def _list_jobs(swarm: Swarm) -> list[dict[str, str]]:
+    """List the scheduled jobs. Their times are there in words, and as timestamps."""
+    rows = []
+    for job in jobs.list_jobs(swarm):
+        run = job.last_run
+        upcoming = job.schedule.find_next(job.now)
+        row = {
+            "job": job.name,
+            "zone": str(job.schedule.zone),
+            "last": job.describe(run.started) if run else "never",
+            "last_at": _stamp(run.started) if run else "",
+            "result": run.result.value if run else "",
+            "next": job.describe(upcoming) if upcoming else "never",
+            "next_at": _stamp(upcoming) if upcoming else "",
+        }
+        rows.append(row)
+    return rows
+
+
+def _stamp(time: datetime.datetime) -> str:
+    return f"{time:%Y-%m-%dT%H:%M:%SZ}"
 
 
 def _list_tasks(swarm: Swarm) -> list[dict[str, str]]:
     """List the tasks that should run, whether they have a node or wait for one."""
     names = swarm.service_names
+    scheduled = {job.name for job in jobs.list_jobs(swarm)}
     rows = []
     for task in swarm.tasks:
         if task["DesiredState"] not in ("running", "complete"):
             continue
         service = names.get(task["ServiceID"], "")
+        # Swarm keeps the tasks of all earlier runs.
+        if service in scheduled and not judgement.list_alive([task], swarm.nodes):
+            continue
         slot = task.get("Slot")
         node_id = task.get("NodeID")
         image = task["Spec"]["ContainerSpec"]["Image"]

@@ -5,10 +5,10 @@ import functools
 import shlex
 from collections.abc import Callable, Sequence
 
-from azure_swarm.engine_api import constraints, names, platforms
+from azure_swarm.engine_api import automation, constraints, names, platforms
 from azure_swarm.providers.swarm.services import judgement, ports
 from tools.operate import messages
-from tools.operate.health import lost_quorum
+from tools.operate.health import jobs, lost_quorum, room
 from tools.operate.health.observations import (
     NOTHING,
     Host,
@@ -345,7 +345,7 @@ def _find_successor(swarm: Swarm, name: str, node_ids: Sequence[str]) -> str:
 
 @_needs_swarm
 def check_failures(observation: Observation, swarm: Swarm) -> list[Finding]:
-    """Find services that swarm has given up: their update, or their tasks.
+    """Find services that swarm has given up: their update, their tasks, or a run.
 
     Swarm also pauses the update of a task that runs once and ends well. That is fine.
     """
@@ -372,7 +372,7 @@ def check_failures(observation: Observation, swarm: Swarm) -> list[Finding]:
             why = f"{result.text.rstrip('.')}. '{restart}' tries it once more."
             command = observation.commands.make("logs", SERVICE=name)
             findings.append(Finding(what, why, command))
-    return findings
+    return findings + jobs.examine(observation, swarm)
 
 
 @_needs_swarm
@@ -423,14 +423,21 @@ def check_pending_tasks(observation: Observation, swarm: Swarm) -> list[Finding]
     services = swarm.service_names
     pending: dict[str, list[Plain]] = collections.defaultdict(list)
     for task in swarm.tasks:
-        should_run = task["ServiceID"] in services and task["DesiredState"] == "running"
-        if should_run and judgement.finds_no_node([task]):
-            pending[services[task["ServiceID"]]].append(task)
+        name = services.get(task["ServiceID"])
+        if not name or not judgement.finds_no_node([task]):
+            continue
+        goal = "complete" if automation.find_schedule(swarm.specs[name]) else "running"
+        if task["DesiredState"] == goal:
+            pending[name].append(task)
 
     findings = []
     for name, tasks in pending.items():
         if name in observation.paused:
             continue
+        if shortage := room.find_shortage(observation, swarm, name):
+            findings.append(shortage)
+            continue
+
         reasons = []
         for node in swarm.nodes:
             host = swarm.name_node(node["ID"])

@@ -3,10 +3,13 @@
 `make unlock` asks for a key if it must.
 """
 
+import asyncio
+
 import pytest
 
+from azure_swarm.providers import kit
 from tests.doubles import swarm_provider, virtual_time
-from tests.unit.operate.health import test_inspection
+from tests.unit.operate.health import test_inspection, test_jobs
 from tests.unit.operate.hosts import test_power
 from tests.unit.operate.stack.test_state import ACCESS
 from tools.operate.cloud import Cloud
@@ -98,6 +101,101 @@ def test_a_service_that_runs_once_runs_again(capsys):
     assert [task["Status"]["State"] for task in tasks] == ["complete", "complete"]
     assert code == 0
     assert capsys.readouterr().out.startswith("shop_web has no running task to stop")
+
+
+def test_a_number_within_the_range_stays():
+    labels = {"azure-swarm.replicas": "1-5"}
+    provider, service = deploy("start-first", ONE, Labels=labels)
+    provider.swarm.objects.stored["services"][service.id]["Spec"]["Mode"] = TWO
+
+    restart.run(
+        test_inspection.make_deployed(), Cloud.SANDBOX, "web", connect_to(provider)
+    )
+
+    assert len(list_running(provider)) == 2
+    assert provider.find_drift(service) == {}
+
+
+def deploy_job(command, size="1", **placement):
+    """Return a swarm, and its scheduled job shop_cleanup."""
+    provider = swarm_provider.SwarmProvider("manager-0", "manager-1", "worker-0")
+    provider.join_all()
+    spec = test_jobs.make_spec()
+    spec["Labels"]["swarm.cronjob.replicas"] = size
+    spec["TaskTemplate"]["Placement"] = placement
+    spec["TaskTemplate"]["ContainerSpec"]["Command"] = [command]
+    return provider, provider.create("Service", {"name": "shop_cleanup", "spec": spec})
+
+
+def run_job(provider, meanwhile=lambda: None):
+    """Run `make restart`. A minute into it, something else happens."""
+
+    async def wait(work):
+        asyncio.get_running_loop().call_later(60, meanwhile)
+        return await work(provider.machines)
+
+    def connect(_access, work):
+        return virtual_time.run(wait(work))
+
+    return restart.run(
+        test_inspection.make_deployed(), Cloud.SANDBOX, "cleanup", connect
+    )
+
+
+def test_a_scheduled_job_runs_now_and_leaves_nothing_to_change(capsys):
+    provider, job = deploy_job("exit 0", size="2")
+
+    codes = [run_job(provider), run_job(provider)]
+
+    tasks = provider.swarm.objects.tasks.values()
+    lines = capsys.readouterr().out.splitlines()
+    assert (codes, [task["Status"]["State"] for task in tasks]) == (
+        [0, 0],
+        ["complete"] * 4,
+    )
+    assert lines[0] == "shop_cleanup runs now, and then by its schedule again."
+    assert lines[-1] == "The run of shop_cleanup has succeeded."
+    assert (provider.find_drift(job), provider.read(job)) == ({}, job)
+
+
+def test_a_run_that_fails_fails_the_command():
+    provider, _ = deploy_job("exit 3")
+
+    with pytest.raises(kit.ResourceError, match=r"'shop_cleanup' failed.*exit \(3\)"):
+        run_job(provider)
+
+
+def test_nobody_waits_for_a_run_that_finds_no_host():
+    provider, _ = deploy_job("exit 0")
+    provider.swarm.objects.faults.update(dict.fromkeys(provider.swarm.nodes, "full"))
+
+    with pytest.raises(
+        kit.ResourceError, match=r"starts when a host.*no suitable node"
+    ):
+        run_job(provider)
+
+
+def test_nobody_waits_for_a_run_on_a_host_that_is_down():
+    provider, _ = deploy_job("sleep 9999", Constraints=["node.role==worker"])
+
+    with pytest.raises(kit.ResourceError, match="has lost its host"):
+        run_job(provider, lambda: provider.machines.kill("worker-0"))
+
+
+def test_nobody_waits_for_a_run_that_another_write_has_ended(capsys):
+    provider, job = deploy_job("sleep 9999")
+    stored = provider.swarm.objects.stored["services"][job.id]
+
+    def write():
+        stored["JobStatus"]["JobIteration"] = {"Index": provider.swarm.version + 1}
+
+    for _ in range(2):
+        with pytest.raises(kit.ResourceError, match="which has ended this run"):
+            run_job(provider, write)
+
+    assert (
+        "shop_cleanup is in the middle of a run: that stops" in capsys.readouterr().out
+    )
 
 
 def test_nothing_restarts_on_azure_without_a_yes(monkeypatch):

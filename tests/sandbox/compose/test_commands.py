@@ -1,0 +1,121 @@
+"""`make status`, `doctor` and `restart` with a scheduled job, on a real engine."""
+
+import asyncio
+import shlex
+
+import pytest
+
+from azure_swarm.providers import kit
+from tests.sandbox.compose import real_engine, real_hosts, real_stack
+from tests.unit.operate.health import test_inspection, test_jobs
+from tools.operate.cloud import Cloud
+from tools.operate.commands import restart
+from tools.operate.health import inspection, status, swarm_checks
+
+_IMAGE = real_engine.find_image()
+pytestmark = pytest.mark.skipif(
+    _IMAGE is None, reason="needs an engine and the image of the sandbox's nodes"
+)
+
+_FILE = """
+networks: {host: {external: true}}
+services:
+  cleanup:
+    image: box:1
+    command: [sh, -c, "SCRIPT"]
+    networks: [host]
+    deploy:
+      mode: replicated-job
+      replicas: 0
+      labels: {swarm.cronjob.enable: "true", swarm.cronjob.schedule: "0 3 29 2 *"}
+"""
+
+
+class Shop:
+    """The application on an engine, and the commands for its stack."""
+
+    def __init__(self, engine, file):
+        self.engine = engine
+        self.stack = real_stack.Stack(engine)
+        self.file = file
+
+    def up(self, script):
+        self.file.write_text(_FILE.replace("SCRIPT", script))
+        self.stack.up(self.file, "shop")
+
+    def list_changes(self):
+        self.stack.preview(self.file, "shop")
+        return self.stack.operations
+
+    def restart(self, service):
+        return restart.run(self._read_state(), Cloud.SANDBOX, service, self._connect)
+
+    def observe(self):
+        commands = test_inspection.COMMANDS
+        return inspection.observe(self._read_state(), commands, self._connect)
+
+    def _read_state(self):
+        node = {"host": "manager-0", "role": "manager"}
+        resources = [{"type": "swarm:index:SwarmNode", "inputs": node}]
+        for resource in self.stack.state.values():
+            kind = f"swarm:index:{resource.kind}"
+            resources.append({"type": kind, "inputs": resource.state})
+        access = {"user": "root", "caPublicKey": "ssh-ed25519 CA"}
+        outputs = {"access": access, "operatorKey": "key"}
+        return test_inspection.make_deployed(outputs, resources)
+
+    def _connect(self, _access, work):
+        return asyncio.run(work(real_hosts.RealHosts(self.engine)))
+
+
+@pytest.fixture
+def shop(tmp_path):
+    with real_engine.RealEngine(str(_IMAGE)) as engine:
+        engine.activate()
+        yield Shop(engine, tmp_path / "compose.yaml")
+
+
+@pytest.fixture(autouse=True)
+def without_reports(monkeypatch):
+    """The engine's container is no whole host, so it gives no report."""
+
+    async def keep(_hosts, inspected, _ports):
+        return inspected
+
+    monkeypatch.setattr(inspection, "collect_reports", keep)
+
+
+def read_job(seen):
+    (row,) = test_jobs.show(status.make_report, seen)["swarm"]["jobs"]
+    return row
+
+
+def list_findings(seen):
+    return [
+        *swarm_checks.check_failures(seen),
+        *swarm_checks.check_drift(seen),
+    ]
+
+
+def test_a_job_is_followed_from_its_creation_to_a_failure_and_its_repair(shop):
+    shop.up("echo no such table; exit 3")
+    created = shop.observe()
+    with pytest.raises(kit.ResourceError, match=r"(?s)exit \(3\).*no such table"):
+        shop.restart("cleanup")
+    shop.up("echo cleaned")
+    changed = shop.observe()
+    code = shop.restart("cleanup")
+    repaired = shop.observe()
+
+    assert (read_job(created)["last"], list_findings(created)) == ("never", [])
+    (finding,) = list_findings(changed)
+    assert (read_job(changed)["result"], finding.lines) == (
+        "failed",
+        ("no such table",),
+    )
+    assert (code, read_job(repaired)["result"]) == (0, "succeeded")
+    assert (list_findings(repaired), shop.list_changes()) == ([], [])
+
+    since = shlex.split(finding.command)[-1].removeprefix("SINCE=")
+    log = shop.engine.docker("service", "logs", "--since", since, "shop_cleanup")
+    assert "no such table" in log
