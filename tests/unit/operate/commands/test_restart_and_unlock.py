@@ -178,8 +178,13 @@ def test_nobody_waits_for_a_run_that_finds_no_host():
 def test_nobody_waits_for_a_run_on_a_host_that_is_down():
     provider, _ = deploy_job("sleep 9999", Constraints=["node.role==worker"])
 
+    def lose_host():
+        # A real swarm leaves the task of a job as it is.
+        provider.swarm.objects.orchestrator.step = lambda: None
+        provider.machines.kill("worker-0")
+
     with pytest.raises(kit.ResourceError, match="has lost its host"):
-        run_job(provider, lambda: provider.machines.kill("worker-0"))
+        run_job(provider, lose_host)
 
 
 def test_nobody_waits_for_a_run_that_another_write_has_ended(capsys):

@@ -11,6 +11,7 @@ import pytest
 from azure_swarm.providers import kit
 from azure_swarm.providers.swarm.transport.hosts import HostUnreachable
 from tests.doubles import memory_swarm, swarm_provider, virtual_time
+from tests.unit.operate.health import test_jobs
 from tools.operate.hosts import restarts
 from tools.operate.stack import state
 
@@ -143,6 +144,22 @@ def test_workers_come_first_and_the_leader_last(machines):
     assert names == ["worker-0", "worker-1", "manager-1", "manager-2", "manager-0"]
     assert [disk.boot for disk in machines.disks.values()] == [2] * 5
     assert _list_leftovers(machines) == []
+
+
+def test_a_long_run_of_a_scheduled_job_is_named_and_does_not_keep_its_host():
+    provider = swarm_provider.SwarmProvider("manager-0", "worker-0")
+    provider.join_all()
+    spec = test_jobs.make_spec(count=1)
+    spec["TaskTemplate"]["ContainerSpec"]["Command"] = ["sleep 9999"]
+    spec["TaskTemplate"]["Placement"] = {"Constraints": ["node.role==worker"]}
+    provider.create("Service", {"name": "shop_cleanup", "spec": spec})
+    machines = _add_disks(provider)
+    lines = []
+
+    names = _restart(machines, "worker-0", lines.append)
+
+    assert (names, _list_leftovers(machines)) == (["worker-0"], [])
+    assert "Job 'shop_cleanup' still runs on 'worker-0'" in "\n".join(lines)
 
 
 def test_a_named_host_is_restarted_even_if_it_needs_none(machines):
