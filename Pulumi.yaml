@@ -192,6 +192,13 @@ config:
       The version of Docker's engine to install from Docker's repository, such as 28.5.2; the distribution's engine if
       empty. A change replaces every host. docs/azure-reference.md lists the versions that ran, and those that are refused.
     default: ""
+  hostConfig:
+    type: string
+    description: >-
+      Your own cloud-config for all hosts but the jump host, as a file relative to the project; none if empty. Its
+      write_files and packages reach running hosts in place. A change of another key, or of Docker's daemon.json,
+      replaces every host (docs/host-config.md).
+    default: ""
   unattendedUpgrades:
     type: boolean
     description: >-

@@ -6,10 +6,15 @@ its settings, the key in Pulumi.yaml is the field's name in camelCase.
 
 import dataclasses
 import enum
+import functools
+import json
+import pathlib
 from collections.abc import Iterator
 from typing import Annotated
 
 from azure_swarm.arm import images, sizes
+from azure_swarm.boot import host_config as configs
+from azure_swarm.boot import host_config_file
 from azure_swarm.components import inputs, validators
 from azure_swarm.components.azure import resources
 
@@ -17,6 +22,7 @@ JUMP_IMAGE = images.DEBIAN
 _DISK_TYPES = ("StandardSSD_LRS", "Premium_LRS")
 # Azure keeps the first four addresses of a subnet and the last one.
 _AZURE_ADDRESSES = 5
+_HOST_KEY = "BEGIN PRIVATE KEY"
 
 
 class AccessKind(enum.StrEnum):
@@ -145,10 +151,39 @@ class HostOptions(inputs.Options):
     """Whether hosts write metrics of engine and swarm to
     `/var/lib/azure-swarm/metrics`, for an exporter.
     """
+    host_config: str = ""
+    """The path of your own cloud-config for all hosts but the jump host; empty for none.
+
+    Its files and packages change in place. A change of another key replaces every host.
+    """
+
+    @functools.cached_property
+    def cloud_config(self) -> configs.HostConfig:
+        """What the file `host_config` has. It is read once, so all hosts get the same."""
+        if not self.host_config:
+            return configs.NONE
+        file = pathlib.Path(self.host_config)
+        reference = images.get_image(self.host_image).reference
+        is_debian = reference.get("publisher", "").lower() == "debian"
+        try:
+            config = host_config_file.read(file, is_debian=is_debian)
+        except host_config_file.FileError as error:
+            raise inputs.ComponentError(str(error)) from error
+
+        # A machine checks its user-data only once it has its key, which no preview makes.
+        text = _HOST_KEY + json.dumps(dataclasses.asdict(config))
+        if expected := validators.user_data(text):
+            raise inputs.ComponentError(f"{file}: the file must be {expected}.")
+        return config
 
     def list_conflicts(self) -> Iterator[inputs.Conflict]:
-        """List a Docker version for Flatcar, which has its own engine."""
-        if self.docker_version and images.get_image(self.host_image).is_flatcar:
+        """List what Flatcar cannot have."""
+        if not images.get_image(self.host_image).is_flatcar:
+            return
+        if self.host_config:
+            expected = "'' for a Flatcar image, which has no cloud-init"
+            yield inputs.Conflict("host_config", expected, self.host_config)
+        if self.docker_version:
             expected = "'' for a Flatcar image, which has its own Docker engine"
             yield inputs.Conflict("docker_version", expected, self.docker_version)
 

@@ -7,9 +7,7 @@ can go into the generation.
 from collections.abc import Mapping
 from typing import Any
 
-import yaml
-
-from azure_swarm.boot import software
+from azure_swarm.boot import host_config, software
 from azure_swarm.boot.software import PLAIN, HostKeys, Software
 
 _SOCKET = f"""\
@@ -88,11 +86,12 @@ def list_files(wanted: Software) -> dict[str, str]:
 def container_host_facts(user: str, wanted: Software = PLAIN) -> dict[str, Any]:
     """Return the part of the user-data that all container hosts share."""
     commands = [_STOP_AT_ERROR, *wanted.list_host_commands(user)]
-    return {
+    ours = {
         **_COMMON,
         "write_files": _write_files(list_files(wanted)),
         "runcmd": commands,
     }
+    return wanted.config.merge(ours)
 
 
 def jump_host_facts(user: str, wanted: Software = PLAIN) -> dict[str, Any]:
@@ -113,8 +112,7 @@ def _render(keys: HostKeys, facts: Mapping[str, Any]) -> str:
         "ed25519_public": keys.public,
         "ed25519_certificate": keys.certificate,
     }
-    document = {**facts, "ssh_keys": identity}
-    return "#cloud-config\n" + yaml.safe_dump(document, sort_keys=True)
+    return host_config.dump({**facts, "ssh_keys": identity})
 
 
 def _write_files(texts: Mapping[str, str]) -> list[dict[str, str]]:

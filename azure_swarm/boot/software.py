@@ -19,6 +19,8 @@ import dataclasses
 import importlib.resources
 import json
 
+from azure_swarm.boot import host_config
+
 BOOT_REASONS: tuple[str, ...] = ()
 """Why a host of an older release must be replaced.
 
@@ -108,6 +110,10 @@ class Software:
     monitoring: bool = False
     automation: bool = False
     """Whether managers start jobs by the clock and scale services. Not in the user-data."""
+    config: host_config.HostConfig = dataclasses.field(
+        default=host_config.NONE, hash=False
+    )
+    """The user's own cloud-config."""
 
     def make_host_files(self) -> dict[str, str]:
         """Return the files of a container host by path, without the engine's installers."""
@@ -118,7 +124,7 @@ class Software:
 
         files = {
             **_make_common_files("sshd-host.conf"),
-            "/etc/docker/daemon.json": json.dumps(daemon, indent=2) + "\n",
+            host_config.DAEMON: json.dumps(daemon, indent=2) + "\n",
             "/etc/audit/rules.d/50-azure-swarm.rules": audit_rules,
             _FIREWALL_SCRIPT: read_file("hardening/container-firewall.sh"),
             # Every host needs this file: the exporter may start before the host knows

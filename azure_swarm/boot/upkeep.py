@@ -7,8 +7,9 @@ files, so a new one has nothing to change.
 import hashlib
 import posixpath
 import shlex
+from collections.abc import Collection
 
-from azure_swarm.boot import automation, cloud_config, ignition, software
+from azure_swarm.boot import automation, cloud_config, host_config, ignition, software
 from azure_swarm.boot.software import Software
 
 _START = """\
@@ -42,8 +43,16 @@ _RELOADS = {
 }
 
 
-def make_script(wanted: Software, *, flatcar: bool = False) -> str:
-    """Return the script. It prints the files that it has changed."""
+def make_script(
+    wanted: Software,
+    *,
+    flatcar: bool = False,
+    without: Collection[str] = (),
+) -> str:
+    """Return the script, without the files that `make_config_command` writes.
+
+    It prints the files that it has changed.
+    """
     if flatcar:
         files = {
             **ignition.list_files(wanted),
@@ -59,7 +68,7 @@ def make_script(wanted: Software, *, flatcar: bool = False) -> str:
 
     lines = [_START]
     for path, text in files.items():
-        if path not in software.ONLY_AT_BOOT:
+        if path not in (*software.ONLY_AT_BOOT, *without):
             permissions = software.get_permissions(path)
             lines.append(shlex.join(["put", path, permissions, text]))
 
@@ -95,6 +104,15 @@ def make_script(wanted: Software, *, flatcar: bool = False) -> str:
     lines.append("rm -f $pending")
     lines.append("echo $changed")
     return "\n".join(lines) + "\n"
+
+
+def make_config_command() -> list[str]:
+    """Return the command that brings the user's files and packages up to date.
+
+    It reads the JSON of `HostConfig.make_update`, and prints a line for each change.
+    """
+    program = software.read_file("update-host-config.py")
+    return ["python3", "-Ic", program, host_config.FOLDER]
 
 
 def hash_script(wanted: Software, *, flatcar: bool = False) -> str:

@@ -1,7 +1,7 @@
 """A VM that runs Docker's engine, and the set that keeps such VMs apart."""
 
 import os
-from collections.abc import Sequence
+from collections.abc import Mapping, Sequence
 from typing import Annotated, NotRequired, Protocol, TypedDict, runtime_checkable
 
 import pulumi
@@ -9,7 +9,7 @@ import pulumi_azure_native.compute as compute
 
 from azure_swarm import boot, ssh
 from azure_swarm.arm import images
-from azure_swarm.boot import upkeep
+from azure_swarm.boot import host_config, upkeep
 from azure_swarm.components import inputs, options, validators
 from azure_swarm.components.azure import resources
 from azure_swarm.components.host import engine, machine, plans
@@ -130,6 +130,8 @@ class ContainerHost(pulumi.ComponentResource):
     """The availability zone; empty for none."""
     docker_version: str
     """The version that Docker's engine must have; empty for any."""
+    boot_config: Mapping[str, str] | None
+    """The input of that name for its `HostReady`, which keeps it for later previews."""
     platform: str
     """What images must be built for to run here, such as linux/amd64."""
     private_ip: pulumi.Output[str]
@@ -167,6 +169,7 @@ class ContainerHost(pulumi.ComponentResource):
             host_options.metadata_for_containers,
             host_options.monitoring,
             automation=args.get("automation", False),
+            config=host_options.cloud_config,
         )
         facts = {"size": size, "image": image.text, "zone": args.get("zone", "")}
         super().__init__("azure-swarm:components:ContainerHost", name, facts, opts)
@@ -187,6 +190,7 @@ class ContainerHost(pulumi.ComponentResource):
             user_data=user_data,
             zone=args.get("zone", ""),
             availability_set=availability_set.set_name if availability_set else "",
+            boot_config=software.config.hash_boot_parts(),
         )
         interface, virtual_machine = machine.create_machine(
             self,
@@ -208,6 +212,7 @@ class ContainerHost(pulumi.ComponentResource):
         # Set after super().__init__(), which sets an attribute for each fact, and so for the zone.
         self.zone = spec.zone
         self.docker_version = host_options.docker_version
+        self.boot_config = spec.boot_config or None
         self.platform = os.environ.get(_PLATFORM, "")
         if not self.platform:
             self.platform = images.find_platform(size, host_options.host_image)
@@ -240,6 +245,10 @@ class ContainerHost(pulumi.ComponentResource):
         }
         if self._software.automation:
             args["automation"] = True
+        our_daemon = self._software.make_host_files()[host_config.DAEMON]
+        update = self._software.config.make_update(our_daemon)
+        if update != host_config.NO_UPDATE:
+            args["config"] = update
         # An older release, which does not know the type, forgets it without a request.
         kept = pulumi.ResourceOptions(retain_on_delete=True)
         opts = pulumi.ResourceOptions.merge(opts, kept)

@@ -45,6 +45,8 @@ class Machine:
     """The part of the user-data that all machines of its kind share."""
     zone: str = ""
     availability_set: str = ""
+    boot_config: Mapping[str, str] = dataclasses.field(default_factory=dict)
+    """The hashes of the parts of the user's cloud-config that only a new host can get."""
 
     @property
     def accelerated_networking(self) -> bool:
@@ -115,6 +117,9 @@ class Machine:
             for fact, (actual, plan) in facts.items()
             if str(actual).lower() != str(plan).lower()
         ]
+        for part in sorted({*host.boot_config, *self.boot_config}):
+            if host.boot_config.get(part) != self.boot_config.get(part):
+                differences.append(f"a change of {part} in hostConfig")
         return [*differences, *boot.BOOT_REASONS[host.boot_version :]]
 
     def make_storage_profile(self) -> dict[str, Any]:

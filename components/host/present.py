@@ -35,6 +35,8 @@ class Host:
     """The version that its engine was to have; empty for any."""
     boot_version: int
     """The version of what it has booted with."""
+    boot_config: Mapping[str, str] = dataclasses.field(default_factory=dict)
+    """The hashes of what it has booted with of the user's cloud-config, by part."""
 
 
 def list_hosts(name: str) -> Iterator[Host]:
@@ -47,7 +49,9 @@ def list_hosts(name: str) -> Iterator[Host]:
         host = machine.get("name", "")
         if host in ready and host_names.strip_generation(host) == name:
             version = int(software.get(host, {}).get("bootVersion", 0))
-            yield Host(host, machine, ready[host].get("dockerVersion", ""), version)
+            engine = ready[host].get("dockerVersion", "")
+            config = ready[host].get("bootConfig") or {}
+            yield Host(host, machine, engine, version, config)
 
 
 def list_docker_versions(name: str) -> Iterator[str]:

@@ -335,6 +335,8 @@ class SwarmCluster(pulumi.ComponentResource):
                 # One host is enough to find out whether a new way works.
                 "access": way if host is hosts[0] else None,
             }
+            if isinstance(host, container_host.ContainerHost):
+                ready_args["boot_config"] = host.boot_config
             opts = self._make_options(host.machine)
             ready[name] = sdk.HostReady(f"{name}-ready", ready_args, opts)
 

@@ -42,7 +42,7 @@ class _Way:
         self._reach(host)
         return await self._machines.engine(host)
 
-    async def run(self, host: str, command: str, *, seconds: float = 60) -> str:
+    async def run(self, host, command, *, seconds=60, stdin=None):
         self._reach(host)
         return await self._machines.run(host, command, seconds=seconds)
 

@@ -247,6 +247,9 @@ class HostReadyArgs(TypedDict):
     """Whether the machine is older than the program; then a failure of cloud-init is only a warning. Default no."""
     docker_version: NotRequired[pulumi.Input[str | None]]
     """The version that Docker's engine must have; empty for any. Default empty."""
+    boot_config: NotRequired[pulumi.Input[Mapping[str, Any] | None]]
+    """What the host has booted with of the user's cloud-config: a hash of each part that only a new host can get.
+    Always a secret."""
     timeout_seconds: NotRequired[pulumi.Input[int | None]]
     """How long to wait for SSH, cloud-init and the engine together; `custom_timeouts` override it. Default 900."""
     drain_seconds: NotRequired[pulumi.Input[int | None]]
@@ -260,6 +263,7 @@ class HostReady(base.Resource):
     """Waits until a host has booted, and fails with the host's own cloud-init errors."""
 
     token = "swarm:index:HostReady"
+    secret_inputs = ["boot_config"]
 
     engine_version: pulumi.Output[str]
     """The engine's version."""
@@ -291,12 +295,15 @@ class HostSoftwareArgs(TypedDict):
     """Whether containers reach Azure's metadata service. Default no."""
     automation: NotRequired[pulumi.Input[bool | None]]
     """Whether the host helps to start jobs by the clock and to scale services."""
+    config: NotRequired[pulumi.Input[Mapping[str, Any] | None]]
+    """The files and packages of the user's cloud-config. Always a secret."""
 
 
 class HostSoftware(base.Resource):
     """Brings the firewall, the hardening and other files of a running host up to date. No task restarts."""
 
     token = "swarm:index:HostSoftware"
+    secret_inputs = ["config"]
 
     def __init__(self, name: str, args: HostSoftwareArgs, opts: pulumi.ResourceOptions | None = None) -> None:
         super().__init__(name, args, opts)

@@ -91,8 +91,17 @@ class Hosts(Protocol):
     async def engine(self, host: str) -> Engine:
         """Return the engine of a host. Raises `HostUnreachable`."""
 
-    async def run(self, host: str, command: str, *, seconds: float = 60) -> str:
+    async def run(
+        self,
+        host: str,
+        command: str,
+        *,
+        seconds: float = 60,
+        stdin: str | None = None,
+    ) -> str:
         """Run a shell command as the operator's user and return its output.
+
+        Secrets belong into `stdin`: other users see a command, and sudo logs it.
 
         Raises `kit.ResourceError` with the command's error text if it fails,
         `HostUnreachable` if the connection fails or the command takes longer than

@@ -84,11 +84,19 @@ class SshHosts:
                 f"Host '{host}' refused a connection to port {port}: {_describe(error)}."
             ) from error
 
-    async def run(self, host: str, command: str, *, seconds: float = 60) -> str:
+    async def run(
+        self,
+        host: str,
+        command: str,
+        *,
+        seconds: float = 60,
+        stdin: str | None = None,
+    ) -> str:
         """Run a shell command on a host; see `Hosts.run`."""
         connection = await self._connect(host)
         try:
-            process = await connection.create_process(f"sh -c {shlex.quote(command)}")
+            shell = f"sh -c {shlex.quote(command)}"
+            process = await connection.create_process(shell, input=stdin)
             try:
                 result = await process.wait(check=False, timeout=seconds)
             except BaseException:

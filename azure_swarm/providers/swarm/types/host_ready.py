@@ -57,6 +57,12 @@ class HostReady(kit.ResourceType):
             "The version that Docker's engine must have; empty for any.",
             default="",
         ),
+        "bootConfig": kit.Property(
+            "object",
+            "What the host has booted with of the user's cloud-config: "
+            "a hash of each part that only a new host can get.",
+            secret=True,
+        ),
         "timeoutSeconds": kit.Property(
             "integer",
             "How long to wait for SSH, cloud-init and the engine together; "
