@@ -166,6 +166,7 @@ class Cluster:
 
         # All that can be refused is refused before the first resource is declared.
         self._check_engine(name)
+        _ = self._host_options.cloud_config
         self._applications = applications.read(
             args.get("applications", {}),
             self._plan,

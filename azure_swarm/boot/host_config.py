@@ -10,6 +10,7 @@ import dataclasses
 import gzip
 import hashlib
 import json
+import re
 from collections.abc import Mapping, Sequence
 from typing import Any
 
@@ -22,15 +23,10 @@ NO_UPDATE: Mapping[str, Any] = {"files": [], "packages": []}
 """The update that takes all of the user's files from a host."""
 # The engine reads its settings only when it starts, and a restart ends its tasks. A
 # mistake in the rules for SSH or sudo would lock us out of a host that is in service.
-_ONLY_AT_BOOT = (
-    DAEMON,
-    "/etc/containerd/",
-    "/etc/default/docker",
-    "/etc/pam.d/",
-    "/etc/ssh/",
-    "/etc/sudoers",
-    "/etc/systemd/system/containerd.",
-    "/etc/systemd/system/docker.",
+_ONLY_AT_BOOT = re.compile(
+    r"/etc/(docker/(?!certs\.d/)|containerd/|default/docker)"
+    r"|.*/systemd/system/(containerd|docker)\."
+    r"|/etc/(pam\.d/|ssh/|sudoers)"
 )
 _OWN_KEYS = f"{FOLDER}/keys.yaml"
 # `bootcmd` runs before `write_files`, but at every boot.
@@ -145,9 +141,7 @@ class HostConfig:
         return [
             file["path"]
             for file in self.files
-            if file["path"].startswith(_ONLY_AT_BOOT)
-            or file.get("append")
-            or "source" in file
+            if file.get("append") or _ONLY_AT_BOOT.match(file["path"])
         ]
 
     def _list_updated(self, our_daemon: str) -> list[Mapping[str, Any]]:

@@ -73,7 +73,6 @@ _FILE_TYPES = {
     "owner": str,
     "path": str,
     "permissions": str,
-    "source": dict,
 }
 _TYPE_NAMES = {
     bool: "true or false",
@@ -84,7 +83,7 @@ _TYPE_NAMES = {
     type(None): "nothing",
 }
 _OTHER_FORMATS = re.compile(
-    r"\s*(## *template:|#include|#!|#cloud-boothook|#cloud-config-\w+|Content-Type:)",
+    r"\s*(## *template:|#include\b|#!|#cloud-boothook|#cloud-config-\w+|Content-Type:)",
     re.IGNORECASE,
 )
 _OUR_PATHS = re.compile(
@@ -111,14 +110,15 @@ class _Loader(yaml.SafeLoader):
                 line = key.start_mark.line + 1
                 raise FileError(f"{name} must appear once; got it again in line {line}")
             seen.add(name)
-            if name == "permissions" and value.tag.endswith(":int"):
-                # To YAML, 0644 is octal and 644 is not. People mean the same.
+            is_number = value.tag.endswith(":int")
+            if name == "permissions" and is_number and value.value.startswith("0"):
+                # 0644 is clear. 644 stays a number and is refused: it is decimal.
                 value.tag = self.DEFAULT_SCALAR_TAG
         return node
 
 
 # cloud-init's schema wants dates as strings.
-_Loader.add_constructor("tag:yaml.org,2002:timestamp", _Loader.construct_yaml_str)
+_Loader.add_constructor("tag:yaml.org,2002:timestamp", lambda _loader, node: node.value)
 
 
 def read(file: pathlib.Path, *, is_debian: bool = False) -> host_config.HostConfig:
@@ -241,6 +241,11 @@ def _read_entry(place: str, entry: Any) -> dict[str, Any]:
     is_binary = isinstance(file["content"], bytes)
     if is_binary:
         file["content"] = base64.b64encode(file["content"]).decode()
+    if "source" in file:
+        raise FileError(
+            f"{place}.source must be left out, since cloud-init goes on if the download "
+            "fails; use content, or curl in runcmd"
+        )
     for key, value in file.items():
         if key not in _FILE_TYPES:
             expected = f"one of {', '.join(_FILE_TYPES)}"
@@ -301,10 +306,9 @@ def _read_path(place: str, given: str) -> str:
 
 def _read_daemon(place: str, file: dict[str, Any]) -> dict[str, Any]:
     """Return the keys of the user's daemon.json."""
-    for key in ("append", "source"):
-        if key in file:
-            reason = "since the content is merged with our daemon.json"
-            raise FileError(f"{place}.{key} must be left out, {reason}")
+    if "append" in file:
+        reason = "the content is merged with our daemon.json"
+        raise FileError(f"{place}.append must be left out, since {reason}")
     try:
         daemon: dict[str, Any] = json.loads(host_config.decode(file))
     except ValueError as error:
@@ -324,7 +328,7 @@ def _read_daemon(place: str, file: dict[str, Any]) -> dict[str, Any]:
 
 def _require_type(place: str, value: object, kind: type) -> None:
     if not isinstance(value, kind):
-        found = _TYPE_NAMES.get(type(value), "a number")
+        found = _TYPE_NAMES.get(type(value), "an unquoted number")
         raise _refuse(place, _TYPE_NAMES[kind], found)
 
 
