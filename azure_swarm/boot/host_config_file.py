@@ -253,11 +253,12 @@ def _read_entry(place: str, entry: Any) -> dict[str, Any]:
         _require_type(f"{place}.{key}", value, _FILE_TYPES[key])
     file["path"] = _read_path(f"{place}.path", file["path"])
 
-    permissions = re.fullmatch("(?:0o?)?([0-7]{3,4})", file["permissions"])
+    # cloud-init sets the owner last, which takes setuid and setgid away.
+    permissions = re.fullmatch("(?:0o?)?([0-7]{3})", file["permissions"])
     if permissions is None:
         found = repr(file["permissions"])
-        raise _refuse(f"{place}.permissions", "octal, such as '0644'", found)
-    file["permissions"] = permissions[1].zfill(4)
+        raise _refuse(f"{place}.permissions", "from '0000' to '0777'", found)
+    file["permissions"] = f"0{permissions[1]}"
 
     if not re.fullmatch(r"[A-Za-z_][\w.-]*(:[A-Za-z_][\w.-]*)?", file["owner"]):
         expected = "names, as user or user:group"

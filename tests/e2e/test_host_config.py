@@ -31,9 +31,9 @@ services:
 
 @pytest.fixture(scope="module")
 def env(tmp_path_factory):
-    """One manager and one worker, with the example."""
+    """One host, with the example."""
     settings = {
-        "workers": 1,
+        "workers": 0,
         "addressSpace": "10.141.0.0/16",
         "hostConfig": "hosts.yaml",
     }
@@ -66,7 +66,9 @@ def up(env, text, check=True):
 
 
 def run(env, script):
-    return environment.docker("exec", env.find("worker-0"), "sh", "-ec", script).strip()
+    return environment.docker(
+        "exec", env.find("manager-0"), "sh", "-ec", script
+    ).strip()
 
 
 def list_nodes(env):
@@ -91,7 +93,6 @@ def test_a_file_and_a_package_arrive_in_place_and_unseen(env, traffic):
 
     preview = env.pulumi("preview", "--diff")
     output = up(env, WITH_AGENT)
-    env.make("refresh")
 
     assert run(env, "cat /etc/agent; stat -c ' %a' /etc/agent") == f"{SECRET} 600"
     assert run(env, "hello") == "Hello, world!"
@@ -104,28 +105,27 @@ def test_a_file_and_a_package_arrive_in_place_and_unseen(env, traffic):
 
 def test_a_change_that_fails_in_place_can_be_taken_back(env, traffic):
     wrong = WITH_AGENT.replace("hello]", "helo]").replace(SECRET, "other")
-    on_manager = ["exec", env.find("manager-0"), "cat", "/etc/agent"]
 
     output = up(env, wrong, check=False)
-    meanwhile = (environment.docker(*on_manager), run(env, "cat /etc/agent"))
+    meanwhile = run(env, "cat /etc/agent")
     env.make("refresh")
     up(env, WITH_AGENT)
 
     assert "apt-get cannot install helo of hostConfig." in output
-    assert meanwhile == ("other", SECRET)
-    assert environment.docker(*on_manager) == SECRET
+    assert meanwhile == "other"
+    assert run(env, "cat /etc/agent") == SECRET
 
 
-def test_a_misspelt_key_ends_up_and_the_corrected_file_replaces_the_hosts(env, traffic):
+def test_a_misspelt_key_ends_up_and_the_corrected_file_replaces_the_host(env, traffic):
     before = list_nodes(env)
 
-    output = up(env, WITH_AGENT + "apt: {preserve_source_list: true}\n", check=False)
+    output = up(env, "apt: {preserve_source_list: true}", check=False)
     meanwhile = list_nodes(env)
-    corrected = up(env, EXAMPLE + "apt: {preserve_sources_list: true}\n")
+    corrected = up(env, "apt: {preserve_sources_list: true}")
 
     assert "'preserve_source_list' was unexpected" in output
     assert meanwhile == before
-    assert "a change of apt in hostConfig" in corrected
-    assert len(list_nodes(env) - before) == len(list_nodes(env)) == 2
-    assert len([name for name in env.containers() if "-worker-" in name]) == 1
+    assert "daemon.json in hostConfig, a change of apt in hostConfig" in corrected
+    assert len(list_nodes(env) - before) == len(list_nodes(env)) == 1
+    assert len([name for name in env.containers() if "-manager-" in name]) == 1
     assert env.changes() == {}

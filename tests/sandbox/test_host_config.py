@@ -22,7 +22,7 @@ FILES = f"""
 write_files:
   - {{path: /srv/t/text, content: "it's $HOME `id` \\\\n ü\\r\\nno end"}}
   - {{path: /srv/t/empty}}
-  - {{path: /srv/t/a b/run, content: x, permissions: "4755"}}
+  - {{path: /srv/t/a b/run, content: x, permissions: "755"}}
   - {{path: /srv/t/b64, encoding: base64, content: {base64.b64encode(BYTES).decode()}}}
   - {{path: /srv/t/binary, content: !!binary {base64.b64encode(BYTES).decode()}}}
   - path: /srv/t/gz

@@ -204,7 +204,7 @@ def test_our_own_files_are_refused(read, path):
             with_file(path="/etc/ssh/../hostname"),
             "a path that azure-swarm does not use",
         ),
-        (with_file(permissions="rw"), "permissions must be octal, such as '0644'"),
+        (with_file(permissions="4755"), "permissions must be from '0000' to '0777'"),
         (with_file(permissions=644), "must be a string; got an unquoted number"),
         (with_file(source={"uri": "SECRET"}), "source must be left out"),
         (with_file(owner="1000:1000"), "owner must be names, as user or user:group"),
