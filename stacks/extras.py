@@ -1,15 +1,20 @@
 """Optional parts of an environment: monitoring, a budget, a key vault, logs and locks."""
 
 import datetime
+import pathlib
 from typing import cast
 
 import pulumi
+import yaml
 
 from azure_swarm.components import cluster
 from azure_swarm.components.azure import budget, key_vault, lock, logs
 from azure_swarm.components.registry import blob_registry
 from azure_swarm.components.swarm import compose_stack
+from azure_swarm.engine_api import automation
 from stacks.settings import MONITORING, Settings
+
+_MONITORING_FOLDER = "stacks/monitoring"
 
 
 def create_extras(settings: Settings, deployed: cluster.Cluster) -> None:
@@ -18,11 +23,9 @@ def create_extras(settings: Settings, deployed: cluster.Cluster) -> None:
     registry = deployed.registry
 
     if settings.hosts.monitoring:
-        compose_file = "stacks/monitoring/compose.yaml"
-        files = compose_stack.read_compose_files(MONITORING, [compose_file])
         stack_args: compose_stack.ComposeStackArgs = {
             "cluster": deployed.swarm,
-            "model": files.model,
+            "model": _read_monitoring(deployed).model,
             "registry": registry,
         }
         # Who gets alerts is a secret, with addresses and passwords.
@@ -80,6 +83,23 @@ def create_extras(settings: Settings, deployed: cluster.Cluster) -> None:
             lock.create_lock(host, host.host_name, host.resource_id)
         else:
             lock.create_lock(deployed.disk, "volumes", deployed.disk.resource_id)
+
+
+def _read_monitoring(deployed: cluster.Cluster) -> compose_stack.ComposeFiles:
+    """Read the application `monitoring`, with the alerts for jobs if one has a schedule."""
+    files = [f"{_MONITORING_FOLDER}/compose.yaml"]
+    models = deployed._applications.models.values()
+    specs = [spec for model in models for spec in model.services.values()]
+    if not any(map(automation.find_schedule, specs)):
+        return compose_stack.read_compose_files(MONITORING, files)
+
+    groups = []
+    for name in ("alerts.yml", "job-alerts.yml"):
+        text = pathlib.Path(_MONITORING_FOLDER, name).read_text(encoding="utf-8")
+        groups += yaml.safe_load(text)["groups"]
+    files.append(f"{_MONITORING_FOLDER}/jobs.yaml")
+    variables = {"ALERTS": yaml.safe_dump({"groups": groups})}
+    return compose_stack.read_compose_files(MONITORING, files, variables)
 
 
 def _list_sources(

@@ -1,5 +1,5 @@
 # Sets off each alert of stacks/monitoring. `promtool test rules` runs it.
-rule_files: [../../stacks/monitoring/alerts.yml]
+rule_files: [../../stacks/monitoring/alerts.yml, ../../stacks/monitoring/job-alerts.yml]
 evaluation_interval: 1m
 
 tests:
@@ -108,3 +108,18 @@ tests:
         exp_alerts:
           - exp_labels: {severity: warning, service: shop_api}
             exp_annotations: {summary: 1 tasks of shop_api do not run.}
+
+  - name: a job fails, another manager leads, and a later run succeeds
+    interval: 1m
+    input_series:
+      - {series: 'azure_swarm_job_failed{service="shop_cleanup",instance="a"}', values: 0x2 1x3 stale}
+      - {series: 'azure_swarm_job_failed{service="shop_cleanup",instance="b"}', values: _x9 1x3 0x20}
+      - {series: 'azure_swarm_job_failed{service="shop_report",instance="a"}', values: 0x30}
+    alert_rule_test:
+      - {alertname: JobFailed, eval_time: 2m}
+      - alertname: JobFailed
+        eval_time: 8m
+        exp_alerts:
+          - exp_labels: {severity: warning, service: shop_cleanup}
+            exp_annotations: {summary: The last run of shop_cleanup has failed.}
+      - {alertname: JobFailed, eval_time: 20m}

@@ -1,0 +1,82 @@
+"""How many replicas a service should have. Pure."""
+
+import math
+from collections.abc import Iterable, Mapping
+
+from azure_swarm.boot.automation.engine import Object
+from azure_swarm.engine_api import automation
+
+_QUIET_SECONDS = 300
+# A write would make swarm forget the update, its failure, and what to roll back to.
+_UNFINISHED = ("updating", "paused", "rollback_started", "rollback_paused")
+
+
+class Scaler:
+    """Decides for one service, and remembers what it has needed lately.
+
+    In doubt, it needs what it has. So a new leader, a write by anybody and a missing
+    measurement each keep it from shrinking for five minutes.
+    """
+
+    def __init__(self) -> None:
+        self._version: Object = {}
+        self._needs: dict[float, int] = {}
+
+    def decide(
+        self,
+        service: Object,
+        tasks: Iterable[Object],
+        processors: Mapping[str, float],
+        now: float,
+    ) -> int | None:
+        """Return another number of replicas, or None if the present one is to stay.
+
+        `processors` is the use by container, and `now` counts seconds.
+        """
+        spec = service["Spec"]
+        allowed = automation.find_range(spec)
+        target = automation.find_cpu_target(spec)
+        if not allowed or not target:
+            return None
+        replicas = spec["Mode"]["Replicated"]["Replicas"]
+
+        # A task that waits for a host uses nothing, so it is not missing.
+        placed = [
+            task
+            for task in tasks
+            if task["DesiredState"] in ("ready", "running") and task.get("NodeID")
+        ]
+        measured = []
+        for task in placed:
+            status = task["Status"]
+            container = status.get("ContainerStatus", {}).get("ContainerID")
+            if status["State"] == "running" and container in processors:
+                measured.append(processors[container])
+
+        # Only tasks that work count, so that it doesn't go on doubling on full hosts.
+        each = target * automation.get_cpu_limit(spec)
+        need = max(1, min(math.ceil(sum(measured) / each), 2 * len(measured)))
+        if not measured or len(measured) < len(placed):
+            need = max(need, replicas)
+
+        # Just after a write, its update may not show yet.
+        is_written = service["Version"] != self._version
+        self._version = service["Version"]
+        is_updating = service.get("UpdateStatus", {}).get("State") in _UNFINISHED
+        # Whoever has set a number outside the range, such as 0, means it.
+        is_outside = allowed.clamp(replicas) != replicas
+        if is_written or is_updating or is_outside:
+            self._remember(replicas, now)
+            return None
+
+        self._remember(need, now)
+        if need <= replicas:
+            need = min(replicas, max(self._needs.values()))
+        need = allowed.clamp(need)
+        return None if need == replicas else need
+
+    def _remember(self, need: int, now: float) -> None:
+        self._needs[now] = need
+        for time in list(self._needs):
+            if time <= now - _QUIET_SECONDS:
+                del self._needs[time]

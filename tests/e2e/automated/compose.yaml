@@ -1,0 +1,31 @@
+# A job for each minute, one that fails, a service with a range, and one that the managers scale.
+services:
+  tick:
+    build: .
+    command: [date]
+    deploy:
+      replicas: 0
+      restart_policy: {condition: none}
+      labels: {swarm.cronjob.enable: "true", swarm.cronjob.schedule: "CRON_TZ=Europe/Berlin * * * * *"}
+  broken:
+    build: .
+    command: ["false"]
+    deploy:
+      replicas: 0
+      restart_policy: {condition: none}
+      labels: {swarm.cronjob.enable: "true", swarm.cronjob.schedule: "* * * * *"}
+  idle:
+    build: .
+    command: [sleep, infinity]
+    init: true
+    environment: {RELEASE: first}
+    deploy:
+      labels: {azure-swarm.replicas: 1-4}
+  web:
+    build: .
+    command: [python3, -S, /serve.py]
+    ports: ["80:8080"]
+    deploy:
+      labels: {azure-swarm.replicas: 1-12, azure-swarm.cpu-target: 60%}
+      resources:
+        limits: {cpus: "0.05"}
