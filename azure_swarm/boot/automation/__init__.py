@@ -61,7 +61,8 @@ CollectMode=inactive-or-failed
 [Service]
 ExecStart=/bin/sh {_FOLDER}/use.sh
 StandardOutput=socket
-User=nobody
+WorkingDirectory=/sys/fs/cgroup
+DynamicUser=yes
 RuntimeMaxSec=10
 LogLevelMax=notice
 """

@@ -40,16 +40,19 @@ class Leader:
 
             tasks = self._docker.list_tasks(service)
             failed[spec["Name"]] = jobs.has_failed(service, tasks)
-            if jobs.is_due(service, schedule, now) and not jobs.is_running(
-                service, tasks, down
-            ):
+            if jobs.is_running(service, tasks, down):
+                continue
+            if jobs.is_due(service, schedule, now):
                 size = automation.get_run_size(spec)
                 counts = {"MaxConcurrent": size, "TotalCompletions": size}
-                self._write(service, {"ReplicatedJob": counts})
+                self._write(service, {"ReplicatedJob": counts}, "started")
         jobs.write_metrics(failed)
 
     def scale(
-        self, services: list[engine.Object], nodes: list[engine.Object], now: float
+        self,
+        services: list[engine.Object],
+        nodes: list[engine.Object],
+        now: float,
     ) -> None:
         """Measure the services that have a target, and change their replicas."""
         scaled = [
@@ -67,9 +70,10 @@ class Leader:
             self._scalers[service["ID"]] = scaler
             tasks = self._docker.list_tasks(service)
             if replicas := scaler.decide(service, tasks, processors, now):
-                self._write(service, {"Replicated": {"Replicas": replicas}})
+                mode = {"Replicated": {"Replicas": replicas}}
+                self._write(service, mode, f"scaled to {replicas}")
 
-    def _write(self, service: engine.Object, mode: engine.Object) -> None:
+    def _write(self, service: engine.Object, mode: engine.Object, event: str) -> None:
         name = service["Spec"]["Name"]
         try:
             self._docker.set_mode(service, mode)
@@ -77,7 +81,7 @@ class Leader:
             # The next round tries again, and the other services need not wait for it.
             print(f"{name}: {error}")
         else:
-            print(f"{name}: {mode}")
+            print(f"{name}: {event}")
 
 
 def main() -> None:

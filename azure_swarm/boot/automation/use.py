@@ -14,7 +14,7 @@ PORT = 9181
 _SECONDS = 2
 _THREADS = 32
 _ANSWER = re.compile(r"(\d+\.\d+)\n(.*)end\n", re.DOTALL)
-_COUNTER = re.compile(r"([0-9a-f]{64})[^:\n]*:(usage_usec )?(\d+)\n")
+_COUNTER = re.compile(r"([0-9a-f]{64})(?:\.scope)?/[a-z.]+:(usage_usec )?(\d+)\n")
 
 
 @dataclasses.dataclass(frozen=True)

@@ -1,7 +1,8 @@
 # A job for each minute, one that fails, a service with a range, and one that the managers scale.
 services:
   tick:
-    build: .
+    # An image of its own, which no running container keeps on a host.
+    build: {context: ., args: {KIND: job}}
     command: [date]
     deploy:
       replicas: 0
