@@ -90,7 +90,7 @@ def _read_monitoring(deployed: cluster.Cluster) -> compose_stack.ComposeFiles:
     files = [f"{_MONITORING_FOLDER}/compose.yaml"]
     models = deployed._applications.models.values()
     specs = [spec for model in models for spec in model.services.values()]
-    if not any(map(automation.find_schedule, specs)):
+    if not any(map(automation.awaits_schedule, specs)):
         return compose_stack.read_compose_files(MONITORING, files)
 
     groups = []
