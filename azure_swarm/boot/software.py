@@ -111,7 +111,8 @@ class Software:
     automation: bool = False
     """Whether managers start jobs by the clock and scale services. Not in the user-data."""
     config: host_config.HostConfig = dataclasses.field(
-        default=host_config.NONE, hash=False
+        default=host_config.NONE,
+        hash=False,
     )
     """The user's own cloud-config."""
 

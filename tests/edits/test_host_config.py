@@ -6,6 +6,8 @@ import pytest
 
 from tests.edits.small_stack import SmallStack
 
+pytestmark = pytest.mark.long
+
 FIRST = """
 packages: [jq]
 write_files: [{path: /etc/agent, content: first-password}]
@@ -54,7 +56,6 @@ def test_files_change_in_place_and_other_keys_replace_hosts(stack, file):
     )
 
 
-@pytest.mark.long
 def test_the_setting_comes_and_goes_in_place(stack, file):
     assert stack.project.up().error == ""
     file.write_text("write_files: [{path: /etc/agent}]")

@@ -1,6 +1,7 @@
 """When a host that exists is as planned. tests/edits/test_present_hosts.py deploys such changes."""
 
 import copy
+import dataclasses
 from typing import Any
 
 from azure_swarm import boot
@@ -58,4 +59,16 @@ def test_a_host_is_replaced_for_the_reasons_that_came_after_it(monkeypatch):
         ["another user", "another file system"],
         ["another file system"],
         [],
+    ]
+
+
+def test_a_host_is_replaced_for_each_part_of_its_cloud_config_that_differs():
+    booted = {"apt": "1", "ntp": "1", "runcmd": "1"}
+    wanted = {"ntp": "1", "runcmd": "2", "swap": "1"}
+
+    host = dataclasses.replace(make_host(), boot_config=booted)
+    planned = dataclasses.replace(_PLANNED, boot_config=wanted)
+
+    assert planned.list_differences(host) == [
+        f"a change of {key} in hostConfig" for key in ("apt", "runcmd", "swap")
     ]

@@ -79,7 +79,11 @@ def test_a_service_starts_with_its_replicas_or_the_lower_number(
         (_RANGE, "replicas: 1", "deploy.replicas must be 2 to 20"),
         ("azure-swarm.replicas: 20-2", "", "such as 2-20, found '20-2'"),
         ("azure-swarm.replicas: 5", "", "such as 2-20, found '5'"),
-        ("azure-swarm.cpu-target: 50%", _LIMIT, "must have azure-swarm.replicas beside"),
+        (
+            "azure-swarm.cpu-target: 50%",
+            _LIMIT,
+            "must have azure-swarm.replicas beside",
+        ),
         (f"{_RANGE}, azure-swarm.cpu-target: 50%", "", "needs deploy.resources.limits"),
         (f"{_RANGE}, azure-swarm.cpu-target: 0.5", _LIMIT, "from 1% to 99%"),
         ("azure-swarm.replicas: 0-2, azure-swarm.cpu-target: 5%", _LIMIT, "from 1 or"),

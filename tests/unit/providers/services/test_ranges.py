@@ -146,7 +146,9 @@ def test_a_rollback_fails_the_update_although_a_scaling_has_hidden_it(shop):
 
     shop.before_each_request(roll_back_and_scale)
 
-    with pytest.raises(kit.InitializationFailed, match="failed: swarm has rolled it back"):
+    with pytest.raises(
+        kit.InitializationFailed, match="failed: swarm has rolled it back"
+    ):
         shop.update(image="broken@sha256:2")
 
 

@@ -67,6 +67,12 @@ def test_a_command_returns_its_output(server):
     )
 
 
+def test_a_command_reads_more_input_than_an_argument_may_have(server):
+    text = "ü" * 200_000
+
+    assert _run(server, lambda hosts: hosts.run(_HOST, "cat", stdin=text)) == text
+
+
 def test_sshd_reports_the_address_of_the_host(server):
     assert (
         _run(server, lambda hosts: hosts.run(_HOST, 'echo "$SSH_CONNECTION"')).split()[
