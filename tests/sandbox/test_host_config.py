@@ -19,6 +19,7 @@ from tests.sandbox.azure import USER
 PLAIN = boot.Software()
 BYTES = bytes(range(256))
 FILES = f"""
+users: [default, ops]
 write_files:
   - {{path: /srv/t/text, content: "it's $HOME `id` \\\\n ü\\r\\nno end"}}
   - {{path: /srv/t/empty}}
@@ -29,7 +30,7 @@ write_files:
     encoding: gzip
     content: !!binary {base64.b64encode(gzip.compress(BYTES)).decode()}
   - {{path: /srv/t/owned, content: x, owner: "{USER}:docker", permissions: 0640}}
-  - {{path: /srv/t/user, content: x, owner: nobody}}
+  - {{path: /srv/t/user, content: x, owner: ops}}
   - {{path: /etc/issue, content: ours, permissions: "0444"}}
 """
 DESCRIBE = """
@@ -47,7 +48,7 @@ def keys(azure):
     azure.create_group()
     azure.create_security_group()
     azure.create_network()
-    azure.create_subnet()
+    azure.create_subnet(natGateway={"id": azure.create_way_out().id})
     key = asyncssh.generate_private_key("ssh-ed25519")
     return dataclasses.replace(
         host_keys.KEYS,
@@ -149,20 +150,20 @@ def test_packages_come_between_files_and_deferred_files(start, read):
     text = """
 packages: [memcached]
 write_files:
-  - {path: /etc/memcached.conf, content: "-l 127.0.0.1\\n-u memcache\\n-m 17\\n"}
+  - {path: /etc/default/memcached, content: "# 17"}
   - {path: /srv/its/own, owner: "memcache:memcache"}
 """
 
     assert update(host, read(text))[-3:] == [
-        "wrote /etc/memcached.conf",
+        "wrote /etc/default/memcached",
         "installed memcached",
         "wrote /srv/its/own",
     ]
     assert update(host, read(text)) == []
-    assert host.succeeds("grep -q 17 /etc/memcached.conf")
+    assert host.succeeds("grep -q 17 /etc/default/memcached")
     assert host.run("stat -c %U /srv/its /srv/its/own").split() == ["memcache"] * 2
     assert update(host, host_config.NONE) == [
-        "left /etc/memcached.conf as it is, since a package needs it",
+        "left /etc/default/memcached as it is, since a package needs it",
         "removed /srv/its/own",
     ]
 
@@ -209,7 +210,7 @@ def with_daemon(settings):
 @pytest.mark.parametrize(
     ("offer", "text", "sentence"),
     [
-        ("debian-12", "ntp: {enabld: false}", "'enabld' was unexpected"),
+        ("debian-12", "apt: {prxy: a}", "'prxy' was unexpected"),
         ("debian-13", "runcmd: ['false', 'true']", "runcmd of hostConfig has failed"),
         ("debian-13", "bootcmd: ['false', 'true']", "bootcmd"),
         ("debian-13", "packages: [helo]", "helo"),

@@ -111,7 +111,7 @@ class HostSoftware(kit.ResourceType):
         except kit.ResourceError as error:
             # Some files may have changed. This equals no input, so that the next `up`
             # runs again, even if the user has taken the change back.
-            outputs = {"config": {**config, "unfinished": True}}
+            outputs = {"config": {**host_config.NO_UPDATE, "unfinished": True}}
             raise kit.InitializationFailed(
                 str(error),
                 resource_id=host,
