@@ -1,7 +1,47 @@
 #!/bin/sh
 # Writes what only root can see into a file, which the exporter of this host reads. So nothing new listens on the network,
 # and no container needs Docker's socket. Managers also report on the swarm.
+# With the argument `tasks`, it only prints what `list_tasks` finds. `make fit` runs it that way on any host.
 set -u
+
+CGROUPS=${CGROUPS:-/sys/fs/cgroup}
+
+# A line for each task: container, service, the time, its processor seconds so far, its memory now and at most, and when it
+# was created. Memory is without the cache that the kernel can drop, as in `docker stats`.
+list_tasks() {
+    label=com.docker.swarm.service.name
+    containers=$(timeout 10 docker ps --no-trunc --filter "label=$label" \
+        --format "{{.ID}} {{.Label \"$label\"}} {{.CreatedAt}}") || return
+    echo "$containers" | while read -r id service created; do
+        [ "$id" ] || continue
+        # Version 2 of cgroups has one folder for a container, version 1 one for each controller.
+        for folder in "$CGROUPS"/*/*"$id"* "$CGROUPS"/cpuacct/*/*"$id"* "$CGROUPS"/memory/*/*"$id"*; do
+            [ -d "$folder" ] && cd "$folder" && grep -sH '' cpu.stat cpuacct.usage memory.stat \
+                memory.current memory.usage_in_bytes memory.peak memory.max_usage_in_bytes
+        done | awk -F '[: ]' -v task="$id $service $(date +%s.%N)" -v created="$created" '
+            /^cpu.stat:usage_usec / { seconds = $3 / 1e6 }
+            /^cpuacct.usage:/ { seconds = $2 / 1e9 }
+            /^memory.stat:(total_)?inactive_file / { cache = $3 }
+            /^memory.(current|usage_in_bytes):/ { now = $2 }
+            /^memory.(peak|max_usage_in_bytes):/ { most = $2 }
+            END { if (most < now) most = now
+                if (now > cache) printf "%s %.3f %.0f %.0f %s\n", task, seconds, now - cache, most - cache, created }'
+    done
+}
+
+# Of each service, the task that has used most since the last round. A series for each container would let a service that
+# restarts all the time fill Prometheus.
+list_use() {
+    touch tasks
+    mv tasks tasks.before
+    list_tasks >tasks
+    awk 'FILENAME == "tasks.before" { time[$1] = $3; seconds[$1] = $4; next }
+        $5 > memory[$2] { memory[$2] = $5 }
+        $1 in time && $3 > time[$1] { used = ($4 - seconds[$1]) / ($3 - time[$1]); if (used >= cpus[$2]) cpus[$2] = used }
+        END { for (service in cpus) printf "azure_swarm_task_cpus{service=\"%s\"} %.4f\n", service, cpus[service]
+            for (service in memory) printf "azure_swarm_task_memory_bytes{service=\"%s\"} %.0f\n", service, memory[service] }
+        ' tasks.before tasks
+}
 
 list_metrics() {
     curl -fsS --max-time 5 http://127.0.0.1:9323/metrics | grep -E '^(# (HELP|TYPE) )?(engine|swarm)_'
@@ -9,6 +49,7 @@ list_metrics() {
         end=$(openssl x509 -noout -enddate -in "/var/lib/docker/swarm/certificates/$name.crt") &&
             echo "azure_swarm_certificate_expiry_seconds{certificate=\"$name\"} $(date -d "${end#notAfter=}" +%s)"
     done
+    list_use
     timeout 10 docker node ls --format \
         'azure_swarm_node{host="{{.Hostname}}",status="{{.Status}}",manager="{{.ManagerStatus}}"} 1' || return 0
     # Such as `shop_web 1/2`, or `shop_web 1/2 (max 1 per node)`. Jobs have other words behind it.
@@ -21,6 +62,11 @@ list_metrics() {
         sub(/\.[^.]*$/, "", $1); count[$1]++ }
         END { for (service in count) print "azure_swarm_failed_tasks{service=\"" service "\"}", count[service] }'
 }
+
+if [ "${1:-}" = tasks ]; then
+    list_tasks
+    exit
+fi
 
 while :; do
     # In one step, since the exporter may be reading the file.
