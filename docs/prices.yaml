@@ -1,4 +1,5 @@
 # What `make cost` counts with; put your own region's and agreement's prices here (https://prices.azure.com/api/retail/prices).
+# `make fit` chooses among the sizes that are listed.
 # These are rounded list prices of Linux, pay as you go, in East US. They were not read from Azure's price list on that
 # day, which was out of reach: those of VM sizes, of the NAT gateway and of addresses agree with public price tables, the
 # others are general knowledge. West Europe is some 10 to 20 per cent dearer.

@@ -41,6 +41,18 @@ def list_costs(
     return costs
 
 
+def find_machine_price(
+    machine: arm.Resource,
+    size: str,
+    prices: Mapping[str, Any],
+) -> float | None:
+    """Return what a machine with its disk would cost a month in this size, or None."""
+    inputs = {**machine.inputs, "hardwareProfile": {"vmSize": size}}
+    resized = dataclasses.replace(machine, inputs=inputs)
+    months = [cost.month for cost in list_costs([resized], prices)]
+    return None if None in months else add_up(months)
+
+
 def add_up(months: Iterable[float | None]) -> float:
     """Return the sum of the prices that are known."""
     return sum(month for month in months if month is not None)

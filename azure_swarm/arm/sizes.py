@@ -29,6 +29,20 @@ _OLDER = {
     "Standard_B2s": (2, 4),
     "Standard_B2ms": (2, 8),
 }
+# The share of its processors that a B size keeps once its credits are used up.
+# https://learn.microsoft.com/azure/virtual-machines/basv2,
+# https://learn.microsoft.com/azure/virtual-machines/sizes-b-series-burstable
+_BASE_SHARES = (
+    (re.compile(r"Standard_B\d+[ap]?ts_v2"), 0.2),
+    (re.compile(r"Standard_B\d+[ap]?ls_v2"), 0.3),
+    (re.compile(r"Standard_B\d+[ap]?s_v2"), 0.4),
+    (re.compile(r"Standard_B1ls"), 0.05),
+    (re.compile(r"Standard_B1s"), 0.1),
+    (re.compile(r"Standard_B(1ms|2s)"), 0.2),
+    (re.compile(r"Standard_B2ms"), 0.3),
+    (re.compile(r"Standard_B4ms"), 0.225),
+    (re.compile(r"Standard_B\d+ms"), 0.17),
+)
 # What to try when Azure has no room for a size: common series by growing memory, in
 # these numbers of processors. Each is a family with a quota of its own. Many
 # subscriptions have none for the families of B in version 2.
@@ -76,6 +90,14 @@ def find_capacity(size: str) -> Capacity | None:
             cpus = int(match[1])
             return Capacity(cpus, cpus * gib_per_cpu * _GIB)
     return None
+
+
+def get_base_share(size: str) -> float:
+    """Return the share of its processors that a size can use all the time."""
+    for name, share in _BASE_SHARES:
+        if name.fullmatch(size):
+            return share
+    return 1
 
 
 def find_alternative(size: str) -> str | None:

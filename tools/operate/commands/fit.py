@@ -1,0 +1,68 @@
+"""Show what services need, and the cheapest workers that outlast a lost host or zone (JSON=1)."""
+
+import contextlib
+import json
+
+import tools
+from azure_swarm.arm import catalogue
+from tools import settings_files
+from tools.operate import messages
+from tools.operate.access import connections
+from tools.operate.cloud import Cloud
+from tools.operate.commands import JSON, Command
+from tools.operate.fit import measurement, needs, report, workers
+from tools.operate.health import inspection
+from tools.operate.stack import pulumi_cli, state
+
+COMMAND = Command(options=[JSON], needs_settings=True)
+
+
+def run(
+    pulumi: pulumi_cli.Pulumi,
+    cloud: Cloud,
+    as_json: bool = False,
+    connect: connections.Connect = connections.connect,
+) -> int:
+    """Measure, search and print. Change nothing. Return 1 if no workers are enough."""
+    commands = messages.MakeCommands(pulumi.stack, cloud)
+    _, swarm, trouble = inspection.inspect_swarm(pulumi, commands, connect)
+    if swarm is None:
+        raise tools.ToolError(f"{trouble}.")
+
+    export = pulumi.read("stack", "export", "--show-secrets")
+    access = state.make_access(pulumi_cli.read_outputs(pulumi), export)
+    uses, failures = connect(access, lambda hosts: measurement.measure(hosts, swarm))
+    if trouble:
+        failures.append(f"{trouble}.")
+    all_needs = [
+        needs.make_need(service, uses.get(service["Spec"]["Name"]))
+        for service in sorted(swarm.services, key=lambda found: found["Spec"]["Name"])
+    ]
+
+    machines = {
+        resource.name: resource
+        for resource in state.list_resources(export)
+        if resource.token == catalogue.MACHINE
+    }
+    settings = settings_files.read_all(pulumi.stack)
+    zones = _read_zones(pulumi.stack, settings["zones"])
+    fleet = workers.Fleet(swarm.nodes, machines, zones, settings_files.read_prices())
+    result = report.make_report(workers.Search(fleet, all_needs), settings, failures)
+
+    if as_json:
+        print(json.dumps(result, indent=2))
+    else:
+        print(report.make_text(result, commands))
+    return 0 if result["cheapest"] else 1
+
+
+def _read_zones(stack: str, value: object) -> list[str]:
+    """Return the setting `zones`, which `pulumi config set` may have written as JSON."""
+    if isinstance(value, str):
+        with contextlib.suppress(ValueError):
+            value = json.loads(value)
+    if not isinstance(value, list | None):
+        raise tools.ToolError(
+            f"Pulumi.{stack}.yaml: azure-swarm:zones must be a list; got {value!r}."
+        )
+    return [str(zone) for zone in value or ()]
