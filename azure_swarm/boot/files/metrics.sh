@@ -32,15 +32,15 @@ list_tasks() {
 # Of each service, the task that has used most since the last round. A series for each container would let a service that
 # restarts all the time fill Prometheus.
 list_use() {
-    touch tasks
-    mv tasks tasks.before
-    list_tasks >tasks
-    awk 'FILENAME == "tasks.before" { time[$1] = $3; seconds[$1] = $4; next }
+    touch use
+    mv use use.before
+    list_tasks >use
+    awk 'FILENAME == "use.before" { time[$1] = $3; seconds[$1] = $4; next }
         $5 > memory[$2] { memory[$2] = $5 }
         $1 in time && $3 > time[$1] { used = ($4 - seconds[$1]) / ($3 - time[$1]); if (used >= cpus[$2]) cpus[$2] = used }
         END { for (service in cpus) printf "azure_swarm_task_cpus{service=\"%s\"} %.4f\n", service, cpus[service]
             for (service in memory) printf "azure_swarm_task_memory_bytes{service=\"%s\"} %.0f\n", service, memory[service] }
-        ' tasks.before tasks
+        ' use.before use
 }
 
 list_metrics() {

@@ -15,7 +15,7 @@ services:
   api:
     <<: *idle
     deploy:
-      replicas: 3
+      replicas: 2
       placement: {max_replicas_per_node: 1}
   busy:
     <<: *idle

@@ -158,3 +158,19 @@ def test_common_sizes_have_accelerated_networking(size):
 )
 def test_old_and_single_core_sizes_have_no_accelerated_networking(size):
     assert sizes.has_accelerated_networking(size) is False
+
+
+@pytest.mark.parametrize(
+    ("size", "share"),
+    [
+        ("Standard_B2ats_v2", 0.2),
+        ("Standard_B4pls_v2", 0.3),
+        ("Standard_B8s_v2", 0.4),
+        ("Standard_B2s", 0.2),
+        ("Standard_B2ms", 0.3),
+        ("Standard_B12ms", 0.17),
+        ("Standard_D2als_v6", 1),
+    ],
+)
+def test_a_b_size_keeps_a_share_of_its_processors(size, share):
+    assert sizes.get_base_share(size) == share

@@ -1,5 +1,6 @@
 """The metrics that hosts write for the exporter, with stand-ins for the programs that are asked."""
 
+import os
 import pathlib
 import subprocess
 
@@ -52,9 +53,8 @@ def write_metrics(folder, programs):
         (folder / name).write_text(f"#!/bin/sh\n{text}\n")
         (folder / name).chmod(0o755)
     metrics = folder / "azure-swarm.prom"
-    with subprocess.Popen(
-        ["sh", SCRIPT], cwd=folder, env={"PATH": f"{folder}:/usr/bin:/bin"}
-    ) as process:
+    variables = {"PATH": f"{folder}:/usr/bin:/bin", "CGROUPS": str(folder / "cgroup")}
+    with subprocess.Popen(["sh", SCRIPT], cwd=folder, env=variables) as process:
         try:
             waiting.wait_for(metrics.exists, 20, "metrics")
         finally:
@@ -99,3 +99,68 @@ def test_the_exporter_can_start_on_a_host_without_monitoring():
     )["write_files"]
 
     assert mount["source"] in {str(pathlib.Path(file["path"]).parent) for file in files}
+
+
+MIB = 2**20
+# 90 s of processor time; 100 MiB now and 300 at most, with 40 of cache. In version 1,
+# `inactive_file` leaves out the groups below.
+VERSION_2 = {
+    "system.slice/docker-{}.scope/cpu.stat": "usage_usec 90000000\nuser_usec 1",
+    "system.slice/docker-{}.scope/memory.current": 100 * MIB,
+    "system.slice/docker-{}.scope/memory.peak": 300 * MIB,
+    "system.slice/docker-{}.scope/memory.stat": f"inactive_file {40 * MIB}\nactive_file 1",
+}
+VERSION_1 = {
+    "cpuacct/docker/{}/cpuacct.usage": 90 * 10**9,
+    "memory/docker/{}/memory.usage_in_bytes": 100 * MIB,
+    "memory/docker/{}/memory.max_usage_in_bytes": 300 * MIB,
+    "memory/docker/{}/memory.stat": f"inactive_file 1\ntotal_inactive_file {40 * MIB}",
+}
+WITHOUT_PEAK = {path: text for path, text in VERSION_2.items() if "peak" not in path}
+CREATED = "2026-01-01 00:00:00 +0000 UTC"
+
+
+def make_cgroups(folder, files, *containers):
+    for container in containers:
+        for path, text in files.items():
+            file = folder / "cgroup" / path.format(container)
+            file.parent.mkdir(parents=True, exist_ok=True)
+            file.write_text(f"{text}\n")
+
+
+@pytest.mark.parametrize(
+    ("files", "most"),
+    [(VERSION_2, 260), (VERSION_1, 260), (WITHOUT_PEAK, 60)],
+)
+def test_the_use_of_a_task_is_read_and_one_that_has_just_ended_is_left_out(
+    tmp_path, files, most
+):
+    make_cgroups(tmp_path, files, "aaa1")
+    docker = tmp_path / "docker"
+    docker.write_text(f"#!/bin/sh\nprintf '%s web {CREATED}\\n' aaa1 bbb2")
+    docker.chmod(0o755)
+    variables = {
+        "PATH": f"{tmp_path}:{os.defpath}",
+        "CGROUPS": str(tmp_path / "cgroup"),
+    }
+
+    output = subprocess.check_output(["sh", SCRIPT, "tasks"], env=variables, text=True)
+
+    container, service, _, rest = output.split(" ", 3)
+    assert (container, service) == ("aaa1", "web")
+    assert rest == f"90.000 {60 * MIB} {most * MIB} {CREATED}\n"
+
+
+def test_a_service_has_the_use_of_its_busiest_task_since_the_last_round(tmp_path):
+    make_cgroups(tmp_path, VERSION_2, "aaa1", "aaa2", "bbb1")
+    (tmp_path / "use").write_text("aaa1 web 980 80\naaa2 web 980 88\n")
+    listed = f"printf '%s {CREATED}\\n' 'aaa1 web' 'aaa2 web' 'bbb1 new'"
+    programs = {"docker": f'[ "$1" = ps ] && {listed}', "date": "echo 1000"}
+
+    lines = write_metrics(tmp_path, {**PROGRAMS, **programs})
+
+    assert sorted(line for line in lines if "_task_" in line) == [
+        'azure_swarm_task_cpus{service="web"} 0.5000',
+        f'azure_swarm_task_memory_bytes{{service="new"}} {60 * MIB}',
+        f'azure_swarm_task_memory_bytes{{service="web"}} {60 * MIB}',
+    ]

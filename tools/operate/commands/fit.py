@@ -1,6 +1,5 @@
 """Show what services need, and the cheapest workers that outlast a lost host or zone (JSON=1)."""
 
-import contextlib
 import json
 
 import tools
@@ -25,13 +24,15 @@ def run(
 ) -> int:
     """Measure, search and print. Change nothing. Return 1 if no workers are enough."""
     commands = messages.MakeCommands(pulumi.stack, cloud)
-    _, swarm, trouble = inspection.inspect_swarm(pulumi, commands, connect)
+    desired, swarm, trouble = inspection.inspect_swarm(pulumi, commands, connect)
     if swarm is None:
         raise tools.ToolError(f"{trouble}.")
 
     export = pulumi.read("stack", "export", "--show-secrets")
     access = state.make_access(pulumi_cli.read_outputs(pulumi), export)
-    uses, failures = connect(access, lambda hosts: measurement.measure(hosts, swarm))
+    uses, failures = connect(
+        access, lambda hosts: measurement.measure(hosts, swarm, desired.nodes)
+    )
     if trouble:
         failures.append(f"{trouble}.")
     all_needs = [
@@ -45,7 +46,12 @@ def run(
         if resource.token == catalogue.MACHINE
     }
     settings = settings_files.read_all(pulumi.stack)
-    zones = _read_zones(pulumi.stack, settings["zones"])
+    zones = settings["zones"] or []
+    if not isinstance(zones, list):
+        raise tools.ToolError(
+            f"Pulumi.{pulumi.stack}.yaml: azure-swarm:zones must be a list; got {zones!r}."
+        )
+    zones = [str(zone) for zone in zones]
     fleet = workers.Fleet(swarm.nodes, machines, zones, settings_files.read_prices())
     result = report.make_report(workers.Search(fleet, all_needs), settings, failures)
 
@@ -54,15 +60,3 @@ def run(
     else:
         print(report.make_text(result, commands))
     return 0 if result["cheapest"] else 1
-
-
-def _read_zones(stack: str, value: object) -> list[str]:
-    """Return the setting `zones`, which `pulumi config set` may have written as JSON."""
-    if isinstance(value, str):
-        with contextlib.suppress(ValueError):
-            value = json.loads(value)
-    if not isinstance(value, list | None):
-        raise tools.ToolError(
-            f"Pulumi.{stack}.yaml: azure-swarm:zones must be a list; got {value!r}."
-        )
-    return [str(zone) for zone in value or ()]

@@ -6,10 +6,9 @@ import datetime
 import json
 import shlex
 import urllib.parse
-from collections.abc import Sequence
+from collections.abc import Collection, Sequence
 
 from azure_swarm.boot import software
-from azure_swarm.engine_api import constraints
 from azure_swarm.providers import kit
 from azure_swarm.providers.swarm.transport.hosts import Hosts
 from tools.operate.health.observations import Swarm
@@ -34,8 +33,12 @@ class Use:
     """True if `cpus` is the 95th percentile, and not the average since the start."""
 
 
-async def measure(hosts: Hosts, swarm: Swarm) -> tuple[dict[str, Use], list[str]]:
-    """Return the use by service, and a sentence for each source that failed."""
+async def measure(
+    hosts: Hosts,
+    swarm: Swarm,
+    names: Collection[str],
+) -> tuple[dict[str, Use], list[str]]:
+    """Return the use by service on some hosts, and a sentence for each failure."""
     failures = []
     command = f"sh -c {shlex.quote(software.read_file('metrics.sh'))} metrics.sh tasks"
 
@@ -47,8 +50,6 @@ async def measure(hosts: Hosts, swarm: Swarm) -> tuple[dict[str, Use], list[str]
             return []
         return output.splitlines()
 
-    ready = filter(constraints.is_ready, swarm.nodes)
-    names = [swarm.name_node(node["ID"]) for node in ready]
     listed = await asyncio.gather(*map(list_tasks, names))
     uses = _read_tasks([line for lines in listed for line in lines])
 

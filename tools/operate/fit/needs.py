@@ -89,7 +89,8 @@ def _read_amount(resources: ApiObject) -> Amount:
 
 def _add_margin(used: float, step: int, limit: int) -> int:
     """Return a use with its margin, rounded up. No task can use more than its limit."""
-    wanted = math.ceil(round(used * (1 + MARGIN)) / step) * step
+    steps = math.ceil(round(used * (1 + MARGIN)) / step)
+    wanted = max(steps, 1) * step
     return min(wanted, limit) if limit else wanted
 
 

@@ -256,9 +256,9 @@ def _format_offers(report: _Report) -> str:
         month = "unknown" if offer["month"] is None else f"{offer['month']:.0f}"
         rows.append((" + ".join(groups) or "none", month, remark))
 
-    width = max(len(hosts) for hosts, _, _ in rows)
+    width = max(len(hosts) + len(month) for hosts, month, _ in rows)
     lines = [
-        f"{hosts:{width}}   {month:>{len(head)}}   {remark}".rstrip()
+        f"{hosts}   {month:>{width - len(hosts)}}   {remark}".rstrip()
         for hosts, month, remark in rows
     ]
     return "\n".join(lines)

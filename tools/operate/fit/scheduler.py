@@ -56,20 +56,25 @@ class Placement:
     def __init__(self, places: Mapping[Need, Sequence[Host]]) -> None:
         self.places = places
         self.tasks: dict[Host, list[Need]] = collections.defaultdict(list)
-        self._counts: dict[Need, dict[Host, int]] = collections.defaultdict(dict)
+        self._totals: dict[Host, int] = collections.defaultdict(int)
+        self._counts: dict[Need, dict[Host, int]] = {
+            need: collections.defaultdict(int) for need in places
+        }
         self._reserved: dict[Host, Amount] = {}
         self._ports: dict[Host, set[tuple[int, str]]] = collections.defaultdict(set)
 
     def add(self, need: Need, host: Host) -> None:
         """Put a task on a host."""
         self.tasks[host].append(need)
-        self._counts[need][host] = self._counts[need].get(host, 0) + 1
+        self._totals[host] += 1
+        self._counts[need][host] += 1
         self._reserved[host] = self._add_up(need, host)
         self._ports[host] |= need.ports
 
     def remove_last(self, host: Host) -> None:
         """Take the newest task from a host."""
         need = self.tasks[host].pop()
+        self._totals[host] -= 1
         self._counts[need][host] -= 1
         nano_cpus, memory = self._reserved[host]
         self._reserved[host] = Amount(
@@ -84,24 +89,20 @@ class Placement:
         Raise a `Shortage` if processors or memory are lacking.
         """
         counts = self._counts[need]
-        ranked = sorted(
-            hosts,
-            key=lambda host: (counts.get(host, 0), len(self.tasks[host])),
-        )
+        # Two stable sorts are several times faster than one with a key of our own.
+        ranked = sorted(hosts, key=self._totals.__getitem__)
+        ranked.sort(key=counts.__getitem__)
         # With preferences, swarm first evens out the tasks among the values of labels.
         if (need.template.get("Placement") or {}).get("Preferences"):
             groups = {host: _list_groups(need, host) for host in hosts}
             in_group: collections.Counter[tuple[str, ...]] = collections.Counter()
             for host in hosts:
-                in_group.update(groups[host] * counts.get(host, 0))
+                in_group.update(groups[host] * counts[host])
             ranked.sort(key=lambda host: [in_group[group] for group in groups[host]])
 
         is_allowed = False
         for host in ranked:
-            if (
-                counts.get(host, 0) >= need.most_a_host
-                or need.ports & self._ports[host]
-            ):
+            if counts[host] >= need.most_a_host or need.ports & self._ports[host]:
                 continue
             is_allowed = True
             nano_cpus, memory = self._add_up(need, host)

@@ -13,7 +13,6 @@ import tools
 from azure_swarm import arm
 from azure_swarm.arm import costs, sizes
 from azure_swarm.boot import host_names
-from azure_swarm.components.host import plans
 from azure_swarm.engine_api import ApiObject, nodes
 from azure_swarm.providers.swarm.services import judgement
 from tools.operate.fit import needs, scheduler
@@ -113,6 +112,9 @@ class Fleet:
 
     def make_workers(self, size: str, count: int) -> list[scheduler.Host]:
         """Return the workers that these settings would give."""
+        # Imported here, since it loads Pulumi, and every command would wait for that.
+        from azure_swarm.components.host import plans
+
         workers = []
         for plan in plans.make_plan(0, count, zones=self.zones):
             today = self._hosts.get(plan.name)
@@ -206,6 +208,9 @@ class Search:
     def find_offer(self, size: str, count: int) -> Offer | None:
         """Return these workers as an offer, or None if they are not enough."""
         workers = self.fleet.make_workers(size, count)
+        if not self._adds_up([*self.fleet.managers, *workers]):
+            return None
+
         shortage = self.find_shortage(workers)
         # Swarm gives a small manager as many tasks as a large worker.
         spares_managers = shortage is not None and shortage.host in self.fleet.managers
@@ -217,6 +222,15 @@ class Search:
         price = self.fleet.find_price(size) if count else 0
         month = None if price is None else price * count
         return Offer(size, count, month, spares_managers)
+
+    def _adds_up(self, hosts: Sequence[scheduler.Host]) -> bool:
+        """False if hosts are too small even together, which saves the simulation."""
+        nano_cpus = sum(host.bearable.nano_cpus for host in hosts)
+        memory = sum(host.offered.memory for host in hosts)
+        for need in self.needs:
+            nano_cpus -= (need.tasks or 0) * need.amount.nano_cpus
+            memory -= (need.tasks or 0) * need.amount.memory
+        return nano_cpus >= 0 and memory >= 0
 
     def find_fewest(self, size: str, most: int = _MOST_WORKERS) -> Offer | None:
         """Return the fewest workers of a size that are enough, up to `most`."""
@@ -241,7 +255,7 @@ class Search:
         return offer
 
     def list_candidates(self) -> list[str]:
-        """List the sizes to try, the largest first."""
+        """List the sizes to try, those with most processors first."""
         for need in self.needs:
             reservations = (need.template.get("Resources") or {}).get(
                 "Reservations"
@@ -254,15 +268,19 @@ class Search:
     def find_cheapest(self, known: Offer | None) -> Offer | None:
         """Return the cheapest offer; `known` is one to beat."""
         cheapest = known
+        too_little_memory = 0.0
         for size in self.list_candidates():
+            # If no number of one size is enough, only more memory can help.
+            _, memory = _get_room(size)
+            if cheapest is None and memory <= too_little_memory:
+                continue
+            too_little_memory = memory
+
             most = _MOST_WORKERS
             if cheapest and cheapest.month is not None:
                 price = self.fleet.find_price(size) or math.inf
                 most = math.ceil(round(cheapest.month / price, 6)) - 1
             cheapest = self.find_fewest(size, most) or cheapest
-            if cheapest is None:
-                # What the largest size cannot carry, no other can.
-                break
         return cheapest
 
 
