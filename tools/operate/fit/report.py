@@ -167,8 +167,8 @@ def _list_offer_notes(
     if cheapest.count > search.fewest:
         fewer = fleet.make_workers(cheapest.size, cheapest.count - 1)
         spared = fleet.managers if cheapest.spares_managers else []
-        shortage = search.find_shortage(fewer, spared)
-        yield f"With one worker fewer than the cheapest, {shortage}."
+        if shortage := search.find_shortage(fewer, spared):
+            yield f"With one worker fewer than the cheapest, {shortage}."
     elif named := fleet.last_named:
         yield f"{named.name} stays, since storageHost, hostLabels or drainedHosts names it."
 
@@ -225,7 +225,8 @@ def _format_services(services: Sequence[_Report]) -> str:
             ]
 
         need = service["need"]
-        mebibytes = math.ceil(need["memoryBytes"] / needs.MIB)
+        # Rounded up, it could exceed the limit.
+        mebibytes = need["memoryBytes"] // needs.MIB
         wanted = f'reservations: {{cpus: "{need["cpus"]:g}", memory: {mebibytes}M}}'
         if need == service["reserved"]:
             wanted = "what it reserves" if any(need.values()) else "unknown"
