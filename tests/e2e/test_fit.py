@@ -191,12 +191,13 @@ def test_with_monitoring_prometheus_has_the_use(sized):
 def test_swarm_places_tasks_as_the_model_does(sized):
     machine = read(sized, "nodes")[0]["Description"]["Resources"]
     capacity = sizes.find_capacity(SIZE)
-    image = sized.tasks("sized_web")[0]["Image"]
+    # Every host has this image, so these services need no login to the registry.
+    image = sized.tasks("monitoring_exporter")[0]["Image"]
 
     def create(name, options):
         sized.swarm_do(
             *f"service create --detach --no-resolve-image --init --name={name}".split(),
-            *f"{options} {image} sleep infinity".split(),
+            *f"{options} --entrypoint=sleep {image} infinity".split(),
         )
         return read(sized, f"services/{name}")
 

@@ -1,7 +1,7 @@
 # Reservations decide how many workers `web` needs. `busy` reserves nothing: it holds 64 MiB, and
 # uses all of its limit.
 x-idle: &idle
-  build: .
+  build: image
   command: [sleep, infinity]
   init: true
 
