@@ -90,13 +90,27 @@ def _update(
     *,
     ask: bool = False,
 ) -> pulumi_cli.Report:
-    """Run `pulumi up`. If the state lacks resources that exist, add them and repeat."""
+    """Run `pulumi up`, and repeat it if the state can be mended.
+
+    The state may lack resources that exist, or have built images that do not.
+    """
     adopted: set[str] = set()
+    rebuilt: set[str] = set()
     changes: list[pulumi_cli.Change] = []
     while True:
         options = [] if ask else runs.choose_unattended_options(pulumi)
         report = pulumi.run_with_report("up", "--continue-on-error", *options)
         changes += report.changes
+
+        if lost := repairs.list_lost_builds(report.errors) - rebuilt:
+            rebuilt |= lost
+            terminal.log(
+                f"This machine lacks {messages.count(len(lost), 'image')} "
+                "that the state has as built: building again."
+            )
+            if code := repairs.refresh(pulumi, sorted(lost)):
+                return pulumi_cli.Report(code)
+            continue
 
         existing = {error.urn for error in report.errors if _EXISTS in error.message}
         existing -= adopted

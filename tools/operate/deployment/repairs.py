@@ -1,6 +1,6 @@
 """Repairs Pulumi's state around a run. `stack/takeover.py` computes the new states."""
 
-from collections.abc import Mapping
+from collections.abc import Iterable, Mapping, Sequence
 from typing import Any
 
 import tools
@@ -10,7 +10,18 @@ from tools.operate.azure import azure_requests, dns_zone
 from tools.operate.cloud import Cloud
 from tools.operate.stack import pulumi_cli, state, takeover
 
-__all__ = ["confirm_marked", "replace_state", "resolve_interruption"]
+__all__ = [
+    "confirm_marked",
+    "list_lost_builds",
+    "refresh",
+    "replace_state",
+    "resolve_interruption",
+]
+
+_PUSH = "docker:index/registryImage:RegistryImage"
+_BUILD = "docker:index/remoteImage:RemoteImage"
+# The engine's words.
+_NO_LOCAL_IMAGE = "does not exist locally"
 
 
 def resolve_interruption(
@@ -51,16 +62,34 @@ def confirm_marked(
     if not takeover.was_interrupted(marked):
         return 0
 
-    targets = [f"--target={urn}" for urn in takeover.list_unconfirmed(marked)]
-    if targets:
-        code = pulumi.run("refresh", "--yes", "--skip-preview", *targets)
-        if code != 0:
-            return code
+    if code := refresh(pulumi, takeover.list_unconfirmed(marked)):
+        return code
 
     refreshed = pulumi.read("stack", "export", "--show-secrets")
     restored = takeover.restore_inputs(state.drop_back_references(refreshed))
     replace_state(pulumi, refreshed, restored)
     return 0
+
+
+def list_lost_builds(errors: Iterable[pulumi_cli.Error]) -> set[str]:
+    """List the builds whose pushes have found no image.
+
+    A run whose push failed may have built it on another machine, such as a CI runner.
+    """
+    pushes = [error.urn for error in errors if _NO_LOCAL_IMAGE in error.message]
+    return {
+        urn.replace(_PUSH, _BUILD).removesuffix("-push") + "-build"
+        for urn in pushes
+        if _PUSH in urn
+    }
+
+
+def refresh(pulumi: pulumi_cli.Pulumi, urns: Sequence[str]) -> int:
+    """Refresh these resources and no others."""
+    if not urns:
+        return 0
+    targets = [f"--target={urn}" for urn in urns]
+    return pulumi.run("refresh", "--yes", "--skip-preview", *targets)
 
 
 def replace_state(

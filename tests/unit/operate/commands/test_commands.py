@@ -175,6 +175,21 @@ def test_up_suggests_the_next_size_for_a_host_without_capacity(error, log, capsy
     assert capsys.readouterr().err == log
 
 
+def test_up_builds_an_image_once_more_that_its_push_did_not_find():
+    pulumi = make_pulumi(failing="up")
+    push = "urn:docker:index/registryImage:RegistryImage::shop_api-push"
+    message = "An image does not exist locally with the tag: shop/api"
+    pulumi.errors = [pulumi_cli.Error(push, message)]
+
+    assert up.run(pulumi, Cloud.SANDBOX) == 7
+    assert pulumi.commands[1:] == [
+        "up --continue-on-error --yes --skip-preview",
+        "refresh --yes --skip-preview "
+        "--target=urn:docker:index/remoteImage:RemoteImage::shop_api-build",
+        "up --continue-on-error --yes --skip-preview",
+    ]
+
+
 def test_up_first_checks_which_pending_creates_exist_on_azure():
     pulumi = make_pulumi(make_export(MACHINE))
 
