@@ -41,7 +41,7 @@ class Host:
 
 def list_hosts(name: str) -> Iterator[Host]:
     """List the hosts with a logical name: more than one if a replacement was interrupted."""
-    resources = _read_resources()
+    resources = read_resources()
     ready = {state["host"]: state for kind, state in resources if kind == _READY}
     software = {state["host"]: state for kind, state in resources if kind == _SOFTWARE}
     machines = [state for kind, state in resources if kind == _MACHINE]
@@ -59,7 +59,7 @@ def list_docker_versions(name: str) -> Iterator[str]:
 
     A host whose machine is lost counts, too.
     """
-    for kind, state in _read_resources():
+    for kind, state in read_resources():
         if kind == _READY and host_names.strip_generation(state["host"]) == name:
             yield state.get("dockerVersion", "")
 
@@ -68,7 +68,7 @@ def find_disk_gib(name: str) -> int:
     """Return the size of a managed disk; 0 if there is none."""
     sizes = [
         disk["diskSizeGB"]
-        for kind, disk in _read_resources()
+        for kind, disk in read_resources()
         if kind == _DISK and disk.get("name") == name
     ]
     return int(max(sizes, default=0))
@@ -76,13 +76,13 @@ def find_disk_gib(name: str) -> int:
 
 def list_balancing_rules(name: str) -> list[str]:
     """List the names of a load balancer's rules; none if it does not exist."""
-    for kind, balancer in _read_resources():
+    for kind, balancer in read_resources():
         if kind == _BALANCER and balancer.get("name") == name:
             return [rule["name"] for rule in balancer.get("loadBalancingRules") or ()]
     return []
 
 
-def _read_resources() -> list[tuple[str, Mapping[str, Any]]]:
+def read_resources() -> list[tuple[str, Mapping[str, Any]]]:
     """Return the types and outputs in the state before this run; nothing in unit tests."""
     root = pulumi.runtime.get_root_resource()
     if root is None or not plugins.is_run_by_pulumi():

@@ -22,7 +22,7 @@ def has_cronjob(projects: Sequence[compose.Project]) -> bool:
         return True
     deployed = {
         state["name"]: state["spec"]
-        for kind, state in present._read_resources()
+        for kind, state in present.read_resources()
         if kind == _SERVICE
     }
     if any(map(automation.runs_cronjob, deployed.values())):

@@ -36,7 +36,7 @@ def test_a_labelled_service_that_runs_already_stays(
     labels = _NIGHTLY | {"swarm.cronjob.schedule": "@every 5s"}
     state = {"name": "app_it", "spec": {"Labels": labels, "Mode": stored}}
     resources = [("swarm:index:Service", state)]
-    monkeypatch.setattr(present, "_read_resources", lambda: resources)
+    monkeypatch.setattr(present, "read_resources", lambda: resources)
 
     read = _read(
         _write(tmp_path, {"mode": mode, "labels": labels}), host_image="flatcar"
