@@ -54,15 +54,12 @@ def traffic(env):
     with load.Load(8080, fresh=2, kept=0, host=env.address) as running:
         yield
         running.wait_for_more(20)
-    print(f"{running.tally.requests} requests")
     assert running.tally.failures == []
 
 
 def up(env, text, check=True):
     (env.folder / "hosts.yaml").write_text(text)
-    output = env.make("up", check=check)
-    print(output)
-    return output
+    return env.make("up", check=check)
 
 
 def run(env, script):

@@ -41,7 +41,7 @@ def test_files_change_in_place_and_other_keys_replace_hosts(stack, file):
     in_place = stack.project._run("preview", "--diff").stdout
     update = stack.project.up()
     file.write_text(second.replace("echo", "printf") + "timezone: UTC")
-    replacing = stack.project._run("preview", "--diff").stdout
+    replacing = stack.project._run("preview").stdout
 
     assert list_types(update) == {"HostSoftware"}
     assert set(re.findall(r"Replaces '(.+)-\w+': (.+)\.", replacing)) == {

@@ -214,7 +214,7 @@ def with_daemon(settings):
         ("debian-13", "runcmd: ['false', 'true']", "runcmd of hostConfig has failed"),
         ("debian-13", "bootcmd: ['false', 'true']", "bootcmd"),
         ("debian-13", "packages: [helo]", "helo"),
-        ("debian-13", with_daemon({"registry-mirror": []}), "registry-mirror"),
+        ("debian-13", with_daemon({"registry-mirors": []}), "registry-mirors"),
         (
             "debian-13",
             with_daemon({"default-runtime": "x", "runtimes": {"x": {"path": "/x"}}}),
@@ -226,5 +226,4 @@ def with_daemon(settings):
 def test_a_new_host_fails_with_the_mistake(start, offer, text, sentence):
     failure = find_failure(start(text, offer))
 
-    print(failure)
     assert sentence in failure
