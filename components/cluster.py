@@ -166,7 +166,7 @@ class Cluster:
 
         # All that can be refused is refused before the first resource is declared.
         self._check_engine(name)
-        _ = self._host_options.cloud_config
+        _ = self._host_options.cloud_config  # Reads and checks the user's file.
         self._applications = applications.read(
             args.get("applications", {}),
             self._plan,
