@@ -59,9 +59,8 @@ _USE_SERVICE = f"""\
 Description=Processor time of containers, for the swarm's leader
 CollectMode=inactive-or-failed
 [Service]
-ExecStart=/bin/sh {_FOLDER}/use.sh
+ExecStart=/bin/sh {_FOLDER}/use.sh /sys/fs/cgroup
 StandardOutput=socket
-WorkingDirectory=/sys/fs/cgroup
 DynamicUser=yes
 RuntimeMaxSec=10
 LogLevelMax=notice

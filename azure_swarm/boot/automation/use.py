@@ -11,7 +11,7 @@ from azure_swarm.boot.automation.engine import Object
 PORT = 9181
 """Where each host tells the leader how much processor time its containers have used."""
 
-_SECONDS = 2
+_SECONDS = 4
 _THREADS = 32
 _ANSWER = re.compile(r"(\d+\.\d+)\n(.*)end\n", re.DOTALL)
 _COUNTER = re.compile(r"([0-9a-f]{64})(?:\.scope)?/[a-z.]+:(usage_usec )?(\d+)\n")
@@ -74,5 +74,6 @@ def _ask(node: Object) -> str:
         with socket.create_connection((address, PORT), _SECONDS) as connection:
             with connection.makefile(errors="replace") as stream:
                 return stream.read()
-    except OSError:
+    except OSError as error:
+        print(f"{address} does not report its containers: {error}")
         return ""

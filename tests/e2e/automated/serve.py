@@ -12,6 +12,7 @@ with contextlib.suppress(KeyboardInterrupt):
     while True:
         connection, _ = server.accept()
         with connection, contextlib.suppress(OSError):
+            connection.settimeout(1)
             connection.recv(4096)
             end = time.process_time() + 0.005
             while time.process_time() < end:

@@ -274,7 +274,7 @@ def test_the_script_of_hosts_reads_both_versions_of_cgroups(tmp_path):
         (tmp_path / path).write_text(text)
 
     answer = subprocess.check_output(
-        ["sh", "-c", software.read_file("use.sh")], cwd=tmp_path, text=True
+        ["sh", "-c", software.read_file("use.sh"), "sh", tmp_path], text=True
     )
 
     assert {key: reading.used for key, reading in use.parse(answer).items()} == {
