@@ -67,10 +67,7 @@ class Runs:
         return [task["Status"]["State"] for task in tasks]
 
     def wait_for(self, minute):
-        seconds = (minute + 1) * 60 - time.time()
-        waiting.wait_for(
-            lambda: "complete" in self.list_states(minute), seconds, "a run"
-        )
+        waiting.wait_for(lambda: "complete" in self.list_states(minute), 180, "a run")
 
 
 class Clients:
@@ -174,7 +171,8 @@ def test_up_keeps_a_number_within_the_range(env):
 
 
 def test_ten_times_the_load_is_answered_within_a_minute_while_up_runs(env):
-    env.edit(FILE, lambda text: text.replace("RELEASE: second", "RELEASE: third"))
+    # So that `up` writes the very service that is growing.
+    env.edit(FILE, lambda text: text.replace("cpu-target: 60%", "cpu-target: 55%"))
     counts = [count_replicas(env, "app_web")]
 
     def watch():
@@ -189,6 +187,7 @@ def test_ten_times_the_load_is_answered_within_a_minute_while_up_runs(env):
             code, output = up.finish()
 
     assert code == 0, output
+    assert "app_web updated" in output
     seconds = max(clients.lost_at) - began
     print(f"replicas {list(dict.fromkeys(counts))}, all answered after {seconds:.0f} s")
     assert seconds < 60
@@ -226,6 +225,8 @@ def test_the_program_outlives_the_engine_and_the_quorum(env):
     waiting.wait_for(lambda: "The engine" in run(env, leader, log), 90, "an error")
     for host in others:
         run(env, host, "systemctl start --no-block docker")
+    for host in others:
+        run(env, host, "timeout 120 sh -c 'until docker node ls; do sleep 1; done'")
 
     Runs(env, leader, "app_tick").wait_for(int(time.time() // 60) + 1)
     assert [run(env, host, read) for host in MANAGERS] == processes

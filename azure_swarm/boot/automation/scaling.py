@@ -14,12 +14,13 @@ _UNFINISHED = ("updating", "paused", "rollback_started", "rollback_paused")
 class Scaler:
     """Decides for one service, and remembers what it has needed lately.
 
-    In doubt, it needs what it has. So a new leader, a write by anybody and a missing
-    measurement each keep it from shrinking for five minutes.
+    In doubt, it needs what it has. So a new leader, a number that somebody else has set
+    and a missing measurement each keep it from shrinking for five minutes.
     """
 
     def __init__(self) -> None:
         self._version: Object = {}
+        self._replicas: int | None = None
         self._needs: dict[float, int] = {}
 
     def decide(
@@ -56,8 +57,10 @@ class Scaler:
         # Only tasks that work count, so that it doesn't go on doubling on full hosts.
         each = target * automation.get_cpu_limit(spec)
         need = max(1, min(math.ceil(sum(measured) / each), 2 * len(measured)))
-        if not measured or len(measured) < len(placed):
+        if not measured or len(measured) < len(placed) or replicas != self._replicas:
             need = max(need, replicas)
+        self._replicas = replicas
+        self._remember(need, now)
 
         # Just after a write, its update may not show yet.
         is_written = service["Version"] != self._version
@@ -66,14 +69,12 @@ class Scaler:
         # Whoever has set a number outside the range, such as 0, means it.
         is_outside = allowed.clamp(replicas) != replicas
         if is_written or is_updating or is_outside:
-            self._remember(replicas, now)
             return None
 
-        self._remember(need, now)
         if need <= replicas:
             need = min(replicas, max(self._needs.values()))
-        need = allowed.clamp(need)
-        return None if need == replicas else need
+        self._replicas = allowed.clamp(need)
+        return None if self._replicas == replicas else self._replicas
 
     def _remember(self, need: int, now: float) -> None:
         self._needs[now] = need

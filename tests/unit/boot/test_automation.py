@@ -177,12 +177,11 @@ def decide(scaler, now, shares, replicas=None, version=1, update=None):
     return scaler.decide(service, tasks, processors, now)
 
 
-@pytest.fixture
-def scaler():
-    """One that has seen the service long ago."""
-    made = scaling.Scaler()
-    decide(made, -1000, [0, 0])
-    return made
+def make_scaler(replicas):
+    """Return one that has seen the service long ago."""
+    scaler = scaling.Scaler()
+    decide(scaler, -1000, [0] * replicas)
+    return scaler
 
 
 @pytest.mark.parametrize(
@@ -205,25 +204,29 @@ def scaler():
         (["pending"] * 4, None),
     ],
 )
-def test_the_replicas_follow_the_use(scaler, shares, replicas):
-    assert decide(scaler, 0, shares) == replicas
+def test_the_replicas_follow_the_use(shares, replicas):
+    assert decide(make_scaler(len(shares)), 0, shares) == replicas
 
 
 @pytest.mark.parametrize(
     "last", [[0.5] * 4, [0, 0, 0, None]], ids=["busy", "not measured"]
 )
-def test_a_service_shrinks_after_five_quiet_minutes(scaler, last):
+def test_a_service_shrinks_after_five_quiet_minutes(last):
+    scaler = make_scaler(4)
     decide(scaler, 0, last)
 
     assert decide(scaler, 295, [0] * 4) is None
     assert decide(scaler, 300, [0] * 4) == 2
 
 
-def test_a_service_shrinks_to_the_most_that_it_has_needed_lately(scaler):
+def test_a_service_shrinks_to_the_most_that_it_has_needed_lately():
+    scaler = make_scaler(8)
     decide(scaler, 0, [0.5] * 8)
     decide(scaler, 100, [0.25] * 8)
 
     assert decide(scaler, 300, [0] * 8) == 4
+    assert decide(scaler, 305, [0] * 4, version=2) is None
+    assert decide(scaler, 400, [0] * 4, version=2) == 2
 
 
 def test_a_new_leader_waits_five_minutes_before_it_shrinks():
@@ -232,13 +235,17 @@ def test_a_new_leader_waits_five_minutes_before_it_shrinks():
     assert [decide(new, now, [0] * 4) for now in (0, 295, 300)] == [None, None, 2]
 
 
-def test_a_number_that_somebody_has_set_stays_for_five_minutes(scaler):
+def test_a_number_that_somebody_has_set_stays_for_five_minutes():
+    scaler = make_scaler(2)
+
     decided = [decide(scaler, now, [0] * 9, version=2) for now in (0, 295, 300)]
 
     assert decided == [None, None, 2]
 
 
-def test_nothing_is_written_in_the_round_after_a_write(scaler):
+def test_nothing_is_written_in_the_round_after_a_write():
+    scaler = make_scaler(2)
+
     assert [decide(scaler, now, [1, 1], version=2) for now in (0, 5)] == [None, 4]
 
 
@@ -253,13 +260,13 @@ def test_nothing_is_written_in_the_round_after_a_write(scaler):
         ("rollback_completed", 4),
     ],
 )
-def test_nothing_is_written_until_an_update_has_ended(scaler, update, replicas):
-    assert decide(scaler, 0, [1, 1], update=update) == replicas
+def test_nothing_is_written_until_an_update_has_ended(update, replicas):
+    assert decide(make_scaler(2), 0, [1, 1], update=update) == replicas
 
 
 @pytest.mark.parametrize("shares", [[], [1], [0] * 30])
-def test_a_number_outside_the_range_stays(scaler, shares):
-    assert decide(scaler, 0, shares) is None
+def test_a_number_outside_the_range_stays(shares):
+    assert decide(make_scaler(len(shares)), 0, shares) is None
 
 
 def test_the_script_of_hosts_reads_both_versions_of_cgroups(tmp_path):
