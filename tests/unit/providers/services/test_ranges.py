@@ -161,6 +161,18 @@ def test_full_hosts_do_not_fail_an_update(shop, order):
     assert (set(shop.images), shop.replicas) == ({"web@sha256:2"}, 12)
 
 
+def test_an_update_that_full_hosts_hold_up_is_brought_to_its_end(shop):
+    shop.scale(12)
+    shop.provider.delete(shop.nodes["worker-0"])
+    shop.scale(12)
+    assert shop.stored["UpdateStatus"]["State"] == "updating"
+
+    shop.update()
+    shop.scale(shop.replicas)
+
+    assert (shop.stored["UpdateStatus"], shop.replicas) == (None, 12)
+
+
 def test_tasks_that_fit_nowhere_cost_one_old_task_and_not_the_number(shop):
     shop.scale(5)
     shop.objects.faults |= {node.id: "full" for node in shop.nodes.values()}
