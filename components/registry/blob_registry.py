@@ -140,6 +140,7 @@ class BlobRegistry(pulumi.ComponentResource):
             {
                 "host": host.host_name,
                 "docker_version": host.docker_version,
+                "boot_config": host.boot_config,
                 "drain_seconds": self._balancer.drain_seconds,
             },
             pulumi.ResourceOptions(

@@ -32,6 +32,9 @@ def test_all_hosts_but_the_jump_host_get_the_file(file):
         "registry": True,
         "net-jump": False,
     }
+    # Without this record, an edit of a file would replace the host.
+    ready = [item for item in deployment.resources if item.name.endswith("-ready")]
+    assert [list(item.inputs["bootConfig"]) for item in ready] == [["timezone"]] * 4
 
 
 def test_flatcar_is_refused():
