@@ -160,7 +160,7 @@ test-day-two: setup ## Change everything and follow the runbooks under load, and
 test-engines: setup ## Run the contract suite and a part of day two on Docker 20.10, 26, 28 and 29 (ENGINE=28.5.2: on one)
 	@set -e; for ENGINE in $${ENGINE:-20.10 26.1 28.5.2 29.8.1}; do \
 		export ENGINE; $(python) -m tests.engines; \
-		$(python) -m pytest tests/sandbox/test_contract.py; \
+		$(python) -m pytest tests/sandbox/test_contract.py tests/sandbox/compose/test_commands.py; \
 		$(python) -m pytest -m every_engine tests/day_two; \
 	done
 

@@ -21,6 +21,7 @@ _FOLDER = "/usr/local/lib/azure-swarm/automation"
 _MODULES = (
     "boot/automation/__main__.py",
     "boot/automation/engine.py",
+    "boot/automation/history.py",
     "boot/automation/jobs.py",
     "boot/automation/scaling.py",
     "boot/automation/use.py",

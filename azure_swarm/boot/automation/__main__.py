@@ -7,7 +7,7 @@ one version. So it does no harm if two hosts believe that they lead.
 import datetime
 import time
 
-from azure_swarm.boot.automation import engine, jobs, scaling, use
+from azure_swarm.boot.automation import engine, history, jobs, scaling, use
 from azure_swarm.engine_api import automation
 
 _UTC = datetime.timezone.utc  # noqa: UP017
@@ -29,9 +29,10 @@ class Leader:
         nodes: list[engine.Object],
         now: datetime.datetime,
     ) -> None:
-        """Start the jobs that are due, and report those that have failed."""
+        """Start the jobs that are due, report failed ones, and remove old runs."""
         down = {node["ID"] for node in nodes if node["Status"]["State"] == "down"}
         failed = {}
+        old = []
         for service in services:
             spec = service["Spec"]
             schedule = automation.find_schedule(spec)
@@ -46,7 +47,15 @@ class Leader:
                 size = automation.get_run_size(spec)
                 counts = {"MaxConcurrent": size, "TotalCompletions": size}
                 self._write(service, {"ReplicatedJob": counts}, "started")
+                old += history.list_old(tasks)
         jobs.write_metrics(failed)
+
+        # If this fails, the next run of each job tries again.
+        try:
+            for task_id in old:
+                history.remove(task_id)
+        except engine.EngineError as error:
+            print(error)
 
     def scale(
         self,

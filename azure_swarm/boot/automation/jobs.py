@@ -11,7 +11,7 @@ METRICS_FILE = pathlib.Path("/var/lib/azure-swarm/metrics/jobs.prom")
 
 _CATCH_UP = datetime.timedelta(hours=1)
 _FAILED = ("failed", "rejected")
-_ENDED = ("complete", "shutdown", "orphaned", *_FAILED)
+ENDED = ("complete", "shutdown", "orphaned", *_FAILED)
 
 
 def is_due(service: Object, schedule: cron.Schedule, now: datetime.datetime) -> bool:
@@ -32,7 +32,7 @@ def is_running(service: Object, tasks: Iterable[Object], down: Collection[str]) 
     A task on a node that is `down` does not count: swarm would wait a day for it.
     """
     for task in _list_last_run(service, tasks):
-        if task["Status"]["State"] not in _ENDED and task.get("NodeID") not in down:
+        if task["Status"]["State"] not in ENDED and task.get("NodeID") not in down:
             return True
     return False
 

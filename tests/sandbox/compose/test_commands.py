@@ -1,11 +1,13 @@
-"""`make status`, `doctor` and `restart` with a scheduled job, on a real engine."""
+"""A scheduled job on a real engine: `make status`, `doctor`, `restart`, and old runs."""
 
 import asyncio
 import shlex
 
 import pytest
 
+from azure_swarm.boot import automation
 from azure_swarm.providers import kit
+from tests import waiting
 from tests.sandbox.compose import real_engine, real_hosts, real_stack
 from tests.unit.operate.health import test_inspection, test_jobs
 from tools.operate.cloud import Cloud
@@ -119,3 +121,26 @@ def test_a_job_is_followed_from_its_creation_to_a_failure_and_its_repair(shop):
     since = shlex.split(finding.command)[-1].removeprefix("SINCE=")
     log = shop.engine.docker("service", "logs", "--since", since, "shop_cleanup")
     assert "no such table" in log
+
+
+def remove_as_the_leader(engine, task_id):
+    write = 'mkdir -p "${0%/*}"; printf %s "$1" >"$0"'
+    for path, text in automation.list_files().items():
+        if path.endswith(".py"):
+            engine.execute("sh", "-c", write, path, text)
+    program = (
+        f"from azure_swarm.boot.automation import history; history.remove({task_id!r})"
+    )
+    folder = "/usr/local/lib/azure-swarm/automation"
+    engine.execute("env", f"PYTHONPATH={folder}", "python3", "-c", program)
+
+
+def test_the_leader_can_remove_a_run_with_its_container(shop):
+    shop.up("echo cleaned")
+    shop.restart("cleanup")
+    (task,) = shop.engine.get("/tasks")
+
+    remove_as_the_leader(shop.engine, task["ID"])
+
+    assert shop.engine.get("/tasks") == []
+    waiting.wait_for(lambda: not shop.engine.docker("ps", "-aq"), 60, "no container")

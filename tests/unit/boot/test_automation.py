@@ -16,7 +16,7 @@ import pytest
 from azure_swarm import boot
 from azure_swarm.boot import automation, software, upkeep
 from azure_swarm.boot.automation import __main__ as program
-from azure_swarm.boot.automation import engine, jobs, scaling, use
+from azure_swarm.boot.automation import engine, history, jobs, scaling, use
 
 NODES = [
     {"ID": "up", "Status": {"State": "ready"}},
@@ -108,6 +108,19 @@ def test_a_job_starts_once_for_its_time_and_up_to_an_hour_late(last, now, starte
 )
 def test_a_job_does_not_start_while_it_runs(task, started):
     assert bool(start([make_job()], tasks=[task])) == started
+
+
+def test_a_start_removes_what_has_ended_before_the_last_ten_runs(monkeypatch):
+    removed = []
+    monkeypatch.setattr(history, "remove", removed.append)
+    tasks = [{**make_run("complete", iteration=run), "ID": run} for run in range(13)]
+    tasks[1]["Status"]["State"] = "running"
+
+    start([make_job()], "02:30:00", tasks)
+    assert removed == []
+
+    start([make_job()], "03:00:00", tasks)
+    assert removed == [0, 2]
 
 
 def test_other_services_do_not_keep_a_job_from_starting():

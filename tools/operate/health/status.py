@@ -388,7 +388,7 @@ def _list_tasks(swarm: Swarm) -> list[dict[str, str]]:
         if task["DesiredState"] not in ("running", "complete"):
             continue
         service = names.get(task["ServiceID"], "")
-        # Swarm keeps the tasks of all earlier runs.
+        # The tasks of earlier runs stay.
         if service in scheduled and not judgement.list_alive([task], swarm.nodes):
             continue
         slot = task.get("Slot")
