@@ -14,6 +14,7 @@ from tests.sandbox.azure import USER, make_rule, run_sandbox
 
 PORT = 8080
 HOST_PORT = 8081
+TIMED_OUT = "wget: download timed out"
 # An emulated machine is ten times slower.
 SECONDS = 300
 # The equivalent of `ports: ["8080:80"]`. The answer is /etc/hostname, which Docker
@@ -68,14 +69,20 @@ def test_a_published_port_answers_on_the_node(node):
     assert answer == "web"
 
 
-@pytest.mark.parametrize("port", [PORT, HOST_PORT], ids=["ingress", "host"])
-def test_a_task_reaches_a_published_port_at_the_address_of_its_own_node(node, port):
+def ask_from_a_task(node, port):
     task = node.run("docker ps --quiet --filter name=web")
     url = f"http://{node.address}:{port}/hostname"
+    return node.run(f"docker exec {task} /busybox wget -T 20 -qO- {url} 2>&1 || true")
 
-    answer = node.run(f"docker exec {task} /busybox wget -T 20 -qO- {url}")
 
-    assert answer == "web"
+def test_a_task_reaches_an_ingress_port_of_its_own_node_before_docker_29_8(node):
+    expected = TIMED_OUT if engines.choose().version == "29.8.1" else "web"
+
+    assert ask_from_a_task(node, PORT) == expected
+
+
+def test_a_task_does_not_reach_a_host_port_of_its_own_node(node):
+    assert ask_from_a_task(node, HOST_PORT) == TIMED_OUT
 
 
 @pytest.mark.usefixtures("node")
