@@ -10,7 +10,7 @@ from collections.abc import Mapping
 from typing import Any
 
 from azure_swarm.providers.swarm.transport.hosts import EngineError
-from tests.doubles import memory_engine, memory_swarm, memory_tasks, virtual_time
+from tests.doubles import memory_engine, memory_swarm, memory_tasks
 
 _KINDS = ("networks", "configs", "secrets", "services")
 
@@ -197,10 +197,7 @@ class Objects:
             "ReplicatedJob" in service["Spec"]["Mode"]
             or "GlobalJob" in service["Spec"]["Mode"]
         ):
-            service["JobStatus"] = {
-                "JobIteration": {"Index": self.swarm.version},
-                "LastExecution": virtual_time.format_time(),
-            }
+            service["JobStatus"] = {"JobIteration": {"Index": self.swarm.version}}
 
     def _refuse_taken_ports(self, spec: dict[str, Any], service_id: str) -> None:
         for service in self.stored["services"].values():
