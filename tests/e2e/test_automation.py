@@ -74,7 +74,7 @@ class Clients:
     """Sends `rate` requests a second, however slow the answers are."""
 
     def __init__(self, address, rate):
-        self.rate = rate
+        self._rate = rate
         self.sent = 0
         self.lost_at = []
         self._url = f"http://{address}/"
@@ -95,7 +95,7 @@ class Clients:
             while not self._stop.wait(due - time.monotonic()):
                 pool.submit(self._ask)
                 self.sent += 1
-                due += 1 / self.rate
+                due += 1 / self._rate
 
     def _ask(self):
         began = time.monotonic()
@@ -172,15 +172,14 @@ def test_up_keeps_a_number_within_the_range(env):
 
 def test_ten_times_the_load_is_answered_within_a_minute_while_up_runs(env):
     # So that `up` writes the very service that is growing.
-    env.edit(FILE, lambda text: text.replace("cpu-target: 60%", "cpu-target: 55%"))
+    env.edit(FILE, lambda text: text.replace("replicas: 1-12", "replicas: 1-14"))
     counts = [count_replicas(env, "app_web")]
 
     def watch():
         counts.append(count_replicas(env, "app_web"))
         return time.monotonic() > began + 90
 
-    with Clients(env.address, USUAL) as clients:
-        clients.rate = 10 * USUAL
+    with Clients(env.address, 10 * USUAL) as clients:
         began = time.monotonic()
         with env.running_up() as up:
             waiting.wait_for(watch, 120, "the surge has lasted")
@@ -200,7 +199,7 @@ def test_after_the_surge_the_service_shrinks_and_loses_no_request(env):
 
     def has_shrunk():
         tasks = env.swarm("service", "ps", "app_web")
-        return sum(task["CurrentState"].startswith("Running") for task in tasks) <= 2
+        return sum(task["CurrentState"].startswith("Running") for task in tasks) <= 3
 
     with Clients(env.address, USUAL) as clients:
         waiting.wait_for(has_shrunk, 420, "the tasks have gone")

@@ -1,12 +1,13 @@
 """How many replicas a service should have. Pure."""
 
 import math
-from collections.abc import Iterable, Mapping
+from collections.abc import Iterable, Mapping, Sequence
 
 from azure_swarm.boot.automation.engine import Object
 from azure_swarm.engine_api import automation
 
 _QUIET_SECONDS = 300
+_FULL = 0.9
 # A write would make swarm forget the update, its failure, and what to roll back to.
 _UNFINISHED = ("updating", "paused", "rollback_started", "rollback_paused")
 
@@ -54,9 +55,7 @@ class Scaler:
             if status["State"] == "running" and container in processors:
                 measured.append(processors[container])
 
-        # Only tasks that work count, so that it doesn't go on doubling on full hosts.
-        each = target * automation.get_cpu_limit(spec)
-        need = max(1, min(math.ceil(sum(measured) / each), 2 * len(measured)))
+        need = _count_need(measured, automation.get_cpu_limit(spec), target)
         if not measured or len(measured) < len(placed) or replicas != self._replicas:
             need = max(need, replicas)
         self._replicas = replicas
@@ -81,3 +80,17 @@ class Scaler:
         for time in list(self._needs):
             if time <= now - _QUIET_SECONDS:
                 del self._needs[time]
+
+
+def _count_need(measured: Sequence[float], limit: float, target: float) -> int:
+    """Return how many tasks would meet the target, up to twice those that were measured.
+
+    So it does not go on doubling while tasks start, or find no host.
+    """
+    doubled = 2 * len(measured)
+    # A task at its limit does not show how much more it would use.
+    full = [used for used in measured if used > max(_FULL, target) * limit]
+    if len(full) > len(measured) / 2:
+        return doubled
+    need = math.ceil(sum(measured) / (target * limit))
+    return max(1, min(need, doubled))

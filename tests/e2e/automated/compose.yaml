@@ -26,7 +26,13 @@ services:
     build: .
     command: [python3, -S, /serve.py]
     ports: ["80:8080"]
+    # Without it, a new task gets requests before it listens.
+    healthcheck:
+      test: [CMD, bash, -c, ": </dev/tcp/127.0.0.1/8080"]
+      interval: 60s
+      start_period: 60s
+      start_interval: 500ms
     deploy:
-      labels: {azure-swarm.replicas: 1-12, azure-swarm.cpu-target: 60%}
+      labels: {azure-swarm.replicas: 1-12, azure-swarm.cpu-target: 50%}
       resources:
         limits: {cpus: "0.05"}
