@@ -22,6 +22,7 @@ class Scaler:
     def __init__(self) -> None:
         self._version: Object = {}
         self._replicas: int | None = None
+        self._running: set[str] = set()
         self._needs: dict[float, int] = {}
 
     def decide(
@@ -48,12 +49,15 @@ class Scaler:
             for task in tasks
             if task["DesiredState"] in ("ready", "running") and task.get("NodeID")
         ]
-        measured = []
-        for task in placed:
-            status = task["Status"]
-            container = status.get("ContainerStatus", {}).get("ContainerID")
-            if status["State"] == "running" and container in processors:
-                measured.append(processors[container])
+        running = {
+            task["Status"].get("ContainerStatus", {}).get("ContainerID")
+            for task in placed
+            if task["Status"]["State"] == "running"
+        }
+        # A task that has started since the last round has not had its share of the work.
+        working = running & self._running
+        self._running = running
+        measured = [processors[key] for key in working if key in processors]
 
         need = _count_need(measured, automation.get_cpu_limit(spec), target)
         if not measured or len(measured) < len(placed) or replicas != self._replicas:

@@ -245,6 +245,14 @@ def test_a_number_that_somebody_has_set_stays_for_five_minutes():
     assert decided == [None, None, 2]
 
 
+def test_a_task_counts_once_it_has_run_for_a_whole_round():
+    scaler = make_scaler(2)
+    decide(scaler, 0, [1, "starting"])
+
+    assert decide(scaler, 5, [1, 0.3]) is None
+    assert decide(scaler, 10, [1, 1]) == 4
+
+
 def test_nothing_is_written_in_the_round_after_a_write():
     scaler = make_scaler(2)
 
