@@ -4,6 +4,7 @@ import concurrent.futures
 import contextlib
 import json
 import os
+import re
 import socket
 import threading
 import time
@@ -173,25 +174,26 @@ def test_up_keeps_a_number_within_the_range(env):
 def test_ten_times_the_load_is_answered_within_a_minute_while_up_runs(env):
     # So that `up` writes the very service that is growing.
     env.edit(FILE, lambda text: text.replace("replicas: 1-12", "replicas: 1-14"))
-    counts = [count_replicas(env, "app_web")]
+    leader = find_leader(env)
+    assert count_replicas(env, "app_web") == 1
+    log = f"journalctl --unit swarm-automation --since @{time.time():.0f}"
 
-    def watch():
-        counts.append(count_replicas(env, "app_web"))
-        return time.monotonic() > began + 90
-
+    # Asking the swarm meanwhile would take the processors that new tasks need.
     with Clients(env.address, 10 * USUAL) as clients:
         began = time.monotonic()
         with env.running_up() as up:
-            waiting.wait_for(watch, 120, "the surge has lasted")
+            waiting.wait_for(lambda: clients.sent > 90 * 10 * USUAL, 120, "the surge")
             code, output = up.finish()
 
     assert code == 0, output
     assert "app_web updated" in output
+    steps = re.findall(r"app_web: scaled to (\d+)", run(env, leader, log))
+    counts = [int(step) for step in steps]
     seconds = max(clients.lost_at) - began
-    print(f"replicas {list(dict.fromkeys(counts))}, all answered after {seconds:.0f} s")
+    print(f"replicas {counts}, all answered after {seconds:.0f} s")
     assert seconds < 60
-    assert counts[0] == 1
-    assert counts == sorted(counts)
+    assert counts == sorted(set(counts))
+    assert count_replicas(env, "app_web") >= counts[-1]
 
 
 def test_after_the_surge_the_service_shrinks_and_loses_no_request(env):
