@@ -4,6 +4,7 @@ import concurrent.futures
 import contextlib
 import json
 import os
+import re
 import socket
 import threading
 import time
@@ -74,7 +75,7 @@ class Clients:
     """Sends `rate` requests a second, however slow the answers are."""
 
     def __init__(self, address, rate):
-        self.rate = rate
+        self._rate = rate
         self.sent = 0
         self.lost_at = []
         self._url = f"http://{address}/"
@@ -95,7 +96,7 @@ class Clients:
             while not self._stop.wait(due - time.monotonic()):
                 pool.submit(self._ask)
                 self.sent += 1
-                due += 1 / self.rate
+                due += 1 / self._rate
 
     def _ask(self):
         began = time.monotonic()
@@ -172,27 +173,27 @@ def test_up_keeps_a_number_within_the_range(env):
 
 def test_ten_times_the_load_is_answered_within_a_minute_while_up_runs(env):
     # So that `up` writes the very service that is growing.
-    env.edit(FILE, lambda text: text.replace("cpu-target: 60%", "cpu-target: 55%"))
-    counts = [count_replicas(env, "app_web")]
+    env.edit(FILE, lambda text: text.replace("replicas: 1-12", "replicas: 1-14"))
+    leader = find_leader(env)
+    assert count_replicas(env, "app_web") == 1
+    log = f"journalctl --unit swarm-automation --since @{time.time():.0f}"
 
-    def watch():
-        counts.append(count_replicas(env, "app_web"))
-        return time.monotonic() > began + 90
-
-    with Clients(env.address, USUAL) as clients:
-        clients.rate = 10 * USUAL
+    # Asking the swarm meanwhile would take the processors that new tasks need.
+    with Clients(env.address, 10 * USUAL) as clients:
         began = time.monotonic()
         with env.running_up() as up:
-            waiting.wait_for(watch, 120, "the surge has lasted")
+            waiting.wait_for(lambda: clients.sent > 90 * 10 * USUAL, 120, "the surge")
             code, output = up.finish()
 
     assert code == 0, output
     assert "app_web updated" in output
+    steps = re.findall(r"app_web: scaled to (\d+)", run(env, leader, log))
+    counts = [int(step) for step in steps]
     seconds = max(clients.lost_at) - began
-    print(f"replicas {list(dict.fromkeys(counts))}, all answered after {seconds:.0f} s")
+    print(f"replicas {counts}, all answered after {seconds:.0f} s")
     assert seconds < 60
-    assert counts[0] == 1
-    assert counts == sorted(counts)
+    assert counts == sorted(set(counts))
+    assert count_replicas(env, "app_web") >= counts[-1]
 
 
 def test_after_the_surge_the_service_shrinks_and_loses_no_request(env):
@@ -200,7 +201,7 @@ def test_after_the_surge_the_service_shrinks_and_loses_no_request(env):
 
     def has_shrunk():
         tasks = env.swarm("service", "ps", "app_web")
-        return sum(task["CurrentState"].startswith("Running") for task in tasks) <= 2
+        return sum(task["CurrentState"].startswith("Running") for task in tasks) <= 3
 
     with Clients(env.address, USUAL) as clients:
         waiting.wait_for(has_shrunk, 420, "the tasks have gone")

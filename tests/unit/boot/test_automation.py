@@ -204,6 +204,8 @@ def make_scaler(replicas):
         ([0.7, 0.7], 3),
         ([1, 1], 4),
         ([1.2, 1.2], 4),
+        ([1, 1, 1, 0], 8),
+        ([1, 1, 0, 0], None),
         ([1] * 16, 20),
         ([1] * 20, None),
         ([0.25] * 8, 4),
@@ -254,6 +256,14 @@ def test_a_number_that_somebody_has_set_stays_for_five_minutes():
     decided = [decide(scaler, now, [0] * 9, version=2) for now in (0, 295, 300)]
 
     assert decided == [None, None, 2]
+
+
+def test_a_task_counts_once_it_has_run_for_a_whole_round():
+    scaler = make_scaler(2)
+    decide(scaler, 0, [1, "starting"])
+
+    assert decide(scaler, 5, [1, 0.3]) is None
+    assert decide(scaler, 10, [1, 1]) == 4
 
 
 def test_nothing_is_written_in_the_round_after_a_write():
