@@ -9,7 +9,7 @@ from typing import Annotated, NotRequired
 
 import pulumi
 
-from azure_swarm import failures, sites, transformations
+from azure_swarm import compose, failures, sites, transformations
 from azure_swarm.arm import images
 from azure_swarm.boot import automation
 from azure_swarm.components import inputs, options, validators
@@ -246,9 +246,14 @@ class Cluster:
                 )
         return planned
 
+    @property
+    def models(self) -> Mapping[str, compose.StackSpec]:
+        """The applications' objects on the swarm, by application."""
+        return self._applications.models
+
     def _plan_automation(self) -> bool:
         """Return whether a service needs the managers to start or scale it."""
-        models = self._applications.models.values()
+        models = self.models.values()
         specs = [spec for model in models for spec in model.services.values()]
         if not automation.is_needed(specs):
             return False
