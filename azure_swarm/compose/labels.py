@@ -2,6 +2,8 @@
 
 import datetime
 import difflib
+import pathlib
+import zoneinfo
 from collections.abc import Callable
 from typing import Any, TypeVar
 
@@ -208,4 +210,17 @@ def _parse_schedule(text: str) -> cron.Schedule:
     schedule = cron.parse(text)
     if schedule.find_next(datetime.datetime.now(datetime.UTC)) is None:
         raise ValueError(f"expected a day that exists, found {text!r}")
+    zone = str(schedule.zone)
+    if _is_former_name(zone):
+        expected = "a zone's present name, such as America/New_York, which hosts know"
+        raise ValueError(f"expected {expected}, found {zone!r}")
     return schedule
+
+
+def _is_former_name(zone: str) -> bool:
+    """True for a name such as US/Eastern, which Debian 13 lacks."""
+    if zone in ("UTC", "GMT") or zone.startswith("Etc/"):
+        return False
+    tables = [pathlib.Path(folder, "zone.tab") for folder in zoneinfo.TZPATH]
+    listed = [table.read_text("utf-8").split() for table in tables if table.is_file()]
+    return bool(listed) and zone not in listed[0]

@@ -69,6 +69,7 @@ def test_a_service_starts_with_its_replicas_or_the_lower_number(
         (_ON, "", "labels must have swarm.cronjob.schedule beside"),
         (f"{_ON}, swarm.cronjob.schedule: 0 24 * * *", "", "an hour from 0 to 23"),
         (f"{_ON}, swarm.cronjob.schedule: 0 0 30 2 *", "", "a day that exists"),
+        (f"{_ON}, swarm.cronjob.schedule: TZ=US/Eastern @daily", "", "'US/Eastern'"),
         (f"{_ON}, swarm.cronjob.schedule: null", "", "expected five fields"),
         (_NIGHTLY, "mode: global", "deploy.mode must be replicated or replicated-job"),
         (_NIGHTLY, "replicas: 1", "deploy.replicas must be 0, since"),
