@@ -214,6 +214,16 @@ def test_after_the_surge_the_service_shrinks_and_loses_no_request(env):
     assert clients.lost_at == []
 
 
+def test_a_job_keeps_no_more_than_its_last_runs(env):
+    def list_ids():
+        return run(env, "manager-0", "docker service ps -q app_tick").split()
+
+    seen = set()
+    waiting.wait_for(lambda: seen.update(list_ids()) or len(seen) > 12, 900, "13 runs")
+
+    waiting.wait_for(lambda: len(list_ids()) == 11, 30, "ten runs and the newest")
+
+
 def test_the_program_outlives_the_engine_and_the_quorum(env):
     read = "systemctl show --value --property MainPID swarm-automation"
     leader = find_leader(env)
