@@ -16,14 +16,15 @@ ATTACH = "\nattach "
 """Only the script of a machine with disks contains this."""
 _LINKS = "/dev/disk/azure/data/by-lun"
 # All machines share this computer's loop devices. A device reports the path that its
-# file had when it was attached.
+# file had when it was attached. A machine may run its script twice at once, when that
+# changes during its boot, so the other run may have made a device meanwhile.
 _LIST = f"""\
 mv -T {SHARED}/disks {FOLDER} 2>/dev/null || true # As an earlier sandbox named it.
 list_devices() {{ # FILE
     for used in /sys/block/loop*/loop/backing_file; do
         if grep -q "/$1.img" "$used" 2>/dev/null; then
             device=${{used#/sys/block/}} device=/dev/${{device%/loop/*}}
-            [ -b "$device" ] || mknod "$device" b 7 "${{device#/dev/loop}}"
+            [ -b "$device" ] || mknod "$device" b 7 "${{device#/dev/loop}}" || [ -b "$device" ]
             echo "$device"
         fi
     done
@@ -38,13 +39,13 @@ attach() {{ # LUN FILE GIB
     while device=$(list_devices "$2") && [ -z "$device" ]; do
         # Another machine may take the same one.
         free=$(losetup -f) free=${{free%% *}}
-        [ -b "$free" ] || mknod "$free" b 7 "${{free#/dev/loop}}"
+        [ -b "$free" ] || mknod "$free" b 7 "${{free#/dev/loop}}" || [ -b "$free" ]
         losetup "$free" "{FOLDER}/$2.img" || true
     done
     losetup -c "$device"
     ln -sfn "$device" {_LINKS}/$1
 }}
-[ -e /dev/loop-control ] || mknod /dev/loop-control c 10 237
+[ -e /dev/loop-control ] || mknod /dev/loop-control c 10 237 || [ -e /dev/loop-control ]
 """
 
 
