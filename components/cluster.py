@@ -9,7 +9,7 @@ from typing import Annotated, NotRequired
 
 import pulumi
 
-from azure_swarm import compose, failures, sites, transformations
+from azure_swarm import failures, sites, transformations
 from azure_swarm.arm import images
 from azure_swarm.boot import automation
 from azure_swarm.components import inputs, options, validators
@@ -26,11 +26,12 @@ from azure_swarm.components.swarm import (
     applications,
     compose_stack,
     forwarding,
+    schedules,
     swarm_cluster,
     volume_disk,
 )
 from azure_swarm.components.swarm.sites import built_in, prerequisites
-from azure_swarm.engine_api import disk
+from azure_swarm.engine_api import ApiObject, disk
 from azure_swarm.providers.swarm import sdk
 
 _URLS = {80: "http://{address}", 443: "https://{address}"}
@@ -206,6 +207,11 @@ class Cluster:
         lock.StackLock(f"{self._prefix}cluster-lock", declared, opts, protect=locked)
 
     @property
+    def specs(self) -> list[ApiObject]:
+        """The ServiceSpecs of all applications."""
+        return schedules.list_specs(self._applications.models)
+
+    @property
     def urls(self) -> dict[str, pulumi.Output[str]]:
         """The addresses of the forwarded ports by service, such as `shop_edge:80` or
         `dns_server:53/udp`.
@@ -246,16 +252,9 @@ class Cluster:
                 )
         return planned
 
-    @property
-    def models(self) -> Mapping[str, compose.StackSpec]:
-        """The applications' objects on the swarm, by application."""
-        return self._applications.models
-
     def _plan_automation(self) -> bool:
         """Return whether a service needs the managers to start or scale it."""
-        models = self.models.values()
-        specs = [spec for model in models for spec in model.services.values()]
-        if not automation.is_needed(specs):
+        if not automation.is_needed(self.specs):
             return False
 
         if automation.USE_PORT in self._applications.ports:

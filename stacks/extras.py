@@ -88,9 +88,7 @@ def create_extras(settings: Settings, deployed: cluster.Cluster) -> None:
 def _read_monitoring(deployed: cluster.Cluster) -> compose_stack.ComposeFiles:
     """Read the application `monitoring`, with the alerts for jobs if one has a schedule."""
     files = [f"{_MONITORING_FOLDER}/compose.yaml"]
-    models = deployed.models.values()
-    specs = [spec for model in models for spec in model.services.values()]
-    if not any(map(automation.awaits_schedule, specs)):
+    if not any(map(automation.awaits_schedule, deployed.specs)):
         return compose_stack.read_compose_files(MONITORING, files)
 
     groups = []

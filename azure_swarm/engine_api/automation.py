@@ -100,6 +100,17 @@ def get_run_size(spec: _Spec) -> int:
     return _find_label(spec, RUN_SIZE, parse_run_size) or 1
 
 
+def make_run_mode(spec: _Spec) -> dict[str, Any]:
+    """Return the mode whose write starts a run of a scheduled job."""
+    size = get_run_size(spec)
+    return {"ReplicatedJob": {"MaxConcurrent": size, "TotalCompletions": size}}
+
+
+def get_run(task: Mapping[str, Any]) -> int:
+    """Return the number of the run that a job's task belongs to; later ones are higher."""
+    return int(task["JobIteration"].get("Index", 0))
+
+
 def find_range(spec: _Spec) -> Range | None:
     """Return the range of a replicated service."""
     if "Replicated" not in _get_part(spec, "Mode"):

@@ -40,7 +40,7 @@ def explain_cronjob(
     models: Mapping[str, compose.StackSpec],
 ) -> None:
     """Say which services the managers do not start, and how to change that."""
-    specs = _list_specs(models)
+    specs = list_specs(models)
     left = ", ".join(spec["Name"] for spec in specs if _is_left_to_cronjob(spec))
     if not left:
         return
@@ -59,7 +59,7 @@ def explain_cronjob(
 
 def refuse_on_flatcar(models: Mapping[str, compose.StackSpec]) -> None:
     """Raise a `ComponentError` for a service that needs the managers' program."""
-    for spec in filter(automation.needs_managers, _list_specs(models)):
+    for spec in filter(automation.needs_managers, list_specs(models)):
         is_job = automation.awaits_schedule(spec)
         label = automation.SCHEDULE if is_job else automation.CPU_TARGET
         raise inputs.ComponentError(
@@ -68,5 +68,6 @@ def refuse_on_flatcar(models: Mapping[str, compose.StackSpec]) -> None:
         )
 
 
-def _list_specs(models: Mapping[str, compose.StackSpec]) -> list[ApiObject]:
+def list_specs(models: Mapping[str, compose.StackSpec]) -> list[ApiObject]:
+    """List the ServiceSpecs of all applications."""
     return [spec for model in models.values() for spec in model.services.values()]

@@ -44,9 +44,7 @@ class Leader:
             if jobs.is_running(service, tasks, down):
                 continue
             if jobs.is_due(service, schedule, now):
-                size = automation.get_run_size(spec)
-                counts = {"MaxConcurrent": size, "TotalCompletions": size}
-                self._write(service, {"ReplicatedJob": counts}, "started")
+                self._write(service, automation.make_run_mode(spec), "started")
                 old += history.list_old(tasks)
         jobs.write_metrics(failed)
 

@@ -8,6 +8,7 @@ import subprocess
 from collections.abc import Sequence
 
 from azure_swarm.boot.automation import engine, jobs
+from azure_swarm.engine_api import automation
 
 _KEPT_RUNS = 10
 
@@ -22,12 +23,12 @@ _REMOVE_TASK = """
 
 def list_old(tasks: Sequence[engine.Object]) -> list[str]:
     """List the ids of the tasks that have ended before the last runs."""
-    runs = sorted({_get_run(task) for task in tasks})
+    runs = sorted({automation.get_run(task) for task in tasks})
     old = set(runs[:-_KEPT_RUNS])
     return [
         task["ID"]
         for task in tasks
-        if _get_run(task) in old and task["Status"]["State"] in jobs.ENDED
+        if automation.get_run(task) in old and task["Status"]["State"] in jobs.ENDED
     ]
 
 
@@ -44,7 +45,3 @@ def remove(task_id: str) -> None:
     if b"grpc-status: 0" not in answer.stdout:
         said = (answer.stderr or answer.stdout).decode(errors="replace")
         raise engine.EngineError(f"Task {task_id} stays: {' '.join(said.split())}")
-
-
-def _get_run(task: engine.Object) -> int:
-    return int(task["JobIteration"].get("Index", 0))

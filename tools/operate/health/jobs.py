@@ -89,8 +89,8 @@ def _find_last_run(tasks: Sequence[Plain], nodes: Sequence[Plain]) -> Run | None
     tasks = [task for task in tasks if task["DesiredState"] != "remove"]
     if not tasks:
         return None
-    newest = max(map(_get_iteration, tasks))
-    tasks = [task for task in tasks if _get_iteration(task) == newest]
+    newest = max(map(automation.get_run, tasks))
+    tasks = [task for task in tasks if automation.get_run(task) == newest]
     tasks.sort(key=lambda task: _read_time(task["CreatedAt"]))
     started = _read_time(tasks[0]["CreatedAt"])
 
@@ -106,10 +106,6 @@ def _find_last_run(tasks: Sequence[Plain], nodes: Sequence[Plain]) -> Run | None
         if task["Status"]["State"] != "complete":
             return Run(Result.FAILED, started, ended, task)
     return Run(Result.SUCCEEDED, started, ended)
-
-
-def _get_iteration(task: Plain) -> int:
-    return int(task["JobIteration"].get("Index", 0))
 
 
 def examine(observation: Observation, swarm: Swarm) -> list[Finding]:

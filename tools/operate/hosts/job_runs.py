@@ -70,8 +70,7 @@ async def run_job(
 
 
 def _set_counts(spec: dict[str, Any]) -> None:
-    size = automation.get_run_size(spec)
-    spec["Mode"]["ReplicatedJob"] = {"MaxConcurrent": size, "TotalCompletions": size}
+    spec["Mode"] = automation.make_run_mode(spec)
 
 
 def _get_iteration(service: ApiObject) -> Any:
