@@ -2,7 +2,6 @@
 
 import base64
 import contextlib
-import dataclasses
 import gzip
 import json
 import subprocess
@@ -49,12 +48,7 @@ def keys(azure):
     azure.create_security_group()
     azure.create_network()
     azure.create_subnet(natGateway={"id": azure.create_way_out().id})
-    key = asyncssh.generate_private_key("ssh-ed25519")
-    return dataclasses.replace(
-        host_keys.KEYS,
-        private=key.export_private_key().decode(),
-        public=key.export_public_key().decode(),
-    )
+    return host_keys.make_keys("host", asyncssh.generate_private_key("ssh-ed25519"))
 
 
 @pytest.fixture

@@ -1,7 +1,6 @@
 """What hosts upgrade by themselves: apt's own daily jobs, and an archive on the host."""
 
 import contextlib
-import dataclasses
 import pathlib
 import shlex
 
@@ -41,12 +40,7 @@ def keys(azure):
     azure.create_security_group()
     azure.create_network()
     azure.create_subnet()
-    key = asyncssh.generate_private_key("ssh-ed25519")
-    return dataclasses.replace(
-        host_keys.KEYS,
-        private=key.export_private_key().decode(),
-        public=key.export_public_key().decode(),
-    )
+    return host_keys.make_keys("host", asyncssh.generate_private_key("ssh-ed25519"))
 
 
 @pytest.fixture
