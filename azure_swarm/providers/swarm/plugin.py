@@ -3,6 +3,7 @@
 import sys
 from typing import TYPE_CHECKING
 
+import azure_swarm
 from azure_swarm import ssh
 from azure_swarm.providers import kit
 from azure_swarm.providers.kit import Plain, provider, server
@@ -158,7 +159,7 @@ def make_plugin(source: SwarmClientSource | None = None) -> provider.Plugin:
     precaution = snapshots.Precaution(azure)
     return provider.Plugin(
         name="swarm",
-        version="0.1.0",
+        version=azure_swarm.__version__,
         types=[
             keys.SshAuthority(),
             keys.HostIdentity(),

@@ -14,6 +14,7 @@ import pytest
 from google.protobuf import empty_pb2, json_format
 from pulumi.runtime.proto import provider_pb2
 
+import azure_swarm
 from azure_swarm.providers.kit import wire
 from azure_swarm.providers.swarm import plugin
 from tests.doubles.plugin_client import run_command
@@ -88,7 +89,9 @@ def test_the_virtual_environment_of_another_project_changes_nothing(tmp_path):
 
 
 def test_the_plugin_reports_its_version(swarm):
-    assert swarm.stub.GetPluginInfo(empty_pb2.Empty()).version == "0.1.0"
+    plugin_info = swarm.stub.GetPluginInfo(empty_pb2.Empty())
+
+    assert plugin_info.version == azure_swarm.__version__
 
 
 _TYPES: list[tuple[str, dict[str, Any], dict[str, Any]]] = [
