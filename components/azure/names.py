@@ -7,11 +7,9 @@ would replace everything. So the resources that have one ignore its changes.
 """
 
 import hashlib
-import os
 import re
 
 import pulumi
-import pulumi_azure_native as azure_native
 
 from azure_swarm.arm import catalogue
 
@@ -25,8 +23,6 @@ _PLAIN_PART = re.compile(r"[a-z0-9]+")
 # In OpenSSH's format, the data of every key begin with the length of the name of its type.
 _REAL_KEY = re.compile(r"\S+ AAAA")
 _SUBSCRIPTION = re.compile(r"/subscriptions/([^/]+)/")
-# By azure-native's names of the clouds.
-_DOMAINS = {"usgovernment": "azurecr.us", "china": "azurecr.cn"}
 
 
 def make_fresh_name(
@@ -110,22 +106,6 @@ def make_repository(stack: str, service: str) -> str:
         re.sub(r"[^a-z0-9]+", "-", part.lower()).strip("-") for part in (stack, service)
     )
     return name if name == readable else f"{readable}-{_hash([stack, service])}"
-
-
-def find_registry_server(wanted_name: str, name: str, server: str) -> str:
-    """Return the server of a container registry, or an empty string if it is unknown.
-
-    A preview does not know that of a new registry, but Azure derives it from
-    the name. An existing registry may have another name than the wanted one.
-    """
-    if not pulumi.contains_unknowns(server):
-        return server
-    default = os.environ.get("ARM_ENVIRONMENT", "public")
-    domain = _DOMAINS.get(azure_native.config.environment or default, "azurecr.io")
-    for candidate in (name, wanted_name):
-        if not pulumi.contains_unknowns(candidate):
-            return candidate and f"{candidate}.{domain}"
-    return ""
 
 
 def _hash(parts: list[str]) -> str:

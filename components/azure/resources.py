@@ -10,7 +10,6 @@ from collections.abc import Sequence
 from typing import Any, Protocol, runtime_checkable
 
 import pulumi
-import pulumi_azure_native.network as azure_network
 
 from azure_swarm import plugins, ssh
 from azure_swarm.providers.swarm import sdk
@@ -112,27 +111,3 @@ def keep_known(
     fixed = sdk.FixedOutput(f"{name}-known", args, opts)
     # An ARM template has only the owner to wait for.
     return make_dependent(fixed.value, owner.id)
-
-
-def create_public_address(
-    name: str,
-    place: Place,
-    opts: pulumi.ResourceOptions,
-    zones: Sequence[str] = (),
-) -> azure_network.PublicIPAddress:
-    """Create a Standard address: load balancers, NAT gateways and Bastion take no other.
-
-    Later changes of its zones are ignored: Azure refuses them, and clients would not
-    know a new address.
-    """
-    fixed = pulumi.ResourceOptions(ignore_changes=["zones"])
-    return azure_network.PublicIPAddress(
-        name,
-        resource_group_name=place.group_name,
-        location=place.location,
-        public_ip_address_name=name,
-        sku={"name": "Standard"},
-        public_ip_allocation_method="Static",
-        zones=list(zones) or None,
-        opts=pulumi.ResourceOptions.merge(opts, fixed),
-    )

@@ -8,7 +8,7 @@ import pulumi_azure_native.network as azure_network
 
 from azure_swarm.components import inputs, validators
 from azure_swarm.components.azure import resources
-from azure_swarm.components.network import security_rules
+from azure_swarm.components.network import public_address, security_rules
 
 # Azure knows Bastion's subnet by this name.
 _SUBNET = "AzureBastionSubnet"
@@ -70,7 +70,7 @@ class Bastion(pulumi.ComponentResource):
             default_outbound_access=False,
             opts=pulumi.ResourceOptions.merge(child, after_hosts),
         )
-        address = resources.create_public_address(f"{name}-ip", place, child)
+        address = public_address.create(f"{name}-ip", place, child)
         bastion = azure_network.BastionHost(
             name,
             resource_group_name=place.group_name,

@@ -10,7 +10,7 @@ from azure_swarm import boot
 from azure_swarm.components import inputs, validators
 from azure_swarm.components.azure import resources
 from azure_swarm.components.host import present
-from azure_swarm.components.network import network, security_rules
+from azure_swarm.components.network import network, public_address, security_rules
 
 PROBE_SECONDS = 5
 # Azure takes a host out after so many failed probes in a row, and in after as many good ones:
@@ -97,7 +97,7 @@ class Ingress(pulumi.ComponentResource):
         if address is None:
             kept = resources.make_options(self, protect=args.get("protect", False))
             zones = args.get("zones", ())
-            public = resources.create_public_address(f"{name}-ip", place, kept, zones)
+            public = public_address.create(f"{name}-ip", place, kept, zones)
             address = resources.keep_known(
                 f"{name}-ip", public, public.ip_address, self
             )

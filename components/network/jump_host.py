@@ -12,6 +12,7 @@ from azure_swarm.arm import images
 from azure_swarm.components import inputs, options, validators
 from azure_swarm.components.azure import resources
 from azure_swarm.components.host import machine
+from azure_swarm.components.network import public_address
 
 _DISK_GIB = 30
 
@@ -67,7 +68,7 @@ class JumpHost(pulumi.ComponentResource):
         self.host_name = spec.make_host_name(place)
         # The address has a generation too: while a host is replaced, the old and the
         # new machine cannot share one.
-        address = resources.create_public_address(
+        address = public_address.create(
             f"{self.host_name}-ip",
             place,
             resources.make_options(self),

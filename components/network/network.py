@@ -11,7 +11,13 @@ import pulumi_azure_native.resources as azure_resources
 from azure_swarm import ssh
 from azure_swarm.components import inputs, options, validators
 from azure_swarm.components.azure import names, resources
-from azure_swarm.components.network import bastion, fixed, jump_host, security_rules
+from azure_swarm.components.network import (
+    bastion,
+    fixed,
+    jump_host,
+    public_address,
+    security_rules,
+)
 from azure_swarm.providers.swarm import sdk
 
 _LONGEST_NAME = validators.LONGEST_HOST_NAME - len("-jump")
@@ -173,7 +179,7 @@ class ClusterNetwork(pulumi.ComponentResource):
             opts=self._options,
         )
         self._vnet_name = vnet.name
-        way_out = resources.create_public_address(
+        way_out = public_address.create(
             f"{self._name}-nat-ip",
             place,
             self._options,

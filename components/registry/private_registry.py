@@ -2,10 +2,12 @@
 
 import dataclasses
 import enum
+import os
 from collections.abc import Mapping, Sequence
 from typing import Annotated, NotRequired, TypedDict
 
 import pulumi
+import pulumi_azure_native as azure_native
 import pulumi_azure_native.containerregistry as containerregistry
 import pulumi_docker as docker
 
@@ -18,6 +20,8 @@ from azure_swarm.providers.swarm import sdk
 # What the accounts may do in every repository (docs/adr/registry.md).
 _PULL = ("content/read", "metadata/read")
 _PUSH = (*_PULL, "content/write", "content/delete")
+# By azure-native's names of the clouds.
+_DOMAINS = {"usgovernment": "azurecr.us", "china": "azurecr.cn"}
 
 
 class RegistryKind(enum.StrEnum):
@@ -181,7 +185,7 @@ class PrivateRegistry(pulumi.ComponentResource):
             login_server,
         )
         self.server = names_so_far.apply(
-            lambda known: names.find_registry_server(*known) or login_server,
+            lambda known: _find_server(*known) or login_server,
             run_with_unknowns=True,
         )
         self.push_login, push_id = self._create_account("push", _PUSH, sources)
@@ -247,3 +251,19 @@ class PrivateRegistry(pulumi.ComponentResource):
             "serveraddress": self.server,
         }
         return login, token.id
+
+
+def _find_server(wanted_name: str, name: str, server: str) -> str:
+    """Return the server of a container registry, or an empty string if it is unknown.
+
+    A preview does not know that of a new registry, but Azure derives it from
+    the name. An existing registry may have another name than the wanted one.
+    """
+    if not pulumi.contains_unknowns(server):
+        return server
+    default = os.environ.get("ARM_ENVIRONMENT", "public")
+    domain = _DOMAINS.get(azure_native.config.environment or default, "azurecr.io")
+    for candidate in (name, wanted_name):
+        if not pulumi.contains_unknowns(candidate):
+            return candidate and f"{candidate}.{domain}"
+    return ""

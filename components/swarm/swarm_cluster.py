@@ -12,7 +12,7 @@ from azure_swarm import failures
 from azure_swarm.boot import host_names
 from azure_swarm.components import inputs, validators
 from azure_swarm.components.azure import resources
-from azure_swarm.components.host import container_host, plans
+from azure_swarm.components.host import plans
 from azure_swarm.components.swarm import placement
 from azure_swarm.engine_api import disk
 from azure_swarm.providers.swarm import sdk
@@ -54,6 +54,15 @@ class Host(Protocol):
     @property
     def deleted_with(self) -> pulumi.Resource | None:
         """The resource that takes the machine with it; None if that outlives the stack."""
+
+
+@runtime_checkable
+class _MaintainedHost(Protocol):
+    """A host whose files the program keeps up to date, such as a `ContainerHost`."""
+
+    boot_config: Mapping[str, str] | None
+
+    def maintain(self, opts: pulumi.ResourceOptions) -> sdk.HostSoftware: ...
 
 
 @dataclasses.dataclass(frozen=True, kw_only=True)
@@ -335,7 +344,7 @@ class SwarmCluster(pulumi.ComponentResource):
                 # One host is enough to find out whether a new way works.
                 "access": way if host is hosts[0] else None,
             }
-            if isinstance(host, container_host.ContainerHost):
+            if isinstance(host, _MaintainedHost):
                 ready_args["boot_config"] = host.boot_config
             opts = self._make_options(host.machine)
             ready[name] = sdk.HostReady(f"{name}-ready", ready_args, opts)
@@ -343,7 +352,7 @@ class SwarmCluster(pulumi.ComponentResource):
         # If the new files fail on the first host, the other hosts stay as they are.
         first: list[pulumi.Resource] = []
         for host in hosts:
-            if isinstance(host, container_host.ContainerHost):
+            if isinstance(host, _MaintainedHost):
                 opts = self._make_options([ready[host.host_name], *first])
                 software = host.maintain(opts)
                 if not first:

@@ -1,0 +1,32 @@
+"""A public address on Azure."""
+
+from collections.abc import Sequence
+
+import pulumi
+import pulumi_azure_native.network as azure_network
+
+from azure_swarm.components.azure import resources
+
+
+def create(
+    name: str,
+    place: resources.Place,
+    opts: pulumi.ResourceOptions,
+    zones: Sequence[str] = (),
+) -> azure_network.PublicIPAddress:
+    """Create a Standard address: load balancers, NAT gateways and Bastion take no other.
+
+    Later changes of its zones are ignored: Azure refuses them, and clients would not
+    know a new address.
+    """
+    fixed = pulumi.ResourceOptions(ignore_changes=["zones"])
+    return azure_network.PublicIPAddress(
+        name,
+        resource_group_name=place.group_name,
+        location=place.location,
+        public_ip_address_name=name,
+        sku={"name": "Standard"},
+        public_ip_allocation_method="Static",
+        zones=list(zones) or None,
+        opts=pulumi.ResourceOptions.merge(opts, fixed),
+    )
