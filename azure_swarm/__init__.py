@@ -1,3 +1,86 @@
-"""Virtual machines, a Docker swarm, a private registry and its containers, with Pulumi."""
+"""Virtual machines, a Docker swarm, a private registry and its containers, with Pulumi.
+
+A program begins with `from azure_swarm import Cluster`. Each name here loads its module
+when it is first used, so that `azure_swarm.compose` starts without Pulumi.
+"""
+
+import importlib
+from typing import TYPE_CHECKING
 
 __version__ = "0.2.0"
+
+__all__ = [
+    "AccessOptions",
+    "Cluster",
+    "ClusterArgs",
+    "ComponentError",
+    "ComposeStack",
+    "ExistingHost",
+    "ExistingRegistry",
+    "HostOptions",
+    "HostPlan",
+    "NetworkOptions",
+    "RegistryOptions",
+    "SiteOptions",
+    "SshAccess",
+    "SwarmCluster",
+    "make_plan",
+    "read_compose_files",
+]
+
+_MODULES = {
+    "AccessOptions": ".components.options",
+    "Cluster": ".components.cluster",
+    "ClusterArgs": ".components.cluster",
+    "ComponentError": ".components.inputs",
+    "ComposeStack": ".components.swarm.compose_stack",
+    "ExistingHost": ".components.swarm.swarm_cluster",
+    "ExistingRegistry": ".components.registry.existing_registry",
+    "HostOptions": ".components.options",
+    "HostPlan": ".components.host.plans",
+    "NetworkOptions": ".components.options",
+    "RegistryOptions": ".components.registry.private_registry",
+    "SiteOptions": ".components.swarm.sites.built_in",
+    "SshAccess": ".ssh",
+    "SwarmCluster": ".components.swarm.swarm_cluster",
+    "make_plan": ".components.host.plans",
+    "read_compose_files": ".components.swarm.compose_stack",
+}
+
+if TYPE_CHECKING:
+    from azure_swarm.components.cluster import Cluster, ClusterArgs
+    from azure_swarm.components.host.plans import HostPlan, make_plan
+    from azure_swarm.components.inputs import ComponentError
+    from azure_swarm.components.options import (
+        AccessOptions,
+        HostOptions,
+        NetworkOptions,
+    )
+    from azure_swarm.components.registry.existing_registry import ExistingRegistry
+    from azure_swarm.components.registry.private_registry import RegistryOptions
+    from azure_swarm.components.swarm.compose_stack import (
+        ComposeStack,
+        read_compose_files,
+    )
+    from azure_swarm.components.swarm.sites.built_in import SiteOptions
+    from azure_swarm.components.swarm.swarm_cluster import ExistingHost, SwarmCluster
+    from azure_swarm.ssh import SshAccess
+else:
+    # A type checker that saw this function would accept every misspelt name.
+    def __getattr__(name: str) -> object:
+        if name not in _MODULES:
+            raise AttributeError(f"module {__name__!r} has no attribute {name!r}")
+        try:
+            module = importlib.import_module(_MODULES[name], __name__)
+        except ModuleNotFoundError as error:
+            if error.name != "pulumi_azure_native":
+                raise
+            raise ImportError(
+                f"{name} needs Azure's SDK: uninstall azure-swarm-core, "
+                "then install azure-swarm."
+            ) from None
+        return getattr(module, name)
+
+
+def __dir__() -> list[str]:
+    return sorted({*globals(), *__all__})

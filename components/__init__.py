@@ -1,5 +1,6 @@
 """Reusable components: network, hosts, swarm, registry, images, compose stacks and ingress.
 
-Import the module that you need, such as `from azure_swarm.components.network import
-ingress`: some load an Azure SDK for seconds.
+`azure_swarm` itself has the names that most programs need. For others, import the module,
+such as `from azure_swarm.components.network import ingress`: some load an Azure SDK for
+seconds.
 """

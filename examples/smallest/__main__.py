@@ -2,11 +2,11 @@
 
 import pulumi
 
-from azure_swarm.components import cluster, options
+from azure_swarm import AccessOptions, Cluster
 
 # SSH is allowed from these networks only.
-access = options.AccessOptions(operator_networks=("203.0.113.0/24",))
+access = AccessOptions(operator_networks=("203.0.113.0/24",))
 applications = {"site": "compose.yaml"}
-web = cluster.Cluster("web", {"access_options": access, "applications": applications})
+web = Cluster("web", {"access_options": access, "applications": applications})
 
 pulumi.export("urls", web.urls)

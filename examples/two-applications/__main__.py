@@ -2,19 +2,17 @@
 
 import pulumi
 
-from azure_swarm.components import cluster, options
-from azure_swarm.components.host import plans
-from azure_swarm.components.registry import private_registry
+from azure_swarm import AccessOptions, Cluster, RegistryOptions, make_plan
 
-apps = cluster.Cluster(
+apps = Cluster(
     "apps",
     {
-        "access_options": options.AccessOptions(operator_networks=("203.0.113.0/24",)),
+        "access_options": AccessOptions(operator_networks=("203.0.113.0/24",)),
         "applications": {"blog": "blog/compose.yaml", "status": "status/compose.yaml"},
         # One manager may fail. Services run on the workers.
-        "hosts": plans.make_plan(managers=3, workers=2, zones=("1", "2", "3")),
+        "hosts": make_plan(managers=3, workers=2, zones=("1", "2", "3")),
         "zones": ("1", "2", "3"),
-        "registry_options": private_registry.RegistryOptions(registry_sku="Standard"),
+        "registry_options": RegistryOptions(registry_sku="Standard"),
     },
 )
 

@@ -1,15 +1,18 @@
-"""The programs in README.md and docs/programs.md work, and pass their own tests."""
+"""The programs in README.md and docs/programs.md work, and pass their own tests and mypy."""
 
 import pathlib
 import re
+import shutil
 import subprocess
 import sys
 
 import pytest
 
+import azure_swarm
 from tests import components_page, goldens
 
 _ROOT = pathlib.Path(__file__).parents[2]
+_EXAMPLES = sorted((_ROOT / "examples").glob("*/__main__.py"))
 HEADINGS = {"README.md": "## Your own program", "docs/programs.md": "## Test it"}
 
 
@@ -65,11 +68,31 @@ def test_a_documented_program_passes_its_tests(document, tmp_path):
     assert done.returncode == 0, done.stdout + done.stderr
 
 
-@pytest.mark.parametrize(
-    "program",
-    sorted((_ROOT / "examples").glob("*/__main__.py")),
-    ids=lambda path: path.parent.name,
-)
+def test_mypy_accepts_the_programs_and_every_short_name_but_no_misspelt_one(tmp_path):
+    for document in HEADINGS:
+        folder = tmp_path / pathlib.Path(document).stem
+        folder.mkdir()
+        write_program(_ROOT, document, folder)
+    for program in _EXAMPLES:
+        shutil.copy(program, tmp_path / f"{program.parent.name}.py")
+    names = ", ".join(azure_swarm.__all__)
+    (tmp_path / "names.py").write_text(f"from azure_swarm import {names}, Clustre\n")
+
+    # One run in the checkout, whose cache it shares with `make check`.
+    done = subprocess.run(
+        [sys.executable, "-m", "mypy", "--strict", *tmp_path.rglob("*.py")],
+        env={"MYPYPATH": str(tmp_path)},
+        capture_output=True,
+        text=True,
+    )
+
+    errors = re.findall(r"error: (.*)", done.stdout + done.stderr)
+    assert errors == [
+        'Module "azure_swarm" has no attribute "Clustre"; maybe "Cluster"?  [attr-defined]'
+    ]
+
+
+@pytest.mark.parametrize("program", _EXAMPLES, ids=lambda path: path.parent.name)
 def test_an_example_is_short(program):
     assert len(program.read_text().splitlines()) < 40
 

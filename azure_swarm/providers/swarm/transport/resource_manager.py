@@ -96,7 +96,14 @@ class ResourceManager:
         body: kit.Plain | None = None,
     ) -> tuple[int, Any, kit.Plain]:
         """Send a request, again if Azure is busy; return status, headers and answer."""
-        from azure.core import exceptions
+        try:
+            from azure.core import exceptions
+        except ModuleNotFoundError as error:
+            # `destroy` and `refresh` get the provider of the program that ran last.
+            raise kit.ResourceError(
+                "The provider of azure-swarm-core cannot ask Azure: "
+                "run `python -m azure_swarm.plugins` where azure-swarm is installed."
+            ) from error
 
         login = azure_login.find_login()
         subscription = read_subscription(url)
