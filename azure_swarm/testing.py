@@ -38,6 +38,7 @@ from azure_swarm.providers.swarm import sdk
 __all__ = ["DIGEST", "Deployment", "Mocks", "deploy", "unwrap"]
 
 DIGEST = "sha256:" + "d" * 64
+_STACK = "pulumi:pulumi:Stack"
 
 
 @dataclasses.dataclass
@@ -130,13 +131,29 @@ def deploy(
             organization=organization,
         )
         test = functools.partial(_run_and_read_outputs, program, deployment)
-        mocks.test(test)()  # type: ignore[no-untyped-call]
+        try:
+            mocks.test(test)()  # type: ignore[no-untyped-call]
+        except BaseException:
+            _cancel_tasks()
+            raise
 
     with contextlib.chdir(folder), modules:
         # A context of its own keeps the mocks, the settings and the root resource from
         # leaking into the next run.
         contextvars.Context().run(run)
     return deployment
+
+
+def _cancel_tasks() -> None:
+    """End what a failed program has begun: it would go on in the next run, and fail it."""
+    loop = asyncio.get_event_loop()
+    # In an asynchronous test, the tasks are not all the program's.
+    if loop.is_running():
+        return
+    while tasks := asyncio.all_tasks(loop):
+        for task in tasks:
+            task.cancel()
+        loop.run_until_complete(asyncio.gather(*tasks, return_exceptions=True))
 
 
 @contextlib.contextmanager
@@ -246,20 +263,35 @@ class _Monitor(mocks.MockMonitor):
         super().__init__(answers)
         self._kept = resources
         self._failed = set(failing)
+        self._requests: dict[str, Any] = {}
+
+    def make_urn(self, parent: str, type_: str, name: str) -> str:
+        """Return the URN as the engine does, with the types of all ancestors."""
+        ancestors = parent.split("::")[2] if parent else _STACK
+        if ancestors != _STACK:
+            type_ = f"{ancestors}${type_}"
+        return super().make_urn("", type_, name)
 
     def RegisterResource(self, request: Any) -> Any:
+        urn = self.make_urn(request.parent, request.type, request.name)
+        # In one step, since several threads register resources.
+        first = self._requests.setdefault(urn, request)
+        if first is not request and request.type != _STACK:
+            raise pulumi.RunError(
+                f"Duplicate resource URN '{urn}'; try giving it a unique name"
+            )
+
         dependencies = [_get_name(urn) for urn in request.dependencies]
         if self._failed.intersection([request.name, *dependencies]):
             # Pulumi skips what depends on a failed resource.
             self._failed.add(request.name)
-            urn = self.make_urn(request.parent, request.type, request.name)
             return resource_pb2.RegisterResourceResponse(
                 urn=urn,
                 result=resource_pb2.Result.FAIL,
             )
 
         response = super().RegisterResource(request)  # type: ignore[no-untyped-call]
-        if request.type != "pulumi:pulumi:Stack":
+        if request.type != _STACK:
             state = self.resources[response.urn]
             resource = _read_resource(request, state.id or "", state.state)
             self._kept.append(resource)

@@ -3,6 +3,7 @@ and outputs.
 """
 
 import asyncio
+import sys
 from typing import Any
 
 import pulumi
@@ -137,3 +138,44 @@ def test_what_a_provider_marks_as_secret_is_secret():
 
     assert deployed.secret_outputs == {"private"}
     assert deployed.outputs["private"] == "operator-private"
+
+
+def test_two_resources_with_one_urn_are_refused():
+    def program():
+        for name in ("east", "west"):
+            parent = pulumi.ComponentResource("own:index:Site", name)
+            sdk.RandomToken("token", {}, pulumi.ResourceOptions(parent=parent))
+
+    with pytest.raises(pulumi.RunError) as refused:
+        testing.deploy(program)
+
+    assert str(refused.value) == (
+        "Duplicate resource URN 'urn:pulumi:dev::azure-swarm::own:index:Site"
+        "$swarm:index:RandomToken::token'; try giving it a unique name"
+    )
+
+
+def test_the_types_of_all_ancestors_tell_resources_apart():
+    def program():
+        for kind in ("own:index:Shop", "own:index:Blog"):
+            top = pulumi.ComponentResource(kind, "top")
+            below = pulumi.ResourceOptions(parent=top)
+            parent = pulumi.ComponentResource("own:index:Site", "site", None, below)
+            sdk.RandomToken("token", {}, pulumi.ResourceOptions(parent=parent))
+
+    assert testing.deploy(program).names("swarm:index:RandomToken") == [
+        "token",
+        "token",
+    ]
+
+
+def test_a_program_that_exits_in_an_output_does_not_end_the_next_one():
+    def program():
+        token = sdk.RandomToken("token", {})
+        for name in ("first", "second"):
+            sdk.RandomToken(name, {"length": token.value.apply(sys.exit)})
+
+    with pytest.raises(SystemExit):
+        testing.deploy(program)
+
+    assert testing.deploy(_declare_group).outputs["name"] == "ours"
