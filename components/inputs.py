@@ -18,7 +18,7 @@ import dataclasses
 import functools
 import types
 import typing
-from collections.abc import Iterable, Iterator, Mapping, Sequence
+from collections.abc import Awaitable, Iterable, Iterator, Mapping, Sequence
 from typing import Annotated, Any, NamedTuple, NotRequired, Required, TypeVar
 
 import pulumi
@@ -160,9 +160,9 @@ class Checks:
                 valid.append(self._check_value(place, arguments[1], item))
             return all(valid)
 
-        if origin in (typing.Union, types.UnionType) or hint is Any:
-            # A union, such as `pulumi.Input`, may be an output, whose value only a
-            # deployment knows.
+        if origin in (typing.Union, types.UnionType):
+            return self._check_union(field, arguments, value)
+        if hint is Any:
             return True
         if typing.is_typeddict(hint):
             self.check(hint, value)
@@ -173,6 +173,24 @@ class Checks:
         if hint is int and isinstance(value, bool):
             fits = False
         return self.require(field, value, None if fits else describe(hint))
+
+    def _check_union(self, field: str, members: Sequence[Any], value: Any) -> bool:
+        """Check a `pulumi.Input[X]` or an `X | None`. Other unions are left to their rules."""
+        plain = members[0]
+        is_optional = types.NoneType in members
+        if is_optional and value is None:
+            return True
+        if Awaitable not in map(typing.get_origin, members):
+            return not is_optional or self._check_value(field, plain, value)
+
+        # Only a deployment knows these values.
+        if isinstance(value, pulumi.Output | Awaitable):
+            return True
+        valid = self._check_value(field, plain, value)
+        if field in self._conflicts and value is not None:
+            # Many of these inputs are secrets.
+            self._conflicts[field] = self._conflicts[field]._replace(value=Hidden())
+        return valid
 
 
 @dataclasses.dataclass(frozen=True, kw_only=True)

@@ -8,10 +8,11 @@ import pulumi
 import pulumi_azure_native.monitor as monitor
 import pulumi_azure_native.operationalinsights as operationalinsights
 
-from azure_swarm.components import inputs, validators
+from azure_swarm.components import inputs, last_update, validators
 from azure_swarm.components.azure import names, resources
 
 _MOST_DAILY_GB = 1000
+_SETTING = "azure-native:monitor:DiagnosticSetting"
 
 
 @dataclasses.dataclass(frozen=True, kw_only=True)
@@ -40,7 +41,7 @@ class LogsArgs(TypedDict):
     network: resources.Network
     """The network whose resource group the workspace joins."""
     sources: Mapping[str, Source]
-    """The resources, by the name that the diagnostic setting gets."""
+    """The resources, by a name for their diagnostic settings."""
     retention_days: Annotated[int, validators.between(30, validators.LONGEST_RETENTION)]
     """How long the workspace keeps logs. The first 30 days cost nothing extra."""
     daily_gb: NotRequired[Annotated[int, validators.between(1, _MOST_DAILY_GB)]]
@@ -84,10 +85,12 @@ class Logs(pulumi.ComponentResource):
 
         all_logs = [{"category_group": "allLogs", "enabled": True}]
         all_metrics = [{"category": "AllMetrics", "enabled": True}]
-        self.settings = [
-            monitor.DiagnosticSetting(
-                f"{key}-diagnostics",
-                name=f"{key}-diagnostics",
+        self.settings = []
+        for key, source in args["sources"].items():
+            setting_name = _choose_setting_name(name, key)
+            setting = monitor.DiagnosticSetting(
+                setting_name,
+                name=setting_name,
                 resource_uri=source.resource_id,
                 workspace_id=workspace.id,
                 logs=all_logs if source.logs else None,
@@ -96,6 +99,22 @@ class Logs(pulumi.ComponentResource):
                 # the next one of that name.
                 opts=resources.make_options(self),
             )
-            for key, source in args["sources"].items()
-        ]
+            self.settings.append(setting)
         self.register_outputs({})
+
+
+def _choose_setting_name(owner: str, key: str) -> str:
+    """Return a name that begins with that of its `Logs`, so that a program may have several.
+
+    The `Logs` named "logs" uses the short name, and a setting that has it keeps it.
+    """
+    short = f"{key}-diagnostics"
+    if owner == "logs":
+        return short
+
+    workspace = f"/workspaces/{owner}-workspace".lower()
+    for kind, state in last_update.read_resources():
+        is_same = kind == _SETTING and state.get("name") == short
+        if is_same and workspace in state["workspaceId"].lower():
+            return short
+    return f"{owner}-{short}"

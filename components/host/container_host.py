@@ -91,7 +91,7 @@ class ContainerHostArgs(TypedDict):
     """The VM size; default Standard_B2als_v2."""
     host_options: NotRequired[options.HostOptions]
     """Image, disk, engine and upgrades."""
-    identity_id: NotRequired[pulumi.Input[str]]
+    identity_id: NotRequired[pulumi.Input[str] | None]
     """The id of a managed identity that programs on the host can act as; default none."""
     zone: NotRequired[Annotated[str, validators.zone]]
     """The availability zone; default none."""

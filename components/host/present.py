@@ -9,13 +9,9 @@ import dataclasses
 from collections.abc import Iterator, Mapping
 from typing import Any
 
-import pulumi
-
-from azure_swarm import plugins
 from azure_swarm.boot import host_names
+from azure_swarm.components import last_update
 
-_RESOURCES = "_present"
-"""The attribute that the program's stack has with the resources of the last update."""
 _BALANCER = "azure-native:network:LoadBalancer"
 _DISK = "azure-native:compute:Disk"
 _MACHINE = "azure-native:compute:VirtualMachine"
@@ -41,7 +37,7 @@ class Host:
 
 def list_hosts(name: str) -> Iterator[Host]:
     """List the hosts with a logical name: more than one if a replacement was interrupted."""
-    resources = read_resources()
+    resources = last_update.read_resources()
     ready = {state["host"]: state for kind, state in resources if kind == _READY}
     software = {state["host"]: state for kind, state in resources if kind == _SOFTWARE}
     machines = [state for kind, state in resources if kind == _MACHINE]
@@ -59,7 +55,7 @@ def list_docker_versions(name: str) -> Iterator[str]:
 
     A host whose machine is lost counts, too.
     """
-    for kind, state in read_resources():
+    for kind, state in last_update.read_resources():
         if kind == _READY and host_names.strip_generation(state["host"]) == name:
             yield state.get("dockerVersion", "")
 
@@ -68,7 +64,7 @@ def find_disk_gib(name: str) -> int:
     """Return the size of a managed disk; 0 if there is none."""
     sizes = [
         disk["diskSizeGB"]
-        for kind, disk in read_resources()
+        for kind, disk in last_update.read_resources()
         if kind == _DISK and disk.get("name") == name
     ]
     return int(max(sizes, default=0))
@@ -76,22 +72,7 @@ def find_disk_gib(name: str) -> int:
 
 def list_balancing_rules(name: str) -> list[str]:
     """List the names of a load balancer's rules; none if it does not exist."""
-    for kind, balancer in read_resources():
+    for kind, balancer in last_update.read_resources():
         if kind == _BALANCER and balancer.get("name") == name:
             return [rule["name"] for rule in balancer.get("loadBalancingRules") or ()]
     return []
-
-
-def read_resources() -> list[tuple[str, Mapping[str, Any]]]:
-    """Return the types and outputs in the state before this run; nothing in unit tests."""
-    root = pulumi.runtime.get_root_resource()
-    if root is None or not plugins.is_run_by_pulumi():
-        return []
-    if _RESOURCES not in vars(root):
-        parts = [pulumi.get_organization(), pulumi.get_project(), pulumi.get_stack()]
-        function = "pulumi:pulumi:readStackResourceOutputs"
-        answer = pulumi.runtime.invoke(function, {"stackName": "/".join(parts)})
-        states = answer.value["outputs"].values()
-        vars(root)[_RESOURCES] = [(state["type"], state["outputs"]) for state in states]
-    resources: list[tuple[str, Mapping[str, Any]]] = vars(root)[_RESOURCES]
-    return resources

@@ -6,7 +6,7 @@ from typing import Annotated, NotRequired, TypedDict
 
 import pulumi
 
-from azure_swarm import failures
+from azure_swarm import failures, plugins
 from azure_swarm.components import inputs, validators
 from azure_swarm.components.registry import container_image
 from azure_swarm.providers.swarm import sdk
@@ -18,9 +18,9 @@ class ImageSource(inputs.Options):
 
     name: str
     """What messages call it, such as 'stack test'."""
-    images: pulumi.Input[Mapping[str, str]]
+    images: pulumi.Input[Mapping[str, pulumi.Input[str]]]
     """The images that it runs, with their digests, by service such as `shop_web`."""
-    login: pulumi.Input[Mapping[str, str]]
+    login: pulumi.Input[Mapping[str, pulumi.Input[str]]]
     """The account that pulls them, in the format of the Engine API."""
     connection: sdk.Provider | None = None
     """The way to a registry that only hosts reach; default none."""
@@ -39,6 +39,10 @@ class CopiedImageArgs(TypedDict):
     """
     source: NotRequired[ImageSource]
     """The other cluster; default none, so the registry must have the image."""
+    service: NotRequired[str]
+    """The service whose image the other cluster has, such as `shop_web`; default the
+    name of the copy.
+    """
     platforms: NotRequired[Sequence[str]]
     """What is copied of an image that is named by a tag, such as linux/amd64; default all."""
 
@@ -69,6 +73,7 @@ class CopiedImage(pulumi.ComponentResource):
         registry = args["registry"]
         repository = args["repository"]
         digest = args.get("digest", "")
+        service = args.get("service", name)
         source = args.get("source", ImageSource("", {}, {}))
         present = pulumi.Output.concat(
             registry.push_login["serveraddress"],
@@ -78,7 +83,7 @@ class CopiedImage(pulumi.ComponentResource):
             digest,
         )
         image = pulumi.Output.all(source.images, present).apply(
-            lambda known: _choose(name, source.name, digest, *known)
+            lambda known: _choose(service, name, source.name, digest, *known)
         )
         copy = sdk.ImageCopy(
             f"{name}-copy",
@@ -110,6 +115,7 @@ class CopiedImage(pulumi.ComponentResource):
 
 def _choose(
     service: str,
+    name: str,
     source: str,
     digest: str,
     images: Mapping[str, str],
@@ -119,12 +125,16 @@ def _choose(
 
     One that the other cluster does not run must be in the registry already.
     """
-    image = images.get(service, "")
+    image = images.get(service) or images.get(name, "")
     if digest and not image.endswith(f"@{digest}"):
         return present
-    if not image:
-        known = ", ".join(sorted(images)) or "none"
-        failures.explain(
-            f"There must be an image of {service} that {source} runs; it has {known}."
-        )
-    return image
+    if image:
+        return image
+
+    known = ", ".join(sorted(images)) or "none"
+    sentence = (
+        f"There must be an image of {service} that {source} runs; it has {known}."
+    )
+    if plugins.is_run_by_pulumi():
+        failures.explain(sentence)
+    raise inputs.ComponentError(sentence)

@@ -79,10 +79,10 @@ class Applications:
         """Refuse digests for services that build nothing: a typo would have no effect."""
         built = []
         for name, model in self.models.items():
-            built += [f"{prefix}{name}_{service}" for service in model.builds]
+            built += [f"{name}_{service}" for service in model.builds]
 
         for service in services:
-            if service not in built:
+            if service not in built and service.removeprefix(prefix) not in built:
                 known = ", ".join(built) or "there is none"
                 raise inputs.ComponentError(
                     "Each image digest must be that of a service whose image is built "

@@ -79,7 +79,7 @@ class ComposeStackArgs(ServiceInputs, ImageInputs):
 
     Nodes may pull others from it too.
     """
-    secrets: NotRequired[Mapping[str, pulumi.Input[str]]]
+    secrets: NotRequired[Mapping[str, pulumi.Input[str] | None]]
     """Values of secrets by name, in place of their files; default none."""
     external_from: NotRequired[Sequence["ComposeStack"]]
     """The applications that declare networks, configs and secrets which are external
@@ -293,7 +293,7 @@ class ComposeStack(pulumi.ComponentResource):
 
         images = self._create_images()
         self.built_images = {
-            self._make_name(service): image.reference
+            model.services[service]["Name"]: image.reference
             for service, image in images.items()
         }
 
@@ -375,27 +375,31 @@ class ComposeStack(pulumi.ComponentResource):
 
     def _create_images(self) -> dict[str, _Image]:
         """Copy the images that another cluster has built, and build the others."""
-        builds = self._args["model"].builds
+        model = self._args["model"]
         digests = self._args.get("image_digests", {})
         child = pulumi.ResourceOptions(parent=self)
         images: dict[str, _Image] = {}
 
-        for service in builds:
+        for service in model.builds:
             name = self._make_name(service)
-            if name not in digests and "images_from" not in self._args:
+            # A key may also be `name`, which begins with the name of the cluster.
+            key = model.services[service]["Name"]
+            digest = digests.get(key) or digests.get(name)
+            if digest is None and "images_from" not in self._args:
                 continue
             copy_args: copied_image.CopiedImageArgs = {
                 "registry": self._args["registry"],
                 "repository": names.make_repository(self._name, service),
+                "service": key,
             }
-            if name in digests:
-                copy_args["digest"] = digests[name]
+            if digest is not None:
+                copy_args["digest"] = digest
             if "images_from" in self._args:
                 copy_args["source"] = self._args["images_from"]
             images[service] = copied_image.CopiedImage(name, copy_args, child)
 
         first = None
-        for service, build in builds.items():
+        for service, build in model.builds.items():
             if service in images:
                 continue
             args: container_image.ContainerImageArgs = {

@@ -5,8 +5,7 @@ from collections.abc import Mapping, Sequence
 import pulumi
 
 from azure_swarm import compose
-from azure_swarm.components import inputs
-from azure_swarm.components.host import present
+from azure_swarm.components import inputs, last_update
 from azure_swarm.engine_api import ApiObject, automation
 
 _SERVICE = "swarm:index:Service"
@@ -22,7 +21,7 @@ def has_cronjob(projects: Sequence[compose.Project]) -> bool:
         return True
     deployed = {
         state["name"]: state["spec"]
-        for kind, state in present.read_resources()
+        for kind, state in last_update.read_resources()
         if kind == _SERVICE
     }
     if any(map(automation.runs_cronjob, deployed.values())):

@@ -3,7 +3,7 @@
 import asyncio
 import collections
 import dataclasses
-from collections.abc import Mapping, Sequence
+from collections.abc import Iterator, Mapping, Sequence
 from typing import Annotated, Any, NotRequired, Protocol, TypedDict, runtime_checkable
 
 import pulumi
@@ -88,6 +88,12 @@ class ExistingHost(inputs.Options):
     """The resources that must exist before it is reachable."""
     deleted_with: pulumi.Resource | None = None
     """The resource whose deletion deletes the machine; None if it outlives the stack."""
+
+    def list_conflicts(self) -> Iterator[inputs.Conflict]:
+        """List the keys that `access` lacks."""
+        for field in ("ca_public_key", "operator_private_key"):
+            if getattr(self.access, field) is None:
+                yield inputs.Conflict(f"access.{field}", "given", None)
 
 
 class SwarmInputs(TypedDict):

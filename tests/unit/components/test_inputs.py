@@ -7,9 +7,14 @@ from typing import Annotated, NotRequired, TypedDict
 import pulumi
 import pytest
 
-from azure_swarm.components import inputs, validators
+from azure_swarm import ssh
+from azure_swarm.components import cluster, inputs, options, validators
+from azure_swarm.components.azure import key_vault
+from azure_swarm.components.registry import copied_image
 from azure_swarm.components.swarm import swarm_cluster
 from tests.unit.components import samples
+
+_ACCESS = options.AccessOptions(operator_networks=("203.0.113.0/24",))
 
 
 class _Args(TypedDict):
@@ -41,7 +46,8 @@ class _Window(inputs.Options):
     [
         {},
         {"count": 1, "protect": True, "ports": (80,), "labels": {"a": "b"}},
-        {"value": 5},
+        {"value": "5"},
+        {"value": pulumi.Output.from_input(5)},
     ],
 )
 def test_valid_values_pass(values):
@@ -74,6 +80,8 @@ def test_valid_values_pass(values):
             {"labels": {"a b": "c"}},
             "labels must be letters, digits, '.', '_', '/' and '-', such as 'storage'; got 'a b'.",
         ),
+        ({"value": None}, "value must be a string; got nothing."),
+        ({"value": b"secret"}, "value must be a string; got a hidden value."),
         ({"host": "web"}, "host must be an ExistingHost; got 'web'."),
     ],
 )
@@ -82,6 +90,45 @@ def test_a_wrong_value_is_refused_by_its_field(values, refusal):
         inputs.check("It", _Args, {"size": "Standard_B2s", **values})
 
     assert str(refused.value) == f"It: {refusal}"
+
+
+@pytest.mark.parametrize(
+    ("program", "refusal"),
+    [
+        (
+            lambda: cluster.Cluster(
+                "a",
+                {
+                    "access_options": _ACCESS,
+                    "registry_accounts": {"images.example.org": None},
+                },
+            ),
+            "Cluster 'a': registry_accounts['images.example.org'] must be a string; got nothing.",
+        ),
+        (
+            lambda: key_vault.VaultSecret(value=None, content_type="text/plain"),
+            "VaultSecret: value must be a string; got nothing.",
+        ),
+        (
+            lambda: copied_image.ImageSource("test", {}, "user:password"),
+            "ImageSource: login must be a map; got a hidden value.",
+        ),
+        (
+            lambda: copied_image.ImageSource("test", {}, {}, "ssh"),
+            "ImageSource: connection must be a Provider; got 'ssh'.",
+        ),
+        (
+            lambda: swarm_cluster.ExistingHost(
+                host_name="h",
+                private_ip="10.0.9.1",
+                access=ssh.SshAccess(ca_public_key="ca", operator_private_key=None),
+            ),
+            "ExistingHost: access.operator_private_key must be given; got nothing.",
+        ),
+    ],
+)
+def test_a_value_in_place_of_an_output_is_checked(program, refusal):
+    assert samples.refusal_of(program) == refusal
 
 
 def test_an_error_has_all_mistakes_of_the_values():

@@ -4,8 +4,8 @@ import json
 
 import pytest
 
-from azure_swarm.components import inputs, options
-from azure_swarm.components.host import plans, present
+from azure_swarm.components import inputs, last_update, options
+from azure_swarm.components.host import plans
 from azure_swarm.components.swarm import applications, compose_stack
 from azure_swarm.engine_api import automation
 
@@ -36,7 +36,7 @@ def test_a_labelled_service_that_runs_already_stays(
     labels = _NIGHTLY | {"swarm.cronjob.schedule": "@every 5s"}
     state = {"name": "app_it", "spec": {"Labels": labels, "Mode": stored}}
     resources = [("swarm:index:Service", state)]
-    monkeypatch.setattr(present, "read_resources", lambda: resources)
+    monkeypatch.setattr(last_update, "read_resources", lambda: resources)
 
     read = _read(
         _write(tmp_path, {"mode": mode, "labels": labels}), host_image="flatcar"

@@ -1,11 +1,9 @@
 """A stack that runs the images of another one."""
 
-import pulumi
 import pytest
 
 from azure_swarm import testing
 from azure_swarm.components import inputs
-from azure_swarm.components.registry import copied_image
 from stacks import outputs, platform, settings
 from tests.unit.stacks import environments
 
@@ -86,17 +84,11 @@ def test_digests_alone_stand_for_builds_even_if_the_other_stack_is_gone():
     assert "shop_api-build" in deployed.names("docker:index/remoteImage:RemoteImage")
 
 
-def test_images_that_ran_in_no_successful_up_are_refused(monkeypatch):
-    errors: list[str] = []
-    monkeypatch.setattr(pulumi.log, "error", errors.append)
+def test_images_that_ran_in_no_successful_up_are_refused():
+    with pytest.raises(inputs.ComponentError) as refused:
+        _deploy({})
 
-    # Pulumi's mocks do not end with the program, and disturb later tests.
-    with pytest.raises(SystemExit):
-        copied_image._choose("shop_web", "stack test", "", {}, "")
-
-    assert errors == [
-        "There must be an image of shop_web that stack test runs; it has none."
-    ]
+    assert str(refused.value).endswith("that stack test runs; it has none.")
 
 
 def test_a_stack_offers_its_images_and_the_login_that_pulls_them():

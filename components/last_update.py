@@ -1,0 +1,26 @@
+"""What the last update has left in the state of the stack."""
+
+from collections.abc import Mapping
+from typing import Any
+
+import pulumi
+
+from azure_swarm import plugins
+
+_RESOURCES = "_present"
+"""The attribute that the program's stack has with the resources of the last update."""
+
+
+def read_resources() -> list[tuple[str, Mapping[str, Any]]]:
+    """Return the types and outputs in the state before this run; nothing in unit tests."""
+    root = pulumi.runtime.get_root_resource()
+    if root is None or not plugins.is_run_by_pulumi():
+        return []
+    if _RESOURCES not in vars(root):
+        parts = [pulumi.get_organization(), pulumi.get_project(), pulumi.get_stack()]
+        function = "pulumi:pulumi:readStackResourceOutputs"
+        answer = pulumi.runtime.invoke(function, {"stackName": "/".join(parts)})
+        states = answer.value["outputs"].values()
+        vars(root)[_RESOURCES] = [(state["type"], state["outputs"]) for state in states]
+    resources: list[tuple[str, Mapping[str, Any]]] = vars(root)[_RESOURCES]
+    return resources
