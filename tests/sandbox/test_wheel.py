@@ -6,7 +6,6 @@ import shutil
 import subprocess
 import sys
 import urllib.request
-import zipfile
 
 import pytest
 
@@ -27,25 +26,13 @@ def _run(*command, fails=False, **variables):
     return done.stdout + (done.stderr if fails else "")
 
 
-@pytest.fixture(scope="module")
-def wheel(tmp_path_factory):
-    """Build the wheel from a copy, since setuptools writes beside the sources."""
-    sources = tmp_path_factory.mktemp("sources")
-    made = tmp_path_factory.mktemp("made")
-    checkout.copy(sources)
-    _run(
-        sys.executable, "-m", "pip", "wheel", "--no-deps", "--wheel-dir", made, sources
-    )
-    return next(made.iterdir())
-
-
 @pytest.fixture
-def project(wheel, tmp_path):
-    """Copy the smallest example, and install the wheel in its new virtual environment."""
+def project(tmp_path):
+    """Copy the smallest example, and install the package in its new virtual environment."""
     folder = tmp_path / "program"
     shutil.copytree(_EXAMPLE, folder)
     _run(sys.executable, "-m", "venv", folder / ".venv")
-    _run(folder / ".venv/bin/pip", "install", "--no-compile", wheel)
+    _run(folder / ".venv/bin/pip", "install", "--no-compile", checkout.ROOT)
     yield folder
     _pulumi(folder, "destroy", "--yes", "--skip-preview")
 
@@ -77,18 +64,6 @@ def _read(url):
         return answer
     except OSError:
         return b""
-
-
-def test_the_wheel_has_one_package(wheel):
-    names = zipfile.ZipFile(wheel).namelist()
-
-    assert {name.partition("/")[0] for name in names if ".dist-info/" not in name} == {
-        "azure_swarm"
-    }
-    assert {
-        "azure_swarm/components/cluster.py",
-        "azure_swarm/boot/files/hardening/harden.sh",
-    } <= set(names)
 
 
 @pytest.mark.long

@@ -75,6 +75,8 @@ def test_mypy_accepts_the_programs_and_every_short_name_but_no_misspelt_one(tmp_
         write_program(_ROOT, document, folder)
     for program in _EXAMPLES:
         shutil.copy(program, tmp_path / f"{program.parent.name}.py")
+    description = (_ROOT / "docs/package.md").read_text()
+    (tmp_path / "description.py").write_text(re.split("```(?:python)?", description)[1])
     names = ", ".join(azure_swarm.__all__)
     (tmp_path / "names.py").write_text(f"from azure_swarm import {names}, Clustre\n")
 

@@ -11,6 +11,7 @@ ROOT = pathlib.Path(__file__).parents[2]
 FOLDERS = (
     "azure_swarm",
     "components",
+    "core",
     "examples",
     "sandbox",
     "stacks",
