@@ -180,7 +180,8 @@ class Checks:
         is_optional = types.NoneType in members
         if is_optional and value is None:
             return True
-        if Awaitable not in map(typing.get_origin, members):
+        is_input = any(typing.get_origin(member) is Awaitable for member in members)
+        if not is_input:
             return not is_optional or self._check_value(field, plain, value)
 
         # Only a deployment knows these values.

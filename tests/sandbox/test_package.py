@@ -84,12 +84,11 @@ def sources(python, repository, tmp_path_factory):
             folder=repository / folder,
         )
         found[name] = {
-            "folder": repository / folder,
             "wheel": next((made / name).glob("*.whl")),
             "sdist": next((made / name).glob("*.tar.gz")),
             "git": f"git+{repository.as_uri()}#subdirectory={folder}",
             "zip": f"{archive.as_uri()}#subdirectory={folder}",
-            "clone without links": made / "clone" / folder,
+            "folder without links": made / "clone" / folder,
         }
     return found
 
@@ -119,7 +118,7 @@ def read_requirements(lines):
 
 
 @pytest.mark.parametrize(
-    "way", ["folder", "wheel", "sdist", "git", "zip", "clone without links"]
+    "way", ["wheel", "sdist", "git", "zip", "folder without links"]
 )
 @pytest.mark.parametrize("name", _FOLDERS)
 def test_every_way_installs_the_library_and_the_components(

@@ -240,9 +240,11 @@ def test_a_stack_lists_its_images_and_ports():
     ]
     program = _program(samples.make_model(published=published))
 
-    deployed = testing.deploy(
-        lambda: pulumi.export("attributes", [program().images, list(program().ports)])
-    )
+    def export():
+        stack = program()
+        pulumi.export("attributes", [stack.images, list(stack.ports)])
+
+    deployed = testing.deploy(export)
 
     assert deployed.outputs["attributes"] == [{"web": "nginx:1.27"}, [("shop_web", 80)]]
 
