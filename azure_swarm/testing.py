@@ -13,6 +13,7 @@ docs/programs.md has more examples.
 """
 
 import asyncio
+import collections
 import contextlib
 import contextvars
 import copy
@@ -136,6 +137,12 @@ def deploy(
         except BaseException:
             _cancel_tasks()
             raise
+
+        for urn, count in sorted(collections.Counter(monitor.urns).items()):
+            if count > 1:
+                raise pulumi.RunError(
+                    f"Duplicate resource URN '{urn}'; try giving it a unique name"
+                )
 
     with contextlib.chdir(folder), modules:
         # A context of its own keeps the mocks, the settings and the root resource from
@@ -263,7 +270,7 @@ class _Monitor(mocks.MockMonitor):
         super().__init__(answers)
         self._kept = resources
         self._failed = set(failing)
-        self._requests: dict[str, Any] = {}
+        self.urns: list[str] = []
 
     def make_urn(self, parent: str, type_: str, name: str) -> str:
         """Return the URN as the engine does, with the types of all ancestors."""
@@ -274,12 +281,8 @@ class _Monitor(mocks.MockMonitor):
 
     def RegisterResource(self, request: Any) -> Any:
         urn = self.make_urn(request.parent, request.type, request.name)
-        # In one step, since several threads register resources.
-        first = self._requests.setdefault(urn, request)
-        if first is not request and request.type != _STACK:
-            raise pulumi.RunError(
-                f"Duplicate resource URN '{urn}'; try giving it a unique name"
-            )
+        if request.type != _STACK:
+            self.urns.append(urn)
 
         dependencies = [_get_name(urn) for urn in request.dependencies]
         if self._failed.intersection([request.name, *dependencies]):
