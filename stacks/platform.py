@@ -3,9 +3,8 @@
 import pulumi
 
 from azure_swarm import transformations
-from azure_swarm.components import cluster, options, validators
-from azure_swarm.components.azure import dns, lock
-from azure_swarm.components.registry import existing_registry
+from azure_swarm.components import cluster, cluster_settings, options, validators
+from azure_swarm.components.azure import lock
 from stacks import extras, outputs
 from stacks.settings import Settings
 
@@ -24,10 +23,6 @@ def deploy(settings: Settings) -> None:
             f"operatorNetworks lets nobody in. To allow your own address, run: {command}"
         )
 
-    if settings.sites.sites:
-        # The records would refuse it too, but only after other resources have changed.
-        dns.refuse_other_subscription("dnsZone", settings.sites.dns_zone)
-
     # Without a name, since a stack has only one.
     deployed = cluster.Cluster("", make_arguments(settings))
     extras.create_extras(settings, deployed)
@@ -40,31 +35,9 @@ def make_arguments(settings: Settings) -> cluster.ClusterArgs:
 
     To use another kind of registry, add it here as `registry`.
     """
-    stack = settings.stack
-    args: cluster.ClusterArgs = {
-        # mypy wants the optional inputs here, too.
-        **settings.cluster,  # type: ignore[typeddict-item]
-        "access_options": settings.access,
-        "network_options": settings.network,
-        "host_options": settings.hosts,
-        "registry_options": settings.registry,
-        "site_options": settings.sites,
-        "hosts": settings.plan.hosts,
-        "zones": settings.plan.zones,
-        "applications": stack.compose_files,
-        "allow_outside": stack.compose_allow_outside,
-        "registry_accounts": stack.registry_accounts,
-        # `deploy` has one for the whole stack.
-        "stack_lock": False,
-    }
-    if settings.plan.in_sets:
-        args["fault_domains"] = settings.plan.fault_domains
-    if stack.images_from:
-        args["images_from"] = outputs.read_images(stack.images_from)
-    if stack.registry_server:
-        registry_args: existing_registry.ExistingRegistryArgs = {
-            "server": stack.registry_server,
-            "account": stack.registry_accounts[stack.registry_server],
-        }
-        args["registry"] = existing_registry.ExistingRegistry("registry", registry_args)
+    args = cluster_settings.make_arguments(settings, "registry")
+    # `deploy` has one for the whole stack.
+    args["stack_lock"] = False
+    if settings.stack.images_from:
+        args["images_from"] = outputs.read_images(settings.stack.images_from)
     return args

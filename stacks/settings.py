@@ -5,19 +5,14 @@ has type, meaning and default.
 """
 
 import dataclasses
-import re
 import typing
 from collections.abc import Iterable, Iterator
 from typing import Annotated, Any, NotRequired
 
 import pulumi
 
-from azure_swarm.components import cluster, inputs, options, validators
+from azure_swarm.components import cluster_settings, inputs, validators
 from azure_swarm.components.azure import budget, key_vault, logs
-from azure_swarm.components.registry import private_registry
-from azure_swarm.components.swarm.sites import built_in
-from azure_swarm.engine_api import names
-from stacks import plan
 
 # Every valid value is shorter. Aliases make a value of gigabytes from a file of a few lines.
 _LONGEST_VALUE = 65_536
@@ -34,24 +29,18 @@ class SettingError(inputs.InputError):
         project = pulumi.get_project()
         named = []
         for conflict in conflicts:
-            key = f"{project}:{make_key(conflict.field)}"
+            key = f"{project}:{cluster_settings.make_key(conflict.field)}"
             named.append(conflict._replace(field=key))
         super().__init__(f"Pulumi.{pulumi.get_stack()}.yaml", named)
 
 
 @dataclasses.dataclass(frozen=True, kw_only=True)
-class StackOptions(inputs.Options):
+class StackOptions(cluster_settings.CommonOptions):
     """What the stack as a whole has."""
 
     applications: tuple[Annotated[str, validators.application], ...]
-    compose_allow_outside: bool
-    registry_server: str
-    registry_accounts: dict[
-        Annotated[str, validators.registry], Annotated[str, validators.registry_account]
-    ]
     images_from: Annotated[str, validators.stack]
     alertmanager_config: Annotated[str, validators.alertmanager_config]
-    tags: Annotated[dict[str, str], validators.tags]
     lock: bool
 
     @property
@@ -68,91 +57,46 @@ class StackOptions(inputs.Options):
         if self.images_from == pulumi.get_stack():
             expected = "another stack, or empty to build the images"
             yield inputs.Conflict("images_from", expected, self.images_from)
-        # On Docker Hub, the first part of an image's name is a user's.
-        usable = self.registry_accounts.keys() - {names.DOCKER_HUB}
-        if self.registry_server and self.registry_server not in usable:
-            expected = (
-                "a registry other than docker.io with an account in registryAccounts"
-            )
-            yield inputs.Conflict("registry_server", expected, self.registry_server)
+        yield from super().list_conflicts()
 
 
 @dataclasses.dataclass(frozen=True, kw_only=True)
-class Settings(inputs.Options):
-    """What differs per environment."""
+class Settings(cluster_settings.ClusterSettings):
+    """What differs per environment: the groups of the cluster, and those of the extras."""
 
     stack: StackOptions
-    network: options.NetworkOptions
-    access: options.AccessOptions
-    plan: plan.PlanOptions
-    cluster: cluster.ClusterInputs
-    hosts: options.HostOptions
-    registry: private_registry.RegistryOptions
-    sites: built_in.SiteOptions
     vault: key_vault.VaultOptions
     budget: budget.BudgetOptions
     logs: logs.LogOptions
 
     def list_warnings(self) -> Iterator[str]:
         """List risks of the plan, and settings that have no effect beside others."""
-        yield from self.plan.list_warnings()
+        yield from super().list_warnings()
         if self.stack.alertmanager_config and not self.hosts.monitoring:
             yield "alertmanagerConfig has no effect while monitoring is off: nobody gets alerts."
-        if self.plan.availability_sets and self.plan.zones:
-            yield "availabilitySets has no effect with zones, which keep hosts apart by themselves."
-        if self.registry.registry_rotation and self.stack.registry_server:
-            yield (
-                "registryRotation has no effect on registryServer: "
-                "change its account in registryAccounts."
-            )
-        wants_bastion = self.access.access == options.AccessKind.BASTION
-        if wants_bastion and self.access.proxy_command:
-            yield "access has no effect with proxyCommand: there is no Azure Bastion."
         if self.vault.key_vault_name and not self.vault.secret_expiry:
             yield "keyVaultName has no effect without secretExpiry: there is no key vault."
-        if self.sites.dns_zone and not self.sites.sites:
-            yield "dnsZone has no effect while sites is off: the zone gets no records."
 
     def list_conflicts(self) -> Iterator[inputs.Conflict]:
         """List what conflicts between groups."""
-        yield from options.list_network_conflicts(self.network, self.access)
-        hosts = self.plan.hosts
-        # One more for the jump host, and one for the registry's.
-        count = len(hosts) + 1 + self.registry.has_host
-        yield from self.network.list_size_conflicts(count)
-
-        if self.stack.registry_server and self.registry.has_host:
-            server = self.stack.registry_server
-            reason = f"acr, the default, since registryServer is {server}"
-            yield inputs.Conflict("registry_kind", reason, self.registry.registry_kind)
+        yield from super().list_conflicts()
         if self.vault.secret_expiry:
             yield from key_vault.list_conflicts(self.access.operator_networks)
+        if not self.hosts.monitoring:
+            return
 
         applications = list(self.stack.compose_files)
-        if expected := self.sites.check_names(applications):
-            yield inputs.Conflict("applications", expected, applications)
-        if self.hosts.monitoring:
-            if MONITORING in applications:
-                reason = f"without the name {MONITORING}, which the setting of this name uses"
-                yield inputs.Conflict("applications", reason, applications)
-            if all(host.drained for host in hosts if host.role == "manager"):
-                reason = "without at least one manager, since only managers report on the swarm"
-                drained = list(self.plan.drained_hosts)
-                yield inputs.Conflict("drained_hosts", reason, drained)
-
-        sizes = {}
-        if self.registry.has_host:
-            sizes["registry_size"] = self.registry.registry_size
-        for host in hosts:
-            if host.name in self.plan.host_sizes:
-                sizes[f"host_sizes.{host.name}"] = host.size
-            else:
-                sizes[f"{host.role}_size"] = host.size
-        for field, size in sizes.items():
-            if expected := self.hosts.check_size(size):
-                yield inputs.Conflict(field, expected, size)
-        if expected := self.hosts.check_size(self.access.jump_size, options.JUMP_IMAGE):
-            yield inputs.Conflict("jump_size", expected, self.access.jump_size)
+        if MONITORING in applications:
+            reason = (
+                f"without the name {MONITORING}, which the setting of this name uses"
+            )
+            yield inputs.Conflict("applications", reason, applications)
+        if all(host.drained for host in self.plan.hosts if host.role == "manager"):
+            reason = (
+                "without at least one manager, since only managers report on the swarm"
+            )
+            drained = list(self.plan.drained_hosts)
+            yield inputs.Conflict("drained_hosts", reason, drained)
 
 
 def load() -> Settings:
@@ -192,13 +136,8 @@ def list_keys() -> list[str]:
     """List the keys of all settings."""
     keys = []
     for group in inputs.read_hints(Settings).values():
-        keys += [make_key(field) for field in inputs.read_hints(group)]
+        keys += [cluster_settings.make_key(field) for field in inputs.read_hints(group)]
     return sorted(keys)
-
-
-def make_key(field: str) -> str:
-    """Return the key of a setting: `host_image` is `hostImage`."""
-    return re.sub("_([a-z])", lambda match: match[1].upper(), field)
 
 
 def list_unknown_keys(
@@ -220,7 +159,7 @@ def _read_value(
     checks: inputs.Checks,
 ) -> object:
     """Return the value of a setting, or None if it has the wrong type."""
-    key = make_key(field)
+    key = cluster_settings.make_key(field)
     text = config.get(key) or ""
     if len(text) > _LONGEST_VALUE:
         shown = _hide(field, text[:_LONGEST_VALUE])

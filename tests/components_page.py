@@ -16,13 +16,19 @@ arguments.
 """
 # Other classes that programs pass to components.
 _DATA = ("ExistingHost", "HostPlan", "ImageSource")
+# Settings have their texts in Pulumi.yaml, and other languages in their SDKs.
+_LEFT_OUT = ("cluster_settings.py", "plan_options.py", "package/*")
 _WRAPPERS = ("Annotated", "NotRequired")
 
 
 def write_page() -> str:
     """Return the page: whole clusters first, then their parts by module."""
     files = sorted(
-        (_ROOT / "components").rglob("*.py"),
+        [
+            file
+            for file in (_ROOT / "components").rglob("*.py")
+            if not any(map(file.match, _LEFT_OUT))
+        ],
         key=lambda file: (file.name != "cluster.py", file),
     )
     groups = {}

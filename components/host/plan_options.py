@@ -20,26 +20,39 @@ _Labels = dict[
     Annotated[str, validators.label, _OWN_LABEL],
     Annotated[str | int, validators.variable_value],
 ]
+_Sizes = dict[str, Annotated[str, validators.size]]
+Zones = Annotated[
+    tuple[Annotated[str, validators.one_of("1", "2", "3")], ...],
+    validators.distinct,
+]
 
 
 @dataclasses.dataclass(frozen=True, kw_only=True)
 class PlanOptions(inputs.Options):
     """The number, sizes and zones of the hosts."""
 
-    managers: Annotated[int, validators.manager_count]
-    workers: Annotated[int, validators.between(0, _MOST_WORKERS)]
-    manager_size: Annotated[str, validators.size]
-    worker_size: Annotated[str, validators.size]
-    host_sizes: dict[str, Annotated[str, validators.size]]
-    host_labels: dict[str, _Labels]
-    zones: Annotated[
-        tuple[Annotated[str, validators.one_of("1", "2", "3")], ...],
-        validators.distinct,
-    ]
-    availability_sets: bool
-    fault_domains: Annotated[int, validators.between(1, 3)]
-    drained_hosts: Annotated[tuple[str, ...], validators.distinct]
-    storage_host: str
+    managers: Annotated[int, validators.manager_count] = 1
+    """The number of managers; 1, 3, 5 or 7."""
+    workers: Annotated[int, validators.between(0, _MOST_WORKERS)] = 2
+    """The number of workers. With 0, managers run the services."""
+    manager_size: Annotated[str, validators.size] = plans.SIZE
+    """The VM size of managers."""
+    worker_size: Annotated[str, validators.size] = plans.SIZE
+    """The VM size of workers."""
+    host_sizes: _Sizes = dataclasses.field(default_factory=dict)
+    """VM sizes of single hosts, by name, such as worker-2."""
+    host_labels: dict[str, _Labels] = dataclasses.field(default_factory=dict)
+    """Node labels of single hosts, by name."""
+    zones: Zones = ()
+    """The availability zones that hosts are spread over."""
+    availability_sets: bool = False
+    """Whether availability sets keep hosts apart where there are no zones."""
+    fault_domains: Annotated[int, validators.between(1, 3)] = 2
+    """The fault domains of an availability set; some regions have 3."""
+    drained_hosts: Annotated[tuple[str, ...], validators.distinct] = ()
+    """Hosts that take no tasks, such as worker-1."""
+    storage_host: str = "manager-0"
+    """The host with the disk that volumes are on."""
 
     @property
     def hosts(self) -> list[plans.HostPlan]:

@@ -1,0 +1,164 @@
+"""A cluster as settings: groups of options with plain values, and how they fit together.
+
+Our own program reads them from Pulumi's config, and the component `Environment` from its
+inputs. Both call the field `host_image` `hostImage`.
+"""
+
+import abc
+import dataclasses
+import re
+from collections.abc import Iterator
+from typing import Annotated
+
+import pulumi
+
+from azure_swarm.components import cluster, inputs, options, validators
+from azure_swarm.components.azure import dns
+from azure_swarm.components.host import plan_options
+from azure_swarm.components.registry import existing_registry, private_registry
+from azure_swarm.components.swarm.sites import built_in
+from azure_swarm.engine_api import names
+from azure_swarm.providers import base
+
+_Accounts = dict[
+    Annotated[str, validators.registry],
+    Annotated[str, validators.registry_account],
+]
+Tags = Annotated[dict[str, str], validators.tags]
+
+
+@dataclasses.dataclass(frozen=True, kw_only=True)
+class CommonOptions(inputs.Options, abc.ABC):
+    """What the environment as a whole has."""
+
+    compose_allow_outside: bool = False
+    """Whether paths in a compose file may lead out of its folder."""
+    registry_server: str = ""
+    """An existing registry for the images that are built here, in place of a new one.
+
+    Its account in `registry_accounts` must be able to push.
+    """
+    registry_accounts: _Accounts = dataclasses.field(default_factory=dict)
+    """The accounts for other registries, as user:password by server."""
+    tags: Tags = dataclasses.field(default_factory=dict)
+    """Tags of all resources, beside project and environment."""
+
+    @property
+    @abc.abstractmethod
+    def compose_files(self) -> dict[str, str]:
+        """The compose files by application."""
+
+    def list_conflicts(self) -> Iterator[inputs.Conflict]:
+        """List a registry without an account."""
+        # On Docker Hub, the first part of an image's name is a user's.
+        usable = self.registry_accounts.keys() - {names.DOCKER_HUB}
+        if self.registry_server and self.registry_server not in usable:
+            expected = (
+                "a registry other than docker.io with an account in registryAccounts"
+            )
+            yield inputs.Conflict("registry_server", expected, self.registry_server)
+
+
+@dataclasses.dataclass(frozen=True, kw_only=True)
+class ClusterSettings(inputs.Options):
+    """The settings that describe a `Cluster`."""
+
+    stack: CommonOptions
+    network: options.NetworkOptions
+    access: options.AccessOptions
+    plan: plan_options.PlanOptions
+    cluster: cluster.ClusterInputs
+    hosts: options.HostOptions
+    registry: private_registry.RegistryOptions
+    sites: built_in.SiteOptions
+
+    def list_warnings(self) -> Iterator[str]:
+        """List risks of the plan, and settings that have no effect beside others."""
+        yield from self.plan.list_warnings()
+        if self.plan.availability_sets and self.plan.zones:
+            yield "availabilitySets has no effect with zones, which keep hosts apart by themselves."
+        if self.registry.registry_rotation and self.stack.registry_server:
+            yield (
+                "registryRotation has no effect on registryServer: "
+                "change its account in registryAccounts."
+            )
+        wants_bastion = self.access.access == options.AccessKind.BASTION
+        if wants_bastion and self.access.proxy_command:
+            yield "access has no effect with proxyCommand: there is no Azure Bastion."
+        if self.sites.dns_zone and not self.sites.sites:
+            yield "dnsZone has no effect while sites is off: the zone gets no records."
+
+    def list_conflicts(self) -> Iterator[inputs.Conflict]:
+        """List what conflicts between groups."""
+        yield from options.list_network_conflicts(self.network, self.access)
+        hosts = self.plan.hosts
+        # One more for the jump host, and one for the registry's.
+        count = len(hosts) + 1 + self.registry.has_host
+        yield from self.network.list_size_conflicts(count)
+
+        if self.stack.registry_server and self.registry.has_host:
+            server = self.stack.registry_server
+            reason = f"acr, the default, since registryServer is {server}"
+            yield inputs.Conflict("registry_kind", reason, self.registry.registry_kind)
+
+        applications = list(self.stack.compose_files)
+        if expected := self.sites.check_names(applications):
+            yield inputs.Conflict("applications", expected, applications)
+
+        sizes = {}
+        if self.registry.has_host:
+            sizes["registry_size"] = self.registry.registry_size
+        for host in hosts:
+            if host.name in self.plan.host_sizes:
+                sizes[f"host_sizes.{host.name}"] = host.size
+            else:
+                sizes[f"{host.role}_size"] = host.size
+        for field, size in sizes.items():
+            if expected := self.hosts.check_size(size):
+                yield inputs.Conflict(field, expected, size)
+        if expected := self.hosts.check_size(self.access.jump_size, options.JUMP_IMAGE):
+            yield inputs.Conflict("jump_size", expected, self.access.jump_size)
+
+
+def make_arguments(
+    settings: ClusterSettings,
+    registry_name: str,
+    opts: pulumi.ResourceOptions | None = None,
+) -> cluster.ClusterArgs:
+    """Return the arguments of the cluster. An existing registry gets this name and options."""
+    if settings.sites.sites:
+        # The records would refuse it too, but only after other resources have changed.
+        dns.refuse_other_subscription("dnsZone", settings.sites.dns_zone)
+
+    stack = settings.stack
+    args: cluster.ClusterArgs = {
+        # mypy wants the optional inputs here, too.
+        **settings.cluster,  # type: ignore[typeddict-item]
+        "access_options": settings.access,
+        "network_options": settings.network,
+        "host_options": settings.hosts,
+        "registry_options": settings.registry,
+        "site_options": settings.sites,
+        "hosts": settings.plan.hosts,
+        "zones": settings.plan.zones,
+        "applications": stack.compose_files,
+        "allow_outside": stack.compose_allow_outside,
+        "registry_accounts": stack.registry_accounts,
+    }
+    if settings.plan.in_sets:
+        args["fault_domains"] = settings.plan.fault_domains
+    if stack.registry_server:
+        registry_args: existing_registry.ExistingRegistryArgs = {
+            "server": stack.registry_server,
+            "account": stack.registry_accounts[stack.registry_server],
+        }
+        registry = existing_registry.ExistingRegistry(
+            registry_name, registry_args, opts
+        )
+        args["registry"] = registry
+    return args
+
+
+def make_key(field: str) -> str:
+    """Return the key of a setting: `host_sizes['a_b']` is `hostSizes['a_b']`."""
+    return re.sub(r"^\w+", lambda name: base.make_wire_name(name[0]), field)
