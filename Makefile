@@ -62,7 +62,7 @@ $(if $(and $(filter azure,$(CLOUD)),$(SANDBOX_PULUMI)),$(error This shell works 
 flag = $(if $(filter-out 0 no No NO false False FALSE,$($(1))),$(2))
 
 python := .venv/bin/python
-packages := $(wildcard __main__.py azure_swarm stacks sandbox tools)
+packages := $(wildcard __main__.py azure_swarm stacks sandbox tools plugin)
 
 # On Azure the commands run plain `pulumi` with your own backend and login. Docker still builds the images here.
 setup_sandbox := tools/setup/run
@@ -148,7 +148,7 @@ test-edits:
 # These tests wait about half of their time, so run three files in parallel.
 test-suites:
 	@env -u MAKEFLAGS $(python) -m pytest -p tests.progress -m '$(marked)' -n 3 --dist loadfile --no-loadscope-reorder \
-		tests/e2e tests/setup tests/sandbox tests/client tests/azure tests/apps tests/page tests/recipes
+		tests/e2e tests/setup tests/sandbox tests/languages tests/client tests/azure tests/apps tests/page tests/recipes
 
 test-kernel: ## Test the sandbox on an ordinary kernel in a virtual machine (4 to 10 minutes)
 	@tools/setup/run venv images

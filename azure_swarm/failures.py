@@ -79,8 +79,11 @@ def _forget_declared() -> None:
 def explain(sentence: str) -> NoReturn:
     """End the program with a sentence.
 
-    In `Output.apply`, a `RunError` would be printed several times.
+    In `Output.apply`, a `RunError` would be printed several times. But in a provider of
+    components, which must go on to answer, it is the way.
     """
+    if not isinstance(pulumi.runtime.get_root_resource(), pulumi.runtime.stack.Stack):
+        raise pulumi.RunError(sentence)
     pulumi.log.error(sentence)
     sys.exit(_EXPLAINED)
 
@@ -124,6 +127,9 @@ def prevent_later_deletes(parent: pulumi.Resource | None) -> None:
     declared = transformations.collect_resources(parent)
 
     async def fail_with_them() -> None:
+        # The call of a function lets this begin before anything is declared. In a
+        # provider of components, a parent has no URN until all is.
+        await owner.urn.future()
         if await _has_failure(declared):
             explain(_KEPT)
 

@@ -26,7 +26,7 @@ _SCRIPT = (
     "# The swarm provider of the program that ran last. azure-swarm writes this file, "
     "since Pulumi does not look for plugins\n"
     "# in virtual environments.\n"
-    'PATH={folder}:$PATH exec {python} -P -m azure_swarm.providers.swarm.plugin "$@"\n'
+    '{search}PATH={folder}:$PATH exec {python} -P -m azure_swarm.providers.swarm.plugin "$@"\n'
 )
 
 
@@ -42,9 +42,12 @@ def provide() -> None:
     A checkout, where the components are a link, installs nothing: its Pulumi.yaml has
     the provider's path.
     """
-    is_checkout = (_PACKAGE / "components").is_symlink()
-    if not is_checkout and is_run_by_pulumi():
+    if not _is_checkout() and is_run_by_pulumi():
         install()
+
+
+def _is_checkout() -> bool:
+    return (_PACKAGE / "components").is_symlink()
 
 
 def install() -> None:
@@ -69,7 +72,12 @@ def install() -> None:
 
     path = pulumi_home / _PLUGIN
     folder = pathlib.Path(sys.executable).parent
+    # No Python has a checkout among its packages.
+    search = (
+        f"PYTHONPATH={shlex.quote(str(_PACKAGE.parent))} " if _is_checkout() else ""
+    )
     script = _SCRIPT.format(
+        search=search,
         folder=shlex.quote(str(folder)),
         python=shlex.quote(sys.executable),
     )

@@ -12,12 +12,18 @@ __all__ = [
     "add_tags",
     "collect_resources",
     "drop_version_aliases",
+    "make_tagger",
     "without_version_aliases",
 ]
 
 
 def add_tags(own: Mapping[str, str]) -> None:
-    """Tag every resource that is declared from now on, if its type takes tags.
+    """Tag every resource that is declared from now on, as `make_tagger` says."""
+    pulumi.runtime.register_stack_transformation(make_tagger(own))
+
+
+def make_tagger(own: Mapping[str, str]) -> pulumi.ResourceTransformation:
+    """Return a transformation that tags a resource, if its type takes tags.
 
     The tags are `project` and `environment`, the program's own, and the resource's.
     Later ones take precedence.
@@ -39,7 +45,7 @@ def add_tags(own: Mapping[str, str]) -> None:
             props["tags"] = given_tags.apply(lambda more: _merge_tags(tags, more))
         return pulumi.ResourceTransformationResult(props, args.opts)
 
-    pulumi.runtime.register_stack_transformation(transform)
+    return transform
 
 
 def _takes_tags(args: pulumi.ResourceTransformationArgs) -> bool:

@@ -29,6 +29,16 @@ class Unknown:
 UNKNOWN: Final = Unknown()
 
 
+@dataclasses.dataclass(frozen=True)
+class Secret:
+    """A value that Pulumi has marked as secret."""
+
+    value: object
+
+    def __repr__(self) -> str:
+        return "a secret"
+
+
 def contains_unknown(value: Any) -> bool:
     """True if `value` is `UNKNOWN` or holds it at any depth."""
     if isinstance(value, dict):

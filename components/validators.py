@@ -252,6 +252,12 @@ def log_retention(days: int) -> str | None:
     return f"0 for no logs, or 30 to {LONGEST_RETENTION} days"
 
 
+application_name = matches(
+    compose.STACK_NAME,
+    "a name of lower-case letters, digits and '-'",
+)
+
+
 def application(text: str) -> str | None:
     """Require the name of an application, and a compose file that exists."""
     match = _APPLICATION.fullmatch(text)

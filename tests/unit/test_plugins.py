@@ -64,6 +64,16 @@ def test_pulumi_finds_the_provider_of_a_program_that_it_runs(home, monkeypatch):
     assert json.loads(schema)["name"] == "swarm"
 
 
+def test_the_provider_of_a_checkout_starts_in_any_folder(tmp_path, monkeypatch):
+    monkeypatch.setenv("PULUMI_HOME", str(tmp_path))
+
+    plugins.install()
+
+    script = tmp_path / "plugins/resource-swarm-v0.0.0/pulumi-resource-swarm"
+    schema = subprocess.check_output([script, "--schema"], env={}, cwd=tmp_path)
+    assert json.loads(schema)["name"] == "swarm"
+
+
 def test_a_program_that_runs_with_mocks_installs_nothing(home):
     plugins.provide.__wrapped__()
 

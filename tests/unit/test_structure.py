@@ -13,6 +13,7 @@ FOLDERS = (
     "components",
     "core",
     "examples",
+    "plugin",
     "sandbox",
     "stacks",
     "tests",

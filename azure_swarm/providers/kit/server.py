@@ -10,7 +10,7 @@ import asyncio
 import json
 import os
 import sys
-from collections.abc import Awaitable, Callable, Sequence
+from collections.abc import Awaitable, Callable, Mapping, Sequence
 from typing import Any
 
 import grpc
@@ -143,13 +143,13 @@ def _make_metadata(error: InitializationFailed) -> tuple[tuple[str, bytes], ...]
     return (("grpc-status-details-bin", status.SerializeToString()),)
 
 
-async def _serve(plugin: Plugin, engine_address: str) -> None:
+async def _serve(make_servicer: Callable[[str], Any], engine_address: str) -> None:
     # Read this before the engine learns the port: if it were killed after that, the
     # parent would be another process.
     engine = os.getppid()
 
     server = grpc.aio.server(options=_GRPC_CHANNEL_OPTIONS)
-    servicer = _Servicer(plugin, engine_address)
+    servicer = make_servicer(engine_address)
     provider_pb2_grpc.add_ResourceProviderServicer_to_server(servicer, server)
     port = server.add_insecure_port(address="127.0.0.1:0")
     await server.start()
@@ -200,9 +200,18 @@ def serve(plugin: Plugin, arguments: Sequence[str]) -> None:
     `arguments` are those of the process, the engine's address first. With `--schema`,
     print the schema and return.
     """
+    run(lambda address: _Servicer(plugin, address), plugin.schema(), arguments)
+
+
+def run(
+    make_servicer: Callable[[str], Any],
+    schema: Mapping[str, Any],
+    arguments: Sequence[str],
+) -> None:
+    """Do what `serve` says for any servicer. That is made from the engine's address."""
     if "--schema" in arguments:
-        json.dump(plugin.schema(), sys.stdout, indent=2)
+        json.dump(schema, sys.stdout, indent=2)
         return
     addresses = [argument for argument in arguments if not argument.startswith("-")]
     engine_address = addresses[0] if addresses else ""
-    asyncio.run(_serve(plugin, engine_address))
+    asyncio.run(_serve(make_servicer, engine_address))

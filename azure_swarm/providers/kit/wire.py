@@ -11,7 +11,7 @@ from typing import Any, Final
 
 import pulumi.provider.experimental.property_value as property_value
 
-from azure_swarm.values import UNKNOWN
+from azure_swarm.values import UNKNOWN, Secret
 
 PropertyValue = property_value.PropertyValue
 
@@ -64,6 +64,33 @@ def to_plain_map(values: Mapping[str, Any] | None) -> dict[str, Any]:
         if value is not None:
             plain[key] = value
     return plain
+
+
+def to_inputs(values: Any, components: Mapping[str, object]) -> dict[str, Any]:
+    """Return the inputs of a component as plain values, without nulls.
+
+    Lists are tuples. What is secret is a `Secret`; of a list or a map, each value is.
+    A resource is the one of `components` that has its URN, or else that URN.
+    """
+
+    def convert(value: Any, *, is_secret: bool) -> Any:
+        inner = value.value
+        is_secret = is_secret or value.is_secret
+        if isinstance(inner, property_value.ResourceReference):
+            return components.get(inner.urn, inner.urn)
+        if isinstance(inner, tuple):
+            return tuple(convert(item, is_secret=is_secret) for item in inner)
+        if isinstance(inner, Mapping):
+            return {
+                key: convert(item, is_secret=is_secret)
+                for key, item in inner.items()
+                if item.value is not None
+            }
+        plain = to_plain(value)
+        return Secret(plain) if is_secret and plain is not UNKNOWN else plain
+
+    whole = PropertyValue(PropertyValue.unmarshal_map(values))
+    return dict(convert(whole, is_secret=False))
 
 
 def to_wire(value: Any) -> Any:

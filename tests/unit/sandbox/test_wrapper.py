@@ -313,6 +313,24 @@ def test_the_program_of_another_project_runs_in_its_own_folder(wrapper, text, ma
     assert yaml.safe_load(wrapper.with_program(text)) == {"name": "web", "main": main}
 
 
+@pytest.mark.parametrize(
+    "section",
+    [
+        "packages: {near: ./near, far: ../far}",
+        "packages:\n  near: ./near\n\n  # Elsewhere.\n  far: '../far'",
+    ],
+)
+def test_a_package_outside_the_project_is_found_from_the_mirror(wrapper, section):
+    mirror = wrapper.PROJECT_FOLDER / ".sandbox/project"
+
+    text = wrapper.with_packages(f"{section}\nmain: ../program\n", mirror)
+
+    assert yaml.safe_load(text) == {
+        "packages": {"near": "./near", "far": "../../../far"},
+        "main": "../program",
+    }
+
+
 def test_a_stack_finds_a_compose_file_beside_the_checkout(wrapper, tmp_path):
     settings = "config: {applications: [web=../compose.yaml]}"
     (tmp_path / "checkout/Pulumi.dev.yaml").write_text(settings)

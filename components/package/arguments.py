@@ -1,0 +1,96 @@
+"""Turns the inputs that a program sends into the checked arguments of a component."""
+
+import dataclasses
+import typing
+from collections.abc import Mapping
+from typing import Any
+
+import pulumi
+
+from azure_swarm import values
+from azure_swarm.components import cluster_settings, inputs
+from azure_swarm.components.package import component
+from azure_swarm.compose import scalars
+
+# The components keep these secret themselves, and no message shows them.
+_SECRET_FIELDS = ("registry_accounts", "secrets")
+_NO_SECRET = "a value that is no secret, since previews and the state show it"
+
+
+def read(
+    kind: type[component.Component],
+    name: str,
+    given: Mapping[str, Any],
+) -> inputs.Options:
+    """Return the arguments. Raise an `InputError` with the names that programs use."""
+    try:
+        return _make_arguments(kind, given)
+    except inputs.InputError as error:
+        conflicts = [
+            conflict._replace(field=cluster_settings.make_key(conflict.field))
+            for conflict in error.conflicts
+        ]
+        raise inputs.InputError(f"{kind.__name__} '{name}'", conflicts) from error
+
+
+def _make_arguments(
+    kind: type[component.Component],
+    given: Mapping[str, Any],
+) -> inputs.Options:
+    args = component.get_args_class(kind)
+    groups = component.find_groups(args)
+    fields = component.list_inputs(kind)
+    found: dict[type, dict[str, Any]] = {
+        owner: {} for owner in (args, *groups.values())
+    }
+
+    # All groups at once, so that the error has all mistakes.
+    with inputs.Checks(kind.__name__) as checks:
+        for key in sorted(given.keys() - fields.keys()):
+            checks.require("every input", key, f"one of {', '.join(sorted(fields))}")
+        for key, field in fields.items():
+            if key not in given:
+                is_required = field.default is dataclasses.MISSING
+                checks.require(field.name, None, "given" if is_required else None)
+            elif field.name not in _SECRET_FIELDS and _has_secret(given[key]):
+                checks.require(field.name, given[key], _NO_SECRET)
+            else:
+                found[field.owner][field.name] = _convert(field, given[key])
+        for owner, own in found.items():
+            checks.check(owner, own)
+
+    made = {name: group(**found[group]) for name, group in groups.items()}
+    return args(**found[args], **made)
+
+
+def _has_secret(value: object) -> bool:
+    if isinstance(value, dict):
+        return any(map(_has_secret, value.values()))
+    if isinstance(value, tuple):
+        return any(map(_has_secret, value))
+    return isinstance(value, values.Secret)
+
+
+def _convert(field: component.Field, value: object) -> object:
+    """Return a value as components take it: an unknown one is an output, which few accept."""
+    if isinstance(value, dict):
+        return {key: _convert(field, item) for key, item in value.items()}
+    if isinstance(value, tuple):
+        return tuple(_convert(field, item) for item in value)
+    if value is values.UNKNOWN:
+        return pulumi.Output.from_input(pulumi.UNKNOWN)
+
+    if isinstance(value, values.Secret):
+        value = value.value
+    # YAML programs send `zones: [1, 2]` as numbers, whatever the schema says.
+    if isinstance(value, int) and _find_item_type(field.hint) is str:
+        value = scalars.format_scalar(value)
+    return inputs.Hidden(value) if field.name in _SECRET_FIELDS else value
+
+
+def _find_item_type(hint: Any) -> Any:
+    """Return the type that lists, maps, rules and unions have innermost."""
+    while arguments := typing.get_args(hint):
+        is_map = typing.get_origin(hint) in (dict, Mapping)
+        hint = arguments[1] if is_map else arguments[0]
+    return hint

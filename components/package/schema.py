@@ -1,0 +1,94 @@
+"""The package's schema, from which Pulumi checks YAML programs and writes SDKs."""
+
+import dataclasses
+import inspect
+import json
+import typing
+from collections.abc import Mapping, Sequence
+from typing import Any
+
+from azure_swarm.components.package import component
+
+_SCALARS = {str: "string", int: "integer", bool: "boolean"}
+_LANGUAGES = {
+    "go": {
+        # Pulumi names every local SDK so. No such server is asked.
+        "importBasePath": "example.com/pulumi-azure-swarm/sdk/go/azureswarm",
+        # Without this, there is no type for a list of hosts.
+        "generateResourceContainerTypes": True,
+    },
+    "nodejs": {"respectSchemaVersion": True},
+    "python": {"respectSchemaVersion": True, "pyproject": {"enabled": True}},
+}
+
+
+def make_schema(
+    version: str,
+    components: Sequence[type[component.Component]],
+    objects: Sequence[type],
+) -> dict[str, Any]:
+    """Return the schema of components, and of the TypedDicts that their outputs have."""
+    resources = {}
+    for kind in components:
+        taken = component.list_inputs(kind)
+        required = [key for key in taken if taken[key].default is dataclasses.MISSING]
+        resources[component.make_token(kind)] = {
+            "isComponent": True,
+            "inputProperties": _describe_fields(taken),
+            "requiredInputs": required,
+            **_describe_object(kind, component.list_outputs(kind)),
+        }
+
+    types = {}
+    for owner in objects:
+        fields = component.list_fields(owner)
+        types[component.make_token(owner)] = _describe_object(owner, fields)
+
+    return {
+        "name": component.PACKAGE,
+        "version": version,
+        "description": "A Docker swarm on Azure, with its registry and applications.",
+        "language": _LANGUAGES,
+        "resources": resources,
+        "types": types,
+    }
+
+
+def _describe_object(
+    owner: type, fields: Mapping[str, component.Field]
+) -> dict[str, Any]:
+    return {
+        "type": "object",
+        "description": inspect.getdoc(owner),
+        "properties": _describe_fields(fields),
+        "required": list(fields),
+    }
+
+
+def _describe_fields(fields: Mapping[str, component.Field]) -> dict[str, Any]:
+    described = {}
+    for key, field in fields.items():
+        text = " ".join(field.text.split())
+        for other_key, other in fields.items():
+            text = text.replace(f"`{other.name}`", f"`{other_key}`")
+        # Only in the text: an SDK would send the default of the release that it is from.
+        if field.default and field.default is not dataclasses.MISSING:
+            text += f" Default: {json.dumps(field.default)}."
+        described[key] = {**_describe_type(field.hint), "description": text}
+    return described
+
+
+def _describe_type(hint: Any) -> dict[str, Any]:
+    origin = typing.get_origin(hint)
+    arguments = typing.get_args(hint)
+    if origin in (tuple, list, Sequence):
+        return {"type": "array", "items": _describe_type(arguments[0])}
+    if origin in (dict, Mapping):
+        return {"type": "object", "additionalProperties": _describe_type(arguments[1])}
+    if origin is not None:
+        # A type with rules, an optional one, an output, or the first of a union.
+        return _describe_type(arguments[0])
+    if hint in _SCALARS:
+        return {"type": _SCALARS[hint]}
+    section = "types" if typing.is_typeddict(hint) else "resources"
+    return {"$ref": f"#/{section}/{component.make_token(hint)}"}

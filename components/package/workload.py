@@ -1,0 +1,174 @@
+"""A swarm of hosts that a program has declared one by one, and an application on it."""
+
+import dataclasses
+from collections.abc import Mapping
+from typing import Annotated, TypedDict
+
+import pulumi
+
+from azure_swarm.arm import images
+from azure_swarm.components import inputs, validators
+from azure_swarm.components.host import plans
+from azure_swarm.components.package import component, infrastructure, outputs
+from azure_swarm.components.swarm import applications, compose_stack, swarm_cluster
+from azure_swarm.providers.swarm import sdk
+
+_Variables = dict[
+    Annotated[str, validators.variable_name],
+    Annotated[str | int, validators.variable_value],
+]
+_Accounts = dict[Annotated[str, validators.registry], pulumi.Input[str]]
+
+
+@dataclasses.dataclass(frozen=True, kw_only=True)
+class SwarmArgs(inputs.Options):
+    """Arguments of a `Swarm`."""
+
+    managers: Annotated[tuple[infrastructure.Host, ...], validators.not_empty]
+    """1, 3, 5 or 7 hosts. A new swarm begins on the first one."""
+    workers: tuple[infrastructure.Host, ...] = ()
+    """The other hosts."""
+    swarm_inputs: swarm_cluster.SwarmInputs
+
+
+class Swarm(component.Component):
+    """A swarm of hosts in one network. Traffic and tasks move off a host before it leaves."""
+
+    outputs: outputs.SwarmOutputs
+
+    def __init__(
+        self, name: str, args: SwarmArgs, opts: pulumi.ResourceOptions
+    ) -> None:
+        super().__init__(name, {}, opts)
+        self.network = args.managers[0].args.network
+        self.hosts = [*args.managers, *args.workers]
+        self.plan = [_make_plan(host, "manager") for host in args.managers]
+        self.plan += [_make_plan(host, "worker") for host in args.workers]
+
+        ingress = self.network.ingress
+        entries = [host for host in self.hosts if not host.args.standby]
+        if ingress is not None and all(host.args.drained for host in entries):
+            raise inputs.ComponentError(
+                f"Swarm '{name}': at least one host must receive the load balancer's "
+                "traffic; got only hosts that are drained or on standby."
+            )
+
+        named = {host.inner.host_name: host for host in self.hosts}
+        addresses = self.network.args.network_options
+        swarm_args: swarm_cluster.SwarmClusterArgs = {
+            **args.swarm_inputs,  # type: ignore[typeddict-item]
+            "managers": [host.inner for host in args.managers],
+            "workers": [host.inner for host in args.workers],
+            "labels": {name: host.args.labels for name, host in named.items()},
+            "drained": [name for name, host in named.items() if host.args.drained],
+            "drain_seconds": ingress.drain_seconds if ingress else 0,
+            "ready_seconds": ingress.ready_seconds if ingress else 0,
+            "address_pool": addresses.swarm_address_pool,
+            "subnet_size": addresses.swarm_subnet_size,
+            "data_path_port": addresses.data_path_port,
+        }
+        self.inner = swarm_cluster.SwarmCluster(name, swarm_args, self._child)
+        self.outputs = outputs.describe_swarm(self.inner)
+
+    def find_engine(self) -> int | None:
+        """Return the major version of the oldest engine; None if none is known."""
+        versions = []
+        for host in self.hosts:
+            own = host.args.host_options
+            versions.append(images.find_engine(own.host_image, own.docker_version))
+        return min(filter(None, versions), default=None)
+
+
+@dataclasses.dataclass(frozen=True, kw_only=True)
+class ApplicationArgs(inputs.Options):
+    """Arguments of an `Application`."""
+
+    swarm: Swarm
+    """The swarm that it runs on."""
+    compose_files: Annotated[tuple[str, ...], validators.not_empty]
+    """Its files, of which later ones override earlier ones. Paths begin in the program's folder."""
+    registry: infrastructure.Registry | None = None
+    """The registry for the images that it builds."""
+    variables: _Variables = dataclasses.field(default_factory=dict)
+    """The values of variables in the files. Previews show them, so they cannot be secret."""
+    secrets: dict[str, pulumi.Input[str]] = dataclasses.field(default_factory=dict)
+    """The values of its secrets by name, in place of their files."""
+    registry_accounts: _Accounts = dataclasses.field(default_factory=dict)
+    """The accounts for other registries, as user:password by server."""
+    compose_allow_outside: bool = False
+    """Whether paths in a file may lead out of its folder."""
+    service_inputs: compose_stack.ServiceInputs
+
+
+class ApplicationOutputs(TypedDict):
+    """Outputs of an `Application`."""
+
+    images: Mapping[str, pulumi.Output[str]]
+    """The image of every service, with its digest if it was built here."""
+
+
+class Application(component.Component):
+    """The images, networks, configs, secrets and services of a compose file."""
+
+    outputs: ApplicationOutputs
+
+    def __init__(
+        self,
+        name: str,
+        args: ApplicationArgs,
+        opts: pulumi.ResourceOptions,
+    ) -> None:
+        with inputs.Checks(f"Application '{name}'") as checks:
+            checks.require("name", name, validators.application_name(name))
+        super().__init__(name, {}, opts)
+        network = args.swarm.network.args
+        files = compose_stack.read_compose_files(
+            name,
+            args.compose_files,
+            applications.make_environment(args.variables),
+            allow_outside=args.compose_allow_outside,
+            engine=args.swarm.find_engine(),
+        )
+
+        models = {name: files.model}
+        ports = applications.list_published_ports(models)
+        alone = applications.Applications({name: files}, models, {}, ports)
+        alone.check_fit(args.swarm.plan, network.network_options)
+        alone.refuse_unknown_digests(args.service_inputs.get("image_digests", {}), "")
+        for port in files.model.published:
+            is_tcp = port.protocol == "tcp"
+            if port.published not in (network.ports if is_tcp else network.udp_ports):
+                pulumi.warn(
+                    f"Only hosts reach port {port.published} of {name}_{port.service}, "
+                    f"unless you add it to the network's {'ports' if is_tcp else 'udpPorts'}.",
+                    self,
+                )
+
+        # A secret whose file is only an example gets a random value.
+        secrets = dict(args.secrets)
+        for key in sorted(files.example_secrets - secrets.keys()):
+            token = sdk.RandomToken(f"{name}_{key}", {"length": 32}, self._child)
+            secrets[key] = token.value
+
+        stack_args: compose_stack.ComposeStackArgs = {
+            **args.service_inputs,  # type: ignore[typeddict-item]
+            "cluster": args.swarm.inner,
+            "model": files.model,
+            "secrets": secrets,
+            "registry_accounts": args.registry_accounts,
+        }
+        if args.registry is not None:
+            stack_args["registry"] = args.registry.inner
+        stack = compose_stack.ComposeStack(name, stack_args, self._child)
+        self.outputs = {"images": stack.images}
+
+
+def _make_plan(host: infrastructure.Host, role: str) -> plans.HostPlan:
+    return plans.HostPlan(
+        host.pulumi_resource_name,
+        role,
+        host.args.size,
+        host.args.labels,
+        host.args.zone,
+        host.args.drained,
+    )

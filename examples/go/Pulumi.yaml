@@ -1,0 +1,3 @@
+name: shop
+runtime: go
+packages: {azure-swarm: ../../plugin}

@@ -1,0 +1,3 @@
+name: shop
+runtime: nodejs
+packages: {azure-swarm: ../../plugin}

@@ -1,0 +1,2 @@
+services:
+  page: {image: "nginx:1.27", ports: ["80:80"]}
