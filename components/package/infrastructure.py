@@ -45,7 +45,10 @@ class Network(component.Component):
     outputs: NetworkOutputs
 
     def __init__(
-        self, name: str, args: NetworkArgs, opts: pulumi.ResourceOptions
+        self,
+        name: str,
+        args: NetworkArgs,
+        opts: pulumi.ResourceOptions,
     ) -> None:
         super().__init__(name, args.tags, opts)
         self.args = args
@@ -161,7 +164,10 @@ class Registry(component.Component):
     outputs: RegistryOutputs
 
     def __init__(
-        self, name: str, args: RegistryArgs, opts: pulumi.ResourceOptions
+        self,
+        name: str,
+        args: RegistryArgs,
+        opts: pulumi.ResourceOptions,
     ) -> None:
         network = args.network
         super().__init__(name, network.args.tags, opts)

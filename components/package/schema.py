@@ -55,7 +55,8 @@ def make_schema(
 
 
 def _describe_object(
-    owner: type, fields: Mapping[str, component.Field]
+    owner: type,
+    fields: Mapping[str, component.Field],
 ) -> dict[str, Any]:
     return {
         "type": "object",

@@ -37,7 +37,10 @@ class Swarm(component.Component):
     outputs: outputs.SwarmOutputs
 
     def __init__(
-        self, name: str, args: SwarmArgs, opts: pulumi.ResourceOptions
+        self,
+        name: str,
+        args: SwarmArgs,
+        opts: pulumi.ResourceOptions,
     ) -> None:
         super().__init__(name, {}, opts)
         self.network = args.managers[0].args.network
