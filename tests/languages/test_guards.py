@@ -28,6 +28,10 @@ services:
 secrets:
   password: {file: password.example}
 """
+_UNFIT = """
+services:
+  db: {image: "redis:7", deploy: {placement: {constraints: [node.labels.db == true]}}}
+"""
 _CLUSTER = """
 from azure_swarm import AccessOptions, Cluster, make_plan
 
@@ -138,19 +142,20 @@ def running(program):
 
 def test_a_refusal_is_a_sentence_and_changes_nothing(running):
     before = running.stack.save().azure
-    # The registry is declared before the file is read.
+    # The registry is declared before the file is checked.
+    (running.folder / "unfit.yaml").write_text(_UNFIT)
     accounts = {"registry.example.org": "team:password"}
     registry = {"registryServer": "registry.example.org", "registryAccounts": accounts}
 
-    running.write_environment(applications={"web": "missing.yaml"}, **registry)
-    unread = running.stack.up()
+    running.write_environment(applications={"web": "unfit.yaml"}, **registry)
+    unfit = running.stack.up()
     running.write_environment(location="northeurope", tags={"new": "tag"})
     moved = running.stack.up()
 
-    assert "has a problem: ComposeStack 'web': missing.yaml" in unread.error
-    assert unread.changes == []
+    assert "has a problem: ComposeStack 'web': service 'db' fits on none" in unfit.error
+    assert unfit.changes == []
     assert "location must be 'westeurope', where this stack is" in moved.error
-    assert "Traceback" not in unread.error + moved.error
+    assert "Traceback" not in unfit.error + moved.error
     assert running.stack.save().azure == before
 
 
