@@ -1,10 +1,7 @@
 """What the components of the package have in common: how they declare inputs and outputs."""
 
-import ast
 import dataclasses
 import inspect
-import itertools
-import operator
 import typing
 from collections.abc import Mapping
 from typing import Any, ClassVar
@@ -53,10 +50,8 @@ class Field:
     """The class that has it."""
     name: str
     hint: Any
-    text: str
-    """Its docstring."""
     default: object
-    """`dataclasses.MISSING` if it is required; None if only the text names a default."""
+    """`dataclasses.MISSING` if it is required; None if only its docstring names a default."""
 
 
 def make_token(kind: type) -> str:
@@ -99,7 +94,6 @@ def list_outputs(kind: type[Component]) -> dict[str, Field]:
 
 def list_fields(owner: type) -> dict[str, Field]:
     """List the attributes that a class declares, by their names in programs."""
-    texts = _read_docstrings(owner)
     defaults: dict[str, object] = {}
     if dataclasses.is_dataclass(owner):
         for declared in dataclasses.fields(owner):
@@ -109,24 +103,6 @@ def list_fields(owner: type) -> dict[str, Field]:
 
     fields = {}
     for name, hint in inputs.read_hints(owner).items():
-        field = Field(owner, name, hint, texts.get(name, ""), defaults.get(name))
+        field = Field(owner, name, hint, defaults.get(name))
         fields[base.make_wire_name(name)] = field
     return fields
-
-
-def _read_docstrings(owner: type) -> dict[str, str]:
-    """Return the texts below the attributes of a class and its bases: Python drops them."""
-    if not owner.__module__.startswith("azure_swarm."):
-        return {}
-    node = ast.parse(inspect.getsource(owner)).body[0]
-    assert isinstance(node, ast.ClassDef)
-
-    texts: dict[str, str] = {}
-    # A TypedDict does not know its bases.
-    for name in map(ast.unparse, node.bases):
-        texts |= _read_docstrings(operator.attrgetter(name)(inspect.getmodule(owner)))
-    for pair in itertools.pairwise(node.body):
-        match pair:
-            case ast.AnnAssign(ast.Name(name)), ast.Expr(ast.Constant(str(text))):
-                texts[name] = text
-    return texts

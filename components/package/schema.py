@@ -1,8 +1,11 @@
 """The package's schema, from which Pulumi checks YAML programs and writes SDKs."""
 
+import ast
 import dataclasses
 import inspect
+import itertools
 import json
+import operator
 import typing
 from collections.abc import Mapping, Sequence
 from typing import Any
@@ -67,9 +70,11 @@ def _describe_object(
 
 
 def _describe_fields(fields: Mapping[str, component.Field]) -> dict[str, Any]:
+    owners = {field.owner for field in fields.values()}
+    docstrings = {owner: _read_docstrings(owner) for owner in owners}
     described = {}
     for key, field in fields.items():
-        text = " ".join(field.text.split())
+        text = " ".join(docstrings[field.owner].get(field.name, "").split())
         for other_key, other in fields.items():
             text = text.replace(f"`{other.name}`", f"`{other_key}`")
         # Only in the text: an SDK would send the default of the release that it is from.
@@ -93,3 +98,21 @@ def _describe_type(hint: Any) -> dict[str, Any]:
         return {"type": _SCALARS[hint]}
     section = "types" if typing.is_typeddict(hint) else "resources"
     return {"$ref": f"#/{section}/{component.make_token(hint)}"}
+
+
+def _read_docstrings(owner: type) -> dict[str, str]:
+    """Return the texts below the attributes of a class and its bases: Python drops them."""
+    if not owner.__module__.startswith("azure_swarm."):
+        return {}
+    node = ast.parse(inspect.getsource(owner)).body[0]
+    assert isinstance(node, ast.ClassDef)
+
+    texts: dict[str, str] = {}
+    # A TypedDict does not know its bases.
+    for name in map(ast.unparse, node.bases):
+        texts |= _read_docstrings(operator.attrgetter(name)(inspect.getmodule(owner)))
+    for pair in itertools.pairwise(node.body):
+        match pair:
+            case ast.AnnAssign(ast.Name(name)), ast.Expr(ast.Constant(str(text))):
+                texts[name] = text
+    return texts

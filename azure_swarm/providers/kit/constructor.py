@@ -112,13 +112,15 @@ class _Servicer(pulumi.provider.server.ProviderServicer):
         inputs = wire.to_inputs(request.inputs, self._components)
         try:
             made = self._package.construct(request.type, request.name, inputs, opts)
-        except Exception:
+            parent_urn.set_result(request.parent)
+        finally:
+            # After an error, this ends all that waits for the URN.
             parent_urn.cancel()
-            raise
-        parent_urn.set_result(request.parent)
         return made
 
 
 def serve(package: Package, arguments: Sequence[str]) -> None:
     """Serve `package` until the engine ends it. `arguments` are as for `server.serve`."""
-    server.run(lambda address: _Servicer(package, address), package.schema, arguments)
+    server.run(
+        lambda address: _Servicer(package, address), lambda: package.schema, arguments
+    )

@@ -200,17 +200,17 @@ def serve(plugin: Plugin, arguments: Sequence[str]) -> None:
     `arguments` are those of the process, the engine's address first. With `--schema`,
     print the schema and return.
     """
-    run(lambda address: _Servicer(plugin, address), plugin.schema(), arguments)
+    run(lambda address: _Servicer(plugin, address), plugin.schema, arguments)
 
 
 def run(
     make_servicer: Callable[[str], Any],
-    schema: Mapping[str, Any],
+    make_schema: Callable[[], Mapping[str, Any]],
     arguments: Sequence[str],
 ) -> None:
     """Do what `serve` says for any servicer. That is made from the engine's address."""
     if "--schema" in arguments:
-        json.dump(schema, sys.stdout, indent=2)
+        json.dump(make_schema(), sys.stdout, indent=2)
         return
     addresses = [argument for argument in arguments if not argument.startswith("-")]
     engine_address = addresses[0] if addresses else ""
