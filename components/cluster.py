@@ -32,7 +32,6 @@ from azure_swarm.components.swarm import (
 )
 from azure_swarm.components.swarm.sites import built_in, prerequisites
 from azure_swarm.engine_api import ApiObject, disk
-from azure_swarm.providers.swarm import sdk
 
 _URLS = {80: "http://{address}", 443: "https://{address}"}
 _LONGEST_NAME = 20
@@ -456,11 +455,8 @@ class Cluster:
         for application, used in order.items():
             name = f"{self._prefix}{application}"
             files = self._applications.files[application]
-            # A secret whose file is only an example gets a random value.
-            secrets = {
-                key: sdk.RandomToken(f"{name}_{key}", {"length": 32}, self._opts).value
-                for key in sorted(files.example_secrets)
-            }
+            examples = files.example_secrets
+            secrets = compose_stack.create_random_secrets(name, examples, self._opts)
             args: compose_stack.ComposeStackArgs = {
                 **inputs.select(compose_stack.ServiceInputs, self._args),
                 **inputs.select(compose_stack.ImageInputs, self._args),

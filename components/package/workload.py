@@ -11,7 +11,6 @@ from azure_swarm.components import inputs, validators
 from azure_swarm.components.host import plans
 from azure_swarm.components.package import component, infrastructure, outputs
 from azure_swarm.components.swarm import applications, compose_stack, swarm_cluster
-from azure_swarm.providers.swarm import sdk
 
 _Variables = dict[
     Annotated[str, validators.variable_name],
@@ -147,17 +146,13 @@ class Application(component.Component):
                     self,
                 )
 
-        # A secret whose file is only an example gets a random value.
-        secrets = dict(args.secrets)
-        for key in sorted(files.example_secrets - secrets.keys()):
-            token = sdk.RandomToken(f"{name}_{key}", {"length": 32}, self._child)
-            secrets[key] = token.value
-
+        examples = files.example_secrets - args.secrets.keys()
+        random = compose_stack.create_random_secrets(name, examples, self._child)
         stack_args: compose_stack.ComposeStackArgs = {
             **args.service_inputs,  # type: ignore[typeddict-item]
             "cluster": args.swarm.inner,
             "model": files.model,
-            "secrets": secrets,
+            "secrets": {**args.secrets, **random},
             "registry_accounts": args.registry_accounts,
         }
         if args.registry is not None:

@@ -6,7 +6,7 @@ import fnmatch
 import graphlib
 import itertools
 import pathlib
-from collections.abc import Mapping, Sequence
+from collections.abc import Iterable, Mapping, Sequence
 from typing import Annotated, Any, NotRequired, TypedDict
 
 import pulumi
@@ -158,6 +158,18 @@ def convert_project(project: compose.Project, engine: int | None) -> ComposeFile
         if str(secret.get("file", "")).endswith(".example")
     }
     return ComposeFiles(model, frozenset(examples & model.secrets.keys()))
+
+
+def create_random_secrets(
+    name: str,
+    keys: Iterable[str],
+    opts: pulumi.ResourceOptions | None,
+) -> dict[str, pulumi.Output[str]]:
+    """Create values for secrets of an application, whose files are only examples."""
+    return {
+        key: sdk.RandomToken(f"{name}_{key}", {"length": 32}, opts).value
+        for key in sorted(keys)
+    }
 
 
 def list_ports(model: compose.StackSpec) -> list[tuple[str, int]]:
