@@ -1,6 +1,7 @@
 """The one way in which these tests wait: for a fact, with a deadline."""
 
 import time
+import urllib.request
 from collections.abc import Callable
 from typing import TypeVar
 
@@ -17,3 +18,12 @@ def wait_for(fact: Callable[[], _T], seconds: float, what: str) -> _T:
             return found
         assert time.monotonic() < deadline, f"Not within {seconds:.0f} s: {what}."
         time.sleep(_PAUSE)
+
+
+def read_page(url: str) -> str:
+    """Return what a URL answers, or nothing while the load balancer knows no host."""
+    try:
+        page: bytes = urllib.request.urlopen(url, timeout=10).read()
+    except OSError:
+        return ""
+    return page.decode()

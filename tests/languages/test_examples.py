@@ -6,7 +6,6 @@ They have one name, and so take turns on one stack: each brings a page of its ow
 import json
 import os
 import shutil
-import urllib.request
 
 import pytest
 
@@ -54,14 +53,6 @@ def _lay_out(folder, language):
     (folder / "web/index.html").write_text(language)
 
 
-def _read(url):
-    """Return what a URL answers, or nothing while the load balancer does not know a host."""
-    try:
-        return urllib.request.urlopen(url, timeout=10).read().decode()
-    except OSError:
-        return ""
-
-
 @pytest.fixture(scope="module")
 def project(tmp_path_factory):
     """The folder of a program, two below the plugin, as in the repository."""
@@ -93,4 +84,6 @@ def test_an_example_serves_its_page(project, language):
 
     urls = json.loads(_pulumi(project, "stack", "output", "urls", "--json"))
     url = urls["web_page:80"]
-    waiting.wait_for(lambda: _read(url) == language, 60, "the new page answers")
+    waiting.wait_for(
+        lambda: waiting.read_page(url) == language, 60, "the new page answers"
+    )

@@ -8,12 +8,10 @@ import sys
 import asyncssh
 import pytest
 
-from azure_swarm import boot, ssh
 from sandbox.images import names
 from tests import checkout
-from tests.doubles import host_keys
-from tests.sandbox import pulumi_project
-from tests.sandbox.azure import USER, make_rule
+from tests.sandbox import behind_jump_host, pulumi_project
+from tests.sandbox.azure import USER
 
 pytestmark = pytest.mark.long
 
@@ -29,26 +27,16 @@ def authority():
 @pytest.fixture(scope="module")
 def machines(azure, authority):
     """A jump host, and two machines with Docker and an image."""
-    azure.create_group()
-    azure.create_security_group(make_rule(100, "Internet", ssh.PORT))
-    azure.create_network()
-    azure.create_subnet(natGateway={"id": azure.create_way_out().id})
-    key = authority.export_public_key().decode()
-    user_data = boot.make_jump_host(host_keys.make_keys("jump", authority), USER)
-    public = azure.create_address("jump")
-    jump = azure.create_machine("jump", user_data, public=public, key=key)
-    hosts = []
-    for name in ("server-0", "server-1"):
-        user_data = boot.make_container_host(host_keys.make_keys(name, authority), USER)
-        hosts.append(azure.create_machine(name, user_data, key=key))
+    jump, *hosts = behind_jump_host.create_machines(
+        azure, authority, "server-0", "server-1"
+    )
 
     image = subprocess.check_output(["docker", "save", names.base_image()])
     for machine in hosts:
-        machine.wait_until_booted()
         load = ["docker", "exec", "-i", machine.container, "docker", "load"]
         subprocess.run(load, input=image, check=True)
         machine.run(f"docker tag {names.base_image()} {_IMAGE}")
-    return jump.wait_until_booted(), *hosts
+    return jump, *hosts
 
 
 @pytest.fixture(scope="module")

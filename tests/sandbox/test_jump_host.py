@@ -6,11 +6,11 @@ from collections.abc import Callable
 import asyncssh
 import pytest
 
-from azure_swarm import boot, ssh
+from azure_swarm import ssh
 from azure_swarm.providers.swarm.transport import ssh_hosts
-from tests.doubles import host_keys, virtual_time
-from tests.sandbox import docker
-from tests.sandbox.azure import USER, make_rule
+from tests.doubles import virtual_time
+from tests.sandbox import behind_jump_host, docker
+from tests.sandbox.azure import USER
 
 OUTSIDE = "198.51.100.7"
 Run = Callable[[str, str], str]
@@ -24,18 +24,7 @@ def authority():
 @pytest.fixture(scope="module")
 def machines(azure, authority):
     """A jump host, and a host behind it."""
-    azure.create_group()
-    azure.create_security_group(make_rule(100, "Internet", ssh.PORT))
-    azure.create_network()
-    azure.create_subnet(natGateway={"id": azure.create_way_out().id})
-    jump_data = boot.make_jump_host(host_keys.make_keys("jump", authority), USER)
-    host_data = boot.make_container_host(host_keys.make_keys("host", authority), USER)
-    key = authority.export_public_key().decode()
-    jump = azure.create_machine(
-        "jump", jump_data, public=azure.create_address("jump"), key=key
-    )
-    host = azure.create_machine("host", host_data, key=key)
-    return jump.wait_until_booted(), host.wait_until_booted()
+    return behind_jump_host.create_machines(azure, authority, "host")
 
 
 @pytest.fixture(scope="module")

@@ -134,7 +134,7 @@ def test_every_way_installs_the_library_and_the_components(
     install(python, "--target", tmp_path, sources[name][way])
 
     assert read_files(tmp_path / "azure_swarm") == expected
-    assert {path.name for path in tmp_path.iterdir()} - {"bin"} == {
+    assert {path.name for path in tmp_path.iterdir()} == {
         "azure_swarm",
         f"{name.replace('-', '_')}-{azure_swarm.__version__}.dist-info",
     }

@@ -5,7 +5,6 @@ import os
 import shutil
 import subprocess
 import sys
-import urllib.request
 
 import pytest
 
@@ -57,15 +56,6 @@ def _pulumi(project, *arguments, fails=False):
     )
 
 
-def _read(url):
-    """Return what a URL answers, or nothing while the load balancer does not know the host."""
-    try:
-        answer: bytes = urllib.request.urlopen(url, timeout=10).read()
-        return answer
-    except OSError:
-        return b""
-
-
 @pytest.mark.long
 def test_a_program_elsewhere_deploys_the_smallest_cluster(project):
     _pulumi(project, "stack", "init")
@@ -85,4 +75,6 @@ def test_a_program_elsewhere_deploys_the_smallest_cluster(project):
     _pulumi(project, "up", "--yes", "--skip-preview")
 
     (url,) = json.loads(_pulumi(project, "stack", "output", "urls", "--json")).values()
-    waiting.wait_for(lambda: b"It works" in _read(url), 60, "the page answers")
+    waiting.wait_for(
+        lambda: "It works" in waiting.read_page(url), 60, "the page answers"
+    )
