@@ -1,5 +1,7 @@
 """A stack that runs the images of another one."""
 
+import re
+
 import pytest
 
 from azure_swarm import testing
@@ -88,7 +90,11 @@ def test_images_that_ran_in_no_successful_up_are_refused():
     with pytest.raises(inputs.ComponentError) as refused:
         _deploy({})
 
-    assert str(refused.value).endswith("that stack test runs; it has none.")
+    # Any service may be the first.
+    assert re.fullmatch(
+        r"There must be an image of shop_\w+ that stack test runs; it has none\.",
+        str(refused.value),
+    )
 
 
 def test_a_stack_offers_its_images_and_the_login_that_pulls_them():
