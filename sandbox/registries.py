@@ -19,6 +19,7 @@ ANSWERS = (
     f"curl --silent --output /dev/null --unix-socket {STATE}/registry.sock "
     "http://registry/v2/"
 )
+_START_SECONDS = 60
 _REGISTRY_CONFIG = f"""\
 version: 0.1
 log: {{level: warn}}
@@ -88,10 +89,12 @@ def render_accounts(lines: Iterable[str], opens: int = 0) -> str:
     """Return the shell script that lets in these accounts and no others.
 
     Open connections go on. Until the time `opens`, the firewall lets nobody in.
+    The container may have just started, so the script first waits for its proxy.
     """
     content = f"opens {opens}\n"
     content += "".join(f"{line}\n" for line in sorted(lines))
     return (
+        f"timeout {_START_SECONDS} sh -c 'until {ANSWERS}; do sleep 0.1; done'\n"
         f"umask 077; cd {STATE}\ncat > accounts.new <<'ACCOUNTS'\n{content}ACCOUNTS\n"
         "if ! cmp -s accounts.new accounts; then\n"
         f'mv accounts.new accounts\n{_PROXY} -sf "$(cat proxy.pid)"\nfi\n'

@@ -2,7 +2,7 @@
 
 import pytest
 
-from sandbox import balancers
+from sandbox import balancers, certificates, registries
 from sandbox.images import names
 from tests import waiting
 from tests.sandbox import docker
@@ -45,3 +45,27 @@ def test_no_change_is_missed(haproxy):
             "exec", haproxy, "sh", "-c", "echo 'show stat' | socat - /run/haproxy.sock"
         )
         assert f"web-{port},worker-0," in used
+
+
+def test_accounts_wait_for_a_registry_whose_proxy_has_not_started(tmp_path):
+    pem = b"".join(certificates.make_server_certificate(tmp_path, "127.0.0.1"))
+    # The registry starts only when the script has begun.
+    start = f"until [ -e /begun ]; do sleep 0.1; done\n{registries.START}"
+    image = names.services_image()
+    container = docker.check_output("run", "-d", "--rm", image, "sh", "-euc", start)
+    shell = ("exec", "--interactive", container, "sh", "-euc")
+    try:
+        for path, content in registries.make_files("127.0.0.1", 443, pem).items():
+            write = f"mkdir -p {registries.STATE}; cat > {path}"
+            docker.check_output(*shell, write, data=content.decode())
+        account = f"{registries.hash_login('pull', 'word')} pull"
+
+        script = registries.render_accounts([account])
+        docker.check_output(*shell, f"touch /begun\n{script}")
+
+        ask = "curl -fsk --user pull:word https://127.0.0.1/v2/"
+        waiting.wait_for(
+            lambda: docker.run(*shell, ask).returncode == 0, 60, "the account works"
+        )
+    finally:
+        docker.run("rm", "--force", container)
