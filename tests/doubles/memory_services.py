@@ -144,6 +144,7 @@ class Objects:
             copy.deepcopy(item)
             for item in existing
             if _get_name(item).startswith(tuple(prefixes))
+            and ("id" not in filters or item["ID"] in filters["id"])
         ]
 
     def _create(self, kind: str, body: Any, auth: Any) -> dict[str, str]:

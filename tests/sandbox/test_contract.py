@@ -6,6 +6,8 @@ So the unit tests, which use the latter, cannot accept what the engine refuses.
 """
 
 import itertools
+import json
+import urllib.parse
 
 import pytest
 
@@ -313,6 +315,32 @@ def test_a_global_service_leaves_a_paused_node_that_its_constraints_exclude(swar
 
     wait_for(swarm, lambda: not any(map(runs, list_tasks(swarm, service))))
     _set_availability(swarm, "active")
+
+
+def _list_by(swarm, path, **filters):
+    query = urllib.parse.urlencode({"filters": json.dumps(filters)})
+    return swarm.request("GET", f"{path}?{query}")
+
+
+def test_one_request_lists_several_services_or_their_tasks(swarm):
+    names = ["api", "web", "other"]
+    *wanted, other = [create(swarm, make_spec(name)) for name in names]
+    for service in (*wanted, other):
+        _wait_for_task(swarm, service)
+
+    listed = _list_by(swarm, "/services", id=wanted)
+    assert {service["ID"]: service for service in listed} == {
+        service: swarm.request("GET", f"/services/{service}") for service in wanted
+    }
+    for filters in ({"service": wanted}, {"name": names[:2]}):
+        tasks = _list_by(swarm, "/tasks", **filters)
+        assert {task["ServiceID"] for task in tasks if runs(task)} == set(wanted)
+
+    swarm.request("DELETE", f"/services/{other}")
+    assert len(_list_by(swarm, "/services", id=[*wanted, other])) == len(wanted)
+    with pytest.raises(EngineError) as refused:
+        _list_by(swarm, "/tasks", service=[*wanted, other])
+    assert refused.value.status == 404
 
 
 def test_a_task_without_a_node_says_so(swarm):

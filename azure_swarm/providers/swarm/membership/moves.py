@@ -91,7 +91,7 @@ async def wait_until_moved(
         nonlocal deadline, fewest_left, had_room
         move = None
         try:
-            service, tasks, nodes = await convergence.read_service(client, service_id)
+            service, tasks, nodes = await convergence.poll_service(client, service_id)
             progress = judge_move(service, tasks, nodes, node_id, baseline)
         except _TRANSIENT as error:
             text = str(error).rstrip(".")

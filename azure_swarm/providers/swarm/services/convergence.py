@@ -12,6 +12,7 @@ from azure_swarm.providers import kit
 from azure_swarm.providers.swarm.services import explanations, judgement, ranges
 from azure_swarm.providers.swarm.services.judgement import Verdict
 from azure_swarm.providers.swarm.transport import waiting
+from azure_swarm.providers.swarm.transport.hosts import GONE, EngineError
 from azure_swarm.providers.swarm.transport.swarm_client import SwarmClient
 
 _LONGEST_FAILURE = 120
@@ -28,6 +29,36 @@ async def read_service(
     tasks = await list_tasks(client, {"service": [service_id]})
     nodes = await client.read_shared("/nodes", _NODES_SECONDS)
     return service, tasks, nodes
+
+
+async def poll_service(
+    client: SwarmClient,
+    service_id: str,
+) -> tuple[ApiObject, list[ApiObject], Sequence[ApiObject]]:
+    """Do what `read_service` does, in the same requests as all other waits."""
+    services, tasks = await client.poll(_read_services, service_id)
+    if service_id not in services:
+        # The engine has the words for what is missing.
+        return await read_service(client, service_id)
+    own = [task for task in tasks if task["ServiceID"] == service_id]
+    nodes = await client.read_shared("/nodes", _NODES_SECONDS)
+    return services[service_id], own, nodes
+
+
+async def _read_services(
+    client: SwarmClient,
+    ids: Sequence[str],
+) -> tuple[dict[str, ApiObject], list[ApiObject]]:
+    """Return services by id, and their tasks; nothing if one of them is deleted."""
+    query = {"filters": json.dumps({"id": ids})}
+    services = await client.request("GET", "/services", query=query) or []
+    try:
+        tasks = await list_tasks(client, {"service": ids})
+    except EngineError as error:
+        if error.status != GONE:
+            raise
+        return {}, []
+    return {service["ID"]: service for service in services}, tasks
 
 
 async def list_tasks(
@@ -66,7 +97,7 @@ async def wait_until_complete(
 
     async def probe(waiter: waiting.Waiter) -> bool | None:
         nonlocal shown, failed
-        service, tasks, nodes = await read_service(client, service_id)
+        service, tasks, nodes = await poll_service(client, service_id)
         if on_tasks is not None:
             await on_tasks(tasks)
 
@@ -246,8 +277,7 @@ async def wait_until_gone(
     """Wait until a deleted service's tasks have ended, which frees its networks."""
 
     async def probe(waiter: waiting.Waiter) -> bool | None:
-        # The engine answers 404 to a filter with the id of a deleted service.
-        named = await list_tasks(client, {"name": [name]})
+        named = await client.poll(_list_named_tasks, name)
         tasks = [task for task in named if task["ServiceID"] == service_id]
         nodes = await client.read_shared("/nodes", _NODES_SECONDS)
         left = judgement.list_alive(tasks, nodes)
@@ -259,3 +289,11 @@ async def wait_until_gone(
         probe,
         seconds=seconds,
     )
+
+
+async def _list_named_tasks(
+    client: SwarmClient,
+    names: Sequence[str],
+) -> list[ApiObject]:
+    # The engine answers 404 to a filter with the id of a deleted service.
+    return await list_tasks(client, {"name": names})

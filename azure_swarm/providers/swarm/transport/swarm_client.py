@@ -2,15 +2,16 @@
 
 import asyncio
 import contextlib
+import functools
 import math
-from collections.abc import Awaitable, Callable, Iterable, Mapping
+from collections.abc import Awaitable, Callable, Iterable, Mapping, Sequence
 from typing import Any, TypeVar
 
 from azure_swarm.engine_api import ApiObject, nodes
 from azure_swarm.engine_api.nodes import EngineInfo, LocalState, Node
 from azure_swarm.providers import kit
 from azure_swarm.providers.swarm.options import DEFAULTS, Options
-from azure_swarm.providers.swarm.transport import waiting
+from azure_swarm.providers.swarm.transport import rounds, waiting
 from azure_swarm.providers.swarm.transport.absence import (
     UNREACHABLE,
     NoManager,
@@ -81,6 +82,8 @@ class SwarmClient:
         self._causes: dict[str, str] = {}
         # The latest shared listings by path, with their times.
         self._listings: dict[str, tuple[float, _Listing]] = {}
+        # The rounds by the function that they call.
+        self._rounds: dict[object, rounds.Rounds] = {}
 
     def remember(self, managers: Iterable[str], swarm_id: str = "") -> None:
         """Add managers of earlier runs, since the wanted ones may not be members yet.
@@ -340,6 +343,17 @@ class SwarmClient:
             self._listings[path] = now, listing
         # Shielded, since a caller that gives up must not cancel it for the others.
         return await asyncio.shield(listing) or []
+
+    async def poll(
+        self,
+        read: Callable[["SwarmClient", Sequence[str]], Awaitable[_T]],
+        key: str,
+    ) -> _T:
+        """Call `read` soon, once with the keys of all who poll with it until then."""
+        if read not in self._rounds:
+            self._rounds[read] = rounds.Rounds(functools.partial(read, self))
+        answer: _T = await self._rounds[read].join(key)
+        return answer
 
     async def list_nodes(self) -> list[Node]:
         """List the nodes.

@@ -393,16 +393,18 @@ class _Slow(SwarmClient):
         moved = min(self._tasks, int(age / self._every))
         old_tasks = range(moved, self._tasks)
         new_tasks = range(moved)
+        tasks = [
+            *(_task(f"t{n}", "leaving") for n in old_tasks),
+            *(_task(f"n{n}", "other") for n in new_tasks),
+        ]
         answers: dict[str, Any] = {
-            "/services/web": _service(self._tasks, **self._spec),
-            "/tasks": [
-                *(_task(f"t{n}", "leaving") for n in old_tasks),
-                *(_task(f"n{n}", "other") for n in new_tasks),
-            ],
+            "/services": [{**_service(self._tasks, **self._spec), "ID": "web"}],
+            "/tasks": [{**task, "ServiceID": "web"} for task in tasks],
             "/nodes": [_node("leaving"), _node("other")],
         }
         assert json.loads(options.get("query", {}).get("filters", "{}")) in (
             {},
+            {"id": ["web"]},
             {"service": ["web"]},
         )
         return answers[path]
