@@ -7,6 +7,7 @@ https://learn.microsoft.com/azure/virtual-machines/vm-naming-conventions
 """
 
 import dataclasses
+import functools
 import re
 
 _GIB = 2**30
@@ -79,6 +80,7 @@ class Capacity:
     memory: float
 
 
+@functools.cache
 def find_capacity(size: str) -> Capacity | None:
     """Return what a size offers, or None if it is unknown."""
     if size in _OLDER:

@@ -16,6 +16,7 @@ docs/hardening.md has the table, and `make audit` checks a running stack. Left o
 """
 
 import dataclasses
+import functools
 import importlib.resources
 import json
 
@@ -225,6 +226,7 @@ ONLY_AT_BOOT = (_INSTALL_DOCKER, _INSTALL_PINNED, f"{_METRICS_FOLDER}/azure-swar
 """The files that a running host does not need again."""
 
 
+@functools.cache
 def read_file(name: str) -> str:
     """Return the text of a file that hosts get."""
     file = importlib.resources.files("azure_swarm.boot").joinpath("files", name)

@@ -130,14 +130,14 @@ def _list_publishers(
     models: Mapping[str, compose.StackSpec],
     hosts: Sequence[plans.HostPlan],
 ) -> list[_Publisher]:
-    planned = placement.plan_tasks(models, hosts)
+    planned = iter(placement.plan_tasks(models, hosts))
     publishers = []
     for model in models.values():
         for key, spec in model.services.items():
             ports = [port for port in model.published if port.service == key]
-            tasks = next(tasks for tasks in planned if tasks.spec is spec)
-            names = [host.name for host in tasks.hosts]
+            tasks = next(planned)
             if ports:
+                names = [host.name for host in tasks.hosts]
                 publishers.append(_Publisher(spec["Name"], ports, tasks.number, names))
     return publishers
 

@@ -30,6 +30,8 @@ class _Service:
     key: str
     spec: Mapping[str, Any]
     ports: Sequence[compose.PublishedPort]
+    suitable: Sequence[plans.HostPlan] = ()
+    """The hosts that can run a task, if they run nothing else."""
 
     @property
     def title(self) -> str:
@@ -74,13 +76,10 @@ class _Service:
         """Return what each task reserves of `NanoCPUs` or `MemoryBytes`."""
         return self.reservations.get(key) or 0
 
-    def list_suitable(self, hosts: Sequence[plans.HostPlan]) -> list[plans.HostPlan]:
-        """List the hosts that can run a task, if they run nothing else."""
-        return [host for host in hosts if not _find_obstacle(self, host)]
-
-    def count_tasks(self, hosts: int) -> int:
-        """Return the number of tasks if this many hosts can run them."""
-        return hosts if self.is_global else self.replicas
+    @property
+    def tasks(self) -> int:
+        """How many tasks it has on the suitable hosts."""
+        return len(self.suitable) if self.is_global else self.replicas
 
 
 @dataclasses.dataclass(frozen=True)
@@ -97,13 +96,11 @@ def plan_tasks(
     models: Mapping[str, compose.StackSpec],
     hosts: Sequence[plans.HostPlan],
 ) -> list[PlannedTasks]:
-    """Return the tasks of every service."""
-    planned = []
-    for service in _list_services(models):
-        suitable = service.list_suitable(hosts)
-        number = service.count_tasks(len(suitable))
-        planned.append(PlannedTasks(service.spec, number, suitable, service.is_global))
-    return planned
+    """Return the tasks of every service, in the order of the models."""
+    return [
+        PlannedTasks(service.spec, service.tasks, service.suitable, service.is_global)
+        for service in _list_services(models, hosts)
+    ]
 
 
 def refuse_unplaceable(
@@ -111,13 +108,14 @@ def refuse_unplaceable(
     hosts: Sequence[plans.HostPlan],
 ) -> None:
     """Raise a `ComponentError` with every service that these hosts can never run."""
-    services = _list_services(models)
+    services = _list_services(models, hosts)
+    everywhere = [service for service in services if service.is_global]
     refusals = []
     for service in services:
-        refusals += _check_service(service, services, hosts)
+        refusals += _check_service(service, everywhere, hosts)
     if not refusals:
         refusals += _check_total(services, hosts)
-    refusals += _check_ports(services, hosts)
+    refusals += _check_ports(services)
     if refusals:
         raise inputs.ComponentError("\n".join(refusals))
 
@@ -128,8 +126,8 @@ def list_warnings(
 ) -> list[str]:
     """List what may go wrong with the services on these hosts."""
     warnings: list[str] = []
-    for service in _list_services(models):
-        suitable = service.list_suitable(hosts)
+    for service in _list_services(models, hosts):
+        suitable = service.suitable
         if service.is_global and not suitable:
             warnings.append(
                 f"{service.title} runs nowhere: "
@@ -166,60 +164,75 @@ def get_reserved(spec: Mapping[str, Any], key: str) -> int:
     return int(_Service("", "", spec, ()).get_reserved(key))
 
 
-def _list_services(models: Mapping[str, compose.StackSpec]) -> list[_Service]:
+def _list_services(
+    models: Mapping[str, compose.StackSpec],
+    hosts: Sequence[plans.HostPlan],
+) -> list[_Service]:
     services = []
+    # Most services need the same of a host, so they share one search.
+    by_needs: dict[str, list[plans.HostPlan]] = {}
     for stack, model in models.items():
         for key, spec in model.services.items():
             ports = [port for port in model.published if port.service == key]
-            services.append(_Service(stack, key, spec, ports))
+            service = _Service(stack, key, spec, ports)
+            needs = repr((service.placement, service.reservations))
+            if needs not in by_needs:
+                by_needs[needs] = [host for host in hosts if can_run(spec, host)]
+            services.append(dataclasses.replace(service, suitable=by_needs[needs]))
     return services
 
 
 def _check_service(
     service: _Service,
-    services: Sequence[_Service],
+    global_services: Sequence[_Service],
     hosts: Sequence[plans.HostPlan],
 ) -> list[str]:
     """Refuse a service if no host is suitable, or there is no room for all its tasks."""
-    reasons = {host: _find_obstacle(service, host) for host in hosts}
-    suitable = [host for host, obstacle in reasons.items() if not obstacle]
-    if not suitable:
-        if service.is_global or service.replicas == 0:
-            return []
-        nodes = _count(len(hosts), "node")
-        refusal = f"{service.title} fits on none of {nodes}: {_group(reasons)}."
-        if _needs_missing_label(service, hosts):
-            refusal += " Remove the constraint, or give a host the label in hostLabels."
-        return [refusal]
-
-    others = [other for other in services if other.is_global and other is not service]
+    tasks = service.tasks
+    others = [other for other in global_services if other is not service]
     room: float = 0
-    for host in suitable:
-        # How many tasks each limit allows beside the global services, and its name.
-        limits: list[tuple[float, str]] = [(math.inf, "")]
-        if most := service.placement.get("MaxReplicas"):
-            limits.append((int(most), "max_replicas_per_node"))
-        if service.host_ports:
-            limits.append((1, f"port {service.host_ports[0].published} of the host"))
-        if capacity := sizes.find_capacity(host.size):
-            beside = [other for other in others if not _find_obstacle(other, host)]
-            for key, total, word in (
-                ("NanoCPUs", capacity.cpus * _NANO, "processors"),
-                ("MemoryBytes", capacity.memory, "memory"),
-            ):
-                free = max(total - sum(other.get_reserved(key) for other in beside), 0)
-                reserved = service.get_reserved(key)
-                limits.append((free // reserved if reserved else math.inf, word))
-
-        count, limit = min(limits)
-        reasons[host] = f"takes {count:g} ({limit})"
+    takes = {}
+    for host in service.suitable:
+        if room >= tasks:
+            break
+        count, limit = _find_room(service, host, others)
+        takes[host] = f"takes {count:g} ({limit})"
         room += min(count, 1) if service.is_global else count
-
-    tasks = service.count_tasks(len(suitable))
     if room >= tasks:
         return []
-    wanted = _count(tasks, "task")
-    return [f"{service.title} has room for {room:g} of {wanted}: {_group(reasons)}."]
+
+    reasons = {host: _find_obstacle(service, host) for host in hosts} | takes
+    if service.suitable:
+        share = f"{room:g} of {_count(tasks, 'task')}"
+        return [f"{service.title} has room for {share}: {_group(reasons)}."]
+    nodes = _count(len(hosts), "node")
+    refusal = f"{service.title} fits on none of {nodes}: {_group(reasons)}."
+    if _needs_missing_label(service, hosts):
+        refusal += " Remove the constraint, or give a host the label in hostLabels."
+    return [refusal]
+
+
+def _find_room(
+    service: _Service,
+    host: plans.HostPlan,
+    global_services: Sequence[_Service],
+) -> tuple[float, str]:
+    """Return how many tasks a host takes beside global services, and what limits them."""
+    limits: list[tuple[float, str]] = [(math.inf, "")]
+    if most := service.placement.get("MaxReplicas"):
+        limits.append((int(most), "max_replicas_per_node"))
+    if service.host_ports:
+        limits.append((1, f"port {service.host_ports[0].published} of the host"))
+    if capacity := sizes.find_capacity(host.size):
+        beside = [other for other in global_services if can_run(other.spec, host)]
+        for key, total, word in (
+            ("NanoCPUs", capacity.cpus * _NANO, "processors"),
+            ("MemoryBytes", capacity.memory, "memory"),
+        ):
+            free = max(total - sum(other.get_reserved(key) for other in beside), 0)
+            reserved = service.get_reserved(key)
+            limits.append((free // reserved if reserved else math.inf, word))
+    return min(limits)
 
 
 def _needs_missing_label(service: _Service, hosts: Sequence[plans.HostPlan]) -> bool:
@@ -254,9 +267,8 @@ def _check_total(
         # Scheduled jobs can take turns.
         if automation.awaits_schedule(service.spec):
             continue
-        tasks = service.count_tasks(len(service.list_suitable(hosts)))
-        reserved_cpus += service.get_reserved("NanoCPUs") * tasks
-        reserved_memory += service.get_reserved("MemoryBytes") * tasks
+        reserved_cpus += service.get_reserved("NanoCPUs") * service.tasks
+        reserved_memory += service.get_reserved("MemoryBytes") * service.tasks
 
     lacks = []
     if reserved_cpus > cpus:
@@ -270,10 +282,7 @@ def _check_total(
     ]
 
 
-def _check_ports(
-    services: Sequence[_Service],
-    hosts: Sequence[plans.HostPlan],
-) -> list[str]:
+def _check_ports(services: Sequence[_Service]) -> list[str]:
     """Refuse a port that two services publish, unless each can have it on other hosts.
 
     Only UDP ports can get here: the program has already refused a TCP port with two
@@ -295,9 +304,8 @@ def _check_ports(
         tasks = 0
         places = set()
         for service in sharing:
-            suitable = {host.name for host in service.list_suitable(hosts)}
-            tasks += service.count_tasks(len(suitable))
-            places |= suitable
+            tasks += service.tasks
+            places |= {host.name for host in service.suitable}
         if (number, protocol) in in_mesh or tasks > len(places):
             names = [repr(f"{service.stack}_{service.key}") for service in sharing]
             refusals.append(

@@ -306,16 +306,14 @@ class SwarmCluster(pulumi.ComponentResource):
         if on_disk is not None and disk.follows(service):
             return self._joined.apply(lambda joined: [*joined, on_disk])
 
-        suitable = [
-            node
-            for node, host in self._planned.items()
-            if placement.can_run(service, host)
-        ]
+        def suits(node: pulumi.Resource) -> bool:
+            assert isinstance(node, sdk.SwarmNode)
+            return placement.can_run(service, self._planned[node])
 
         def add_missing(joined: list[pulumi.Resource]) -> list[pulumi.Resource]:
-            if any(node in joined for node in suitable):
+            if any(map(suits, joined)):
                 return joined
-            return [*joined, *suitable]
+            return [*joined, *filter(suits, self._planned)]
 
         return self._joined.apply(add_missing)
 

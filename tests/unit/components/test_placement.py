@@ -132,3 +132,18 @@ def test_the_program_refuses_an_impossible_placement(tmp_path):
         "manager-0, worker-0, worker-1: label ssd is not 'yes'. Remove the constraint, "
         "or give a host the label in hostLabels."
     )
+
+
+def test_the_checks_grow_with_hosts_plus_services(tmp_path, monkeypatch):
+    services = {f"web-{index}": {"image": "web"} for index in range(200)}
+    services["agent"] = {"image": "agent", "deploy": {"mode": "global"}}
+    models = _read_models({"services": services}, tmp_path)
+    hosts = plans.make_plan(1, 199)
+    looks = []
+    monkeypatch.setattr(sizes, "find_capacity", looks.append)
+
+    placement.refuse_unplaceable(models, hosts)
+    placement.list_warnings(models, hosts)
+    placement.plan_tasks(models, hosts)
+
+    assert 0 < len(looks) < 10 * (len(hosts) + len(services))
