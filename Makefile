@@ -177,7 +177,7 @@ simulate: ## Play outages, edits and killed commands on environments in memory u
 	@tools/setup/run venv toolchain
 	@$(python) -m tests.simulation $(if $(SEED),--seed "$$SEED") $(if $(CASES),--count "$$CASES")
 
-bench: setup ## Measure the promised speed ratios (ONLY=cold-up: one of them; JSON=1: as JSON)
+bench: setup ## Measure the goals for speed, and write docs/speed.md (under 40 minutes; ONLY=cold-up: one of them; JSON=1: as JSON)
 	@$(python) -m tests.bench $(if $(ONLY),--only $(ONLY)) $(call flag,JSON,--json)
 
 mutants: ## Mutate the planner and count the mutants that its tests kill

@@ -1,8 +1,9 @@
-"""Measures the speed ratios that the project promises: `python -m tests.bench`.
+"""Measures the speed that the project promises: `python -m tests.bench`.
 
-Absolute times depend on the machine and its load, so each ratio compares two figures
-that are measured together. A ratio over its bound is reported, but is not a failure.
-The bench runs in its own sandboxes and removes them at the end.
+Seconds depend on the machine and its load, so most goals are the ratio of two figures
+that are measured together. A missed goal is reported, but is not a failure. A run of
+all measures writes docs/speed.md. The bench runs in its own sandboxes and removes them
+at the end.
 """
 
 import argparse
@@ -11,9 +12,10 @@ import pathlib
 import subprocess
 import sys
 import tempfile
+import time
 from collections.abc import Sequence
 
-from tests.bench import commands, figures, ratios
+from tests.bench import commands, page, ratios
 
 _INTERRUPTED = 130
 
@@ -22,8 +24,8 @@ def main(arguments: Sequence[str]) -> int:
     """Measure and print the ratios. The exit code is 1 if a measured command failed."""
     options = _make_parser().parse_args(arguments)
     commands.interrupt_once()
-    processors = os.cpu_count() or 1
-    make_text = figures.make_json if options.json else figures.make_table
+    started = time.monotonic()
+    load = os.getloadavg()[0]
     try:
         with tempfile.TemporaryDirectory(prefix="azure-swarm-bench-") as folder:
             prefix = f"azsw-bench-{os.getpid()}"
@@ -42,7 +44,13 @@ def main(arguments: Sequence[str]) -> int:
         return 1
     except KeyboardInterrupt:
         return _INTERRUPTED
-    print(make_text(results, processors))
+
+    run = page.describe_run(time.monotonic() - started, load)
+    make_text = page.make_json if options.json else page.make_text
+    print(make_text(run, results).rstrip())
+    if not options.only:
+        page.write(run, results)
+        commands.log(f"Wrote {page.PAGE} and {page.README}.")
     return 0
 
 
@@ -53,7 +61,7 @@ def _make_parser() -> argparse.ArgumentParser:
         "--only",
         action="append",
         choices=list(ratios.MEASURES),
-        help="measure this ratio; repeatable",
+        help="measure only this, and write no page; repeatable",
     )
     parser.add_argument(
         "--runs",

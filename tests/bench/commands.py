@@ -31,7 +31,14 @@ def log(sentence: str) -> None:
 def time_command(
     command: Sequence[str], folder: pathlib.Path, variables: Mapping[str, str]
 ) -> float:
-    """Run a command in its own session and return how many seconds it took. Raises `BenchError`."""
+    """Run a command and return how many seconds it took. Raises `BenchError`."""
+    return run(command, folder, variables)[0]
+
+
+def run(
+    command: Sequence[str], folder: pathlib.Path, variables: Mapping[str, str]
+) -> tuple[float, str]:
+    """Run a command in its own session, and return its seconds and its output."""
     started = time.monotonic()
     with subprocess.Popen(
         command,
@@ -55,7 +62,7 @@ def time_command(
             f"{' '.join(command)} ended with {process.returncode}:\n{last}"
         )
     log(f"  {seconds:.2f} s")
-    return seconds
+    return seconds, output
 
 
 def _end(process: subprocess.Popen[str]) -> None:

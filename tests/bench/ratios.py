@@ -1,4 +1,4 @@
-"""The speed ratios that the project promises.
+"""The goals for speed, and how each is measured.
 
 Both figures of a ratio are measured in the same run.
 """
@@ -7,30 +7,30 @@ import contextlib
 import dataclasses
 import functools
 import ipaddress
+import itertools
 import json
 import os
 import pathlib
-import statistics
+import re
 import subprocess
 from collections.abc import Callable, Iterator, Mapping
 from typing import Any
 
+from tests import checkout
 from tests.bench import by_hand, commands, compose_files, replacement
-from tests.bench.figures import Figure, Ratio
+from tests.bench.figures import Figure, Result
 from tests.e2e import environment, registry_client
 from tests.e2e.environment import Environment
 
 _SPACES = ipaddress.IPv4Network("10.128.0.0/10")
-_FEW = 10
-_MANY = 100
 _APPLICATION = "examples/many/compose.yaml"
 _EMPTY_STACK = "empty"
 # What Python on a host trusts by itself lacks the sandbox's authority.
 _TRUST = "SSL_CERT_FILE=/etc/ssl/certs/ca-certificates.crt"
 _TRANSFERS = pathlib.Path(__file__).with_name("transfers.py")
 # Changing the worker size replaces every worker and nothing else, so runs alternate
-# between two. A new environment has the first one.
-_SIZES = ("Standard_B2als_v2", "Standard_B2s_v2")
+# between two. A new environment has the second one.
+_SIZES = ("Standard_B2s_v2", "Standard_B2als_v2")
 
 
 @dataclasses.dataclass(frozen=True)
@@ -45,12 +45,47 @@ class Bench:
     costly_runs: int
 
 
-def measure_cold_up(bench: Bench) -> Ratio:
+def measure_first_up(bench: Bench) -> Result:
+    """Time `make up` in a new checkout whose Pulumi, Go and pip have empty caches.
+
+    The engine keeps its images, which other sandboxes use.
+    """
+    commands.log("Measuring: the first make up")
+    folder = _make_folder(bench.folder / "first")
+    dev = Environment(folder / "checkout", folder / "sandbox", bench.prefix)
+    checkout.copy(dev.folder)
+    with (dev.folder / "Pulumi.dev.yaml").open("a") as settings:
+        settings.write(f"  azure-swarm:addressSpace: {_find_space()}\n")
+
+    caches = ("AZURE_SWARM_CACHE", "GOCACHE", "GOMODCACHE", "PIP_CACHE_DIR")
+    with _environment(**{name: str(folder / name) for name in caches}):
+        try:
+            seconds, output = commands.run(["make", "up"], dev.folder, dev.variables)
+        finally:
+            if dev.state.exists():
+                dev.make("down", check=False)
+            environment.sweep(dev)
+
+    source = "is built from Go modules" if "Go modules" in output else "needs no build"
+    steps = re.findall(r"^(.*): done in (\d\d+) s$", output, re.MULTILINE)
+    return Result(
+        "first-up",
+        Figure(
+            "`make up` of dev in a new checkout with empty caches, on an engine that "
+            f"has the sandbox's images; Pulumi {source}",
+            [seconds],
+        ),
+        None,
+        300,
+        [Figure(f'the step "{step}"', [float(time)]) for step, time in steps],
+    )
+
+
+def measure_cold_up(bench: Bench) -> Result:
     """Compare `pulumi up` of a new environment with by_hand.sh.
 
     Both use a warm image build cache.
     """
-    load = os.getloadavg()[0]
     first = []
     second = []
     with _warm_cache(bench):
@@ -66,20 +101,18 @@ def measure_cold_up(bench: Bench) -> Ratio:
                 _make_folder(folder / "dev"), bench.prefix, _make_settings()
             ) as dev:
                 first.append(_up(dev))
-    return Ratio(
+    return Result(
         "cold-up",
-        Figure("pulumi up of dev in a fresh sandbox, image build cache warm", first),
-        Figure("by_hand.sh: docker CLI, image build cache warm", second),
+        Figure("`pulumi up` of dev in a new sandbox, with a warm build cache", first),
+        Figure("the same built by `tests/bench/by_hand.sh` with `docker`", second),
         1.3,
-        _until_now(load),
     )
 
 
-def measure_unchanged_up(bench: Bench) -> Ratio:
+def measure_unchanged_up(bench: Bench) -> Result:
     """Compare `pulumi up` without changes with `pulumi preview` of an empty program in
     the same sandbox.
     """
-    load = os.getloadavg()[0]
     first = []
     second = []
     with environment.create(
@@ -92,100 +125,106 @@ def measure_unchanged_up(bench: Bench) -> Ratio:
         )
         empty = dataclasses.replace(dev, stack=_EMPTY_STACK)
         empty.pulumi("stack", "init")
-        for _ in range(bench.runs):
+        # Each pair takes only seconds, so do three times as many.
+        for _ in range(bench.runs * 3):
             first.append(_up(dev, "--expect-no-changes"))
             with _empty_program(dev.folder):
                 second.append(_preview(empty))
-    return Ratio(
+    return Result(
         "unchanged-up",
-        Figure("pulumi up of dev without changes", first),
-        Figure("pulumi preview of an empty program", second),
-        2,
-        _until_now(load),
+        Figure("`pulumi up --skip-preview` of dev without changes", first),
+        Figure("`pulumi preview` of an empty program, in turns with A", second),
+        2.5,
     )
 
 
-def measure_preview_growth(bench: Bench) -> Ratio:
-    """Compare a preview of 100 hosts and 100 services with one of 10 and 10.
+@dataclasses.dataclass(frozen=True)
+class _Previews:
+    """The previews of an environment that is not deployed."""
 
-    Nothing is deployed.
-    """
-    load = os.getloadavg()[0]
-    seconds = dict[int, list[float]]()
-    for count in (_MANY, _FEW):
-        commands.log(f"Measuring: previews of {count} hosts and {count} services")
-        folder = _make_folder(bench.folder / f"preview-{count}")
-        # The default subnet has too few addresses for the tasks, services and nodes.
-        settings = {
-            **_make_settings(),
-            "managers": 1,
-            "workers": count - 1,
-            "swarmSubnetSize": 19,
-        }
-        with (
-            _environment(SANDBOX_RECORD_ONLY="1"),
-            environment.create(folder, f"{bench.prefix}-{count}", settings) as dev,
-        ):
-            _write_application(dev, count)
-            seconds[count] = [_preview(dev) for _ in range(bench.runs)]
-    return Ratio(
-        "preview-growth",
-        Figure(f"pulumi preview of {_MANY} hosts and {_MANY} services", seconds[_MANY]),
-        Figure(f"pulumi preview of {_FEW} hosts and {_FEW} services", seconds[_FEW]),
-        _MANY / _FEW,
-        _until_now(load),
-    )
+    figure: Figure
+    resources: int
+
+    @property
+    def per_thousand(self) -> Figure:
+        """The seconds for a thousand resources."""
+        return Figure(
+            f"{self.figure.what}, for 1,000 of these",
+            [1000 * seconds / self.resources for seconds in self.figure.seconds],
+        )
 
 
-def measure_rolling(count: int, bench: Bench) -> Ratio:
+@functools.cache
+def _time_previews(bench: Bench, hosts: int, services: int) -> _Previews:
+    size = f"{hosts} hosts and {services:,} services"
+    commands.log(f"Measuring: previews of {size}")
+    folder = _make_folder(bench.folder / f"preview-{hosts}")
+    # The default subnet has too few addresses for the tasks, services and nodes.
+    settings = {**_make_settings(), "workers": hosts - 1, "swarmSubnetSize": 19}
+    with (
+        _environment(SANDBOX_RECORD_ONLY="1"),
+        environment.create(folder, f"{bench.prefix}-{hosts}", settings) as dev,
+    ):
+        _write_application(dev, services)
+        # This one also compiles the program's modules.
+        resources = int(re.findall(r"(\d+) to create", dev.pulumi("preview"))[-1])
+        seconds = [_preview(dev) for _ in range(bench.runs)]
+    what = f"`pulumi preview` of {size}: {resources:,} new resources"
+    return _Previews(Figure(what, seconds), resources)
+
+
+def measure_preview_growth(bench: Bench) -> Result:
+    """Compare a preview of 100 hosts and 100 services with one of 10 and 10."""
+    many = _time_previews(bench, 100, 100)
+    few = _time_previews(bench, 10, 10)
+    return Result("preview-growth", many.figure, few.figure, 4)
+
+
+def measure_large_preview(bench: Bench) -> Result:
+    """Time a preview of 300 hosts and 1,000 services."""
+    return Result("preview-large", _time_previews(bench, 300, 1000).figure, None, 40)
+
+
+def measure_preview_per_resource(bench: Bench) -> Result:
+    """Compare what a resource costs in the large preview and at 100 hosts and services."""
+    large = _time_previews(bench, 300, 1000)
+    many = _time_previews(bench, 100, 100)
+    return Result("preview-per-resource", large.per_thousand, many.per_thousand, 1)
+
+
+def measure_rolling(count: int, bench: Bench) -> Result:
     """Compare an `up` that replaces all workers with the slowest boot plus the slowest
     leave among them.
     """
-    load = os.getloadavg()[0]
-    first = []
-    second = []
-    beside = []
-    notes = list[str]()
-    settings = {**_make_settings(), "workers": count, "workerSize": _SIZES[0]}
+    settings = {**_make_settings(), "workers": count, "maxUnavailable": count}
     with environment.create(
         _make_folder(bench.folder / f"rolling-{count}"), bench.prefix, settings
     ) as dev:
         commands.log(f"Deploying dev with {count} workers")
         _up(dev)
-        for _ in range(bench.costly_runs):
-            commands.log(
-                f"Measuring: {count} workers replaced, all at once and one by one"
-            )
-            seconds, result = _replace_workers(dev, _SIZES[1], count)
-            first.append(seconds)
-            second.append(result.slowest_host)
-            notes.append(result.describe())
-            beside.append(_replace_workers(dev, _SIZES[0], 1)[0])
-    return Ratio(
+        commands.log(f"Measuring: {count} workers replaced at once")
+        sizes = itertools.islice(itertools.cycle(_SIZES), bench.costly_runs)
+        runs = [_replace_workers(dev, size) for size in sizes]
+    notes = "; ".join(result.describe() for _, result in runs)
+    return Result(
         f"rolling-{count}",
         Figure(
-            f"pulumi up of dev that replaces {count} workers, maxUnavailable {count}",
-            first,
+            f"`pulumi up` of dev that replaces {count} workers, "
+            f"with `maxUnavailable: {count}`",
+            [seconds for seconds, _ in runs],
         ),
         Figure(
-            f"slowest boot plus slowest leave, from the event log: {'; '.join(notes)}",
-            second,
+            f"the slowest boot plus the slowest leave in its event log: {notes}",
+            [result.slowest_host for _, result in runs],
         ),
         1.5,
-        _until_now(load),
-        [
-            Figure(
-                "the same up with maxUnavailable 1: all boot at once and leave one by one",
-                beside,
-            )
-        ],
     )
 
 
 def _replace_workers(
-    dev: Environment, size: str, max_unavailable: int
+    dev: Environment, size: str
 ) -> tuple[float, replacement.Replacement]:
-    dev.configure(workerSize=size, maxUnavailable=max_unavailable)
+    dev.configure(workerSize=size)
     log = dev.folder / f"events-{size}.json"
     with _environment(PULUMI_DEBUG_COMMANDS="true"):
         seconds = _up(dev, "--event-log", str(log))
@@ -194,12 +233,11 @@ def _replace_workers(
     return seconds, result
 
 
-def measure_conversion(dialect: str, bench: Bench) -> Ratio:
+def measure_conversion(dialect: str, bench: Bench) -> Result:
     """Compare `compose convert` with `docker stack config` on the same file.
 
     Both figures include the process start.
     """
-    load = os.getloadavg()[0]
     commands.log(
         f"Measuring: conversion of {compose_files.CONVERTED} services in the dialect {dialect}"
     )
@@ -208,20 +246,18 @@ def measure_conversion(dialect: str, bench: Bench) -> Ratio:
         _make_folder(bench.folder / dialect), bench.runs * 10, dialect
     )
     file = f"a file of {compose_files.CONVERTED} services with 30 lines each"
-    return Ratio(
+    return Result(
         f"compose-convert-{dialect}",
-        Figure(f"python -m azure_swarm.compose convert of {file}", first),
-        Figure(f"docker stack config of {file}", second),
+        Figure(f"`python -m azure_swarm.compose convert` of {file}", first),
+        Figure("`docker stack config` of the same file", second),
         1,
-        _until_now(load),
     )
 
 
-def measure_deployment(bench: Bench) -> Ratio:
+def measure_deployment(bench: Bench) -> Result:
     """Compare `pulumi up` that adds services to a swarm with `docker stack deploy` and
     a wait for the same tasks.
     """
-    load = os.getloadavg()[0]
     services = f"{compose_files.DEPLOYED} services"
     commands.log(
         f"Measuring: {services}, deployed by docker stack deploy and by pulumi up, "
@@ -230,19 +266,20 @@ def measure_deployment(bench: Bench) -> Ratio:
     times = compose_files.time_deployment(
         _make_folder(bench.folder / "deployment"), bench.runs
     )
-    idle = statistics.median(times.unchanged)
-    return Ratio(
+    sums = [sum(pair) for pair in zip(times.deploys, times.unchanged, strict=True)]
+    return Result(
         "compose-deploy",
-        Figure(
-            f"pulumi up that adds {services}; without changes it takes {idle:.2f} s",
-            times.ups,
-        ),
-        Figure(
-            f"docker stack deploy of {services} and a wait until every task has stayed up for 5 s",
-            times.deploys,
-        ),
+        Figure(f"`pulumi up` that adds {services} to a swarm, over SSH", times.ups),
+        Figure("the sum of the two figures beside", sums),
         1.1,
-        _until_now(load),
+        [
+            Figure(
+                "`docker stack deploy` of the same file, and a wait until every task "
+                "has stayed up for 5 s, as `up` waits",
+                times.deploys,
+            ),
+            Figure("`pulumi up` of these services without changes", times.unchanged),
+        ],
     )
 
 
@@ -270,7 +307,7 @@ def _time_transfers(bench: Bench) -> Mapping[str, list[float]]:
             dev.read_token(f"registry-{account}") for account in ("push", "pull")
         ]
         arguments = [*passwords, str(bench.runs)]
-        seconds: dict[str, list[float]] = json.loads(
+        runs = json.loads(
             environment.docker(
                 "exec",
                 "--env",
@@ -281,46 +318,45 @@ def _time_transfers(bench: Bench) -> Mapping[str, list[float]]:
                 *arguments,
             )
         )
+    seconds = {}
+    for what in runs[0]:
+        seconds[what] = [run[what] for run in runs]
     return seconds
 
 
-def measure_push(bench: Bench) -> Ratio:
+def measure_push(bench: Bench) -> Result:
     """Compare a push to a registry of blobs with an upload to the same storage account."""
-    load = os.getloadavg()[0]
     seconds = _time_transfers(bench)
-    return Ratio(
+    return Result(
         "registry-push",
-        Figure("push of a layer of 200 MB to a registry of blobs", seconds["push"]),
+        Figure("push of a layer of 200 MB with `registryKind: blob`", seconds["push"]),
         Figure("upload of the same bytes to the same Azurite", seconds["upload"]),
-        1,
-        _until_now(load),
+        1.1,
     )
 
 
-def measure_pull(bench: Bench) -> Ratio:
-    """Compare a pull from a registry of blobs with one from the same program with a folder."""
-    load = os.getloadavg()[0]
+def measure_pull(bench: Bench) -> Result:
+    """Compare a pull from a registry of blobs with a download into `docker load`."""
     seconds = _time_transfers(bench)
-    return Ratio(
+    return Result(
         "registry-pull",
+        Figure("`docker pull` of 200 MB with `registryKind: blob`", seconds["pull"]),
         Figure(
-            "docker pull of an image of 200 MB from a registry of blobs",
-            seconds["pull"],
-        ),
-        Figure(
-            "docker pull of such an image from the same program with a folder",
-            seconds["pull from files"],
+            "download of the same image from the same Azurite into `docker load`",
+            seconds["load"],
         ),
         1.5,
-        _until_now(load),
-        [Figure("download of 200 MB from the same Azurite", seconds["download"])],
+        [Figure("a download of 200 MB that keeps nothing", seconds["download"])],
     )
 
 
-MEASURES: Mapping[str, Callable[[Bench], Ratio]] = {
+MEASURES: Mapping[str, Callable[[Bench], Result]] = {
+    "first-up": measure_first_up,
     "cold-up": measure_cold_up,
     "unchanged-up": measure_unchanged_up,
     "preview-growth": measure_preview_growth,
+    "preview-large": measure_large_preview,
+    "preview-per-resource": measure_preview_per_resource,
     "rolling-2": functools.partial(measure_rolling, 2),
     "rolling-4": functools.partial(measure_rolling, 4),
     "compose-convert-stack": functools.partial(measure_conversion, "stack"),
@@ -375,10 +411,6 @@ def _time_pulumi(dev: Environment, *arguments: str) -> float:
         "--non-interactive",
     ]
     return commands.time_command(command, dev.folder, dev.variables)
-
-
-def _until_now(load: float) -> tuple[float, float]:
-    return (load, os.getloadavg()[0])
 
 
 def _make_folder(folder: pathlib.Path) -> pathlib.Path:

@@ -6,7 +6,7 @@ python3 transfers.py PUSH-PASSWORD PULL-PASSWORD RUNS   needs registry_client.py
 
 import json
 import os
-import pathlib
+import shutil
 import ssl
 import subprocess
 import sys
@@ -19,9 +19,7 @@ import registry_client  # type: ignore[import-not-found]
 
 _MEGABYTES = 200
 _BLOBS = "127.0.0.1:443"
-_FILES = "127.0.0.1:5443"
-_FILES_FOR_PUSHES = "127.0.0.1:5001"
-_FOLDER = "/etc/distribution"
+_CONFIG = "/etc/distribution/CONFIG"
 _TOKENS = "http://169.254.169.254/metadata/identity/oauth2/token?api-version=2018-02-01&resource=https://storage.azure.com"
 
 
@@ -37,80 +35,73 @@ def time_once(action: Callable[..., object], *arguments: str | bytes) -> float:
     return time.monotonic() - started
 
 
-def start_files(config: dict[str, Any]) -> None:
-    """Start the registry for hosts again with a folder for its images, and beside it
-    one that takes pushes.
-    """
-    del config["auth"]
-    config["storage"] = {"filesystem": {"rootdirectory": "/var/lib/registry"}}
-    folder = pathlib.Path("/tmp/files")
-    docker("cp", f"registry-pull:{_FOLDER}", str(folder))
-    image = docker("inspect", "--format", "{{.Config.Image}}", "registry-pull").strip()
-    mounts = [f"--volume={folder}:{_FOLDER}", "--volume=files:/var/lib/registry"]
-    for name, http in (
-        ("PULL", {**config["http"], "addr": _FILES}),
-        ("PUSH", {"addr": _FILES_FOR_PUSHES}),
-    ):
-        (folder / name).write_text(json.dumps({**config, "http": http}))
-        docker(
-            "run",
-            "--detach",
-            "--network=host",
-            *mounts,
-            image,
-            "registry",
-            "serve",
-            f"{_FOLDER}/{name}",
-        )
-
-
-def send(method: str, url: str, content: bytes | None = None) -> None:
-    """Upload or download a blob of the storage account itself."""
+def open_blob(method: str, url: str, content: bytes | None = None) -> Any:
+    """Send a request for a blob to the storage account itself."""
     asked = urllib.request.Request(_TOKENS, headers={"Metadata": "true"})
     token = json.load(urllib.request.urlopen(asked))["access_token"]
     headers = {
         "Authorization": f"Bearer {token}",
+        "Content-Type": "application/octet-stream",
         "x-ms-version": "2023-11-03",
         "x-ms-blob-type": "BlockBlob",
     }
-    headers["Content-Type"] = "application/octet-stream"
     context = ssl.create_default_context()
     # Since 3.13 Python wants more of a certificate than the sandbox's has.
     context.verify_flags &= ~ssl.VERIFY_X509_STRICT
-    with urllib.request.urlopen(
-        urllib.request.Request(url, content, headers, method=method), context=context
-    ) as answer:
+    request = urllib.request.Request(url, content, headers, method=method)
+    return urllib.request.urlopen(request, context=context)
+
+
+def upload(url: str, content: bytes) -> None:
+    open_blob("PUT", url, content).close()
+
+
+def download(url: str) -> None:
+    with open_blob("GET", url) as answer:
         while answer.read(2**20):
             pass
 
 
-def pull(server: str, digest: str) -> float:
-    """Pull an image with Docker's engine, and forget it."""
-    image = f"{server}/{registry_client.REPOSITORY}@{digest}"
-    seconds = time_once(docker, "pull", "--quiet", image)
+def load(url: str) -> None:
+    """Download an image's archive into `docker load`."""
+    command = ["docker", "load"]
+    with (
+        open_blob("GET", url) as answer,
+        subprocess.Popen(command, stdin=subprocess.PIPE, stdout=subprocess.PIPE) as run,
+    ):
+        shutil.copyfileobj(answer, run.stdin, 2**20)
+        run.communicate()
+    assert run.returncode == 0
+
+
+def time_image(image: str, url: str) -> dict[str, float]:
+    """Time how one image gets into the engine, with the registry and without it."""
+    pull = time_once(docker, "pull", "--quiet", image)
+    image_id = docker("image", "inspect", "--format", "{{.Id}}", image).strip()
+    upload(url, subprocess.check_output(["docker", "save", image_id]))
     docker("image", "rm", image)
+    seconds = {"pull": pull, "load": time_once(load, url)}
+    docker("image", "rm", image_id)
     return seconds
 
 
 def main(push_password: str, pull_password: str, runs: str) -> None:
-    config = json.loads(docker("exec", "registry-pull", "cat", f"{_FOLDER}/CONFIG"))
+    config = json.loads(docker("exec", "registry-pull", "cat", _CONFIG))
     azure = config["storage"]["azure"]
-    start_files(config)
     docker("login", "--username=pull", "--password-stdin", _BLOBS, text=pull_password)
     blobs = registry_client.Registry("http://127.0.0.1:5000", f"push:{push_password}")
-    files = registry_client.Registry(f"http://{_FILES_FOR_PUSHES}", "")
-    seconds: dict[str, list[float]] = {
-        what: [] for what in ("upload", "download", "push", "pull", "pull from files")
-    }
+    results = []
     for run in range(int(runs)):
         content = os.urandom(_MEGABYTES * 1_000_000)
         url = f"{azure['serviceurl']}/{azure['container']}/bench-{run}"
-        seconds["upload"].append(time_once(send, "PUT", url, content))
-        seconds["download"].append(time_once(send, "GET", url))
-        seconds["push"].append(time_once(blobs.upload, content))
-        seconds["pull"].append(pull(_BLOBS, blobs.push(_MEGABYTES)))
-        seconds["pull from files"].append(pull(_FILES, files.push(_MEGABYTES)))
-    print(json.dumps(seconds))
+        seconds = {
+            "upload": time_once(upload, url, content),
+            "download": time_once(download, url),
+            "push": time_once(blobs.upload, content),
+        }
+        image = f"{_BLOBS}/{registry_client.REPOSITORY}@{blobs.push(_MEGABYTES)}"
+        results.append(seconds | time_image(image, url))
+    print(json.dumps(results))
 
 
 if __name__ == "__main__":

@@ -1,0 +1,121 @@
+"""The results of a run as text, and their places in docs/speed.md and the README.
+
+The text around them is written by hand.
+"""
+
+import dataclasses
+import datetime
+import json
+import os
+import pathlib
+import platform
+import re
+import subprocess
+import textwrap
+from collections.abc import Sequence
+
+from tests import checkout
+from tests.bench.figures import Figure, Result
+from tests.e2e import environment
+from tests.sandbox import pulumi_project
+
+PAGE = "docs/speed.md"
+README = "README.md"
+_SECTION = re.compile(r"(?<=^## Measured\n).*?(?=^## )", re.MULTILINE | re.DOTALL)
+_SUMMARY = re.compile(r"^- An `up` without changes .*\n(  .*\n)*", re.MULTILINE)
+_HEAD = """\
+| name | A | B | result | goal | met |
+| --- | ---: | ---: | ---: | ---: | --- |
+"""
+
+
+def describe_run(seconds: float, load: float) -> str:
+    """Return the date, the hardware and the versions of a run that has just ended."""
+    processors = pathlib.Path("/proc/cpuinfo").read_text()
+    model = re.search(r"^model name\s*: (.*)", processors, re.MULTILINE)
+    memory = os.sysconf("SC_PAGE_SIZE") * os.sysconf("SC_PHYS_PAGES") / 2**30
+    docker = environment.docker("version", "--format", "{{.Server.Version}}")
+    pulumi = subprocess.check_output([pulumi_project.PULUMI, "version"], text=True)
+    return (
+        f"One run on {datetime.date.today()}, which took {seconds / 60:.0f} minutes: "
+        f"{os.cpu_count()} cores ({model[1] if model else platform.machine()}), "
+        f"{memory:.0f} GB of memory, a load of {load:.1f} at the start. "
+        f"Pulumi {pulumi.strip().removeprefix('v')}, Docker {docker.strip()}, "
+        f"Python {platform.python_version()}."
+    )
+
+
+def make_text(run: str, results: Sequence[Result]) -> str:
+    """Return a table, and below it the method and all seconds of each row."""
+    rows = "".join(map(_make_row, results))
+    methods = "".join(map(_explain, results))
+    return f"{_wrap(run)}\n{_HEAD}{rows}\n{methods}"
+
+
+def make_json(run: str, results: Sequence[Result]) -> str:
+    """Return the same as JSON."""
+    rows = [
+        {
+            **dataclasses.asdict(result),
+            "ratio": round(result.value, 3),
+            "kept": result.is_met,
+        }
+        for result in results
+    ]
+    answer = {"run": run, "processors": os.cpu_count(), "ratios": rows}
+    return json.dumps(answer, indent=2)
+
+
+def write(
+    run: str, results: Sequence[Result], root: pathlib.Path = checkout.ROOT
+) -> None:
+    """Put the results of a whole run into the page, and two of them into the README."""
+    by_name = {result.name: result for result in results}
+    unchanged = by_name["unchanged-up"]
+    summary = (
+        f"- An `up` without changes takes {unchanged.a.median:.1f} s, which is "
+        f"{unchanged.value:.2f} times the preview of an empty program. Adding 30 "
+        f"services takes {by_name['compose-deploy'].value:.2f} times as long as "
+        f"`docker stack deploy` plus such an `up`. [{PAGE}]({PAGE}) has the method."
+    )
+    _replace(root / PAGE, _SECTION, f"{make_text(run, results)}\n")
+    _replace(root / README, _SUMMARY, _wrap(summary, "  "))
+
+
+def _replace(file: pathlib.Path, pattern: re.Pattern[str], new: str) -> None:
+    text, count = pattern.subn(lambda _: new, file.read_text())
+    assert count == 1, f"{file} has {count} places for the results"
+    file.write_text(text)
+
+
+def _make_row(result: Result) -> str:
+    if result.b:
+        cells = [f"{result.b.median:.2f} s", f"{result.value:.2f}", f"{result.bound:g}"]
+    else:
+        cells = ["", f"{result.value:.0f} s", f"{result.bound:g} s"]
+    met = "yes" if result.is_met else "**no**"
+    row = " | ".join([f"`{result.name}`", f"{result.a.median:.2f} s", *cells, met])
+    return f"| {row} |\n"
+
+
+def _explain(result: Result) -> str:
+    sentences = [_describe("A", result.a)]
+    if result.b:
+        sentences.append(_describe("B", result.b))
+    sentences += [_describe("Beside", figure) for figure in result.beside]
+    return _wrap(f"- `{result.name}`. {' '.join(sentences)}", "  ")
+
+
+def _describe(key: str, figure: Figure) -> str:
+    spread = f"{figure.median:.2f} s"
+    if len(figure.seconds) > 1:
+        spread = (
+            f"{len(figure.seconds)} runs, "
+            f"{min(figure.seconds):.2f} to {max(figure.seconds):.2f} s"
+        )
+    return f"{key}: {figure.what} ({spread})."
+
+
+def _wrap(text: str, indent: str = "") -> str:
+    lines = textwrap.wrap(text, 100, subsequent_indent=indent, break_on_hyphens=False)
+    return "".join(f"{line}\n" for line in lines)
