@@ -5,6 +5,7 @@ deployed it can have it back.
 on a laptop where somebody updates the checkout.
 """
 
+import shlex
 import shutil
 
 import pytest
@@ -34,6 +35,10 @@ class Laptop:
         self._program = folder / "release"
         # It gets the packages of this checkout, which other tests are using meanwhile.
         (self._program / "tools/setup/venv").write_text("#!/bin/sh\n")
+        # It gets its Pulumi too, since another build would take minutes.
+        toolchain = shlex.quote(str(environment.CHECKOUT / "tools/setup/toolchain"))
+        script = f'#!/bin/sh\nexec {toolchain} "$@"\n'
+        (self._program / "tools/setup/toolchain").write_text(script)
         self.env = Environment(self._files, folder / "sandbox", "azsw-upgrade", "prod")
 
     def check_out(self, *, release):
