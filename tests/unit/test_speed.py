@@ -4,7 +4,7 @@ import gc
 import subprocess
 import sys
 
-from azure_swarm import speed
+from azure_swarm import plugins, speed
 from tests import checkout
 
 # It changes its whole process, so each test has its own.
@@ -31,10 +31,14 @@ def _run(script, **variables):
     return done.stdout.splitlines()
 
 
-def test_with_mocks_it_does_nothing():
+def test_with_mocks_it_does_nothing(monkeypatch):
+    steps = []
+    monkeypatch.setattr(gc, "disable", lambda: steps.append("disable"))
+    monkeypatch.setattr(plugins, "start", lambda **_versions: steps.append("start"))
+
     speed.tune()
 
-    assert gc.isenabled()
+    assert steps == []
 
 
 def test_the_sdk_of_azure_loads_what_is_used_and_still_offers_everything():
