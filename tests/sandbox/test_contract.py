@@ -567,12 +567,19 @@ def test_the_network_for_published_ports_can_be_exchanged(swarm):
         "Options": {"com.docker.network.driver.mtu": "1400"},
     }
 
+    def create_new():
+        # A busy engine sets up its copy of the old network late, even after the removal.
+        try:
+            return not find() and swarm.request("POST", "/networks/create", spec)
+        except EngineError as error:
+            if error.status != 409:
+                raise
+
     swarm.request("DELETE", f"/networks/{old}")
 
     with pytest.raises(EngineError, match=f"network {old} not found"):
         swarm.request("DELETE", f"/networks/{old}")
-    wait_for(swarm, lambda: not find())
-    swarm.request("POST", "/networks/create", spec)
+    wait_for(swarm, create_new)
     with pytest.raises(EngineError, match="network with name ingress already exists"):
         swarm.request("POST", "/networks/create", spec)
     options = wait_for(swarm, lambda: find()["Options"])
