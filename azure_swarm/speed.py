@@ -17,7 +17,7 @@ from pulumi.runtime import resource, rpc_manager
 
 from azure_swarm import plugins
 
-__all__ = ["tune"]
+__all__ = ["tune", "tune_process"]
 
 _DEBUG = "AZURE_SWARM_SDK_DEBUG"
 _SDK = "pulumi_azure_native"
@@ -34,12 +34,17 @@ def tune() -> None:
     if not plugins.is_run_by_pulumi():
         return
 
+    plugins.start(azure_native=importlib.metadata.version(_SDK), swarm="")
+    tune_process()
+
+
+def tune_process() -> None:
+    """Speed up a process that declares the resources of one run, and then ends."""
     # A run keeps nearly all that it makes, so the search for garbage finds little.
     gc.disable()
     # Python would search once more when it exits.
     atexit.register(gc.freeze)
 
-    plugins.start(azure_native=importlib.metadata.version(_SDK), swarm="")
     if not os.environ.get(_DEBUG):
         _drop_debug_lines()
     for service in _SERVICES:

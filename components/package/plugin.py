@@ -1,12 +1,11 @@
-"""The package's process, which `plugin/pulumi-resource-azure-swarm` starts."""
+"""What the package offers to Pulumi: its schema, and a constructor of its components."""
 
-import sys
 from collections.abc import Mapping
 from typing import Any
 
 import pulumi
 
-from azure_swarm import __version__, plugins
+from azure_swarm import __version__
 from azure_swarm.components.package import (
     arguments,
     component,
@@ -51,14 +50,3 @@ def construct(
     made = kind(name, arguments.read(kind, name, given), opts)
     made.register_outputs(made.outputs)
     return made, made.outputs
-
-
-def main() -> None:
-    """Serve the package until Pulumi ends it."""
-    # At once, so that `pulumi install` is all that a machine needs before a `destroy`.
-    plugins.install()
-    constructor.serve(make_package(), sys.argv[1:])
-
-
-if __name__ == "__main__":
-    main()

@@ -19,9 +19,9 @@ speed.tune()
 """
 
 
-def _run(script, **variables):
+def _run(script, start=_START, **variables):
     done = subprocess.run(
-        [sys.executable, "-c", _START + script],
+        [sys.executable, "-c", start + script],
         cwd=checkout.ROOT,
         env=variables,
         capture_output=True,
@@ -59,6 +59,20 @@ print(callable(compute.get_disk), network.PublicIPAddress is address)
         "SubnetArgs True False",
         "True True",
     ]
+
+
+def test_the_package_for_other_languages_is_tuned_before_its_imports(tmp_path):
+    script = """
+import gc
+import sys
+from azure_swarm.components.package import __main__ as process
+
+process.constructor.serve = lambda *_arguments: None
+process.main()
+print(gc.isenabled(), "pulumi_azure_native.network.vpn_site" in sys.modules)
+"""
+
+    assert _run(script, start="", PULUMI_HOME=str(tmp_path)) == ["False False"]
 
 
 _DECLARE = """
