@@ -9,6 +9,7 @@ initialize, progress beside the resource, cancellation on Ctrl-C, and
 import asyncio
 import json
 import os
+import signal
 import sys
 from collections.abc import Awaitable, Callable, Mapping, Sequence
 from typing import Any
@@ -214,4 +215,6 @@ def run(
         return
     addresses = [argument for argument in arguments if not argument.startswith("-")]
     engine_address = addresses[0] if addresses else ""
+    # The engine ends a plugin with SIGINT, which a script's background job ignores.
+    signal.signal(signal.SIGINT, signal.default_int_handler)
     asyncio.run(_serve(make_servicer, engine_address))

@@ -120,6 +120,9 @@ def test_no_key_is_left_when_the_terminal_is_closed(home):
     write_program(home, "pulumi", f"cat {home}/state")
     write_program(home, "ssh", f'echo "$2" > {home}/config\nkill -HUP $PPID')
     command = [
+        # Under nohup, the command would rightly go on.
+        "env",
+        "--default-signal=HUP",
         sys.executable,
         "-m",
         "tools.operate",

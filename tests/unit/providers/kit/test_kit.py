@@ -1,6 +1,7 @@
 """The kit over gRPC, as the engine speaks to it."""
 
 import pathlib
+import signal
 import subprocess
 import sys
 
@@ -216,3 +217,16 @@ def test_a_plugin_ends_when_its_engine_is_killed_even_if_a_thread_is_busy():
     waiting.wait_for(
         lambda: not pathlib.Path(f"/proc/{plugin}").exists(), 60, "the plugin ended"
     )
+
+
+def test_a_plugin_of_a_background_job_ends_when_the_engine_interrupts_it():
+    script = pathlib.Path(__file__).with_name("echo_plugin.py")
+    command = ["env", "--ignore-signal=INT", sys.executable, script, ""]
+
+    with subprocess.Popen(command, stdout=subprocess.PIPE) as plugin:
+        plugin.stdout.readline()
+        plugin.send_signal(signal.SIGINT)
+        try:
+            assert plugin.wait(timeout=10) == 0
+        finally:
+            plugin.kill()
