@@ -5,6 +5,7 @@ import hashlib
 import os
 import pathlib
 import platform
+import urllib.parse
 from collections.abc import Mapping
 
 LABEL = "azure-swarm.sandbox"
@@ -69,6 +70,10 @@ class Home:
         """The file that verifies the certificates of sites, once there can be any."""
         return self.folder / "ca/sites.pem"
 
+    def is_backend(self, environment: Mapping[str, str]) -> bool:
+        """True if Pulumi works on this sandbox's states in an environment."""
+        return find_backend_folder(environment) == self.folder / "state"
+
     def make_environment(self, environment: Mapping[str, str]) -> dict[str, str]:
         """Return an environment in which our provider logs in here, never to Azure."""
         inherited = {
@@ -121,6 +126,15 @@ def find_home(environment: Mapping[str, str], checkout: pathlib.Path) -> Home:
         unavailable_sizes=tuple(sizes),
         certificate_seconds=environment.get("SANDBOX_CERTIFICATE_SECONDS", ""),
     )
+
+
+def find_backend_folder(environment: Mapping[str, str]) -> pathlib.Path | None:
+    """Return the folder that PULUMI_BACKEND_URL names; None for other backends."""
+    url = environment.get("PULUMI_BACKEND_URL", "")
+    if not url.startswith("file://"):
+        return None
+    quoted_path = url.removeprefix("file://").partition("?")[0]
+    return pathlib.Path(os.path.expanduser(urllib.parse.unquote(quoted_path)))
 
 
 def write_private(path: pathlib.Path, content: bytes) -> None:

@@ -37,6 +37,8 @@ class Terminal:
                 **os.environ,
                 "PATH": f"{folder}:{os.environ['PATH']}",
                 "PULUMI_HOME": str(folder),
+                "SANDBOX_HOME": str(folder),
+                "PULUMI_BACKEND_URL": f"file://{folder}/state",
             },
             stdin=inside,
             stdout=inside,

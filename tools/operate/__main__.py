@@ -1,6 +1,6 @@
 """The command line behind the Makefile.
 
-For example: `python -m tools.operate up --stack dev --cloud sandbox`.
+For example: `python -m tools.operate up --stack dev --cloud azure`.
 """
 
 import argparse
@@ -15,7 +15,7 @@ import tools
 from azure_swarm.providers import kit
 from tools import settings_files
 from tools.operate import commands, terminal
-from tools.operate.cloud import Cloud
+from tools.operate.cloud import Cloud, find_cloud, require_cloud
 from tools.operate.hosts import power
 from tools.operate.stack import pulumi_cli
 
@@ -55,8 +55,7 @@ def main(arguments: Sequence[str]) -> int:
         own.add_argument(
             "--cloud",
             type=Cloud,
-            default=Cloud.SANDBOX,
-            help="sandbox or azure",
+            help="azure, or sandbox for a command that sandbox/run starts",
         )
         for option in module.COMMAND.options:
             option.add_to(own)
@@ -65,10 +64,14 @@ def main(arguments: Sequence[str]) -> int:
     module = commands.load(options.pop("command"))
     command: commands.Command = module.COMMAND
     stack = options.pop("stack")
-    cloud = options.pop("cloud")
+    named = options.pop("cloud")
+    # Only somebody who names Azure changes a stack there.
+    default = Cloud.SANDBOX if command.announces_stack else find_cloud()
+    cloud = named or default
 
     try:
-        if command.announces_stack:
+        require_cloud(cloud)
+        if command.announces_stack or (cloud is Cloud.AZURE and not named):
             terminal.log(f"{cloud}: {stack}")
         if command.needs_settings:
             settings_files.read(stack)

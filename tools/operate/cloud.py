@@ -1,8 +1,13 @@
 """Where a stack runs."""
 
 import enum
+import os
 
-__all__ = ["Cloud"]
+import tools
+from sandbox import home
+from tools import settings_files
+
+__all__ = ["Cloud", "find_cloud", "require_cloud"]
 
 
 class Cloud(enum.StrEnum):
@@ -14,3 +19,24 @@ class Cloud(enum.StrEnum):
 
     SANDBOX = "sandbox"
     AZURE = "azure"
+
+
+def find_cloud() -> Cloud:
+    """Return the cloud of Pulumi's backend. Any but the sandbox's counts as Azure."""
+    sandbox = home.find_home(os.environ, settings_files.ROOT)
+    return Cloud.SANDBOX if sandbox.is_backend(os.environ) else Cloud.AZURE
+
+
+def require_cloud(cloud: Cloud) -> None:
+    """Raise a `ToolError` if Pulumi's backend belongs to the other cloud."""
+    if cloud is find_cloud():
+        return
+    if cloud is Cloud.SANDBOX:
+        raise tools.ToolError(
+            "Pulumi's backend is not the sandbox's: use --cloud azure to work on "
+            "Azure, or put sandbox/run before the command."
+        )
+    raise tools.ToolError(
+        "Pulumi's backend is the sandbox's: "
+        "use --cloud azure without sandbox/run, and outside its shell."
+    )

@@ -27,3 +27,11 @@ def without_azure(monkeypatch):
         raise resource_manager.RequestRefused(0, "no login")
 
     monkeypatch.setattr(resource_manager.ResourceManager, "send", refuse)
+
+
+@pytest.fixture
+def sandbox_shell(own_home, tmp_path, monkeypatch):
+    """Choose the sandbox's backend, as `sandbox/run` does, and return its home."""
+    monkeypatch.setenv("SANDBOX_HOME", str(tmp_path))
+    monkeypatch.setenv("PULUMI_BACKEND_URL", f"file://{tmp_path}/state?metadata=skip")
+    return tmp_path

@@ -18,6 +18,8 @@ from tools.operate import __main__ as command_line
 from tools.operate import commands
 from tools.operate.stack import pulumi_cli
 
+pytestmark = pytest.mark.usefixtures("sandbox_shell")
+
 
 def test_up_in_the_sandbox_needs_the_network_of_its_operator(monkeypatch, capsys):
     monkeypatch.setattr(
@@ -54,6 +56,7 @@ def test_an_error_is_json_if_json_was_requested(monkeypatch, capsys):
 
 @pytest.mark.parametrize(("command", "log"), [("preview", "azure: dev\n"), ("url", "")])
 def test_commands_that_change_a_stack_name_it_first(command, log, monkeypatch, capsys):
+    monkeypatch.setenv("PULUMI_BACKEND_URL", "azblob://team")
     monkeypatch.setattr(pulumi_cli, "Cli", lambda _stack: make_pulumi())
 
     assert command_line.main([command, "--stack", "dev", "--cloud", "azure"]) == 0

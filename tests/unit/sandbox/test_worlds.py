@@ -163,3 +163,14 @@ def test_no_command_for_azure_has_the_sandboxs_variables(machine):
         in done.stderr
     )
     assert machine.states.read_text() == ""
+
+
+def test_no_command_for_the_sandbox_starts_pulumi_outside_of_it(machine):
+    machine.states.write_text("")
+    down = [".venv/bin/python", "-m", "tools.operate", "down", "--stack", "test"]
+
+    done = machine.run(*down, PULUMI_BACKEND_URL=FOREIGN)
+
+    assert done.returncode == 1
+    assert "use --cloud azure" in done.stderr
+    assert machine.states.read_text() == ""

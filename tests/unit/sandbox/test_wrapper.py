@@ -28,7 +28,7 @@ def wrapper(tmp_path, monkeypatch):
     """The script as a module, with its own checkout and home."""
     monkeypatch.setenv("SANDBOX_HOME", str(tmp_path / "home"))
     monkeypatch.setenv("SANDBOX_PULUMI", str(tmp_path / "pulumi"))
-    monkeypatch.delenv("PULUMI_BACKEND_URL", raising=False)
+    monkeypatch.setenv("PULUMI_BACKEND_URL", f"file://{tmp_path}/home/state")
     monkeypatch.setattr("sys.argv", ["pulumi"])
     monkeypatch.setattr("sys.dont_write_bytecode", True)
     loader = importlib.machinery.SourceFileLoader("wrapper", str(_WRAPPER))
@@ -417,15 +417,18 @@ def test_files_are_where_the_user_is(wrapper, monkeypatch, typed, passed):
     assert wrapper.make_arguments(typed.split()) == passed.split()
 
 
+# Without the variable, Pulumi takes the backend that Pulumi.yaml names.
+@pytest.mark.parametrize("backend", ["azblob://team", "", "file://{}/home-of-prod"])
 def test_a_state_that_the_users_shell_has_chosen_is_refused(
-    wrapper, tmp_path, monkeypatch
+    backend, wrapper, tmp_path, monkeypatch
 ):
-    monkeypatch.setenv("PULUMI_BACKEND_URL", "azblob://team")
+    url = backend.format(tmp_path)
+    monkeypatch.setenv("PULUMI_BACKEND_URL", url)
     write_pulumi(f"touch {tmp_path}/called", tmp_path)
 
     with pytest.raises(
         SystemExit,
-        match=f"must lead to the sandbox in {tmp_path}/home; got 'azblob://team'",
+        match=f"must lead to the sandbox in {tmp_path}/home; got '{url}'",
     ):
         wrapper.main()
     assert not (tmp_path / "called").exists()

@@ -84,7 +84,8 @@ class Command:
 
     options: Sequence[Option] = ()
     announces_stack: bool = False
-    """Print cloud and stack first, so that a forgotten CLOUD=azure shows at once."""
+    """For commands that change a stack: print cloud and stack first, so that a
+    forgotten CLOUD=azure shows at once, and work on Azure only if it is named."""
     needs_settings: bool = False
     """Refuse broken settings. Only commands that run the program read them."""
     deploys: bool = False

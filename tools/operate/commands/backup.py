@@ -13,7 +13,8 @@ COMMAND = Command(
     options=[
         Option("--keep", "how many backups to keep; the older ones are deleted"),
         JSON,
-    ]
+    ],
+    announces_stack=True,
 )
 
 

@@ -19,7 +19,10 @@ from tools.operate.commands import Command, Option
 from tools.operate.registry import entries, repositories, retention
 from tools.operate.stack import pulumi_cli, state
 
-COMMAND = Command(options=[Option("--days", "how old images must be", default="30")])
+COMMAND = Command(
+    options=[Option("--days", "how old images must be", default="30")],
+    announces_stack=True,
+)
 
 _DIGEST = re.compile("sha256:[0-9a-f]{64}")
 _EXISTING = "azure-swarm:components:ExistingRegistry"

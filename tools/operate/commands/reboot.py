@@ -10,7 +10,10 @@ from tools.operate.commands import Command, Option
 from tools.operate.hosts import restarts
 from tools.operate.stack import pulumi_cli, recorded_swarm, state
 
-COMMAND = Command(options=[Option("--host", "the host, such as worker-0")])
+COMMAND = Command(
+    options=[Option("--host", "the host, such as worker-0")],
+    announces_stack=True,
+)
 
 
 def run(

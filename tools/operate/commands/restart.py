@@ -10,7 +10,10 @@ from tools.operate.commands import Command, Option
 from tools.operate.hosts import job_runs, restarts
 from tools.operate.stack import pulumi_cli, recorded_swarm
 
-COMMAND = Command(options=[Option("--service", "the service, such as web")])
+COMMAND = Command(
+    options=[Option("--service", "the service, such as web")],
+    announces_stack=True,
+)
 
 
 def run(

@@ -26,7 +26,8 @@ COMMAND = Command(
     options=[
         Option("--volume", "the volume, such as shop_data"),
         Option("--from", "the backup to restore", parameter="source"),
-    ]
+    ],
+    announces_stack=True,
 )
 
 

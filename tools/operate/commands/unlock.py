@@ -11,7 +11,7 @@ from tools.operate.cloud import Cloud
 from tools.operate.commands import Command
 from tools.operate.stack import pulumi_cli, recorded_swarm
 
-COMMAND = Command()
+COMMAND = Command(announces_stack=True)
 
 
 def run(

@@ -12,11 +12,11 @@ import signal
 import subprocess
 import sys
 import tempfile
-import urllib.parse
 from collections.abc import Callable, Iterator, Mapping, Sequence
 from typing import IO, Any, Protocol
 
 import tools
+from sandbox import home
 from tools.operate.stack import state
 
 __all__ = [
@@ -286,8 +286,8 @@ def find_event_log(environment: Mapping[str, str], stack: str) -> pathlib.Path:
 
     Pulumi masks secrets in it.
     """
-    home = pathlib.Path(environment.get("PULUMI_HOME") or "~/.pulumi").expanduser()
-    return home / "azure-swarm" / f"{stack}.events"
+    folder = pathlib.Path(environment.get("PULUMI_HOME") or "~/.pulumi").expanduser()
+    return folder / "azure-swarm" / f"{stack}.events"
 
 
 def is_running(path: pathlib.Path) -> bool:
@@ -420,12 +420,9 @@ def _postpone(
 
 def find_lock_folder(environment: Mapping[str, str], stack: str) -> pathlib.Path | None:
     """Return the folder of the stack's locks; None unless the backend is local."""
-    url = environment.get("PULUMI_BACKEND_URL", "")
-    if not url.startswith("file://"):
+    backend = home.find_backend_folder(environment)
+    if backend is None:
         return None
-
-    quoted_path = url.removeprefix("file://").partition("?")[0]
-    backend = pathlib.Path(urllib.parse.unquote(quoted_path)).expanduser()
     folders = (backend / ".pulumi/locks/organization").glob(f"*/{stack}")
     return min(folders, default=None)
 
