@@ -94,10 +94,14 @@ class Project:
         """Return the environment as it is."""
         return releases.Environment(
             settings=self._settings.read_text(),
-            state=json.loads(self._run("stack", "export", "--show-secrets").stdout),
+            state=self.export(),
             azure=json.loads(self._records.read_text()),
             swarm=swarm_file.dump(self.machines),
         )
+
+    def export(self) -> Any:
+        """Return Pulumi's state with its secrets."""
+        return json.loads(self._run("stack", "export", "--show-secrets").stdout)
 
     def list_tasks(self) -> dict[str, set[str]]:
         """Return the ids of the running tasks by service."""

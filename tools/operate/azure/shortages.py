@@ -10,7 +10,7 @@ from typing import TYPE_CHECKING
 from azure_swarm.arm import sizes
 from azure_swarm.boot import host_names
 from tools.operate import messages
-from tools.operate.stack import pulumi_cli
+from tools.operate.stack import pulumi_cli, state
 
 if TYPE_CHECKING:
     from stacks import settings
@@ -29,7 +29,6 @@ _QUOTA_CODES = ("QuotaExceeded", "OperationNotAllowed")
 _REGIONAL_QUOTA = re.compile(
     r"exceeding (approved Total Regional Cores quota|quota limits of Core)\b"
 )
-_MACHINE = "azure-native:compute:VirtualMachine"
 # The host that serves a registry of blobs. Only it and the jump host are outside the
 # swarm.
 _REGISTRY = "registry"
@@ -66,9 +65,7 @@ def find_shortages(errors: Iterable[pulumi_cli.Error]) -> dict[str, str]:
     shortages = {}
     for error in errors:
         code = _SHORTAGE.search(error.message)
-        # In a URN, "$" separates the type of a resource from those of its parents.
-        is_machine = f"::{_MACHINE}::" in error.urn.replace("$", "::")
-        if code is not None and is_machine:
+        if code is not None and state.is_our_machine(error.urn):
             host = error.urn.rpartition("::")[2]
             shortages[host_names.strip_generation(host)] = code[1]
     return shortages

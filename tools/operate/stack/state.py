@@ -29,6 +29,7 @@ __all__ = [
     "find_subscription",
     "find_unlock_key",
     "has_protected",
+    "is_our_machine",
     "list_forwards",
     "list_hosts",
     "list_lost_nodes",
@@ -54,6 +55,11 @@ _SWARM = "swarm:index:Swarm"
 _DISK = "swarm:index:AttachedDisk"
 _BALANCER = "azure-native:network:LoadBalancer"
 _INTERFACE = "azure-native:network:NetworkInterface"
+# In a URN, "$" separates the type of a resource from that of its parent.
+_OUR_MACHINES = (
+    f"azure-swarm:components:ContainerHost${catalogue.MACHINE}",
+    f"azure-swarm:components:JumpHost${catalogue.MACHINE}",
+)
 # Pulumi's own entries and our components deploy nothing themselves.
 VIRTUAL_TYPES = ("pulumi:", "azure-swarm:")
 _SUBSCRIPTION = re.compile(r"^/subscriptions/([^/]+)/", re.IGNORECASE)
@@ -154,11 +160,29 @@ def list_hosts(export: _Export | None) -> list[str]:
     return sorted({inputs["host"] for inputs in resources})
 
 
+def is_our_machine(urn: str) -> bool:
+    """True for the virtual machine of a `ContainerHost` or a `JumpHost`.
+
+    A program may have machines of its own, also as children of our components.
+    """
+    types, _, name = urn.rpartition("::")
+    has_generation = host_names.strip_generation(name) != name
+    return types.endswith(_OUR_MACHINES) and has_generation
+
+
+def _list_our_machines(export: _Export | None) -> list[dict[str, Any]]:
+    return [
+        item
+        for item in _list_entries(export)
+        if item["type"] == catalogue.MACHINE and is_our_machine(item["urn"])
+    ]
+
+
 def list_machines(export: _Export | None) -> dict[str, str]:
-    """Return the ids of the virtual machines by name, the jump host among them."""
+    """Return the ids of our virtual machines by name, the jump host among them."""
     machines = {}
-    for item in _list_entries(export):
-        if item["type"] == catalogue.MACHINE and item.get("id"):
+    for item in _list_our_machines(export):
+        if item.get("id"):
             name = item["id"].rpartition("/")[2]
             machines[name] = item["id"]
     return machines
@@ -356,19 +380,30 @@ def find_disk(export: _Export | None) -> dict[str, Any] | None:
 
 
 def list_protected_machines(export: _Export | None) -> list[str]:
-    """List the URNs of the machines that an older release has protected.
+    """List the URNs of the storage hosts that are protected for their volumes.
 
-    That release kept volumes on the machines' own disks. The program protects them
-    again if they still have the only copy of something.
+    Without a disk for volumes, these are on the machine's own disk. The program
+    protects it again if it still has the only copy of something. The protection of
+    another machine, or of a whole component, is the user's own.
     """
     resources = _list_entries(export)
     if any(resource["type"] == _DISK for resource in resources):
         return []
-    return [
-        item["urn"]
-        for item in resources
-        if item["type"] == catalogue.MACHINE and item.get("protect")
-    ]
+
+    storage_hosts = set()
+    for swarm in _list_inputs(export, _SWARM):
+        for host, node in swarm.get("nodes", {}).items():
+            if "storage" in node.get("Labels", {}):
+                storage_hosts.add(host_names.strip_generation(host))
+
+    protected = {item["urn"] for item in resources if item.get("protect")}
+    urns = []
+    for item in _list_our_machines(export):
+        if item["urn"] in protected and item["parent"] not in protected:
+            host = item["parent"].rpartition("::")[2]
+            if host in storage_hosts:
+                urns.append(item["urn"])
+    return urns
 
 
 def drop_back_references(export: _Export) -> dict[str, Any]:

@@ -262,8 +262,7 @@ class DiskMove:
 
         Return False if it must be unmounted to grow.
         """
-        folder, _, _ = self._inputs["machineId"].rpartition("/")
-        wanted = f"{folder}/{host}"
+        wanted = self._make_machine_id(host)
         present = await self._disk.find_machine()
         if present.lower() != wanted.lower():
             self._context.progress(f"moving the disk to {host}")
@@ -273,6 +272,10 @@ class DiskMove:
             await self._disk.attach(wanted)
         return await HostDisk(self._client, host).mount()
 
+    def _make_machine_id(self, host: str) -> str:
+        folder, _, _ = self._inputs["machineId"].rpartition("/")
+        return f"{folder}/{host}"
+
     async def _release(self, machine_id: str) -> None:
         """Take the disk from a machine.
 
@@ -280,7 +283,9 @@ class DiskMove:
         """
         host = machine_id.rpartition("/")[2]
         nodes = await self._client.request("GET", "/nodes")
-        if not _list_named(nodes, host):
+        # The hosts of another stack may have the same names.
+        is_in_group = machine_id.lower() == self._make_machine_id(host).lower()
+        if not is_in_group or not _list_named(nodes, host):
             raise kit.ResourceError(
                 "The disk must be free, or on a host of the swarm; "
                 f"it is attached to {machine_id}."

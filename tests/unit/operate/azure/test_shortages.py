@@ -157,3 +157,10 @@ def test_no_size_is_suggested_twice():
         "Standard_D2ads_v5",
         "Standard_E2as_v5",
     ]
+
+
+def test_no_setting_is_suggested_for_a_machine_of_the_users_own():
+    urn = "urn:pulumi:dev::shop::azure-native:compute:VirtualMachine::database"
+    errors = [pulumi_cli.Error(urn, 'Status=409 Code="SkuNotAvailable"')]
+
+    assert list(shortages.suggest_sizes(errors, AZURE)) == []

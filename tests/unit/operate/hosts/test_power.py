@@ -6,6 +6,7 @@ import pytest
 
 import tools
 from tests.doubles import virtual_time
+from tests.unit.operate.azure.test_shortages import HOST_URN
 from tests.unit.operate.health.test_inspection import (
     COMMANDS,
     connect_to,
@@ -51,6 +52,7 @@ def make_stack(*more, managers=1, outputs=None):
     ]
     machines = [
         {
+            "urn": f"{HOST_URN}{name}-0a1b2c",
             "type": "azure-native:compute:VirtualMachine",
             "id": make_id(name),
             "inputs": {},
@@ -464,3 +466,18 @@ def test_a_missing_cli_is_named(monkeypatch):
 
     with pytest.raises(tools.ToolError, match="Azure's CLI 'az' must be installed"):
         tools.run(power.choose_switch("azure").start(["a"]))
+
+
+def test_a_machine_of_the_users_own_is_neither_stopped_nor_missed(switch):
+    database = {
+        "urn": "urn:pulumi:dev::shop::azure-native:compute:VirtualMachine::database",
+        "type": "azure-native:compute:VirtualMachine",
+        "id": make_id("database"),
+    }
+    stack = make_stack(database)
+
+    sleep.run(stack, Cloud.SANDBOX)
+    switch.stopped = {"database"}
+
+    assert switch.log == ["stop worker-0 worker-1", "stop jump manager-0"]
+    assert find(stack) == power.Stopped()

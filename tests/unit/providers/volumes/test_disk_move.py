@@ -484,3 +484,13 @@ def test_it_may_not_replace_that_host_while_it_is_silent(world, released):
         match="would move along after an 'up' in which that node answers and stays",
     ):
         world.provider.update(released, nodes=nodes, movingVolumes=["shop_data"])
+
+
+@pytest.mark.parametrize("machine", ["/machines/rescue", "/of-test/worker-0"])
+def test_the_disk_is_not_taken_from_a_machine_that_is_not_ours(world, store, machine):
+    world.machine = machine
+
+    with pytest.raises(kit.ResourceError, match=f"it is attached to {machine}"):
+        world.bring("worker-1")
+
+    assert world.machine == machine
