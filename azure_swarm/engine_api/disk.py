@@ -19,14 +19,18 @@ _PAUSE = f"node.labels.{LABEL}==moving"
 _PLAIN_NAME = re.compile(r"[\w.-]+", re.ASCII)
 
 
+def list_mounts(spec: ApiObject) -> list[Any]:
+    """List the mounts of a ServiceSpec."""
+    container = spec["TaskTemplate"].get("ContainerSpec") or {}
+    return container.get("Mounts") or []
+
+
 def list_volumes(spec: ApiObject) -> list[str]:
     """List the volumes of a service that are on the disk, or could move there.
 
     The local driver keeps the latter in a folder of its own.
     """
-    container = spec["TaskTemplate"].get("ContainerSpec") or {}
-    mounts = container.get("Mounts") or []
-    volumes = [mount["Source"] for mount in mounts if _is_plain(mount)]
+    volumes = [mount["Source"] for mount in list_mounts(spec) if is_plain(mount)]
     return list(dict.fromkeys(volumes))
 
 
@@ -35,14 +39,19 @@ def collect_volumes(services: Mapping[str, Sequence[str]]) -> set[str]:
     return {volume for volumes in services.values() for volume in volumes}
 
 
-def _is_plain(mount: ApiObject) -> bool:
+def get_driver(mount: ApiObject) -> tuple[str, ApiObject]:
+    """Return the driver of a mount's volume, and its options."""
+    driver = (mount.get("VolumeOptions") or {}).get("DriverConfig") or {}
+    return driver.get("Name") or "local", driver.get("Options") or {}
+
+
+def is_plain(mount: ApiObject) -> bool:
     """True for a named volume of the local driver, without options or with the disk's."""
     name = str(mount.get("Source") or "")
-    volume_options = mount.get("VolumeOptions") or {}
-    driver = volume_options.get("DriverConfig") or {}
+    driver, options = get_driver(mount)
     return (
-        driver.get("Name", "local") == "local"
-        and driver.get("Options") in (None, {}, _make_options(name))
+        driver == "local"
+        and options in ({}, _make_options(name))
         and mount.get("Type") == "volume"
         and _PLAIN_NAME.fullmatch(name) is not None
     )
@@ -102,7 +111,7 @@ def follow(spec: dict[str, Any]) -> None:
     """Put the volumes of a service on the disk, and the service on the disk's node."""
     container = spec["TaskTemplate"]["ContainerSpec"]
     for mount in container["Mounts"]:
-        if _is_plain(mount):
+        if is_plain(mount):
             driver = {"Name": "local", "Options": _make_options(mount["Source"])}
             options = mount.get("VolumeOptions") or {}
             mount["VolumeOptions"] = {**options, "DriverConfig": driver}

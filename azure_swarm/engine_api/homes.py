@@ -1,0 +1,231 @@
+"""Where each mount of a service keeps what is written to it, and why. Pure.
+
+The preview, the provider, `make status`, `make backup` and `make doctor` all ask
+`list_homes`. What the hosts really hold is in providers/swarm/volumes/copies.py.
+"""
+
+import dataclasses
+import enum
+import posixpath
+
+from azure_swarm.engine_api import ApiObject, automation, constraints, disk
+
+STORAGE_LABEL = "storage"
+"""The label of the host that is to have the disk for volumes."""
+
+# Every host has these paths of its own. Their content belongs to the host, or is gone
+# after a restart anyway.
+_SYSTEM = (
+    "/bin",
+    "/boot",
+    "/dev",
+    "/lib",
+    "/lib64",
+    "/proc",
+    "/run",
+    "/sbin",
+    "/sys",
+    "/tmp",
+    "/var/run",
+    "/usr/bin",
+    "/usr/lib",
+    "/usr/sbin",
+    "/usr/share",
+    "/usr/src",
+    "/etc/group",
+    "/etc/hostname",
+    "/etc/hosts",
+    "/etc/localtime",
+    "/etc/machine-id",
+    "/etc/os-release",
+    "/etc/passwd",
+    "/etc/resolv.conf",
+    "/etc/ssl/certs",
+    "/etc/timezone",
+)
+# These belong to the host too, but a folder inside them may belong to a service.
+_SHARED = (
+    "/",
+    "/etc",
+    "/var/lib/docker",
+    "/var/lib/docker/containers",
+    "/var/lib/docker/volumes",
+    "/var/log",
+)
+_IN_MEMORY = ("tmpfs", "ramfs")
+# A volume without a name at such a folder holds what the image or the task makes anew.
+# If it were kept, it would hide the files of the next image.
+_CACHES = {
+    ".cache",
+    ".next",
+    ".nuxt",
+    ".venv",
+    "__pycache__",
+    "build",
+    "cache",
+    "dist",
+    "node_modules",
+    "run",
+    "target",
+    "tmp",
+    "vendor",
+    "venv",
+}
+_NAME_IT = "give it a name, and declare it without driver_opts"
+
+
+class Kind(enum.Enum):
+    """Where data is."""
+
+    DISK = "disk"
+    HOST = "host"
+    SHARE = "share"
+    NOWHERE = "nowhere"
+
+
+@dataclasses.dataclass(frozen=True)
+class Home:
+    """Where a mount keeps its data."""
+
+    target: str
+    """The path in the container."""
+    data: str
+    """The name of the volume or the path of the host's folder; empty if it has neither."""
+    kind: Kind
+    reason: str
+    advice: str = ""
+    """How the data would be kept; empty if it is, or is not meant to be."""
+
+
+def list_homes(spec: ApiObject) -> list[Home]:
+    """List the home of each mount of a ServiceSpec that may hold data.
+
+    A volume counts even if this service only reads it.
+    """
+    return [
+        _find_home(spec, mount)
+        for mount in disk.list_mounts(spec)
+        if mount.get("Type") == "volume" or not mount.get("ReadOnly")
+    ]
+
+
+def list_data(spec: ApiObject, *kinds: Kind) -> list[str]:
+    """List the volumes and folders of a ServiceSpec that have one of these homes."""
+    found = [home.data for home in list_homes(spec) if home.kind in kinds]
+    return list(dict.fromkeys(found))
+
+
+def _find_home(spec: ApiObject, mount: ApiObject) -> Home:
+    target = str(mount.get("Target") or "")
+    name = str(mount.get("Source") or "")
+    driver, options = disk.get_driver(mount)
+
+    if disk.is_plain(mount):
+        if options:
+            return Home(target, name, Kind.DISK, "it outlives every host")
+        return Home(target, name, Kind.HOST, *_explain_absence(spec))
+
+    if folder := find_folder(mount):
+        data = folder if mount["Type"] == "bind" else name
+        if mount.get("ReadOnly") or is_of_every_host(folder):
+            return Home(target, data, Kind.NOWHERE, "the folder is the host's own")
+        advice = "use a named volume without driver_opts"
+        return Home(target, data, Kind.HOST, f"it is the folder {folder}", advice)
+
+    if mount.get("Type") == "cluster" or driver != "local":
+        return Home(target, name, Kind.SHARE, "a plugin keeps it")
+    if mount.get("Type") != "volume" or options.get("type") in _IN_MEMORY:
+        return Home(target, name, Kind.NOWHERE, "it is in memory")
+    if not name:
+        if is_cache(target):
+            return Home(target, "", Kind.NOWHERE, "it is a cache")
+        return Home(target, "", Kind.NOWHERE, "it has no name", "give it a name")
+
+    device = str(options.get("device", ""))
+    if device and not device.startswith("/dev/"):
+        return Home(target, name, Kind.SHARE, "another server keeps it")
+    reason = "it has driver_opts" if options else "its name is a template"
+    return Home(target, name, Kind.HOST, reason, _NAME_IT)
+
+
+def _explain_absence(spec: ApiObject) -> tuple[str, str]:
+    """Return why a plain volume is not on the disk, and what would bring it there."""
+    tie = f"the constraint 'node.labels.{STORAGE_LABEL} == true'"
+    if is_global(spec):
+        return "the service runs on every node", ""
+    if not can_follow_disk(spec):
+        reason = f"the service has up to {count_tasks(spec)} tasks at once"
+        return reason, f"let them share the disk for volumes by {tie}"
+    return (
+        "the service, or another with this volume, does not follow the disk",
+        "let all of them run and fit on the storageHost, with 'order: stop-first'",
+    )
+
+
+def can_follow_disk(spec: ApiObject) -> bool:
+    """True if all tasks of a ServiceSpec may run on the one host that has the disk.
+
+    Several tasks are mostly meant for several hosts, so their file must ask for it.
+    """
+    if is_global(spec):
+        return False
+    return count_tasks(spec) <= 1 or is_tied_to_storage(spec)
+
+
+def is_tied_to_storage(spec: ApiObject) -> bool:
+    """True if a constraint keeps a service on the host that is to have the disk."""
+    tie = constraints.Constraint(f"node.labels.{STORAGE_LABEL}", True, "true")
+    return tie in map(constraints.parse, constraints.list_constraints(spec))
+
+
+def is_global(spec: ApiObject) -> bool:
+    """True if a service or job has a task on every node."""
+    return any(mode.startswith("Global") for mode in spec.get("Mode") or ())
+
+
+def count_tasks(spec: ApiObject) -> int:
+    """Return how many tasks a service that is not global may have at once."""
+    if automation.awaits_schedule(spec):
+        return automation.get_run_size(spec)
+    if allowed := automation.find_range(spec):
+        return allowed.high
+    mode = spec.get("Mode") or {}
+    if "ReplicatedJob" in mode:
+        return int((mode["ReplicatedJob"] or {}).get("MaxConcurrent", 1))
+    return int((mode.get("Replicated") or {}).get("Replicas", 1))
+
+
+def list_written(spec: ApiObject) -> list[str]:
+    """List the volumes and folders, on the disk or on hosts, that a service writes to."""
+    mounts = disk.list_mounts(spec)
+    written = [_find_home(spec, mount) for mount in mounts if not mount.get("ReadOnly")]
+    return [home.data for home in written if home.kind in (Kind.DISK, Kind.HOST)]
+
+
+def is_cache(target: str) -> bool:
+    """True if a path in a container is that of a cache, such as /app/node_modules."""
+    return not _CACHES.isdisjoint(target.split("/"))
+
+
+def find_folder(mount: ApiObject) -> str:
+    """Return the host's folder behind a mount; empty if it names none."""
+    if mount.get("Type") == "bind":
+        return posixpath.normpath(mount.get("Source") or "")
+    driver, options = disk.get_driver(mount)
+    flags = str(options.get("o", "")).split(",")
+    if driver != "local" or {"bind", "rbind"}.isdisjoint(flags):
+        return ""
+    return posixpath.normpath(str(options.get("device", "")))
+
+
+def is_of_every_host(path: str) -> bool:
+    """True if a path belongs to the host's system, such as /var/run/docker.sock."""
+    if not path.startswith("/") or path in _SHARED:
+        return True
+    return any(f"{path}/".startswith(f"{system}/") for system in _SYSTEM)
+
+
+def describe_data(name: str) -> str:
+    """Return the name of a volume, or the path of a folder, with its kind."""
+    kind = "folder" if name.startswith("/") else "volume"
+    return f"{kind} '{name}'"
