@@ -31,7 +31,7 @@ from azure_swarm.components.swarm import (
     volume_disk,
 )
 from azure_swarm.components.swarm.sites import built_in, prerequisites
-from azure_swarm.engine_api import ApiObject, disk
+from azure_swarm.engine_api import ApiObject, disk, homes
 
 _URLS = {80: "http://{address}", 443: "https://{address}"}
 _LONGEST_NAME = 20
@@ -78,7 +78,10 @@ class ClusterArgs(ClusterInputs, compose_stack.ImageInputs):
     applications: NotRequired[Mapping[str, str]]
     """The compose files of the applications, by name; default none."""
     hosts: NotRequired[Sequence[plans.HostPlan]]
-    """The plan of the hosts; default one manager, which also runs the services."""
+    """The plan of the hosts; default one manager, which also runs the services.
+
+    The one with the label `storage` has the disk for volumes; default the first.
+    """
     network_options: NotRequired[options.NetworkOptions]
     """Region and addresses."""
     host_options: NotRequired[options.HostOptions]
@@ -149,6 +152,7 @@ class Cluster:
             checks.require("applications", given, self._site_options.check_names(given))
 
         self._prefix = f"{name}-" if name else ""
+        self._disk_name = f"{self._prefix}volumes"
         self._args = args
         self._opts = opts
         self._network_options = args.get("network_options", options.NetworkOptions())
@@ -174,10 +178,12 @@ class Cluster:
             allow_outside=args.get("allow_outside", False),
             variables=args.get("variables"),
             site_options=self._site_options,
+            disk_name=self._disk_name,
         )
+        self._plan = list(self._applications.plan)
         if args.get("require_digests"):
             self._applications.refuse_tags()
-        self._applications.check_fit(self._plan, self._network_options)
+        self._applications.check_fit(self._network_options)
         digests = args.get("image_digests", {})
         self._applications.refuse_unknown_digests(digests, self._prefix)
         models = {key: self._applications.models[key] for key in given}
@@ -230,6 +236,11 @@ class Cluster:
                 url = pulumi.Output.concat("udp://", self.ingress.address, f":{port}")
                 urls[f"{service}:{port}/udp"] = url
         return urls
+
+    @property
+    def _has_disk(self) -> bool:
+        # Once there is a disk, it stays: services may come back to their data.
+        return bool(self._applications.on_disk or present.find_disk_gib(self._disk_name))
 
     def _plan_forwarding(self) -> forwarding.Forwarding:
         """Decide what the load balancer forwards, and tell what the files do not show."""
@@ -342,7 +353,7 @@ class Cluster:
         hosts = {}
         for host in self._plan:
             # What is on the disk for volumes outlives the host.
-            holds_data = "storage" in host.labels and not self._applications.on_disk
+            holds_data = homes.STORAGE_LABEL in host.labels and not self._has_disk
             args: container_host.ContainerHostArgs = {
                 "network": self.network,
                 "size": host.size,
@@ -413,12 +424,8 @@ class Cluster:
         return swarm_cluster.SwarmCluster(f"{self._prefix}swarm", args, self._opts)
 
     def _create_disk(self) -> volume_disk.VolumeDisk | None:
-        name = f"{self._prefix}volumes"
         host = volume_disk.find_host(self._plan)
-        if host is None:
-            return None
-        # Once there is a disk, it stays: services may come back to their data.
-        if not self._applications.on_disk and not present.find_disk_gib(name):
+        if host is None or not self._has_disk:
             return None
 
         # By default, what was on a host's own disk fits.
@@ -433,7 +440,7 @@ class Cluster:
             "source": self._args.get("storage_source", ""),
             "zone_redundant": bool(host.zone),
         }
-        return volume_disk.VolumeDisk(name, args, self._opts)
+        return volume_disk.VolumeDisk(self._disk_name, args, self._opts)
 
     def _create_sites(self) -> prerequisites.Sites | None:
         if self._applications.routes is None or self.ingress is None:

@@ -1,5 +1,6 @@
 """What the last update has left in the state of the stack."""
 
+import collections
 from collections.abc import Mapping
 from typing import Any
 
@@ -9,6 +10,7 @@ from azure_swarm import plugins
 
 _RESOURCES = "_present"
 """The attribute that the program's stack has with the resources of the last update."""
+_NAMED = "_present_by_name"
 
 
 def read_resources() -> list[tuple[str, Mapping[str, Any]]]:
@@ -24,3 +26,16 @@ def read_resources() -> list[tuple[str, Mapping[str, Any]]]:
         vars(root)[_RESOURCES] = [(state["type"], state["outputs"]) for state in states]
     resources: list[tuple[str, Mapping[str, Any]]] = vars(root)[_RESOURCES]
     return resources
+
+
+def find_states(kind: str, name: str) -> list[Mapping[str, Any]]:
+    """Return the outputs of the resources of a type that have this output `name`."""
+    root = pulumi.runtime.get_root_resource()
+    if root is None:
+        return []
+    if _NAMED not in vars(root):
+        index = collections.defaultdict(list)
+        for found, state in read_resources():
+            index[found, str(state.get("name"))].append(state)
+        vars(root)[_NAMED] = index
+    return list(vars(root)[_NAMED][kind, name])

@@ -10,7 +10,7 @@ from collections.abc import Callable, Iterator, Mapping
 from typing import Any
 
 from azure_swarm import values
-from azure_swarm.engine_api import automation, platforms
+from azure_swarm.engine_api import automation, constraints, platforms
 
 _Changes = dict[str, values.Change]
 
@@ -322,7 +322,7 @@ def _normalize_map(
         wanted_value = stated.get(key)
         live_value = live.get(key)
         if key == "Constraints":
-            live_value = _copy_exclusions(wanted_value, live_value)
+            live_value = _copy_exclusions(wanted_value, _drop_pin(live_value))
         if key in _IGNORED or (key == "Mode" and automation.is_scaled(stated, live)):
             value = wanted_value
         elif key not in stated and _is_filled(holder, key, live_value):
@@ -337,6 +337,11 @@ def _normalize_map(
     if wanted is None and not normalized:
         return None
     return normalized
+
+
+def _drop_pin(live: list[str] | None) -> list[str] | None:
+    """Return live constraints without the one that keeps a service with its data."""
+    return live and [text for text in live if not constraints.is_pin(text)]
 
 
 def _copy_exclusions(wanted: Any, live: Any) -> Any:

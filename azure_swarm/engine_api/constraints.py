@@ -1,14 +1,12 @@
 """Which nodes may run a task.
 
-That depends on placement constraints, which are evaluated here as swarmkit does it, and
-on data that does not move with the task.
+That depends on placement constraints, which are evaluated here as swarmkit does it.
 
 https://docs.docker.com/reference/compose-file/deploy/#placement
 """
 
 import dataclasses
 import ipaddress
-import posixpath
 import re
 from collections.abc import Sequence
 from typing import Any
@@ -29,6 +27,8 @@ _HOLD = "NODE.ID=="
 
 Swarm ignores the case of `node.id`, and people write it in lower case.
 """
+_PIN = "NODE.HOSTNAME=="
+"""The constraint that keeps a service on the host with its data."""
 _NOUNS = {
     "node.id": "id",
     "node.hostname": "host name",
@@ -37,47 +37,6 @@ _NOUNS = {
     "node.platform.os": "operating system",
     "node.platform.arch": "architecture",
 }
-
-# Every host has these paths of its own. Their content belongs to the host, or is gone
-# after a restart anyway.
-_SYSTEM = (
-    "/bin",
-    "/boot",
-    "/dev",
-    "/lib",
-    "/lib64",
-    "/proc",
-    "/run",
-    "/sbin",
-    "/sys",
-    "/tmp",
-    "/var/run",
-    "/usr/bin",
-    "/usr/lib",
-    "/usr/sbin",
-    "/usr/share",
-    "/usr/src",
-    "/etc/group",
-    "/etc/hostname",
-    "/etc/hosts",
-    "/etc/localtime",
-    "/etc/machine-id",
-    "/etc/os-release",
-    "/etc/passwd",
-    "/etc/resolv.conf",
-    "/etc/ssl/certs",
-    "/etc/timezone",
-)
-# These belong to the host too, but a folder inside them may belong to a service.
-_SHARED = (
-    "/",
-    "/etc",
-    "/var/lib/docker",
-    "/var/lib/docker/containers",
-    "/var/lib/docker/volumes",
-    "/var/log",
-)
-_IN_MEMORY = ("tmpfs", "ramfs")
 
 
 @dataclasses.dataclass(frozen=True)
@@ -188,63 +147,29 @@ def satisfies(node: ApiObject, text: str) -> bool:
     return holds(constraint, fact)
 
 
-def list_local_volumes(spec: ApiObject) -> list[str]:
-    """List what a ServiceSpec keeps on the disk of the node that runs the task.
-
-    The list has names of volumes and paths of folders.
-    """
-    container = spec["TaskTemplate"].get("ContainerSpec") or {}
-    names = []
-    for mount in container.get("Mounts") or []:
-        if name := _find_data(mount):
-            names.append(name)
-    return names
+def pin(spec: dict[str, Any], host: str) -> None:
+    """Keep a service on one host by a constraint; on none if `host` is empty."""
+    present = find_pin(spec)
+    if present != host:
+        replace_constraints(spec, [_PIN + present], [_PIN + host] if host else [])
 
 
-def describe_data(name: str) -> str:
-    """Return the name of a volume, or the path of a folder, with its kind."""
-    kind = "folder" if name.startswith("/") else "volume"
-    return f"{kind} '{name}'"
+def find_pin(spec: ApiObject) -> str:
+    """Return the host that `pin` keeps a service on; empty if there is none."""
+    pins = filter(is_pin, list_constraints(spec))
+    return next(pins, "").removeprefix(_PIN)
 
 
-def _find_data(mount: ApiObject) -> str:
-    """Return the volume or folder where a mount keeps data on the node's disk.
-
-    Return an empty string if it keeps none there.
-    """
-    source = str(mount.get("Source") or "")
-    if mount.get("Type") == "bind":
-        return posixpath.normpath(source) if _is_written(mount, source) else ""
-    if mount.get("Type") != "volume":
-        return ""
-
-    volume_options = mount.get("VolumeOptions") or {}
-    driver = volume_options.get("DriverConfig") or {}
-    if driver.get("Name", "local") != "local":
-        return ""
-
-    # With options, the local driver mounts a folder of the host, a disk, memory, or
-    # something remote, such as NFS.
-    options = driver.get("Options") or {}
-    device = str(options.get("device", ""))
-    flags = str(options.get("o", "")).split(",")
-    if "bind" in flags or "rbind" in flags:
-        return source if _is_written(mount, device) else ""
-    if options.get("type") in _IN_MEMORY:
-        return ""
-    is_local = device == "" or device.startswith("/dev/")
-    return source if is_local else ""
+def is_pin(text: str) -> bool:
+    """True for a constraint that `pin` has written."""
+    return text.startswith(_PIN)
 
 
-def _is_written(mount: ApiObject, folder: str) -> bool:
-    """True if a service may keep data of its own in a folder of the host."""
-    path = posixpath.normpath(folder)
-    if not path.startswith("/") or path in _SHARED:
-        return False
-    for system in _SYSTEM:
-        if path == system or path.startswith(f"{system}/"):
-            return False
-    return not mount.get("ReadOnly")
+def pin_copy(spec: ApiObject, host: str) -> dict[str, Any]:
+    """Return a copy of a ServiceSpec with another pin, or with none."""
+    copied = {**spec, "TaskTemplate": dict(spec["TaskTemplate"])}
+    pin(copied, host)
+    return copied
 
 
 def exclude_node(spec: dict[str, Any], node_id: str) -> None:

@@ -1,20 +1,23 @@
 """The disk that outlives its host. Pure.
 
-This module knows which services can keep their volumes there, and how their specs say so.
+This module knows how the specs of services and nodes say so.
 """
 
 import re
 from collections.abc import Mapping, Sequence
 from typing import Any
 
-from azure_swarm.engine_api import ApiObject, automation, constraints
+from azure_swarm.engine_api import ApiObject, constraints
 
 LABEL = "azure-swarm.volumes"
 """The label of the node that has the disk. Only `AttachedDisk` sets it."""
 FOLDER = "/var/lib/azure-swarm/volumes"
 """Where the disk is mounted. It has a folder for each volume."""
+MOST_GROWN_GIB = 4095
+"""Azure does not grow an attached disk past this size, unless it is larger already."""
 _CONSTRAINT = f"node.labels.{LABEL}==true"
 _PAUSE = f"node.labels.{LABEL}==moving"
+_REPLICAS = "azure-swarm.paused-replicas"
 # Swarm fills in templates such as {{.Task.Slot}} when a task starts.
 _PLAIN_NAME = re.compile(r"[\w.-]+", re.ASCII)
 
@@ -65,48 +68,6 @@ def _make_options(volume: str) -> dict[str, str]:
     return {"type": "none", "o": "bind", "device": f"{FOLDER}/{volume}"}
 
 
-def find_obstacle(spec: ApiObject) -> str:
-    """Return why the volumes of a service cannot be on the disk, or an empty string.
-
-    The disk is on one host at a time, and nothing may write there while it moves.
-    """
-    mode = spec.get("Mode") or {}
-    if "Global" in mode or "GlobalJob" in mode:
-        return "it runs on every node"
-
-    job = mode.get("ReplicatedJob") or {}
-    at_once = job.get("MaxConcurrent", 1)
-    if automation.awaits_schedule(spec):
-        at_once = automation.get_run_size(spec)
-    if at_once > 1:
-        return f"it has {at_once} tasks at once"
-
-    allowed = automation.find_range(spec)
-    if allowed and allowed.high > 1:
-        return f"it has up to {allowed.high} tasks"
-
-    replicated = mode.get("Replicated") or {}
-    replicas = replicated.get("Replicas", 1)
-    if replicas > 1:
-        return f"it has {replicas} tasks"
-
-    for field in ("UpdateConfig", "RollbackConfig"):
-        config = spec.get(field) or {}
-        if config.get("Order") == "start-first":
-            return "its updates start a second task before the first one ends"
-    return ""
-
-
-def explain_absence(spec: ApiObject) -> str:
-    """Return why a service with volumes does not follow the disk."""
-    if obstacle := find_obstacle(spec):
-        return obstacle
-    return (
-        "it, or a service with the same volume, "
-        "cannot run or does not fit where the disk is"
-    )
-
-
 def follow(spec: dict[str, Any]) -> None:
     """Put the volumes of a service on the disk, and the service on the disk's node."""
     container = spec["TaskTemplate"]["ContainerSpec"]
@@ -115,24 +76,29 @@ def follow(spec: dict[str, Any]) -> None:
             driver = {"Name": "local", "Options": _make_options(mount["Source"])}
             options = mount.get("VolumeOptions") or {}
             mount["VolumeOptions"] = {**options, "DriverConfig": driver}
-    constraints.replace_constraints(spec, (_CONSTRAINT, _PAUSE), [_CONSTRAINT])
+    constraints.replace_constraints(spec, [_CONSTRAINT], [_CONSTRAINT])
 
 
 def pause(spec: dict[str, Any]) -> None:
-    """Put the volumes of a service on the disk, but let no node run it.
+    """Stop all tasks of a service in a way that `resume` takes back.
 
-    A service that is new to the disk is also reduced to one task, which stops before
-    its successor starts. Otherwise swarm would keep old tasks until a new one runs.
+    The constraint is one that no node satisfies. It alone would be a rolling update,
+    which swarm never ends with several tasks, and to which it may roll back later.
     """
-    follow(spec)
+    if is_paused(spec):
+        return
     constraints.replace_constraints(spec, (), [_PAUSE])
+    if "Replicated" in spec["Mode"]:
+        replicas = (spec["Mode"]["Replicated"] or {}).get("Replicas", 1)
+        spec["Labels"] = {**(spec.get("Labels") or {}), _REPLICAS: str(replicas)}
+        spec["Mode"] = {"Replicated": {"Replicas": 0}}
 
-    replicated = spec["Mode"].get("Replicated") or {}
-    if (replicated.get("Replicas") or 0) > 1:
-        replicated["Replicas"] = 1
-    update = spec.get("UpdateConfig") or {}
-    if update.get("Order") == "start-first":
-        update["Order"] = "stop-first"
+
+def resume(spec: dict[str, Any]) -> None:
+    """Give a paused service the spec that it had before."""
+    constraints.replace_constraints(spec, [_PAUSE], ())
+    if replicas := (spec.get("Labels") or {}).pop(_REPLICAS, None):
+        spec["Mode"] = {"Replicated": {"Replicas": int(replicas)}}
 
 
 def follows(spec: ApiObject) -> bool:

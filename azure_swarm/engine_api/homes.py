@@ -55,22 +55,8 @@ _SHARED = (
 _IN_MEMORY = ("tmpfs", "ramfs")
 # A volume without a name at such a folder holds what the image or the task makes anew.
 # If it were kept, it would hide the files of the next image.
-_CACHES = {
-    ".cache",
-    ".next",
-    ".nuxt",
-    ".venv",
-    "__pycache__",
-    "build",
-    "cache",
-    "dist",
-    "node_modules",
-    "run",
-    "target",
-    "tmp",
-    "vendor",
-    "venv",
-}
+_CACHES = {".cache", "cache", "node_modules", "run", "tmp"}
+_BUILT = {".next", ".nuxt", ".venv", "build", "dist", "target", "vendor", "venv"}
 _NAME_IT = "give it a name, and declare it without driver_opts"
 
 
@@ -96,6 +82,11 @@ class Home:
     advice: str = ""
     """How the data would be kept; empty if it is, or is not meant to be."""
 
+    @property
+    def title(self) -> str:
+        """Such as "volume 'shop_data'"."""
+        return describe_data(self.data) if self.data else f"the volume at {self.target}"
+
 
 def list_homes(spec: ApiObject) -> list[Home]:
     """List the home of each mount of a ServiceSpec that may hold data.
@@ -113,6 +104,16 @@ def list_data(spec: ApiObject, *kinds: Kind) -> list[str]:
     """List the volumes and folders of a ServiceSpec that have one of these homes."""
     found = [home.data for home in list_homes(spec) if home.kind in kinds]
     return list(dict.fromkeys(found))
+
+
+def list_at_risk(spec: ApiObject) -> list[Home]:
+    """List the homes whose data goes with a host or a task, although it seems to matter.
+
+    What a global service writes is about its node.
+    """
+    if is_global(spec):
+        return []
+    return [home for home in list_homes(spec) if home.advice]
 
 
 def _find_home(spec: ApiObject, mount: ApiObject) -> Home:
@@ -204,7 +205,8 @@ def list_written(spec: ApiObject) -> list[str]:
 
 def is_cache(target: str) -> bool:
     """True if a path in a container is that of a cache, such as /app/node_modules."""
-    return not _CACHES.isdisjoint(target.split("/"))
+    parts = posixpath.normpath(target).split("/")
+    return parts[-1] in _BUILT or not _CACHES.isdisjoint(parts)
 
 
 def find_folder(mount: ApiObject) -> str:

@@ -16,6 +16,7 @@ _BALANCER = "azure-native:network:LoadBalancer"
 _DISK = "azure-native:compute:Disk"
 _MACHINE = "azure-native:compute:VirtualMachine"
 _READY = "swarm:index:HostReady"
+_SERVICE = "swarm:index:Service"
 _SOFTWARE = "swarm:index:HostSoftware"
 
 
@@ -62,17 +63,18 @@ def list_docker_versions(name: str) -> Iterator[str]:
 
 def find_disk_gib(name: str) -> int:
     """Return the size of a managed disk; 0 if there is none."""
-    sizes = [
-        disk["diskSizeGB"]
-        for kind, disk in last_update.read_resources()
-        if kind == _DISK and disk.get("name") == name
-    ]
+    sizes = [disk["diskSizeGB"] for disk in last_update.find_states(_DISK, name)]
     return int(max(sizes, default=0))
+
+
+def list_specs(name: str) -> list[Mapping[str, Any]]:
+    """List the specs of the services with a name: one for each cluster that has it."""
+    specs = [state.get("spec") for state in last_update.find_states(_SERVICE, name)]
+    return [spec for spec in specs if spec and "TaskTemplate" in spec]
 
 
 def list_balancing_rules(name: str) -> list[str]:
     """List the names of a load balancer's rules; none if it does not exist."""
-    for kind, balancer in last_update.read_resources():
-        if kind == _BALANCER and balancer.get("name") == name:
-            return [rule["name"] for rule in balancer.get("loadBalancingRules") or ()]
+    for balancer in last_update.find_states(_BALANCER, name):
+        return [rule["name"] for rule in balancer.get("loadBalancingRules") or ()]
     return []

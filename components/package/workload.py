@@ -134,8 +134,15 @@ class Application(component.Component):
 
         models = {name: files.model}
         ports = applications.list_published_ports(models)
-        alone = applications.Applications({name: files}, models, {}, ports)
-        alone.check_fit(args.swarm.plan, network.network_options)
+        alone = applications.Applications(
+            files={name: files},
+            models=models,
+            plan=args.swarm.plan,
+            on_disk={},
+            ports=ports,
+            missing_disk="deploy it with an Environment, which has one",
+        )
+        alone.check_fit(network.network_options)
         alone.refuse_unknown_digests(args.service_inputs.get("image_digests", {}), "")
         for port in files.model.published:
             is_tcp = port.protocol == "tcp"

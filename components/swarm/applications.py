@@ -14,12 +14,14 @@ from azure_swarm.components.swarm import (
     compose_stack,
     placement,
     schedules,
+    storage,
     volume_disk,
 )
 from azure_swarm.components.swarm.sites import built_in
 from azure_swarm.compose import interpolation, scalars
 
 _READY_LABEL = "azure-swarm.ready"
+_LABEL_ONE_HOST = 'give exactly one HostPlan the labels {"storage": "true"}'
 
 
 @dataclasses.dataclass(frozen=True)
@@ -30,12 +32,16 @@ class Applications:
     """The files, by application."""
     models: Mapping[str, compose.StackSpec]
     """Their objects on the swarm, by application."""
+    plan: Sequence[plans.HostPlan]
+    """The hosts, one of them with the label `storage` if the disk for volumes needs it."""
     on_disk: Mapping[str, Sequence[str]]
     """The volumes that are on the disk for volumes, by service."""
     ports: Sequence[int]
     """The published TCP ports, also those that stay closed to the internet."""
     routes: sites.Routes | None = None
     """What their labels ask of the application `sites`; None if that does not run."""
+    missing_disk: str = ""
+    """How to get a disk for volumes; empty if there can be one."""
 
     @property
     def ready_paths(self) -> dict[int, str]:
@@ -48,19 +54,19 @@ class Applications:
                     paths[port.published] = labels[_READY_LABEL]
         return paths
 
-    def check_fit(
-        self,
-        plan: Sequence[plans.HostPlan],
-        network: options.NetworkOptions,
-    ) -> None:
+    def check_fit(self, network: options.NetworkOptions) -> None:
         """Refuse services that can never run on these hosts, and warn of risks."""
-        hosts = volume_disk.label_host(plan)
+        hosts = volume_disk.label_host(self.plan)
         subnet_size = network.swarm_subnet_size
         placement.refuse_unplaceable(self.models, hosts)
         addresses.refuse_full_networks(self.models, hosts, subnet_size)
 
         warnings = placement.list_warnings(self.models, hosts)
         warnings += addresses.list_warnings(self.models, hosts, subnet_size)
+        for name, model in self.models.items():
+            for service, spec in model.services.items():
+                for risk in storage.list_warnings(spec, self.missing_disk):
+                    warnings.append(f"ComposeStack '{name}': service '{service}' {risk}")
         for warning in warnings:
             pulumi.warn(warning)
 
@@ -98,6 +104,7 @@ def read(
     allow_outside: bool,
     variables: Mapping[str, str | int] | None = None,
     site_options: built_in.SiteOptions | None = None,
+    disk_name: str = "volumes",
 ) -> Applications:
     """Read the compose file of each application, for these hosts."""
     engine = images.find_engine(hosts.host_image, hosts.docker_version)
@@ -136,8 +143,11 @@ def read(
         schedules.refuse_on_flatcar(models)
     if routes is not None:
         _join_proxies(models, routes)
+    plan = volume_disk.choose_host(disk_name, models, plan)
     on_disk = volume_disk.put_on_disk(models, plan)
-    return Applications(files, models, on_disk, list_published_ports(models), routes)
+    ports = list_published_ports(models)
+    missing_disk = "" if volume_disk.find_host(plan) else _LABEL_ONE_HOST
+    return Applications(files, models, plan, on_disk, ports, routes, missing_disk)
 
 
 def _join_proxies(

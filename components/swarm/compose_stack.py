@@ -15,7 +15,7 @@ from azure_swarm import compose, failures
 from azure_swarm.components import inputs, validators
 from azure_swarm.components.azure import names
 from azure_swarm.components.registry import container_image, copied_image
-from azure_swarm.components.swarm import swarm_cluster
+from azure_swarm.components.swarm import storage, swarm_cluster
 from azure_swarm.engine_api import comparison, disk
 from azure_swarm.engine_api import names as engine_names
 from azure_swarm.providers.swarm import sdk
@@ -150,6 +150,7 @@ def convert_project(project: compose.Project, engine: int | None) -> ComposeFile
             expected = validators.published_port(port.published)
             checks.require(field, port.published, expected)
     order_services(name, model)
+    storage.name_volumes(model)
     if engine is not None:
         model.warnings.extend(model.list_too_new(engine))
     examples = {
@@ -454,6 +455,13 @@ class ComposeStack(pulumi.ComponentResource):
         container = spec["TaskTemplate"]["ContainerSpec"]
         endpoint = spec.get("EndpointSpec", {})
 
+        if storage.stop_first(spec):
+            pulumi.warn(
+                f"Service '{name}' gets 'order: stop-first', since two tasks would write "
+                "to the same files; it does not answer while it is updated.",
+                self,
+            )
+
         if endpoint.get("Ports"):
             # A service takes a port only from services of its own program.
             program = f"{pulumi.get_project()}/{pulumi.get_stack()}"
@@ -488,6 +496,7 @@ class ComposeStack(pulumi.ComponentResource):
             "spec": _without_name(spec),
             "registry_auth": login,
             "disk_id": self._cluster.disk_id if disk.follows(spec) else None,
+            "shared_with": storage.list_sharers(self._args["model"], spec),
         }
         nodes = self._cluster.list_needed(spec)
         parts = pulumi.Output.all(nodes, needed, failures.list_succeeded(earlier))

@@ -14,7 +14,7 @@ from azure_swarm import compose
 from azure_swarm.arm import sizes
 from azure_swarm.components import inputs
 from azure_swarm.components.host import plans
-from azure_swarm.engine_api import automation, constraints, disk
+from azure_swarm.engine_api import automation, constraints
 
 _NANO = 1e9
 _MIB = 2**20
@@ -134,22 +134,22 @@ def list_warnings(
                 "no node satisfies its placement constraints."
             )
 
-        # Folders get no warning: only the owner knows on which nodes they are.
-        volumes = disk.list_volumes(service.spec)
-        if volumes and len(suitable) > 1 and not disk.follows(service.spec):
-            warnings.append(
-                f"{service.title} keeps volume '{volumes[0]}' on the disk of each host "
-                f"that runs it, since {disk.explain_absence(service.spec)}. "
-                "The data goes with its host."
-            )
-
         order = (service.spec.get("UpdateConfig") or {}).get("Order")
+        if order != "start-first" or not suitable:
+            continue
         everywhere = service.is_global or service.replicas == len(suitable)
-        if order == "start-first" and service.host_ports and suitable and everywhere:
+        most = service.placement.get("MaxReplicas")
+        if service.host_ports and everywhere:
             port = service.host_ports[0].published
             warnings.append(
                 f"{service.title} publishes port {port} on every node, so a start-first "
                 "update would wait forever for a free one; use 'order: stop-first'."
+            )
+        elif most and not service.is_global and service.replicas >= most * len(suitable):
+            warnings.append(
+                f"{service.title} has its max_replicas_per_node on every node, so a "
+                "start-first update would wait forever for room; raise that limit, "
+                "or use 'order: stop-first'."
             )
     return warnings
 

@@ -13,7 +13,7 @@ from azure_swarm.boot import host_names
 from azure_swarm.components import inputs, validators
 from azure_swarm.components.azure import resources
 from azure_swarm.components.host import plans
-from azure_swarm.components.swarm import placement
+from azure_swarm.components.swarm import placement, storage
 from azure_swarm.engine_api import disk
 from azure_swarm.providers.swarm import sdk
 
@@ -300,11 +300,13 @@ class SwarmCluster(pulumi.ComponentResource):
         """Return what a service waits for: the nodes that joined, and its volumes' disk.
 
         If it can run on none of these nodes, it also waits for the missing ones that it
-        could run on, or fails with them.
+        could run on, or fails with them. One whose volumes change waits for the disk,
+        too: that may stop it, and tells what it holds only once it is mounted.
         """
         on_disk = self.disk
         if on_disk is not None and disk.follows(service):
             return self._joined.apply(lambda joined: [*joined, on_disk])
+        disks = [on_disk] if on_disk and storage.changes_volumes(service) else []
 
         def suits(node: pulumi.Resource) -> bool:
             assert isinstance(node, sdk.SwarmNode)
@@ -312,8 +314,8 @@ class SwarmCluster(pulumi.ComponentResource):
 
         def add_missing(joined: list[pulumi.Resource]) -> list[pulumi.Resource]:
             if any(map(suits, joined)):
-                return joined
-            return [*joined, *filter(suits, self._planned)]
+                return [*joined, *disks]
+            return [*joined, *disks, *filter(suits, self._planned)]
 
         return self._joined.apply(add_missing)
 

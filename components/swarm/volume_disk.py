@@ -12,19 +12,38 @@ from azure_swarm.arm import sizes
 from azure_swarm.components import inputs, validators
 from azure_swarm.components.azure import resources
 from azure_swarm.components.host import container_host, plans, present
-from azure_swarm.components.swarm import placement, swarm_cluster
-from azure_swarm.engine_api import disk
+from azure_swarm.components.swarm import placement, storage, swarm_cluster
+from azure_swarm.engine_api import disk, homes
 from azure_swarm.providers.swarm import sdk
 
-_HOST_LABEL = "storage"
 # Azure keeps each in three zones.
 _ZONE_REDUNDANT = {"StandardSSD_LRS": "StandardSSD_ZRS", "Premium_LRS": "Premium_ZRS"}
 
 
 def find_host(hosts: Sequence[plans.HostPlan]) -> plans.HostPlan | None:
     """Return the host that is to have the disk: the only one with the label `storage`."""
-    labelled = [host for host in hosts if _HOST_LABEL in host.labels]
+    labelled = [host for host in hosts if homes.STORAGE_LABEL in host.labels]
     return labelled[0] if len(labelled) == 1 else None
+
+
+def choose_host(
+    name: str,
+    models: Mapping[str, compose.StackSpec],
+    hosts: Sequence[plans.HostPlan],
+) -> list[plans.HostPlan]:
+    """Return the plan with the label `storage` on its first host, if the disk needs one.
+
+    Services that already run with their volumes on hosts wait until somebody chooses.
+    """
+    if any(homes.STORAGE_LABEL in host.labels for host in hosts):
+        return list(hosts)
+    specs = [spec for model in models.values() for spec in model.services.values()]
+    is_wanted = any(map(disk.list_volumes, specs)) and not storage.has_used_hosts(models)
+    if not is_wanted and not present.find_disk_gib(name):
+        return list(hosts)
+    first, *others = hosts
+    labels = {**first.labels, homes.STORAGE_LABEL: "true"}
+    return [dataclasses.replace(first, labels=labels), *others]
 
 
 def label_host(hosts: Sequence[plans.HostPlan]) -> list[plans.HostPlan]:
@@ -43,12 +62,11 @@ def put_on_disk(
 ) -> dict[str, list[str]]:
     """Let services follow the disk if they can, and return their volumes by service.
 
-    The others keep their volumes on their hosts, and `placement` warns of them.
+    The others keep their volumes on their hosts, and `storage` warns of them.
     """
     found = find_host(hosts)
     if found is None:
         return {}
-    # A drained host keeps the disk, and its services wait.
     host = dataclasses.replace(found, drained=False)
 
     specs = {}
@@ -68,10 +86,14 @@ def put_on_disk(
             free = _reserve(free, spec)
 
     followers = []
-    for name in used:
-        if disk.find_obstacle(specs[name]) or not placement.can_run(specs[name], host):
+    # Those that are on the disk get their room first.
+    for name in sorted(used, key=_is_new_to_disk):
+        spec = specs[name]
+        if not homes.can_follow_disk(spec) or storage.stays_on_hosts(spec):
             continue
-        left = _reserve(free, specs[name])
+        if not placement.can_run(spec, host):
+            continue
+        left = _reserve(free, spec)
         if all(amount >= 0 for amount in left.values()):
             free = left
             followers.append(name)
@@ -84,17 +106,27 @@ def put_on_disk(
             break
         followers = remaining
 
+    if followers and found.drained:
+        raise inputs.ComponentError(
+            f"Host '{found.name}' must not be drained while it has the volumes of "
+            f"{', '.join(followers)}; choose another storageHost, too."
+        )
     for name in followers:
         disk.follow(specs[name])
-    return {name: used[name] for name in followers}
+    return {name: used[name] for name in used if name in followers}
+
+
+def _is_new_to_disk(service: str) -> bool:
+    return not any(map(disk.follows, present.list_specs(service)))
 
 
 def _reserve(
     free: Mapping[str, float],
     spec: Mapping[str, Any],
 ) -> dict[str, float]:
-    """Return what is left of processors and memory beside one task of a service."""
-    return {key: free[key] - placement.get_reserved(spec, key) for key in free}
+    """Return what is left of processors and memory beside a service on this host."""
+    tasks = max(homes.count_tasks(spec), 1)
+    return {key: free[key] - tasks * placement.get_reserved(spec, key) for key in free}
 
 
 class VolumeDiskArgs(TypedDict):
@@ -132,12 +164,20 @@ class VolumeDisk(pulumi.ComponentResource):
         args: VolumeDiskArgs,
         opts: pulumi.ResourceOptions | None = None,
     ) -> None:
-        inputs.check(f"VolumeDisk '{name}'", VolumeDiskArgs, args)
+        present_gib = present.find_disk_gib(name)
+        with inputs.Checks(f"VolumeDisk '{name}'") as checks:
+            checks.check(VolumeDiskArgs, args)
+            if 0 < present_gib <= disk.MOST_GROWN_GIB < args["size_gib"]:
+                expected = (
+                    f"at most {disk.MOST_GROWN_GIB}, since Azure grows no attached disk "
+                    "past that; for more, begin a new stack with a backup as storageSource"
+                )
+                checks.require("size_gib", args["size_gib"], expected)
         facts = {"sizeGib": args["size_gib"]}
         super().__init__("azure-swarm:components:VolumeDisk", name, facts, opts)
 
         # Azure does not shrink a disk.
-        size_gib = max(args["size_gib"], present.find_disk_gib(name))
+        size_gib = max(args["size_gib"], present_gib)
         place = args["network"].place
         disk_type = args.get("disk_type", "StandardSSD_LRS")
         if args.get("zone_redundant"):

@@ -65,7 +65,7 @@ def test_a_job_that_no_host_can_run_is_refused(tmp_path):
     deploy = {"labels": _NIGHTLY, "placement": {"constraints": ["node.labels.a==b"]}}
 
     with pytest.raises(inputs.ComponentError, match="fits on none"):
-        _read(_write(tmp_path, deploy)).check_fit(_PLAN, options.NetworkOptions())
+        _read(_write(tmp_path, deploy)).check_fit(options.NetworkOptions())
 
 
 @pytest.mark.parametrize(

@@ -2,29 +2,28 @@
 
 import dataclasses
 import json
-from collections.abc import Sequence
+from collections.abc import Mapping, Sequence
 from typing import Any
 
 import tools
 from azure_swarm.providers.swarm.transport import resource_manager
 from azure_swarm.providers.swarm.volumes import snapshots
 from tools.operate import messages
-from tools.operate.stack import pulumi_cli, state
+from tools.operate.stack import state
 
 __all__ = ["list_all", "require_disk", "show"]
 
 
-def require_disk(pulumi: pulumi_cli.Pulumi) -> dict[str, Any]:
+def require_disk(stack: str, export: Mapping[str, Any]) -> dict[str, Any]:
     """Return the inputs of the `AttachedDisk`. Raise a `ToolError` if there is none."""
-    export = pulumi.read("stack", "export")
     place = state.find_disk(export)
     if place is not None:
         return place
 
     if not state.list_hosts(export):
-        raise tools.ToolError(state.explain_absence(pulumi.stack, None, export))
+        raise tools.ToolError(state.explain_absence(stack, None, export))
     raise tools.ToolError(
-        f"Stack {pulumi.stack} has no disk for volumes: no service can have one there."
+        f"Stack {stack} has no disk for volumes; 'make preview' says which volumes it lacks."
     )
 
 

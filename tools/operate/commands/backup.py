@@ -1,13 +1,15 @@
-"""Take a snapshot of all volumes (KEEP=14: delete all but the newest 14; JSON=1)."""
+"""Take a snapshot of the disk for volumes (KEEP=14: delete all but the newest 14; JSON=1)."""
 
 import re
 
 import tools
+from azure_swarm.engine_api import homes
 from azure_swarm.providers.swarm.volumes import snapshots
+from tools.operate import terminal
 from tools.operate.azure import azure_requests, backups
 from tools.operate.cloud import Cloud
 from tools.operate.commands import JSON, Command, Option
-from tools.operate.stack import pulumi_cli
+from tools.operate.stack import pulumi_cli, state
 
 COMMAND = Command(
     options=[
@@ -19,11 +21,15 @@ COMMAND = Command(
 
 
 def run(pulumi: pulumi_cli.Pulumi, cloud: Cloud, keep: str, as_json: bool) -> int:
-    """Take one snapshot of the disk, which has all volumes as of one moment."""
+    """Take one snapshot of the disk, as of one moment, and name the data that it lacks."""
     if keep and not re.fullmatch("[1-9][0-9]{0,2}", keep):
         raise tools.ToolError(f"KEEP must be a number from 1 to 999; got '{keep}'.")
     limit = int(keep) if keep else None
-    disk_id = backups.require_disk(pulumi)["diskId"]
+    export = pulumi.read("stack", "export")
+    for name, spec in state.read_swarm(export).services.items():
+        for home in homes.list_at_risk(spec):
+            terminal.log(f"No backup has {home.title} of {name}, since {home.reason}.")
+    disk_id = backups.require_disk(pulumi.stack, export)["diskId"]
 
     async def back_up() -> snapshots.Snapshot:
         async with azure_requests.open_manager(cloud) as azure:

@@ -7,7 +7,7 @@ from collections.abc import Sequence
 from typing import Any
 
 import tools
-from azure_swarm.engine_api import disk
+from azure_swarm.engine_api import ApiObject, disk
 from azure_swarm.providers import kit
 from azure_swarm.providers.swarm.transport import resource_manager
 from azure_swarm.providers.swarm.transport.hosts import Hosts
@@ -39,12 +39,12 @@ def run(
     connect: connections.Connect = connections.connect,
 ) -> int:
     """Copy the volume from a backup, and let its services go on with the copy."""
-    place = backups.require_disk(pulumi)
+    export = pulumi.read("stack", "export", "--show-secrets")
+    place = backups.require_disk(pulumi.stack, export)
     users = [name for name, volumes in place["services"].items() if volume in volumes]
     if not users:
         known = ", ".join(sorted(disk.collect_volumes(place["services"])))
         raise tools.ToolError(f"VOLUME must be one of {known}; got '{volume}'.")
-    export = pulumi.read("stack", "export", "--show-secrets")
 
     async def restore(hosts: Hosts) -> int:
         async with azure_requests.open_manager(cloud) as azure:
@@ -75,6 +75,7 @@ def run(
                 return 1
 
             client = SwarmClient(hosts, state.read_swarm(export).managers)
+            await _list_services(client, place["host"], volume, users)
             await _fetch(azure, HostDisk(client, place["host"]), place, volume, backup)
             kept = await _swap(client, place["host"], volume, users)
             remark = f" What it had is in {disk.FOLDER}/{kept}." if kept else ""
@@ -116,6 +117,23 @@ async def _fetch(
         await discard()
 
 
+async def _list_services(
+    client: SwarmClient,
+    host: str,
+    volume: str,
+    users: Sequence[str],
+) -> list[ApiObject]:
+    """List the services of a volume. Raise a `ResourceError` if others have it, too.
+
+    While any container has a volume, Docker gives the next one the same files.
+    """
+    all_services = await client.request("GET", "/services")
+    services = [service for service in all_services if service["Spec"]["Name"] in users]
+    containers = await HostDisk(client, host).list_users([volume])
+    disk_services.refuse_strangers(containers, services, host)
+    return services
+
+
 async def _swap(
     client: SwarmClient,
     host: str,
@@ -127,8 +145,7 @@ async def _swap(
     Return the name under which the old volume stays.
     """
     context = kit.Context("restore", "", 0, terminal.log, terminal.log, terminal.log)
-    all_services = await client.request("GET", "/services")
-    services = [service for service in all_services if service["Spec"]["Name"] in users]
+    services = await _list_services(client, host, volume, users)
     try:
         await disk_services.stop(client, context, services)
         return await HostDisk(client, host).swap(volume)

@@ -273,6 +273,7 @@ CHECKS: Sequence[Callable[[Observation], list[Finding]]] = (
     site_checks.check_routes,
     site_checks.check_names,
     site_checks.check_sites,
+    volume_checks.check_homes,
     volume_checks.check_backup,
 )
 

@@ -17,9 +17,9 @@ __all__ = ["find"]
 def find(desired: state.DesiredSwarm, cloud: Cloud) -> LastBackup | None:
     """Return the newest backup that would outlive the environment.
 
-    Return None unless the environment is protected and has a disk.
+    Return None if there is no disk.
     """
-    if desired.disk is None or not desired.is_protected:
+    if desired.disk is None:
         return None
     disk_id = desired.disk["diskId"]
 

@@ -5,7 +5,7 @@ Swarm moves no running task to a worker that is new, or that has come back.
 
 import collections
 
-from azure_swarm.engine_api import constraints
+from azure_swarm.engine_api import homes
 from azure_swarm.providers.swarm.services import judgement
 from tools.operate import messages
 from tools.operate.health.observations import Plain, Swarm
@@ -55,4 +55,4 @@ def _may_move(spec: Plain) -> bool:
     policy = spec["TaskTemplate"].get("RestartPolicy") or {}
     if policy.get("Condition") == "none":
         return False
-    return not constraints.list_local_volumes(spec)
+    return not homes.list_data(spec, homes.Kind.DISK, homes.Kind.HOST)

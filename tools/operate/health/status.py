@@ -8,7 +8,7 @@ import datetime
 from collections.abc import Mapping, Sequence
 from typing import Any
 
-from azure_swarm.engine_api import automation
+from azure_swarm.engine_api import automation, homes
 from azure_swarm.providers.swarm.services import judgement
 from tools.operate import messages
 from tools.operate.health import endpoints, jobs, site_checks, site_probes
@@ -47,7 +47,7 @@ class Status:
     registry: str
     sites: site_probes.Plan | None = None
     backup: str = ""
-    """The newest backup of a protected environment, in words."""
+    """The newest backup of the disk for volumes, in words."""
     hint: str = ""
     """What would use the hosts better."""
 
@@ -146,7 +146,7 @@ def make_text(
         parts.append(_tabulate_jobs(swarm))
         parts.append(f"QUORUM  {swarm.quorum}")
         parts.append(f"DRIFT   {drift}")
-        if status.backup:
+        if status.backup and desired.is_protected:
             parts.append(f"BACKUP  {status.backup}")
         if status.hint:
             parts.append(f"HINT    {status.hint}")
@@ -257,12 +257,30 @@ def _tabulate_jobs(swarm: Swarm) -> str:
 
 
 def _list_rows(status: Status, swarm: Swarm) -> dict[str, list[dict[str, str]]]:
-    """List the rows of the tables of nodes, services and tasks. Keys name columns."""
+    """List the rows of the tables of the swarm. Keys name columns."""
     return {
         "nodes": _list_nodes(status, swarm),
         "services": _list_services(swarm),
         "tasks": _list_tasks(swarm),
+        "mounts": _list_mounts(status, swarm),
     }
+
+
+def _list_mounts(status: Status, swarm: Swarm) -> list[dict[str, str]]:
+    """List where services keep what they write, and its newest backup."""
+    rows = []
+    for name, spec in sorted(swarm.specs.items()):
+        for home in homes.list_homes(spec):
+            is_on_disk = home.kind is homes.Kind.DISK
+            row = {
+                "mount": f"{name}:{home.target}",
+                "data": home.data,
+                "home": home.kind.value,
+                "backup": status.backup if is_on_disk else "",
+                "reason": home.reason,
+            }
+            rows.append(row)
+    return rows
 
 
 def _list_nodes(status: Status, swarm: Swarm) -> list[dict[str, str]]:

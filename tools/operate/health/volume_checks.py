@@ -2,12 +2,19 @@
 
 import datetime
 
-from azure_swarm.engine_api import disk, names
+from azure_swarm.engine_api import disk, homes, names
+from azure_swarm.providers.swarm.volumes import data_loss
 from tools.operate.health import swarm_checks
 from tools.operate.health.observations import DISK_LIMIT, Observation, Plain
 from tools.operate.messages import Finding
 
-__all__ = ["check_backup", "check_options", "check_volume_disk", "check_waiting"]
+__all__ = [
+    "check_backup",
+    "check_homes",
+    "check_options",
+    "check_volume_disk",
+    "check_waiting",
+]
 
 # One nightly backup may fail.
 _OLDEST_BACKUP = datetime.timedelta(days=2)
@@ -27,6 +34,26 @@ def check_waiting(observation: Observation) -> list[Finding]:
         )
         for name in observation.paused
     ]
+
+
+def check_homes(observation: Observation) -> list[Finding]:
+    """Find data that is in no backup, unless `allowDataLoss` names it."""
+    if observation.swarm is None:
+        return []
+
+    findings = []
+    for name, spec in observation.swarm.specs.items():
+        source, command = swarm_checks.find_source(observation, name)
+        for home in homes.list_at_risk(spec):
+            if data_loss.is_allowed(home.data, observation.desired.allow_data_loss):
+                continue
+            what = f"No backup has {home.title} of service {name}."
+            why = f"It is not on the disk for volumes, since {home.reason}"
+            if observation.desired.disk is None:
+                why = "There is no disk for volumes; 'make preview' says why"
+            why += f". To keep it, {home.advice}{source}."
+            findings.append(Finding(what, why, command))
+    return findings
 
 
 def check_options(observation: Observation) -> list[Finding]:
@@ -64,8 +91,7 @@ def check_options(observation: Observation) -> list[Finding]:
 def _differs(volume: Plain, mount: Plain) -> bool:
     """True if a mount would create a volume with other options than it has."""
     options = mount.get("VolumeOptions") or {}
-    driver = options.get("DriverConfig") or {}
-    wanted = driver.get("Options") or {}
+    _, wanted = disk.get_driver(mount)
     found = volume.get("Options") or {}
     if wanted:
         return bool(wanted != found)
@@ -90,7 +116,10 @@ def check_volume_disk(observation: Observation) -> list[Finding]:
         "It can grow, but never shrink."
     )
     commands = observation.commands
-    doubled = 2 * observation.desired.disk["sizeGib"]
+    size = observation.desired.disk["sizeGib"]
+    doubled = 2 * size
+    if size < disk.MOST_GROWN_GIB:
+        doubled = min(doubled, disk.MOST_GROWN_GIB)
     grow = commands.configure("storageDiskGib", str(doubled))
     return [Finding(what, why, f"{grow} && {commands.make('up')}")]
 
@@ -98,6 +127,8 @@ def check_volume_disk(observation: Observation) -> list[Finding]:
 def check_backup(observation: Observation) -> list[Finding]:
     """Find that a protected environment has gone for days without a backup."""
     last = observation.last_backup
+    if not observation.desired.is_protected:
+        return []
     if last is None or last.age <= _OLDEST_BACKUP:
         return []
 

@@ -84,6 +84,7 @@ class DesiredSwarm:
     is_protected: bool = False
     pool: Sequence[str] = ()
     forwarded: Sequence[int] = ()
+    allow_data_loss: Sequence[str] = ()
 
     @property
     def managers(self) -> list[str]:
@@ -144,6 +145,10 @@ def read_swarm(export: _Export | None) -> DesiredSwarm:
             if rule.get("protocol") == "Tcp" and "backendPort" in rule:
                 forwarded.append(int(rule["backendPort"]))
 
+    allow_data_loss = []
+    for config in _list_inputs(export, _PROVIDER):
+        allow_data_loss += config.get("allowDataLoss") or []
+
     return DesiredSwarm(
         nodes=nodes,
         services=specs,
@@ -151,6 +156,7 @@ def read_swarm(export: _Export | None) -> DesiredSwarm:
         is_protected=has_protected(export),
         pool=[host for host in pool if host in nodes],
         forwarded=forwarded,
+        allow_data_loss=allow_data_loss,
     )
 
 
@@ -387,9 +393,6 @@ def list_protected_machines(export: _Export | None) -> list[str]:
     another machine, or of a whole component, is the user's own.
     """
     resources = _list_entries(export)
-    if any(resource["type"] == _DISK for resource in resources):
-        return []
-
     storage_hosts = set()
     for swarm in _list_inputs(export, _SWARM):
         for host, node in swarm.get("nodes", {}).items():

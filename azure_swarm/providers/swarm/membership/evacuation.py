@@ -22,7 +22,7 @@ import functools
 from collections.abc import Callable, Container, Sequence
 from typing import Any
 
-from azure_swarm.engine_api import ApiObject, automation, constraints, platforms
+from azure_swarm.engine_api import ApiObject, automation, constraints, homes, platforms
 from azure_swarm.providers import kit
 from azure_swarm.providers.swarm.membership import moves, quorum, successors
 from azure_swarm.providers.swarm.services import convergence, judgement
@@ -36,7 +36,7 @@ from azure_swarm.providers.swarm.transport.swarm_client import (
     SwarmClient,
     ignore_missing,
 )
-from azure_swarm.providers.swarm.volumes import data_loss
+from azure_swarm.providers.swarm.volumes import copies, data_loss
 
 _MARGIN_SECONDS = 30
 
@@ -92,25 +92,9 @@ async def refuse_lost_data(
     For a node that leaves, the swarm's own resource has checked this already: for all
     nodes together, before any of them changes.
     """
-    services = await client.request("GET", "/services") or []
-    tasks = await client.request("GET", "/tasks") or []
-    nodes = await client.request("GET", "/nodes") or []
-    here = [node for node in nodes if node["ID"] == node_id]
-    others = [
-        node
-        for node in nodes
-        if node["ID"] != node_id and constraints.takes_tasks(node)
-    ]
-
-    losses: list[data_loss.Move] = []
-    for service in services:
-        placement = service["Spec"]["TaskTemplate"].get("Placement")
-        left = data_loss.list_moves(service, placement, tasks, [*here, *others], others)
-        # A service that cannot start elsewhere finds its data again.
-        losses += [move for move in left if move.place]
-
+    losses = list(data_loss.judge_drain(await copies.read_swarm(client), node_id))
     try:
-        data_loss.refuse_losses(losses, client.options.allow_data_loss, warn)
+        data_loss.refuse(losses, client.options.allow_data_loss, warn)
     except kit.ResourceError as error:
         raise quorum.Refused(str(error)) from error
 
@@ -244,10 +228,11 @@ async def _find_and_hold_staying(
             task.get("NodeID") for task in tasks if task["ServiceID"] == service["ID"]
         }
         eligible = set(judgement.list_eligible({"Spec": spec}, nodes))
+        on_host = homes.list_data(spec, homes.Kind.HOST)
 
         if eligible <= {node_id}:
             staying.append(service)
-        elif returns and used == {node_id} and constraints.list_local_volumes(spec):
+        elif returns and used == {node_id} and on_host:
             path = f"/services/{service['ID']}"
             await ignore_missing(client.change(path, hold))
             staying.append(service)

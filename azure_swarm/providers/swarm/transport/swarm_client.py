@@ -62,6 +62,8 @@ class SwarmClient:
         # By host, the nodes that get no more requests in this run: others that leave
         # must not rely on them.
         self.retired: dict[str, str] = {}
+        # The hosts that this run deletes in the end: no data may go there.
+        self.leaving: frozenset[str] = frozenset()
         # When this run first saw each node serve, for `successors.Ages`.
         self.first_seen: dict[tuple[str, str], float] = {}
         # The managers that may still be in the swarm although the last search failed.

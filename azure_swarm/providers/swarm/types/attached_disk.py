@@ -37,8 +37,7 @@ class AttachedDisk(kit.ResourceType):
         ),
         "machineId": kit.Property(
             "string",
-            "The id of its machine on Azure.",
-            required=True,
+            "The id of its machine on Azure; default in the resource group of the disk.",
         ),
         "zone": kit.Property(
             "string",
@@ -76,11 +75,17 @@ class AttachedDisk(kit.ResourceType):
     ) -> dict[str, kit.Change]:
         """Find out whether the disk is away from its host.
 
-        A run may have been killed, or the machine may be a new one.
+        A run may have been killed, the machine may be a new one, or somebody may have
+        detached the disk.
         """
 
         async def read(client: SwarmClient) -> bool:
-            return await self._make_move(client, context, inputs).is_complete()
+            move = self._make_move(client, context, inputs, state)
+            try:
+                return await move.is_complete()
+            except resource_manager.RequestRefused as error:
+                context.warn(f"Azure does not say where the disk is. {error}")
+                return True
 
         if await self._client.try_read(read) is False:
             return {"host": kit.Change(kit.ChangeKind.UPDATE)}
@@ -91,8 +96,9 @@ class AttachedDisk(kit.ResourceType):
         client: SwarmClient,
         context: kit.Context,
         inputs: Plain,
+        state: Plain,
     ) -> DiskMove:
-        return DiskMove(client, self._azure, context, inputs)
+        return DiskMove(client, self._azure, context, inputs, state)
 
     async def preview_create(self, context: kit.Context, inputs: Plain) -> Plain:
         """Say which services stop.
@@ -102,7 +108,7 @@ class AttachedDisk(kit.ResourceType):
         disk_id = "" if inputs["diskId"] is kit.UNKNOWN else inputs["diskId"]
         azure_login.require_login(resource_manager.read_subscription(disk_id))
         await self._client.try_read(
-            lambda client: self._make_move(client, context, inputs).announce()
+            lambda client: self._make_move(client, context, inputs, {}).announce()
         )
         return self.predict_create(inputs)
 
@@ -115,13 +121,13 @@ class AttachedDisk(kit.ResourceType):
         """Say which services stop. Refuse volumes that do not fit."""
         _warn_of_new_names(context, state, inputs)
         await self._client.try_read(
-            lambda client: self._make_move(client, context, inputs).announce()
+            lambda client: self._make_move(client, context, inputs, state).announce()
         )
         return self.predict_update(state, inputs)
 
     async def create(self, context: kit.Context, inputs: Plain) -> kit.CreateResult:
         """Bring the disk to its host, with all volumes."""
-        move = self._make_move(self._client.get(), context, inputs)
+        move = self._make_move(self._client.get(), context, inputs, {})
         await move.perform(self._precaution)
         return kit.CreateResult(inputs["diskId"], {})
 
@@ -144,7 +150,7 @@ class AttachedDisk(kit.ResourceType):
     ) -> Plain:
         """Bring the disk to its host, as `create` does."""
         _warn_of_new_names(context, state, inputs)
-        move = self._make_move(self._client.get(), context, inputs)
+        move = self._make_move(self._client.get(), context, inputs, state)
         await move.perform(self._precaution)
         return {}
 

@@ -1,7 +1,6 @@
 """Service: an Engine API ServiceSpec, complete when every task runs it."""
 
 import asyncio
-import functools
 import math
 from collections.abc import Mapping, Sequence
 from typing import Any
@@ -31,12 +30,18 @@ from azure_swarm.providers.swarm.transport.swarm_client import (
     ignore_missing,
 )
 from azure_swarm.providers.swarm.types import objects
-from azure_swarm.providers.swarm.volumes import data_loss, snapshots
+from azure_swarm.providers.swarm.volumes import (
+    data_loss,
+    disk_services,
+    service_data,
+    snapshots,
+)
 
 _CONVERGE_SECONDS = 600
 _SHARED_SECONDS = 1
 _IMAGE = "spec.TaskTemplate.ContainerSpec.Image"
 _REPLICAS = "spec.Mode.Replicated.Replicas"
+_PLACEMENT = "spec.TaskTemplate.Placement"
 _MODES = ("Replicated", "Global", "ReplicatedJob", "GlobalJob")
 
 
@@ -74,6 +79,11 @@ class Service(kit.ResourceType):
         "diskId": kit.Property(
             "string",
             "The disk with its volumes, which gets a snapshot before the tasks restart.",
+        ),
+        "sharedWith": kit.Property(
+            "array",
+            "The other services of its application that are meant to use its data on "
+            "hosts. With it, any other one stops before this one gets that data.",
         ),
         "timeoutSeconds": kit.Property(
             "integer",
@@ -118,7 +128,8 @@ class Service(kit.ResourceType):
 
         Only another name or another kind of mode replaces the service.
         """
-        changed = super().diff({**state, "spec": None}, {**inputs, "spec": None})
+        apart = {"spec": None, "sharedWith": None}
+        changed = super().diff(state | apart, inputs | apart)
 
         old: Any = state.get("spec")
         new: Any = inputs.get("spec")
@@ -151,7 +162,7 @@ class Service(kit.ResourceType):
     ) -> dict[str, kit.Change]:
         """Find a deleted service, a moved tag, and ports or nodes lost to a successor.
 
-        A number of replicas outside its range counts, too.
+        A number of replicas outside its range counts too, and so does a missing pin.
         Raises a `ResourceError` if it would start without its data, in another swarm.
         """
         await self._refuse_other_swarm(context, resource_id, state)
@@ -162,13 +173,16 @@ class Service(kit.ResourceType):
                 client.read_shared("/nodes", math.inf),
             )
             # An unknown part makes an update anyway.
-            if live is None or kit.contains_unknown(inputs["spec"]):
+            spec = inputs["spec"]
+            if live is None or kit.contains_unknown(spec):
                 return {}
             moved = await self._images.has_moved(client, inputs, live)
             changed = {_IMAGE: kit.Change(kit.ChangeKind.UPDATE)} if moved else {}
-            if _find_bound(inputs["spec"], live) is not None:
+            if _find_bound(spec, live) is not None:
                 changed[_REPLICAS] = kit.Change(kit.ChangeKind.UPDATE)
-            return changed | ports.find_losses(inputs["spec"], live, nodes)
+            if await service_data.find_drift(client, context, resource_id, spec, live):
+                changed[_PLACEMENT] = kit.Change(kit.ChangeKind.UPDATE)
+            return changed | ports.find_losses(spec, live, nodes)
 
         deletion = await objects.find_deletion(
             self._client,
@@ -191,8 +205,6 @@ class Service(kit.ResourceType):
         client = self._client.find()
         if client is None or not context.former_configs:
             return
-        if _get_mode(state["spec"]).startswith("Global"):
-            return
 
         async def is_missing(client: SwarmClient) -> bool:
             return await _find_live_spec(client, resource_id) is None
@@ -206,13 +218,8 @@ class Service(kit.ResourceType):
                 managers and known.isdisjoint(managers) for managers in former
             )
         if missing:
-            data = constraints.list_local_volumes(state["spec"])
-            losses = [data_loss.SwarmMove(state["name"], name) for name in data]
-            data_loss.refuse_losses(
-                losses,
-                client.options.allow_data_loss,
-                context.warn,
-            )
+            losses = list(data_loss.judge_swarm(state["name"], state["spec"]))
+            data_loss.refuse(losses, client.options.allow_data_loss, context.warn)
 
     async def preview_create(self, context: kit.Context, inputs: Plain) -> Plain:
         """Report what the adoption of an existing service would change.
@@ -230,13 +237,12 @@ class Service(kit.ResourceType):
                 existing = await _find_existing(client, inputs)
             await self._warn_of_moves(client, context, inputs)
             await schedules.warn_of_cronjob(client, context, inputs)
-            if existing is None:
-                await self._resolve(context, client, inputs, spec, None)
+            live = existing["Spec"] if existing else None
+            resolved = await self._resolve(context, client, inputs, spec, live)
+            await service_data.plan(client, context, inputs, resolved)
+            if existing is None or live is None:
                 return None
 
-            live = existing["Spec"]
-            resolved = await self._resolve(context, client, inputs, spec, live)
-            await data_loss.check_placement(client, context, existing, resolved)
             if _get_mode(spec) not in ("", _get_mode(live)):
                 context.warn(
                     f"Service '{name}' is deleted and created again, since swarm "
@@ -273,9 +279,8 @@ class Service(kit.ResourceType):
             await self._warn_of_moves(client, context, inputs)
             service_id = state["serviceId"]
             live = await _find_live_spec(client, service_id)
-            existing = {"ID": service_id, "Spec": live}
             spec = await self._resolve(context, client, inputs, inputs["spec"], live)
-            await data_loss.check_placement(client, context, existing, spec)
+            await service_data.plan(client, context, inputs, spec)
             _warn_of_kept_volumes(context, inputs, live)
             await schedules.warn_of_cronjob(client, context, inputs)
             await schedules.warn_of_run(client, context, inputs, service_id)
@@ -388,13 +393,16 @@ class Service(kit.ResourceType):
         spec = names.replace_references(inputs["spec"], ids)
         await self._images.learn_platforms(client, inputs, live)
         spec = await self._resolve(context, client, inputs, spec, live)
-        await data_loss.check_placement(client, context, service, spec)
+        planned = await service_data.plan(client, context, inputs, spec)
 
         starts_tasks = not live or changes.restarts_tasks(spec, live)
         if starts_tasks:
             await placement.refuse_foreign(client, inputs["name"], inputs["spec"])
         if "diskId" in inputs and live and starts_tasks:
             await self._precaution.take(context, inputs["diskId"])
+
+        await disk_services.stop(client, context, planned.replaced)
+        spec = constraints.pin_copy(spec, planned.host)
 
         # The service takes ports from others last, once it runs without them.
         moves = await self._find_moves(client, inputs["name"], spec)
@@ -403,7 +411,9 @@ class Service(kit.ResourceType):
             service_id = await self._write(context, inputs, without_ports, service)
             service = {"ID": service_id, "Spec": without_ports}
             await ports.release(client, moves)
-        return await self._write(context, inputs, spec, service, moves)
+        service_id = await self._write(context, inputs, spec, service, moves)
+        await service_data.pin(client, service_id, inputs["spec"])
+        return service_id
 
     async def _write(
         self,
@@ -605,7 +615,8 @@ async def _update(
     """
     live, tasks, nodes = await convergence.read_service(client, service_id)
     baseline = judgement.make_baseline(tasks)
-    wanted = {**spec, "Name": inputs["name"]}
+    wanted = {**constraints.pin_copy(spec, ""), "Name": inputs["name"]}
+    host = constraints.find_pin(spec)
     auth = inputs.get("registryAuth")
 
     # What runs once would run again when it leaves a network, or gets another account.
@@ -618,10 +629,14 @@ async def _update(
     differences = changes.list_changes(wanted, live["Spec"])
     failed = judgement.judge(live, tasks, nodes).verdict is judgement.Verdict.FAILED
     paused = judgement.get_update_state(live) == "paused"
-    if not (differences or failed or paused or sends_account):
+    repins = host != constraints.find_pin(live["Spec"]) and not runs_once
+    if not (differences or failed or paused or sends_account or repins):
         return judgement.Baseline(running=baseline.running)
 
-    overwrite = functools.partial(changes.overwrite, wanted=wanted)
+    def overwrite(present: dict[str, Any]) -> None:
+        changes.overwrite(present, wanted)
+        constraints.pin(present, host)
+
     await client.change(f"/services/{service_id}", overwrite, registry_auth=auth)
     return baseline
 

@@ -5,6 +5,7 @@ from collections.abc import Mapping
 from typing import Any
 
 from azure_swarm.boot import host_names
+from azure_swarm.engine_api import homes
 from azure_swarm.engine_api.nodes import LocalState, Role, read_node
 from azure_swarm.providers import kit
 from azure_swarm.providers.kit import Plain
@@ -20,7 +21,7 @@ from azure_swarm.providers.swarm.transport.swarm_client import (
     SwarmClientSource,
 )
 from azure_swarm.providers.swarm.types import ingress
-from azure_swarm.providers.swarm.volumes import data_loss
+from azure_swarm.providers.swarm.volumes import copies, data_loss
 
 _HISTORY = 5
 _HOUR = 3_600 * 10**9
@@ -394,25 +395,20 @@ async def _check_change(
         return
     # After an election, living nodes are not ready for a moment. This waits for them.
     await client.list_nodes()
-    services = await client.request("GET", "/services") or []
-    tasks = await client.request("GET", "/tasks") or []
-    nodes = await client.request("GET", "/nodes") or []
-
     before = {}
     if state is not None:
         before = state.get("nodes") or wanted
+    nodes = await client.request("GET", "/nodes") or []
+    client.leaving = frozenset(data_loss.list_leaving(nodes, before, wanted))
+
+    facts = await copies.read_swarm(client)
+    data = []
+    for service in facts.services:
+        data += homes.list_data(service["Spec"], homes.Kind.HOST, homes.Kind.SHARE)
+    facts = await copies.ask_hosts(client, facts, data, facts.leaving)
     moving = inputs.get("movingVolumes") or ()
-    moves = []
-    for service in services:
-        moves += data_loss.list_node_moves(
-            service,
-            tasks,
-            nodes,
-            before,
-            wanted,
-            moving,
-        )
-    data_loss.refuse_losses(moves, client.options.allow_data_loss, context.warn)
+    losses = list(data_loss.judge_nodes(facts, before, wanted, moving))
+    data_loss.refuse(losses, client.options.allow_data_loss, context.warn)
 
 
 def _read_fixed(swarm: Plain) -> Plain:

@@ -1,191 +1,243 @@
-"""Refuses changes that would take a service away from its data.
+"""The judgement on the facts in `copies`: which changes would lose data. Pure.
 
-Volumes and folders stay on the disk of their node, so a service that moves loses them.
+A task never starts on an empty or older copy while a newer one exists, and a host goes
+only after its data is elsewhere, unless `allowDataLoss` names that data.
 
-A global service does not count. It has a task on every node, and what it writes there
-is about that node: positions in logs, metrics, the state of an agent. If that kept a
-node, no host could be replaced.
+What a global service keeps on hosts does not count. It is about each node: positions in
+logs, metrics, the state of an agent. If that kept a node, no host could be replaced.
 """
 
 import dataclasses
 import posixpath
 import re
 import shlex
-from collections.abc import Callable, Mapping, Sequence
+from collections.abc import Callable, Collection, Iterator, Mapping, Sequence
 
 from azure_swarm.boot import host_names
-from azure_swarm.engine_api import ApiObject, constraints, disk
+from azure_swarm.engine_api import ApiObject, constraints, disk, homes
 from azure_swarm.engine_api.nodes import read_hostname
 from azure_swarm.providers import kit
-from azure_swarm.providers.swarm.services import convergence, judgement
-from azure_swarm.providers.swarm.transport.swarm_client import SwarmClient
+from azure_swarm.providers.swarm.volumes.copies import Facts, list_suitable
 
 Specs = Mapping[str, ApiObject]
 """The role and labels of nodes by host (Engine API: NodeSpec)."""
+DISK = "the disk for volumes"
+"""Stands for the disk where hosts are named."""
+_OFF_DISK = (homes.Kind.HOST, homes.Kind.SHARE)
 
 
 @dataclasses.dataclass(frozen=True)
-class Move:
-    """A service that can start where its data is missing.
+class Loss:
+    """A volume or folder that a change would take from a service, and how."""
 
-    `data` is the name of a volume or the path of a folder, on the node `home`. The
-    service can start on the node `place`, which is empty if no node suits it. It `must`
-    move if its node leaves or no longer suits it.
-    """
-
-    service: str
     data: str
-    home: str
-    place: str
-    must: bool
-
-    def __str__(self) -> str:
-        data = constraints.describe_data(self.data)
-        text = f"Service '{self.service}' has {data} on node '{self.home}'"
-        hint = ""
-        if self.data.startswith("/"):
-            # Unlike a folder, a volume is on the disk that outlives hosts.
-            volume = re.sub(r"[^\w.-]", "-", posixpath.basename(self.data))
-            hint = f" (a volume '{volume}' would move along)"
-        if not self.place:
-            return f"{text}, where it cannot run after this change{hint}"
-
-        verb = "but can only" if self.must else "and can also"
-        kind = data.partition(" ")[0]
-        place = f"such as '{self.place}', where the {kind} is empty"
-        return f"{text}, {verb} start on others after this change, {place}{hint}"
+    text: str
 
 
-@dataclasses.dataclass(frozen=True)
-class SwarmMove(Move):
-    """A service that starts in a new swarm, while its data is in the old one."""
-
-    home: str = ""
-    place: str = ""
-    must: bool = True
-
-    def __str__(self) -> str:
-        data = constraints.describe_data(self.data)
-        kind = data.partition(" ")[0]
-        return (
-            f"Service '{self.service}' has {data} in another swarm than the one that "
-            f"it starts in after this change, where the {kind} is empty"
-        )
+def is_allowed(data: str, allowed: Sequence[str]) -> bool:
+    """True if `allowDataLoss` names a volume or folder."""
+    return data in map(posixpath.normpath, allowed)
 
 
-@dataclasses.dataclass(frozen=True)
-class EarlyMove(Move):
-    """A service that must leave a volume before `AttachedDisk` has copied it."""
-
-    def __str__(self) -> str:
-        return (
-            f"{super().__str__()} (it would move along after an 'up' in which that "
-            "node answers and stays as it is)"
-        )
-
-
-@dataclasses.dataclass(frozen=True)
-class DiskLoss(Move):
-    """A service that no longer follows the disk with its volume."""
-
-    reason: str = ""
-
-    def __str__(self) -> str:
-        return (
-            f"Service '{self.service}' has volume '{self.data}' on the disk for "
-            f"volumes, but after this change {self.reason}, "
-            f"so it can start where the volume is empty, such as on '{self.place}'"
-        )
-
-
-async def check_placement(
-    client: SwarmClient,
-    context: kit.Context,
-    service: ApiObject | None,
-    spec: ApiObject,
+def refuse(
+    losses: Sequence[Loss],
+    allowed: Sequence[str],
+    warn: Callable[[str], None],
 ) -> None:
-    """Raise a `ResourceError` if a new placement would take a service from its data."""
-    placement = spec["TaskTemplate"].get("Placement")
-    if service is None or not service["Spec"]:
-        return
-    if not constraints.list_local_volumes(service["Spec"]):
-        return
-    if kit.contains_unknown(placement):
-        return
-
-    live, tasks, nodes = await convergence.read_service(client, service["ID"])
-    kept = disk.list_volumes(spec)
-    moving = kept if disk.follows(spec) else []
-    moves: list[Move] = []
-    for move in list_moves(live, placement, tasks, nodes, nodes, moving):
-        is_on_disk = disk.follows(live["Spec"]) and move.data in kept
-        if is_on_disk and move.place:
-            loss = DiskLoss(
-                move.service,
-                move.data,
-                move.home,
-                move.place,
-                must=True,
-                reason=disk.explain_absence(spec),
-            )
-            moves.append(loss)
+    """Raise a `ResourceError` for losses that are not allowed, and warn of the others."""
+    refused: dict[str, Loss] = {}
+    for loss in losses:
+        if is_allowed(loss.data, allowed):
+            warn(f"{loss.text}.")
         else:
-            moves.append(move)
-    refuse_losses(moves, client.options.allow_data_loss, context.warn)
+            refused.setdefault(loss.data, loss)
+
+    lines = []
+    for index, loss in enumerate(refused.values(), start=len(allowed)):
+        setting = f"'allowDataLoss[{index}]' {shlex.quote(loss.data)}"
+        lines.append(
+            f'{loss.text}; to accept that, run "pulumi config set --path {setting}", '
+            "and remove the setting afterwards."
+        )
+    if lines:
+        raise kit.ResourceError("\n".join(lines))
 
 
-async def check_disk_host(
-    client: SwarmClient,
-    context: kit.Context,
-    services: Sequence[ApiObject],
-    host: str,
-) -> None:
-    """Raise a `ResourceError` if following the disk would leave a folder behind."""
-    placement = {"Constraints": [f"node.hostname=={host}"]}
-    moves = []
-    for service in services:
-        live, tasks, nodes = await convergence.read_service(client, service["ID"])
-        moving = disk.list_volumes(live["Spec"])
-        moves += list_moves(live, placement, tasks, nodes, nodes, moving)
-    refuse_losses(moves, client.options.allow_data_loss, context.warn)
+def _describe_move(name: str, data: str, home: str, places: Sequence[str]) -> Loss:
+    """Return the loss of a service that must leave its home for one of these places."""
+    described = homes.describe_data(data)
+    text = f"Service '{name}' has {described} on node '{home}', "
+    if others := [place for place in places if place != home]:
+        kind = described.partition(" ")[0]
+        text += (
+            "but can only start on others after this change, "
+            f"such as '{others[0]}', where the {kind} is empty"
+        )
+    else:
+        text += "where it cannot run after this change"
+    if data.startswith("/"):
+        # Unlike a folder, a volume is on the disk that outlives hosts.
+        volume = re.sub(r"[^\w.-]", "-", posixpath.basename(data))
+        text += f" (a volume '{volume}' would move along)"
+    return Loss(data, text)
 
 
-def list_node_moves(
-    service: ApiObject,
-    tasks: Sequence[ApiObject],
-    nodes: Sequence[ApiObject],
-    before: Specs,
-    after: Specs,
-    moving: Sequence[str],
-) -> list[Move]:
-    """List the data that a service may leave behind when the program's hosts change."""
-    # Count the program's silent nodes as ready: they may be restarting, and they still
-    # have their data.
-    ready = [read_hostname(node) for node in nodes if constraints.is_ready(node)]
-    expected = []
+def _describe_copies(volume: str, holders: Sequence[str]) -> Loss:
+    """Return the loss of all copies of a volume but the first."""
+    first, *others = holders
+    return Loss(
+        volume,
+        f"Volume '{volume}' has separate files on {' and on '.join(holders)}, and "
+        f"goes on with those on {first} alone (for those on {others[0]}, stop its "
+        f"services and run 'docker volume rm {volume}' on the other hosts)",
+    )
+
+
+def judge_swarm(name: str, spec: ApiObject) -> Iterator[Loss]:
+    """List what a service loses if it starts in another swarm."""
+    if homes.is_global(spec):
+        return
+    for data in homes.list_data(spec, homes.Kind.HOST, homes.Kind.DISK):
+        described = homes.describe_data(data)
+        kind = described.partition(" ")[0]
+        yield Loss(
+            data,
+            f"Service '{name}' has {described} in another swarm than the one that "
+            f"it starts in after this change, where the {kind} is empty",
+        )
+
+
+def list_new_homes(spec: ApiObject, live: ApiObject | None) -> list[homes.Home]:
+    """List the homes off the disk that a service does not use at present."""
+    present = set()
+    if live is not None and not disk.is_paused(live):
+        present = {(home.data, home.kind) for home in homes.list_homes(live)}
+    return [
+        home
+        for home in homes.list_homes(spec)
+        if home.kind in _OFF_DISK and (home.data, home.kind) not in present
+    ]
+
+
+def judge_service(
+    facts: Facts,
+    name: str,
+    spec: ApiObject,
+    sharers: Collection[str] = (),
+) -> Iterator[Loss]:
+    """List what a service loses with a new spec.
+
+    The `sharers` go on using its volumes on their own hosts.
+    """
+    service = facts.find_service(name)
+    new_homes = list_new_homes(spec, service and service["Spec"])
+    for home in new_homes:
+        if _is_newest_on_disk(facts, home.data):
+            advice = f" (to keep it, {home.advice})" if home.advice else ""
+            yield Loss(
+                home.data,
+                f"Service '{name}' leaves the files of volume '{home.data}' behind on "
+                f"{DISK}, since after this change {home.reason}{advice}",
+            )
+    if homes.is_global(spec):
+        return
+
+    places = list_suitable(spec, facts.nodes)
+    staying = [host for host in places if host not in facts.leaving]
+    shared = _list_shared_hosts(facts, sharers)
+    for data in homes.list_data(spec, homes.Kind.HOST):
+        if service is not None and all(home.data != data for home in new_homes):
+            before = list_suitable(service["Spec"], facts.nodes)
+            used = [host for host in facts.list_used(service) if host in before]
+            left = [host for host in used if host not in places]
+        else:
+            holders = list_candidates(facts, data)
+            found = [host for host in holders if host in staying]
+            if len(found) > 1 and homes.count_tasks(spec) == 1:
+                yield _describe_copies(data, found)
+            left = [] if found else [host for host in holders if host not in shared]
+        if left:
+            yield _describe_move(name, data, left[0], staying)
+
+
+def _is_newest_on_disk(facts: Facts, volume: str) -> bool:
+    """True if the disk has a volume, and no service has gone on with a host's copy."""
+    if facts.is_followed(volume):
+        return True
+    in_use = set(facts.list_users(volume)) & set(facts.list_holders(volume))
+    return bool(facts.list_seen("disk", volume)) and not in_use
+
+
+def list_candidates(facts: Facts, data: str) -> list[str]:
+    """List the hosts whose copy a service may begin with: those in use, else all."""
+    return facts.list_users(data) or facts.list_holders(data)
+
+
+def _list_shared_hosts(facts: Facts, sharers: Collection[str]) -> list[str]:
+    hosts = []
+    for service in facts.services:
+        if service["Spec"]["Name"] in sharers:
+            hosts += facts.list_used(service)
+    return hosts
+
+
+def list_leaving(nodes: Sequence[ApiObject], before: Specs, after: Specs) -> list[str]:
+    """List the hosts that a change of the program's hosts removes.
+
+    Nodes that others added stay, and so does what the swarm remembers of lost ones.
+    """
+    successors = {host_names.strip_generation(host) for host in after}
+    leaving = []
     for node in nodes:
         name = read_hostname(node)
-        if name not in ready and host_names.matches_any(name, before):
-            node = {**node, "Status": {**node["Status"], "State": "ready"}}
-        expected.append(node)
+        is_replaced = host_names.strip_generation(name) in successors
+        is_ours = host_names.matches_any(name, before)
+        is_ours |= is_replaced and constraints.is_ready(node)
+        if is_ours and not host_names.matches_any(name, after):
+            leaving.append(name)
+    return leaving
 
-    planned = _plan_nodes(expected, before, after)
-    placement = service["Spec"]["TaskTemplate"].get("Placement")
-    moves = list_moves(service, placement, tasks, expected, planned)
 
-    # Nodes change before the disk comes. A task that moves then begins with an empty
-    # volume, which would be copied.
-    unsuited = [
-        read_hostname(node) for node in planned if not judgement.suits(service, node)
-    ]
-    others = []
-    early = []
-    for move in moves:
-        if move.data not in moving:
-            others.append(move)
-        elif move.must and (move.home in unsuited or move.home not in ready):
-            early.append(EarlyMove(**dataclasses.asdict(move)))
-    return others if disk.follows(service["Spec"]) else [*others, *early]
+def judge_nodes(
+    facts: Facts,
+    before: Specs,
+    after: Specs,
+    moving: Collection[str],
+) -> Iterator[Loss]:
+    """List what services lose when the program's hosts change.
+
+    `AttachedDisk` copies the volumes that are `moving` before any host is deleted.
+    """
+    leaving = facts.leaving
+    planned = _plan_nodes(facts.nodes, before, after)
+    staying = [node for node in planned if read_hostname(node) not in leaving]
+    for service in facts.services:
+        spec = constraints.pin_copy(service["Spec"], "")
+        on_hosts = homes.list_data(spec, homes.Kind.HOST)
+        named = homes.list_data(spec, *_OFF_DISK)
+        if homes.is_global(spec) or not named:
+            continue
+
+        places = list_suitable(spec, staying)
+        lost = set(list_suitable(spec, facts.nodes)) - set(list_suitable(spec, planned))
+        for data in named:
+            used = facts.list_used(service) if data in on_hosts else []
+            holders = [*used, *facts.list_holders(data)]
+            going = [host for host in holders if host in leaving]
+            # Nodes change before the disk comes, and a silent one gives no copy.
+            if data in moving:
+                going = [host for host in going if host in facts.silent]
+            left = [*(host for host in used if host in lost), *going]
+            if not left:
+                continue
+            loss = _describe_move(spec["Name"], data, left[0], places)
+            if data in moving:
+                remark = (
+                    " (it would move along after an 'up' in which that node answers "
+                    "and stays as it is)"
+                )
+                loss = Loss(data, loss.text + remark)
+            yield loss
 
 
 def _plan_nodes(
@@ -193,35 +245,25 @@ def _plan_nodes(
     before: Specs,
     after: Specs,
 ) -> list[ApiObject]:
-    """Return the nodes that the swarm has after a change of the program's hosts.
-
-    Nodes that others added stay.
-    """
-    living = [node for node in nodes if constraints.is_ready(node)]
-    successors = {host_names.strip_generation(host) for host in after}
+    """Return the nodes with their new roles and labels, and those that will join."""
     planned: list[ApiObject] = []
     joined: set[str] = set()
-    for node in living:
+    for node in nodes:
         name = read_hostname(node)
-        host = next((host for host in after if host_names.matches(name, host)), None)
-        if host is not None:
-            joined.add(host)
-            spec = dict(node["Spec"])
-            # Labels that somebody set by hand stay until the program changes the node.
-            if before.get(host) != after[host]:
-                spec.update(after[host])
-            labels = spec.get("Labels") or {}
-            spec["Labels"] = disk.keep_label(node["Spec"].get("Labels"), labels)
-            planned.append({**node, "Spec": spec})
-        elif host_names.matches_any(name, before):
-            continue  # The program removes it.
-        elif host_names.strip_generation(name) not in successors:
-            planned.append(node)
+        host = next((host for host in after if host_names.matches(name, host)), "")
+        joined.add(host)
+        spec = dict(node["Spec"])
+        # Labels that somebody set by hand stay until the program changes the node.
+        if host and before.get(host) != after[host]:
+            spec.update(after[host])
+        labels = spec.get("Labels") or {}
+        spec["Labels"] = disk.keep_label(node["Spec"].get("Labels"), labels)
+        planned.append({**node, "Spec": spec})
 
+    # New hosts have the platform of the others.
+    model = max(nodes, key=constraints.is_ready)
     for host, wanted in after.items():
-        if living and host not in joined:
-            # New hosts have the platform of the others.
-            model = living[0]
+        if host not in joined:
             description = {**model["Description"], "Hostname": host}
             planned.append(
                 {**model, "ID": host, "Spec": wanted, "Description": description}
@@ -229,82 +271,67 @@ def _plan_nodes(
     return planned
 
 
-def list_moves(
-    service: ApiObject,
-    placement: ApiObject | None,
-    tasks: Sequence[ApiObject],
-    nodes: Sequence[ApiObject],
-    planned: Sequence[ApiObject],
-    moving: Sequence[str] = (),
-) -> list[Move]:
-    """List the data that a service may leave, given a placement and `planned` nodes.
+def judge_drain(facts: Facts, node_id: str) -> Iterator[Loss]:
+    """List what services lose if they have to leave a node for the others.
 
-    The volumes that are `moving` are on the disk, or `AttachedDisk` puts them there
-    before the service starts.
+    One that can start nowhere else finds its data again.
     """
-    if any(mode.startswith("Global") for mode in service["Spec"]["Mode"]):
-        return []
-
-    suitable = [
-        node
-        for node in nodes
-        if constraints.is_ready(node) and judgement.suits(service, node)
-    ]
-    pinned = len(suitable) == 1
-    own_tasks = [task for task in tasks if task["ServiceID"] == service["ID"]]
-    used = {task.get("NodeID") for task in judgement.list_alive(own_tasks, nodes)}
-    homes = [node for node in nodes if node["ID"] in used]
-    # A service that suits several nodes may move at any time, so only its tasks tell
-    # where its data is.
-    if not homes and pinned:
-        homes = suitable
-
-    changed = {"Spec": {"TaskTemplate": {"Placement": placement}}}
-    places = {
-        node["ID"]: read_hostname(node)
-        for node in planned
-        if judgement.suits(changed, node)
-    }
-    left = [node for node in homes if node["ID"] not in places]
-    if not (left or pinned):
-        return []
-    home = (left or homes)[0]
-    others = [place for node_id, place in places.items() if node_id != home["ID"]]
-    if not (left or others):
-        return []
-
-    name = service["Spec"]["Name"]
-    place = others[0] if others else ""
-    return [
-        Move(name, data, read_hostname(home), place, must=bool(left))
-        for data in constraints.list_local_volumes(service["Spec"])
-        if data not in moving
-    ]
+    here = [read_hostname(node) for node in facts.nodes if node["ID"] == node_id]
+    takers = [node for node in facts.nodes if constraints.takes_tasks(node)]
+    others = [node for node in takers if node["ID"] != node_id]
+    for service in facts.services:
+        spec = constraints.pin_copy(service["Spec"], "")
+        on_hosts = homes.list_data(spec, homes.Kind.HOST)
+        if homes.is_global(spec) or not on_hosts:
+            continue
+        places = list_suitable(spec, others)
+        if places and here and here[0] in facts.list_used(service):
+            for data in on_hosts:
+                yield _describe_move(spec["Name"], data, here[0], places)
 
 
-def refuse_losses(
-    moves: Sequence[Move],
-    allowed: Sequence[str],
-    warn: Callable[[str], None],
-) -> None:
-    """Raise a `ResourceError` if services must leave data whose loss is not allowed.
+def list_sources(facts: Facts, volume: str) -> list[str]:
+    """List the places with files of a volume that is to be on the disk, the one in use first.
 
-    Warn of all other moves.
+    Once services have it on the disk, what other hosts have under its name is left over.
     """
-    names = {posixpath.normpath(name) for name in allowed}
-    refused = {
-        move.data: move for move in moves if move.must and move.data not in names
-    }
-    for move in moves:
-        if move.data not in refused:
-            warn(f"{move}.")
+    holders = facts.list_holders(volume)
+    is_on_disk = bool(facts.list_seen("disk", volume))
+    users = facts.list_users(volume)
+    if facts.is_followed(volume) and not users:
+        # Docker ignores a mount's options if its host has the volume.
+        users = facts.disk_hosts
+        holders = facts.list_seen("host", volume)
+        if is_on_disk or not facts.places.keys() & users:
+            holders = [host for host in holders if host in users]
 
-    lines = []
-    for index, (data, move) in enumerate(refused.items(), start=len(allowed)):
-        setting = f"'allowDataLoss[{index}]' {shlex.quote(data)}"
-        lines.append(
-            f'{move}; to accept that, run "pulumi config set --path {setting}", '
-            "and remove the setting afterwards."
-        )
-    if lines:
-        raise kit.ResourceError("\n".join(lines))
+    ordered = sorted(holders, key=lambda host: host not in users)
+    return [*ordered, DISK] if is_on_disk else ordered
+
+
+def judge_disk(
+    facts: Facts,
+    services: Mapping[str, Sequence[str]],
+    host: str,
+) -> Iterator[Loss]:
+    """List what services lose if they have these volumes on the disk, at a host."""
+    for volume in sorted(disk.collect_volumes(services)):
+        sources = list_sources(facts, volume)
+        if silent := [source for source in sources if source in facts.silent]:
+            yield Loss(
+                volume,
+                f"Volume '{volume}' cannot be copied to {DISK}, since its host "
+                f"'{silent[0]}' does not answer, so it goes on without those files "
+                "unless you bring the host back",
+            )
+        elif len(sources) > 1:
+            yield _describe_copies(volume, sources)
+
+    for service in facts.services:
+        spec = service["Spec"]
+        if spec["Name"] not in services:
+            continue
+        left = [used for used in facts.list_used(service) if used != host]
+        for data in homes.list_data(spec, homes.Kind.HOST):
+            if left and data.startswith("/"):
+                yield _describe_move(spec["Name"], data, left[0], [host])

@@ -6,22 +6,22 @@ Each step looks at the facts first: where Azure says that the disk is, what the 
 have, and which services wait. So an interrupted move continues with the next `up`.
 """
 
-import contextlib
 import dataclasses
 import functools
-from collections.abc import Mapping, Sequence
+import math
+from collections.abc import Callable, Mapping, Sequence
 
 from azure_swarm.boot import host_names
-from azure_swarm.engine_api import ApiObject, constraints, disk
+from azure_swarm.engine_api import ApiObject, constraints, disk, homes, names
 from azure_swarm.engine_api.nodes import read_hostname
 from azure_swarm.providers import kit
 from azure_swarm.providers.swarm.transport import resource_manager, waiting
 from azure_swarm.providers.swarm.transport.hosts import HostUnreachable
 from azure_swarm.providers.swarm.transport.swarm_client import SwarmClient
 from azure_swarm.providers.swarm.volumes import (
+    copies,
     data_loss,
     disk_services,
-    local_volumes,
     managed_disk,
     snapshots,
 )
@@ -38,14 +38,14 @@ class _Plan:
 
     stopping: Sequence[ApiObject]
     """The services that stop, unless they have done their work."""
-    copied: Sequence[local_volumes.LocalVolume]
-    """The volumes that are copied from hosts to the disk."""
+    copied: Mapping[str, str]
+    """By volume, the host whose files are copied to the disk."""
     route: Sequence[str]
     """The hosts that get the disk, one after the other. The last one keeps it."""
 
 
 class DiskMove:
-    """A move to the host in the inputs of an `AttachedDisk`."""
+    """A move to the host in the inputs of an `AttachedDisk`, from its last state."""
 
     def __init__(
         self,
@@ -53,23 +53,31 @@ class DiskMove:
         azure: resource_manager.ResourceManager,
         context: kit.Context,
         inputs: kit.Plain,
+        state: kit.Plain,
     ) -> None:
         self._client = client
         self._context = context
         self._inputs = inputs
+        self._state = state
         self._disk = managed_disk.ManagedDisk(azure, inputs["diskId"])
         self._host: str = inputs["host"]
         self._services: Mapping[str, Sequence[str]] = inputs["services"]
         self._volumes = disk.collect_volumes(self._services)
 
     async def is_complete(self) -> bool:
-        """True if the managers see the disk on its host, and no service waits."""
+        """True if managers and Azure see the disk on its host, and no service waits."""
         nodes = await self._client.read_shared("/nodes", waiting.LONGEST_INTERVAL)
         # A lost machine and its replacement have the same name.
         named = _list_named(nodes, self._host)
         present = max(named, key=constraints.is_ready, default=None)
-        is_there = [node for node in nodes if disk.is_on(node)] == [present]
-        return is_there and not await self._list_waiting()
+        if [node for node in nodes if disk.is_on(node)] != [present]:
+            return False
+        if await self._list_waiting():
+            return False
+        if kit.contains_unknown([self._inputs["diskId"], self._inputs.get("machineId")]):
+            return False
+        machine_id = await self._disk.find_machine()
+        return machine_id.lower() == self._make_machine_id(self._host).lower()
 
     async def announce(self) -> None:
         """Say which services stop. Raise a `ResourceError` if the move cannot work."""
@@ -77,7 +85,7 @@ class DiskMove:
         moving = []
         replaced = []
         for service in await disk_services.list_unfinished(self._client, plan.stopping):
-            if self._is_replaced(service):
+            if self._gives_up(service):
                 replaced.append(service)
             else:
                 moving.append(service)
@@ -101,87 +109,114 @@ class DiskMove:
         # A paused service writes nothing, and the run that paused it took a snapshot.
         if any(disk.follows(spec) and not disk.is_paused(spec) for spec in specs):
             await precaution.take(self._context, self._inputs["diskId"])
-        if not await self._disk.find_machine():
+        labelled = await self._list_labelled()
+        if not labelled and not await self._disk.find_machine():
             # This takes minutes on Azure, and may be refused. No service has to stop
-            # for it.
+            # for it, nor for what the disk turns out to hold.
             await self._bring(plan.route[0])
+            plan = await self._plan()
         await disk_services.stop(self._client, self._context, plan.stopping)
 
-        # Collect the volumes that other hosts have.
-        for host in plan.route[:-1]:
+        uncopied = dict(plan.copied)
+        failure = None
+        for host in plan.route:
             await self._bring(host)
-            names = [volume.name for volume in plan.copied if volume.host == host]
-            await self._take(host, names)
+            try:
+                await self._take(host, uncopied)
+            except kit.ResourceError as error:
+                # The services of the other volumes still start again.
+                failure = failure or error
 
-        has_full_size = await self._bring(self._host)
-        if not has_full_size:
-            # The file system can grow only while it is unmounted.
-            users = await self._list_users()
-            await disk_services.stop(self._client, self._context, users)
-            await self._unmount(self._host)
-            await self._bring(self._host)
-
-        volumes = set(self._volumes)
-        for spec in specs:
-            volumes.update(disk.list_volumes(spec))
-        await self._take(self._host, sorted(volumes))
         await self._label(self._host)
-        paused = await self._list_waiting()
-        await disk_services.start(self._client, self._context, paused)
+        ready = [
+            service
+            for service in await self._list_waiting()
+            if uncopied.keys().isdisjoint(disk.list_volumes(service["Spec"]))
+        ]
+        await disk_services.start(self._client, self._context, ready)
+        if failure is not None:
+            raise failure
 
     async def _plan(self) -> _Plan:
         """Look at the swarm, the hosts and Azure, and decide what to do.
 
         Raises a `ResourceError` now if a step would fail after services have stopped.
         """
+        facts = await self._judge(self._context.warn)
+        copied = {}
+        for volume in sorted(self._volumes):
+            sources = data_loss.list_sources(facts, volume)
+            source = next((host for host in sources if host not in facts.silent), "")
+            if source in facts.places:
+                copied[volume] = source
+        route = [*sorted(set(copied.values()) - {self._host}), self._host]
+
         users = await self._list_users()
-        copied = await local_volumes.list_volumes(self._client, users, self._host)
-        sources = {volume.host for volume in copied} - {self._host}
-        route = [*sorted(sources), self._host]
         moves = len(route) > 1 or not await self.is_complete()
         stopping = [
             service
             for service in users
-            if moves or self._is_replaced(service) or not disk.follows(service["Spec"])
+            if moves or self._must_stop(service, facts, copied)
         ]
 
         if moves and self._inputs["diskId"] is not kit.UNKNOWN:
             reason = await self._disk.explain_zone(self._inputs.get("zone", ""))
             if reason:
                 raise kit.ResourceError(
-                    f"Host '{self._host}' cannot have the volumes: {reason}. "
-                    "Choose another storageHost."
+                    f"Host '{self._host}' cannot have the volumes: {reason}, and a disk "
+                    "keeps its place. Leave the storageHost's zone as it was, or run "
+                    "'make backup' and begin a new stack with it as storageSource."
                 )
-
-        needed = sum(volume.kib for volume in copied) / _KIB_PER_GIB
-        if needed > self._inputs["sizeGib"] * _USABLE:
-            names = ", ".join(volume.name for volume in copied)
-            raise kit.ResourceError(
-                f"storageDiskGib must be at least {2 * needed:.0f}, "
-                f"since there are {needed:.0f} GiB in {names}; "
-                f"got {self._inputs['sizeGib']}."
-            )
-
-        following = [
-            service for service in stopping if service["Spec"]["Name"] in self._services
-        ]
-        await data_loss.check_disk_host(
-            self._client,
-            self._context,
-            following,
-            self._host,
-        )
+        self._refuse_foreign(facts)
+        await self._refuse_full_disk(facts, copied)
         if moves or copied:
-            await self._refuse_strangers(users, route)
-
-        for volume in copied:
-            if volume.others:
-                others = ", ".join(volume.others)
-                self._context.warn(
-                    f"Volume '{volume.name}' gets the data of {volume.host}; "
-                    f"{others} has some, too."
-                )
+            await self._refuse_strangers(facts, users, route)
         return _Plan(stopping, copied, route)
+
+    async def _judge(self, warn: Callable[[str], None]) -> copies.Facts:
+        """Return what hosts and disk hold. Raise a `ResourceError` if data would be lost."""
+        facts = await copies.read_swarm(self._client)
+        facts = await copies.ask_hosts(self._client, facts, self._volumes)
+        losses = list(data_loss.judge_disk(facts, self._services, self._host))
+        data_loss.refuse(losses, self._client.options.allow_data_loss, warn)
+        return facts
+
+    def _refuse_foreign(self, facts: copies.Facts) -> None:
+        """Refuse a volume whose name Docker has with another driver or other options."""
+        for volume in sorted(self._volumes):
+            for host in facts.list_seen("foreign", volume):
+                text = (
+                    f"Volume '{volume}' has a driver or options of its own on {host}, "
+                    "so its files would not be on the disk for volumes; declare these "
+                    "in the compose file, or give the volume another name."
+                )
+                if not facts.is_followed(volume):
+                    raise kit.ResourceError(text)
+                self._context.warn(text)
+
+    async def _refuse_full_disk(
+        self,
+        facts: copies.Facts,
+        copied: Mapping[str, str],
+    ) -> None:
+        """Refuse copies that the disk has no room for."""
+        if not copied:
+            return
+        needed = 0.0
+        for volume, host in copied.items():
+            needed += await HostDisk(self._client, host).measure([volume]) / _KIB_PER_GIB
+
+        size = self._inputs["sizeGib"]
+        used = 0.0
+        for host in facts.places.keys() & facts.disk_hosts:
+            free = await HostDisk(self._client, host).find_free()
+            if free is not None:
+                used = self._state.get("sizeGib", size) * _USABLE - free / _KIB_PER_GIB
+        if used + needed > size * _USABLE:
+            raise kit.ResourceError(
+                f"storageDiskGib must be at least {math.ceil(used + 2 * needed)}, "
+                f"since there are {needed:.3g} GiB in {', '.join(copied)}; got {size}."
+            )
 
     async def _list_users(self) -> list[ApiObject]:
         """List the services whose volumes are on the disk, or are to be there.
@@ -189,92 +224,118 @@ class DiskMove:
         Some may no longer be in the program: Pulumi deletes them last.
         """
         services = await self._client.request("GET", "/services") or []
-        existing = {service["Spec"]["Name"] for service in services}
-        new_services = {
-            name: names
-            for name, names in self._services.items()
-            if name not in existing
-        }
-        volumes_of_new = disk.collect_volumes(new_services)
+        gained = self._list_gained(services)
 
         def is_user(spec: ApiObject) -> bool:
             if disk.follows(spec):
                 return True
-            wanted = self._volumes if spec["Name"] in self._services else volumes_of_new
-            return not wanted.isdisjoint(disk.list_volumes(spec))
+            if spec["Name"] in self._services:
+                return not self._volumes.isdisjoint(_list_volumes(spec))
+            is_deployed = names.get_stack(spec.get("Labels")) is not None
+            return is_deployed and not gained.isdisjoint(_list_volumes(spec))
 
         return [service for service in services if is_user(service["Spec"])]
 
-    def _is_replaced(self, service: ApiObject) -> bool:
-        """True if another service gets this one's volume, as after a renaming.
+    def _list_gained(self, services: Sequence[ApiObject]) -> set[str]:
+        """List the volumes that a service of the program has yet to get on the disk."""
+        running = {
+            spec["Name"]: homes.list_data(spec, homes.Kind.DISK)
+            for spec in (service["Spec"] for service in services)
+            if not disk.is_paused(spec)
+        }
+        gained = set()
+        for name, volumes in self._services.items():
+            gained |= set(volumes) - set(running.get(name, ()))
+        return gained
 
-        Then this one must stay stopped: two databases would destroy their files.
+    def _must_stop(
+        self,
+        service: ApiObject,
+        facts: copies.Facts,
+        copied: Mapping[str, str],
+    ) -> bool:
+        """True if a service stops although the disk stays where it is."""
+        spec = service["Spec"]
+        volumes = set(_list_volumes(spec))
+        if not disk.follows(spec) or volumes & copied.keys():
+            return True
+        given_up = volumes - set(self._services.get(spec["Name"], ()))
+        return bool(given_up & self._list_gained(facts.services))
+
+    def _gives_up(self, service: ApiObject) -> bool:
+        """True if a service leaves a volume to others, as after a renaming.
+
+        Then it must not start again as it is: two databases would destroy their files.
         """
         spec = service["Spec"]
-        if spec["Name"] in self._services:
-            return False
-        return not self._volumes.isdisjoint(disk.list_volumes(spec))
+        given_up = set(_list_volumes(spec)) - set(self._services.get(spec["Name"], ()))
+        return not given_up.isdisjoint(self._volumes)
 
     async def _list_waiting(self) -> list[ApiObject]:
-        """List the services that wait for the disk, also since an earlier run."""
-        users = await self._list_users()
-        return [
-            service
-            for service in users
-            if disk.is_paused(service["Spec"]) and not self._is_replaced(service)
-        ]
+        """List the paused services that can start on the disk, also since an earlier run.
+
+        The others get their new spec from their own resource.
+        """
+        services = []
+        for service in await self._list_users():
+            spec = service["Spec"]
+            if not disk.is_paused(spec) or self._gives_up(service):
+                continue
+            on_hosts = homes.list_data(spec, homes.Kind.HOST)
+            volumes = {data for data in on_hosts if not data.startswith("/")}
+            if disk.follows(spec) or volumes <= self._volumes & {*disk.list_volumes(spec)}:
+                services.append(service)
+        return services
 
     async def _refuse_strangers(
         self,
+        facts: copies.Facts,
         users: Sequence[ApiObject],
         route: Sequence[str],
     ) -> None:
-        """Refuse to take a volume from a container that `up` does not stop.
-
-        Somebody may have started one by hand.
-        """
-        nodes = await self._client.request("GET", "/nodes")
-        hosts = [read_hostname(node) for node in nodes if constraints.is_ready(node)]
-        present = [read_hostname(node) for node in nodes if disk.is_on(node)]
-        # Swarm names the container of a task after its service.
-        ours = tuple(f"{service['Spec']['Name']}." for service in users)
-
-        for host in hosts:
-            if host not in present and host not in route:
-                continue
+        """Refuse to take a volume from a container that `up` does not stop."""
+        for host in sorted(facts.places.keys() & {*facts.disk_hosts, *route}):
             on_host = HostDisk(self._client, host)
             containers = []
-            # Managers need some seconds to notice that a host is lost.
-            with contextlib.suppress(HostUnreachable):
-                if host in route:
-                    containers += await on_host.list_local_users(self._volumes)
-                if route != [host]:
-                    containers += await on_host.list_users()
-            strangers = [name for name in containers if not name.startswith(ours)]
-            if strangers:
-                raise kit.ResourceError(
-                    "The volumes cannot move while other containers use them; "
-                    f"remove {', '.join(strangers)} on host '{host}' first."
-                )
+            if host in route:
+                containers += await on_host.list_local_users(self._volumes)
+            if route != [host]:
+                containers += await on_host.list_users()
+            disk_services.refuse_strangers(containers, users, host)
 
-    async def _bring(self, host: str) -> bool:
-        """Attach the disk to a host, and mount it there.
-
-        Return False if it must be unmounted to grow.
-        """
+    async def _bring(self, host: str) -> None:
+        """Attach the disk to a host, and mount it there with its full size."""
         wanted = self._make_machine_id(host)
         present = await self._disk.find_machine()
-        if present.lower() != wanted.lower():
+        is_there = present.lower() == wanted.lower()
+        # After a failed attachment, Azure names the machine too. The label comes later.
+        is_proven = is_there and host in await self._list_labelled()
+        if not is_proven and not await self._disk.is_attached(wanted):
             self._context.progress(f"moving the disk to {host}")
             await self._label("")
-            if present:
+            if present and not is_there:
                 await self._release(present)
+            # If the disk was taken from this host by force, the mount is still there.
+            await self._unmount(host)
             await self._disk.attach(wanted)
-        return await HostDisk(self._client, host).mount()
+
+        on_host = HostDisk(self._client, host)
+        if not await on_host.mount(self._inputs["sizeGib"]):
+            # The file system can grow only while it is unmounted.
+            users = await self._list_users()
+            await disk_services.stop(self._client, self._context, users)
+            await self._unmount(host)
+            await on_host.mount(self._inputs["sizeGib"])
+
+    async def _list_labelled(self) -> list[str]:
+        nodes = await self._client.request("GET", "/nodes")
+        return [read_hostname(node) for node in nodes if disk.is_on(node)]
 
     def _make_machine_id(self, host: str) -> str:
-        folder, _, _ = self._inputs["machineId"].rpartition("/")
-        return f"{folder}/{host}"
+        if machine_id := self._inputs.get("machineId"):
+            return f"{machine_id.rpartition('/')[0]}/{host}"
+        group = snapshots.get_group(self._inputs["diskId"])
+        return f"{group}/providers/Microsoft.Compute/virtualMachines/{host}"
 
     async def _release(self, machine_id: str) -> None:
         """Take the disk from a machine.
@@ -283,9 +344,13 @@ class DiskMove:
         """
         host = machine_id.rpartition("/")[2]
         nodes = await self._client.request("GET", "/nodes")
-        # The hosts of another stack may have the same names.
+        # The hosts of another stack may have the same names. The swarm may have
+        # forgotten a host that hangs, and know only its successor.
         is_in_group = machine_id.lower() == self._make_machine_id(host).lower()
-        if not is_in_group or not _list_named(nodes, host):
+        known = [*map(read_hostname, nodes), self._state.get("host", "")]
+        logical_names = map(host_names.strip_generation, known)
+        is_ours = host_names.matches_any(host_names.strip_generation(host), logical_names)
+        if not is_in_group or not is_ours:
             raise kit.ResourceError(
                 "The disk must be free, or on a host of the swarm; "
                 f"it is attached to {machine_id}."
@@ -298,8 +363,9 @@ class DiskMove:
             if any(constraints.is_ready(node) for node in _list_named(nodes, host)):
                 raise
             self._context.progress(f"stopping {host}, which does not answer")
-            await self._disk.stop(machine_id)
-        await self._disk.detach(machine_id)
+            await self._disk.seize(machine_id)
+        else:
+            await self._disk.detach(machine_id)
 
     async def _unmount(self, host: str) -> None:
         """Wait until no container of a host uses the disk, and unmount it."""
@@ -318,16 +384,39 @@ class DiskMove:
         )
         await on_host.release()
 
-    async def _take(self, host: str, names: Sequence[str]) -> None:
-        """Copy volumes to the disk from the host that has it now."""
-        self._context.progress(f"putting {', '.join(names) or 'nothing'} on the disk")
-        left = await HostDisk(self._client, host).take(names)
+    async def _take(self, host: str, uncopied: dict[str, str]) -> None:
+        """Copy volumes to the disk from the host that has it now, and strike them off.
+
+        The last host also gets a folder for every other volume.
+        """
+        volumes = [volume for volume in uncopied if uncopied[volume] == host]
+        if volumes:
+            # Only now may the disk tell what it holds.
+            facts = await self._judge(warn=lambda _text: None)
+            self._context.progress(f"putting {', '.join(volumes)} on the disk")
+            former = await HostDisk(self._client, host).take(volumes)
+            for volume in volumes:
+                del uncopied[volume]
+                if volume in former:
+                    self._tell_kept(volume, data_loss.DISK, former[volume])
+                for other in set(facts.list_seen("host", volume)) - {host}:
+                    await self._set_aside(other, [volume])
+
+        if host == self._host:
+            others = sorted(self._volumes - uncopied.keys())
+            await self._set_aside(host, others)
+            await HostDisk(self._client, host).take(others)
+
+    async def _set_aside(self, host: str, volumes: Sequence[str]) -> None:
+        left = await HostDisk(self._client, host).set_aside(volumes)
         for volume, kept in left.items():
-            self._context.warn(
-                f"Volume '{volume}' is on the disk already, "
-                f"so what {host} had is not copied; "
-                f"it is in volume '{kept}' there, until the host is replaced."
-            )
+            self._tell_kept(volume, host, kept)
+
+    def _tell_kept(self, volume: str, place: str, kept: str) -> None:
+        self._context.warn(
+            f"Volume '{volume}' goes on without the files that were on {place}; "
+            f"they stay there, in '{kept}'."
+        )
 
     async def _label(self, host: str) -> None:
         """Let the disk's services run on this host only; on none if it is empty."""
@@ -341,6 +430,10 @@ class DiskMove:
             if disk.is_on(node) is not wanted:
                 alter = functools.partial(disk.set_label, wanted=wanted)
                 await self._client.change(f"/nodes/{node['ID']}", alter)
+
+
+def _list_volumes(spec: ApiObject) -> list[str]:
+    return homes.list_data(spec, homes.Kind.DISK, homes.Kind.HOST)
 
 
 def _list_named(nodes: Sequence[ApiObject], host: str) -> list[ApiObject]:

@@ -1,13 +1,13 @@
 """Stops the services on the disk with the volumes, and starts them again.
 
-A stopped service has a constraint that no node satisfies. So the swarm itself knows
-what an interrupted run has left.
+The pause is part of a service's spec (`disk.pause`). So the swarm itself knows what an
+interrupted run has left.
 """
 
 from collections.abc import Iterable, Sequence
 from typing import Any
 
-from azure_swarm.engine_api import ApiObject, automation, disk
+from azure_swarm.engine_api import ApiObject, automation, constraints, disk, homes
 from azure_swarm.providers import kit
 from azure_swarm.providers.swarm.services import changes, convergence, judgement
 from azure_swarm.providers.swarm.transport import waiting
@@ -26,7 +26,7 @@ async def list_unfinished(
     for service in services:
         live, tasks, nodes = await convergence.read_service(client, service["ID"])
         if judgement.list_alive(tasks, nodes) or not judgement.runs_once(live, tasks):
-            unfinished.append(service)
+            unfinished.append(live)
     return unfinished
 
 
@@ -48,7 +48,9 @@ async def stop(
         return
     context.progress(f"waiting for {name(services)} to stop")
     for service in services:
-        await client.change(f"/services/{service['ID']}", disk.pause)
+        # After another write, swarm would no longer list a task that is still stopping.
+        if not disk.is_paused(service["Spec"]):
+            await client.change(f"/services/{service['ID']}", disk.pause)
 
     async def probe(waiter: waiting.Waiter) -> bool | None:
         ids = [service["ID"] for service in services]
@@ -63,6 +65,24 @@ async def stop(
         probe,
         seconds=context.timeout or STOP_SECONDS,
     )
+
+
+def refuse_strangers(
+    containers: Iterable[str],
+    services: Iterable[ApiObject],
+    host: str,
+) -> None:
+    """Raise a `ResourceError` for a container that does not stop with these services.
+
+    Somebody may have started one by hand.
+    """
+    # Swarm names the container of a task after its service.
+    ours = tuple(f"{service['Spec']['Name']}." for service in services)
+    if strangers := [found for found in containers if not found.startswith(ours)]:
+        raise kit.ResourceError(
+            "The volumes cannot change while other containers use them; "
+            f"remove {', '.join(strangers)} on host '{host}' first."
+        )
 
 
 async def _wait_for_job(
@@ -122,7 +142,12 @@ async def start(
         return
     context.progress(f"waiting for {name(paused)} to start")
     for service in paused:
-        await client.change(f"/services/{service['ID']}", _resume)
+        path = f"/services/{service['ID']}"
+        await client.change(path, _resume)
+        update = service["Spec"].get("UpdateConfig") or {}
+        if update.get("FailureAction") == "rollback":
+            # Swarm rolls back to the spec before the last write, which is the pause.
+            await client.change(path, _resume)
 
     async def probe(waiter: waiting.Waiter) -> bool | None:
         missing = [service for service in paused if not await _is_back(client, service)]
@@ -141,7 +166,15 @@ async def start(
 
 
 def _resume(spec: dict[str, Any]) -> None:
-    disk.follow(spec)
+    if not disk.is_paused(spec):
+        return
+    disk.resume(spec)
+    if not disk.follows(spec):
+        # Its own update comes later. Until then, it must suit the disk as it is.
+        disk.follow(spec)
+        constraints.pin(spec, "")
+        if "Replicated" in spec["Mode"] and not homes.can_follow_disk(spec):
+            spec["Mode"] = {"Replicated": {"Replicas": 1}}
     # The spec may again be that of a task that has ended, as in a drain. Then it would
     # be up to the restart policy whether another one starts.
     changes.force_update(spec)
@@ -149,14 +182,15 @@ def _resume(spec: dict[str, Any]) -> None:
 
 async def _is_back(client: SwarmClient, service: ApiObject) -> bool:
     """True if a service runs, or is not meant to go on running."""
-    tasks = await convergence.list_tasks(client, {"service": [service["ID"]]})
-    mode = service["Spec"]["Mode"].get("Replicated") or {}
-    if mode.get("Replicas") == 0 or judgement.runs_once(service, tasks):
+    live, tasks, nodes = await convergence.read_service(client, service["ID"])
+    mode = live["Spec"]["Mode"].get("Replicated") or {}
+    if mode.get("Replicas") == 0 or judgement.runs_once(live, tasks):
         return True
-    # On a host with another processor, it waits for the image that this `up` brings.
+    # It waits for the constraints, or the image for another processor, that this `up`
+    # brings.
+    if not any(judgement.suits(live, node) for node in nodes):
+        return True
     wanted = [task for task in tasks if task["DesiredState"] == "running"]
-    if "unsupported platform" in judgement.quote_errors(wanted):
-        return True
     return any(task["Status"]["State"] == "running" for task in wanted)
 
 

@@ -1,0 +1,141 @@
+"""What the disk and the hosts really hold. A host that is silent holds what it held."""
+
+import asyncio
+import contextlib
+import copy
+import dataclasses
+from collections.abc import Iterable, Mapping, Sequence
+
+from azure_swarm.engine_api import ApiObject, constraints, disk, homes
+from azure_swarm.engine_api.nodes import read_hostname
+from azure_swarm.providers.swarm.services import judgement
+from azure_swarm.providers.swarm.transport.hosts import HostUnreachable
+from azure_swarm.providers.swarm.transport.swarm_client import SwarmClient
+from azure_swarm.providers.swarm.volumes.host_disk import HostDisk
+
+
+@dataclasses.dataclass(frozen=True)
+class Facts:
+    """The swarm, and what its hosts have said of some volumes."""
+
+    services: Sequence[ApiObject]
+    tasks: Sequence[ApiObject]
+    nodes: Sequence[ApiObject]
+    silent: frozenset[str] = frozenset()
+    """The hosts that are down, or did not answer."""
+    leaving: frozenset[str] = frozenset()
+    """The hosts that this run deletes."""
+    places: Mapping[str, set[tuple[str, str]]] = dataclasses.field(default_factory=dict)
+    """By host, the answer of `HostDisk.list_places`."""
+
+    def list_seen(self, place: str, volume: str) -> list[str]:
+        """List the hosts that have seen a volume in a place: host, disk or foreign."""
+        return [host for host, found in self.places.items() if (place, volume) in found]
+
+    def list_holders(self, data: str) -> list[str]:
+        """List the hosts that have files of a volume or folder on their own disks."""
+        held = self.list_users(data)
+        for task in self.tasks:
+            if _keeps_on_host({"TaskTemplate": task["Spec"]}, data):
+                held += self._list_hosts([task])
+        for spec in (service["Spec"] for service in self.services):
+            if disk.is_paused(spec) and _keeps_on_host(spec, data):
+                held += list_suitable(spec, self.nodes)
+        unseen = [host for host in held if host in self.silent]
+        return list(dict.fromkeys([*self.list_seen("host", data), *unseen]))
+
+    def list_users(self, data: str) -> list[str]:
+        """List the hosts on whose own disks services use a volume or folder."""
+        hosts = []
+        for service in self.services:
+            if _keeps_on_host(service["Spec"], data):
+                hosts += self.list_used(service)
+        return list(dict.fromkeys(hosts))
+
+    def list_used(self, service: ApiObject) -> list[str]:
+        """List the hosts where a service runs, or else where it ran last."""
+        own = [task for task in self.tasks if task["ServiceID"] == service["ID"]]
+        alive = self._list_hosts(judgement.list_alive(own, self.nodes))
+        if alive:
+            return alive
+        own.sort(key=lambda task: str(task["CreatedAt"]))
+        earlier = self._list_hosts(own)
+        # Swarm forgets the last tasks of a paused service.
+        if earlier and not disk.is_paused(service["Spec"]):
+            return earlier[-1:]
+        suitable = list_suitable(service["Spec"], self.nodes)
+        return suitable if len(suitable) == 1 else []
+
+    def _list_hosts(self, tasks: Iterable[ApiObject]) -> list[str]:
+        """List the hosts of the tasks that a node has accepted."""
+        hosts = {node["ID"]: read_hostname(node) for node in self.nodes}
+        return [
+            hosts[task["NodeID"]]
+            for task in tasks
+            if task.get("NodeID") in hosts and task["Status"]["State"] != "rejected"
+        ]
+
+    def is_followed(self, volume: str) -> bool:
+        """True if a service has a volume on the disk."""
+        return any(
+            volume in homes.list_data(service["Spec"], homes.Kind.DISK)
+            for service in self.services
+        )
+
+    def find_service(self, name: str) -> ApiObject | None:
+        """Return the service with a name."""
+        named = (item for item in self.services if item["Spec"]["Name"] == name)
+        return next(named, None)
+
+    @property
+    def disk_hosts(self) -> list[str]:
+        """The hosts that the managers take to have the disk."""
+        return [read_hostname(node) for node in self.nodes if disk.is_on(node)]
+
+
+def _keeps_on_host(spec: ApiObject, data: str) -> bool:
+    return data in homes.list_data(spec, homes.Kind.HOST)
+
+
+def list_suitable(spec: ApiObject, nodes: Sequence[ApiObject]) -> list[str]:
+    """List the hosts that could run a service, even if it is paused or they are silent."""
+    resumed = copy.deepcopy(dict(spec))
+    disk.resume(resumed)
+    suitable = [node for node in nodes if judgement.suits({"Spec": resumed}, node)]
+    return list(dict.fromkeys(map(read_hostname, suitable)))
+
+
+async def read_swarm(client: SwarmClient) -> Facts:
+    """Return what the managers know."""
+    services = await client.request("GET", "/services") or []
+    tasks = await client.request("GET", "/tasks") or []
+    nodes = await client.request("GET", "/nodes") or []
+    # A lost machine and its replacement have the same name.
+    ready = {read_hostname(node) for node in nodes if constraints.is_ready(node)}
+    silent = frozenset(map(read_hostname, nodes)) - ready
+    return Facts(services, tasks, nodes, silent, client.leaving)
+
+
+async def ask_hosts(
+    client: SwarmClient,
+    facts: Facts,
+    data: Iterable[str],
+    hosts: Iterable[str] | None = None,
+) -> Facts:
+    """Return the facts with what hosts, by default all, say of volumes.
+
+    Nobody is asked about a folder: files in it may be anybody's.
+    """
+    volumes = sorted({name for name in data if not name.startswith("/")})
+    if not volumes:
+        return facts
+    asked = set(map(read_hostname, facts.nodes) if hosts is None else hosts)
+    places = {}
+
+    async def ask(host: str) -> None:
+        with contextlib.suppress(HostUnreachable):
+            places[host] = await HostDisk(client, host).list_places(volumes)
+
+    await asyncio.gather(*map(ask, sorted(asked - facts.silent)))
+    silent = facts.silent | (asked - places.keys())
+    return dataclasses.replace(facts, silent=silent, places=dict(sorted(places.items())))

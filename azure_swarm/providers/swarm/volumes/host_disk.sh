@@ -1,0 +1,256 @@
+# The disk for volumes on a host. host_disk.py sets $folder and $lun_of_copy.
+# $1 is the verb, and $v is one volume at a time.
+unit=azure-swarm-volumes.service
+backup=/run/azure-swarm-backup
+verb=$1
+shift
+
+fail() {
+    echo "$1" >&2
+    exit 1
+}
+
+read_fact() { # VOLUME TEMPLATE
+    docker volume inspect --format "$2" "$1" 2>/dev/null
+}
+
+# Prints how Docker keeps a volume here: nothing if it has none, else plain, disk, bound
+# (to another folder of the host) or foreign.
+find_kind() {
+    template='{{.Driver}}{{len .Options}}{{with .Options}} {{.device}} ,{{.o}},{{end}}'
+    case $(read_fact "$1" "$template") in
+    local0) echo plain ;;
+    local?" $folder"/*) echo disk ;;
+    local?" /"*" "*,bind,* | local?" /"*" "*,rbind,*) echo bound ;;
+    *" "*) echo foreign ;;
+    local* | "") ;;
+    *) echo foreign ;;
+    esac
+}
+
+# Prints the folder of a volume that is on the host's own disk; nothing for any other.
+find_data() {
+    case $(find_kind "$1") in
+    plain) read_fact "$1" '{{.Mountpoint}}' ;;
+    bound) read_fact "$1" '{{.Options.device}}' ;;
+    esac
+}
+
+has_files() { # FOLDER
+    [ -n "$1" ] && [ -n "$(ls -A "$1" 2>/dev/null)" ]
+}
+
+require_disk() {
+    mountpoint -q "$folder" || fail "The disk is not mounted at $folder."
+}
+
+find_free() { # In KiB.
+    df -k --output=avail "$folder" | tail -n 1
+}
+
+# Sets $device, which appears some seconds after Azure has attached the disk. Images
+# without azure-vm-utils have no link for NVMe, where LUN 0 is namespace 2.
+await_device() { # LUN
+    end=$(($(date +%s) + 240))
+    while [ "$(date +%s)" -lt "$end" ]; do
+        for device in "/dev/disk/azure/data/by-lun/$1" "/dev/disk/azure/scsi1/lun$1"; do
+            if [ -b "$device" ]; then return; fi
+        done
+        for block in /sys/block/nvme*n*; do
+            device=/dev/${block##*/}
+            grep -qs 'MSFT NVMe Accelerator' "$block/device/model" || continue
+            if grep -qsx "$(($1 + 2))" "$block/nsid"; then return; fi
+        done
+        sleep 1
+    done
+    fail 'The disk does not appear as a device.'
+}
+
+# A disk tells its new size only when it is asked.
+await_size() { # GIB
+    controller=/sys/class/block/$(basename "$(readlink -f "$device")")/device
+    end=$(($(date +%s) + 50))
+    until [ "$(blockdev --getsize64 "$device")" -ge $(($1 << 30)) ]; do
+        [ "$(date +%s)" -lt "$end" ] || fail "The host does not see the disk's $1 GiB yet."
+        for rescan in "$controller/rescan" "$controller/rescan_controller"; do
+            if [ -w "$rescan" ]; then echo 1 >"$rescan"; fi
+        done
+        sleep 1
+    done
+}
+
+# True if the file system leaves more than 16 MiB of the device unused.
+is_small() {
+    used=$(dumpe2fs -h "$device" 2>/dev/null | awk '
+        /^Block (count|size):/ { size = size ? size * $3 : $3 }
+        END { printf "%.0f", size }')
+    [ $(($(blockdev --getsize64 "$device") - used)) -gt 16777216 ]
+}
+
+format_if_new() {
+    status=0
+    blkid -p "$device" >/dev/null || status=$?
+    # 2: it found nothing at all.
+    [ "$status" = 2 ] || return "$status"
+    if dumpe2fs -h -o superblock=32768 -o blocksize=4096 "$device" >/dev/null 2>&1; then
+        fail "The disk's file system is damaged; run 'sudo e2fsck $device' on this host."
+    fi
+    mkfs.ext4 -q "$device"
+}
+
+# Copies a folder beside a volume of the disk, whole or not at all.
+copy() { # FOLDER VOLUME
+    rm -rf "$folder/.$2"
+    # A full disk would stop all other services, too.
+    if [ "$(du -sk "$1" | cut -f1)" -ge "$(find_free)" ]; then
+        fail "Volume '$2' does not fit on the disk; raise storageDiskGib."
+    fi
+    if ! cp -a "$1/." "$folder/.$2" 2>/run/azure-swarm-copy.log; then
+        rm -rf "$folder/.$2"
+        fail "Volume '$2' is not copied: $(head -n 3 /run/azure-swarm-copy.log)"
+    fi
+    sync -f "$folder"
+}
+
+# Puts that copy in the place of the volume. Prints the new name of the former files.
+swap() { # VOLUME
+    if has_files "$folder/$1"; then
+        kept=$1.$(date +%Y%m%d%H%M%S)
+        mv -T "$folder/$1" "$folder/$kept"
+        echo "$kept"
+    fi
+    mv -T "$folder/.$1" "$folder/$1"
+    sync -f "$folder"
+}
+
+# Removes a volume of the host, since Docker ignores the options of one that exists.
+# Prints where its files stay.
+set_aside() { # VOLUME
+    data=$(find_data "$1")
+    [ -n "$data" ] || return 0
+    docker ps -aq --filter "volume=$1" --filter label=com.docker.swarm.task |
+        xargs -r docker rm >/dev/null
+    if has_files "$data"; then
+        kept=$data
+        if [ "$(find_kind "$1")" = plain ]; then
+            kept=$1.$(date +%Y%m%d%H%M%S)
+            docker volume create "$kept" >/dev/null
+            mv -T "$data" "$(find_data "$kept")"
+        fi
+        echo "$1 $kept"
+    fi
+    docker volume rm "$1" >/dev/null
+}
+
+# A step ends even if its caller is gone. The last run may still be copying.
+trap '' HUP
+exec 9>/run/lock/azure-swarm-volumes
+flock 9
+
+case $verb in
+list)
+    for v; do
+        if has_files "$(find_data "$v")"; then echo "host $v"; fi
+        if mountpoint -q "$folder" && has_files "$folder/$v"; then echo "disk $v"; fi
+        if [ "$(find_kind "$v")" = foreign ]; then echo "foreign $v"; fi
+    done
+    ;;
+measure)
+    total=0
+    for v; do total=$((total + $(du -sk "$(find_data "$v")" | cut -f1))); done
+    echo "$total"
+    ;;
+free)
+    if mountpoint -q "$folder"; then find_free; fi
+    ;;
+mount)
+    await_device 0
+    await_size "$1"
+    if ! command -v mkfs.ext4 >/dev/null; then
+        apt-get -q -o Acquire::Retries=5 -o DPkg::Lock::Timeout=300 update
+        DEBIAN_FRONTEND=noninteractive apt-get -q -y -o DPkg::Lock::Timeout=300 install e2fsprogs
+    fi >/dev/null
+    format_if_new
+    if is_small; then
+        if mountpoint -q "$folder"; then
+            # Some kernels let no one grow a file system that is mounted.
+            resize2fs "$device" >/dev/null 2>&1 || echo small
+            exit
+        fi
+        e2fsck -fp "$device" >/dev/null || [ $? = 1 ]
+        resize2fs "$device" >/dev/null 2>&1
+    fi
+    mkdir -p "$folder"
+    mountpoint -q "$folder" || mount -t ext4 "$device" "$folder"
+    # A boot does not wait for it: the disk may have left while the host was stopped.
+    # Devices of NVMe have no lasting names, and a restore's disk has the same UUID.
+    case $device in /dev/nvme*) device=/dev/disk/by-uuid/$(blkid -o value -s UUID "$device") ;; esac
+    cat >"/etc/systemd/system/$unit" <<UNIT
+[Unit]
+Description=The disk with the volumes
+[Service]
+Type=exec
+RemainAfterExit=yes
+ExecStart=/bin/sh -c 'until mountpoint -q $folder || mount -t ext4 $device $folder; do sleep 1; done'
+[Install]
+WantedBy=multi-user.target
+UNIT
+    systemctl daemon-reload
+    systemctl enable --quiet "$unit"
+    systemctl restart "$unit"
+    ;;
+take)
+    require_disk
+    # All copies come first, so that a failure leaves every volume where it was.
+    for v; do
+        data=$(find_data "$v")
+        if has_files "$data"; then copy "$data" "$v"; fi
+    done
+    for v; do
+        if has_files "$(find_data "$v")"; then
+            kept=$(swap "$v")
+            if [ -n "$kept" ]; then echo "$v $kept"; fi
+        fi
+        set_aside "$v" >/dev/null
+        mkdir -p "$folder/$v"
+    done
+    ;;
+set-aside)
+    for v; do set_aside "$v"; done
+    ;;
+fetch)
+    require_disk
+    await_device "$lun_of_copy"
+    mkdir -p "$backup"
+    trap 'umount "$backup"' EXIT
+    mount -t ext4 "$device" "$backup"
+    [ -d "$backup/$1" ] || fail "The backup has no volume '$1'."
+    copy "$backup/$1" "$1"
+    ;;
+# The lock is all that it waits for.
+wait) ;;
+swap)
+    swap "$1"
+    ;;
+users)
+    for v in ${*:-$(docker volume ls -q | xargs -r docker volume inspect \
+        --format '{{.Name}} {{.Options.device}}' 2>/dev/null | grep " $folder/" | cut -d' ' -f1)}; do
+        docker ps --filter "volume=$v" --format '{{.Names}}'
+    done
+    ;;
+# Docker removes no volume that a stopped container has, either.
+local-users)
+    for v; do
+        if [ -n "$(find_data "$v")" ]; then docker ps -a --filter "volume=$v" --format '{{.Names}}'; fi
+    done
+    ;;
+release)
+    systemctl disable --now --quiet "$unit" 2>/dev/null || true
+    if mountpoint -q "$folder"; then
+        # While a container sees the host's folders, `umount` writes nothing to the disk.
+        # A disk that somebody has detached takes no more writes.
+        sync -f "$folder" || [ ! -b "$(findmnt -no SOURCE "$folder")" ]
+        umount "$folder"
+    fi
+    ;;
+esac
