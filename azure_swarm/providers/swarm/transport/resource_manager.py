@@ -17,12 +17,15 @@ if TYPE_CHECKING:
 
 _API_VERSION = "2023-07-01"
 _OPERATION_SECONDS = 600
+_OPERATION = "Azure-AsyncOperation"
+POLL_SECONDS = 5
+"""How long to wait between two reads, unless Azure says so: it allows 12 a minute."""
 _GONE = 404
 _UNAUTHORIZED = 401
 
 
 class RequestRefused(kit.ResourceError):
-    """Azure refused a request; `status` is the HTTP status, 0 if there was no answer."""
+    """Azure refused or failed a request; `status` is that of HTTP, 0 without an answer."""
 
     def __init__(self, status: int, message: str) -> None:
         super().__init__(f"Azure Resource Manager: {' '.join(message.split())}")
@@ -54,22 +57,52 @@ class ResourceManager:
         Raises `RequestRefused`.
         """
         url = f"{path}?api-version={version}"
-        async with asyncio.timeout(_OPERATION_SECONDS):
+        try:
+            async with asyncio.timeout(_OPERATION_SECONDS):
+                return await self._complete(method, url, body)
+        except TimeoutError as error:
+            raise RequestRefused(
+                0,
+                f"{method} {path} has not ended after {_OPERATION_SECONDS} s; "
+                "repeat the command.",
+            ) from error
+
+    async def _complete(
+        self,
+        method: str,
+        url: str,
+        body: kit.Plain | None,
+    ) -> kit.Plain:
+        """Send a request, and follow the headers of its answer to the result."""
+        status, headers, answer = await asyncio.to_thread(self._ask, method, url, body)
+        seconds = float(headers.get("Retry-After", 1))
+        # The roles of older releases may not read the operations of a registry's tokens.
+        if _OPERATION in headers and "/microsoft.compute/" in url.lower():
+            await self._wait_for_operation(url.partition("?")[0], headers)
+            seconds = 0
+        while status == 202 and "Location" in headers:
+            await asyncio.sleep(seconds)
             status, headers, answer = await asyncio.to_thread(
                 self._ask,
-                method,
-                url,
-                body,
+                "GET",
+                headers["Location"],
             )
-            while status == 202 and "Location" in headers:
-                seconds = float(headers.get("Retry-After", 1))
-                await asyncio.sleep(seconds)
-                status, headers, answer = await asyncio.to_thread(
-                    self._ask,
-                    "GET",
-                    headers["Location"],
-                )
+            seconds = float(headers.get("Retry-After", 1))
         return answer
+
+    async def _wait_for_operation(self, path: str, headers: Any) -> None:
+        """Wait for the operation that an answer names. Only that knows why it fails."""
+        address = headers[_OPERATION]
+        while True:
+            await asyncio.sleep(float(headers.get("Retry-After", POLL_SECONDS)))
+            status, headers, found = await asyncio.to_thread(self._ask, "GET", address)
+            if found["status"] == "Succeeded":
+                return
+            if found["status"] in ("Failed", "Canceled"):
+                error = found.get("error") or {}
+                code = error.get("code", found["status"])
+                reason = error.get("message", "Azure names no reason.")
+                raise RequestRefused(status, f"{path} failed with {code}: {reason}")
 
     async def list_all(self, path: str, *, version: str) -> list[kit.Plain]:
         """List resources, from all pages; none if their resource group does not exist.
