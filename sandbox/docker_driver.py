@@ -303,6 +303,14 @@ class DockerDriver:
         wait = f"timeout {_START_SECONDS} sh -c 'until {ready}; do sleep 0.1; done'"
         await self._engine.execute(name, wait)
 
+    async def prepare_boot(self, record: Record) -> None:
+        """Let a stopped machine boot with the disks that it has by now."""
+        name = self._name(record)
+        container = await self._engine.find(f"/containers/{name}/json")
+        script = Topology(self._store.list_all()).script_of(record)
+        if container and script and not container["State"]["Running"]:
+            await self._engine.put_files(name, {machines.FILTER: script.encode()})
+
     async def exists(self, record: Record) -> bool:
         """True if the network or machine exists, or the registry is running."""
         name = self._name(record)
@@ -404,7 +412,7 @@ class DockerDriver:
     async def _update(self, record: Record, script: str) -> None:
         """Run a script in the container of a resource, if that is running."""
         container = await self._engine.find_running(self._name(record))
-        if container is not None:
+        if container is not None and not container["State"].get("Paused"):
             # A container that ends meanwhile, as in a deletion, needs no update.
             with contextlib.suppress(ContainerEnded):
                 await self._apply(container, script)

@@ -47,6 +47,9 @@ class Driver(Protocol):
     async def stop_machines(self, ids: Iterable[str]) -> None:
         """Shut machines down."""
 
+    async def prepare_boot(self, record: Record) -> None:
+        """Let a stopped machine boot with the disks that it has by now."""
+
     async def exists(self, record: Record) -> bool:
         """True if the resource's network or machine exists, or its server runs."""
 
@@ -89,6 +92,9 @@ class NullDriver:
         return
 
     async def stop_machines(self, ids: Iterable[str]) -> None:
+        return
+
+    async def prepare_boot(self, record: Record) -> None:
         return
 
     async def exists(self, record: Record) -> bool:

@@ -11,23 +11,23 @@ import re
 import ssl
 import threading
 import urllib.parse
-from collections.abc import Coroutine, Iterable, Mapping
+from collections.abc import Awaitable, Iterable, Mapping
 from typing import Any, TypeVar
 
 from azure_swarm.providers import kit
 from sandbox import arm, certificates
-from sandbox.home import Home, write_private
+from sandbox.home import SUBSCRIPTION, Home, write_private
 from sandbox.store import Record
-from sandbox.types.disks import Disk, Snapshot
+from sandbox.types.disks import Disk, OperationFailed, Snapshot
 from sandbox.types.dns import RecordSet
 from sandbox.types.management import ResourceGroup
 from sandbox.types.storage import Token
 
-_T = TypeVar("_T")
 _LOGIN = re.compile(
     r"/[^/]+(/v2\.0/\.well-known/openid-configuration|/oauth2/v2\.0/token)"
 )
 _BEARER = "sandbox"
+_OPERATIONS = "/providers/Microsoft.Compute/locations/sandbox/operations"
 _Type = TypeVar("_Type", bound=arm.ArmType)
 # The types that clients list, read, create and delete, by the end of their list's path.
 _COLLECTIONS: Mapping[str, type[arm.ArmType]] = {
@@ -59,7 +59,7 @@ class Endpoint(http.server.ThreadingHTTPServer):
         super().__init__(place.arm_address, _Handler)
         address, port = place.arm_address
         self.url = f"https://{address}:{port}"
-        self._types = {type(covered): covered for covered in types}
+        self._resources = Resources(self.url, types)
         self._loop = asyncio.get_running_loop()
 
         context = ssl.SSLContext(ssl.PROTOCOL_TLS_SERVER)
@@ -107,16 +107,28 @@ class Endpoint(http.server.ThreadingHTTPServer):
         if login != f"Bearer {_BEARER}":
             text = "The request has no valid login."
             return 401, {}, _describe_error("AuthenticationFailed", text)
+        answering = self._resources.answer(method, target, json.loads(body or b"{}"))
+        return asyncio.run_coroutine_threadsafe(answering, self._loop).result()
+
+
+class Resources:
+    """Answers the requests of a client that has logged in. It needs no server."""
+
+    def __init__(self, url: str, types: Iterable[kit.ResourceType]) -> None:
+        self._url = url
+        self._types = {type(covered): covered for covered in types}
+
+    async def answer(self, method: str, target: str, body: kit.Plain) -> _Answer:
+        """Return status, headers and content of the answer to a request."""
         try:
-            return self._manage(method, target, json.loads(body or b"{}"))
+            return await self._manage(method, target, body)
         except arm.ArmError as error:
             return error.status, {}, _describe_error(error.code, error.message)
         except kit.ResourceError as error:
             # Not 500, which a client would repeat in silence.
             return 409, {}, _describe_error("SandboxFailure", str(error))
 
-    def _manage(self, method: str, target: str, body: kit.Plain) -> _Answer:
-        """Answer a request about resources, from a client that has logged in."""
+    async def _manage(self, method: str, target: str, body: kit.Plain) -> _Answer:
         url = urllib.parse.urlsplit(target)
         arm.authorize(method, url.path)
         parent, _, last = url.path.rpartition("/")
@@ -127,26 +139,31 @@ class Endpoint(http.server.ThreadingHTTPServer):
             # The operation runs when the client asks for its result. So no process has
             # to remember it.
             query = urllib.parse.urlencode(body)
-            result = f"{self.url}{parent}/operationStatuses/{last}-0?{query}"
+            result = f"{self._url}{parent}/operationStatuses/{last}-0?{query}"
             return 202, {"Location": result, "Retry-After": "0"}, {}
 
         if parent.endswith("/operationStatuses"):
             asked = dict(urllib.parse.parse_qsl(url.query))
             generation = tokens.generate_password(asked["tokenId"], asked["name"])
-            return 200, {}, self._run(generation)
+            return 200, {}, await generation
+
+        if parent.endswith(_OPERATIONS):
+            error = dict(urllib.parse.parse_qsl(url.query))
+            if error:
+                return 200, {}, {"status": "Failed", "error": error}
+            return 200, {}, {"status": "Succeeded"}
 
         if last == "deallocate":
-            self._run(disks.stop_machine(parent))
-            return 200, {}, {}
+            return 202, await self._operate(disks.stop_machine(parent)), {}
 
         if parent.endswith("/virtualMachines"):
-            machine = disks.require(url.path)
-            if method == "PATCH":
-                wanted = body["properties"]["storageProfile"]["dataDisks"]
-                self._run(disks.change_machine(machine.id, wanted))
-            storage = {"dataDisks": disks.list_of_machine(machine.id)}
-            properties = {"provisioningState": "Succeeded", "storageProfile": storage}
-            return 200, {}, {"properties": properties}
+            if method != "PATCH":
+                return 200, {}, {"properties": disks.describe_machine(url.path)}
+            wanted = body["properties"]["storageProfile"]["dataDisks"]
+            headers = await self._operate(disks.change_machine(url.path, wanted))
+            properties = disks.describe_machine(url.path)
+            properties["provisioningState"] = "Updating"
+            return 200, headers, {"properties": properties}
 
         for ending, kind in _COLLECTIONS.items():
             if url.path.endswith(ending):
@@ -160,22 +177,36 @@ class Endpoint(http.server.ThreadingHTTPServer):
                 return 200, {}, {"value": listed}
             if parent.endswith(ending):
                 type_ = self._find(kind)
-                return 200, {}, self._change(type_, method, url.path, body)
+                return 200, {}, await self._change(type_, method, url.path, body)
 
         # Every other path names a token of a registry.
         token = tokens.require(url.path)
         if method == "PATCH":
             inputs = {**token.inputs, **body["properties"]}
-            self._run(tokens.put(token.id, inputs))
-        described = self._run(tokens.get(token.id))
+            await tokens.put(token.id, inputs)
+        described = await tokens.get(token.id)
         return 200, {}, {"id": token.id, "name": token.name, "properties": described}
+
+    async def _operate(self, operation: Awaitable[None]) -> dict[str, str]:
+        """Run an operation on a machine, and return the headers that lead to its result.
+
+        The address contains the result, so no process has to remember it.
+        """
+        query = ""
+        try:
+            await operation
+        except OperationFailed as error:
+            reason = {"code": error.code, "message": error.message}
+            query = urllib.parse.urlencode(reason)
+        address = f"{self._url}/subscriptions/{SUBSCRIPTION}{_OPERATIONS}/0?{query}"
+        return {"Azure-AsyncOperation": address, "Retry-After": "0"}
 
     def _find(self, kind: type[_Type]) -> _Type:
         found = self._types[kind]
         assert isinstance(found, kind)
         return found
 
-    def _change(
+    async def _change(
         self,
         type_: arm.ArmType,
         method: str,
@@ -184,17 +215,14 @@ class Endpoint(http.server.ThreadingHTTPServer):
     ) -> kit.Plain:
         """Create, delete or read a resource."""
         if method == "DELETE":
-            self._run(type_.remove(path))
+            await type_.remove(path)
             return {}
         if method == "PUT":
             # azure-native's inputs are flat: it has no key `properties`.
             inputs = {key: value for key, value in body.items() if key != "properties"}
             inputs.update(body.get("properties", {}))
-            self._run(type_.put(path, inputs))
+            await type_.put(path, inputs)
         return _describe(type_, type_.require(path))
-
-    def _run(self, operation: Coroutine[Any, Any, _T]) -> _T:
-        return asyncio.run_coroutine_threadsafe(operation, self._loop).result()
 
 
 class _Handler(http.server.BaseHTTPRequestHandler):

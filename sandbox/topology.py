@@ -98,6 +98,7 @@ class Topology:
             disk.facts["lun"]: (disk.facts["file"], disk.facts["gib"])
             for disk in all_disks
             if disk.facts.get("machine", "").lower() == machine.id.lower()
+            and not disk.facts.get("lacksDevice")
         }
         return script + disks.render_attachments(attached)
 

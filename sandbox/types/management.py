@@ -19,6 +19,16 @@ class ResourceGroup(arm.ArmType):
     path = arm.GROUP_PATH
     inputs = arm.tracked_resource("resourceGroupName")
 
+    def validate(self, record: Record, inputs: kit.Plain, old: Record | None) -> None:
+        if old is not None and old.inputs["location"] != inputs["location"]:
+            # As in https://github.com/Azure/azure-cli/issues/22242.
+            raise arm.ArmError(
+                409,
+                "InvalidResourceGroupLocation",
+                f"Invalid resource group location '{inputs['location']}'. The Resource "
+                f"group already exists in location '{old.inputs['location']}'.",
+            )
+
     async def deprovision(self, record: Record) -> None:
         """Remove everything in the group. Subnets go last: machines are on them."""
         members = [
