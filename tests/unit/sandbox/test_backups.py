@@ -27,6 +27,7 @@ from tools.operate.stack import state
 _PLACED = {"resourceGroupName": "azure-swarm-prod-net", "location": "westeurope"}
 _GROUP = f"/subscriptions/{home.SUBSCRIPTION}/resourceGroups/azure-swarm-prod-net"
 _DISK = f"{_GROUP}/providers/Microsoft.Compute/disks/volumes"
+_TAGS = {"costCenter": "42"}
 _PLACE = {
     "diskId": _DISK,
     "host": "worker-0-a",
@@ -48,6 +49,7 @@ def sandbox(tmp_path, monkeypatch):
         "diskSizeGB": 2,
         "creationData": {"createOption": "Empty"},
         "sku": {"name": "Premium_ZRS"},
+        "tags": _TAGS,
     }
     sandbox.create("Disk", {**_PLACED, "diskName": "volumes", **empty})
     return sandbox
@@ -176,6 +178,36 @@ def test_a_disk_from_a_backup_can_go_where_the_present_one_can(sandbox, stack, c
         return await restored.explain_zone("2")
 
     assert ask(copy) == ""
+
+
+def test_what_is_made_from_the_disk_has_its_tags(sandbox, stack, capsys):
+    (taken,) = run(capsys, backup.run, stack, Cloud.SANDBOX, "")
+    restored = f"{_DISK}-restore"
+
+    ask(
+        lambda manager: ManagedDisk(manager, restored).create_from(
+            taken["id"], ManagedDisk(manager, _DISK)
+        )
+    )
+
+    made = (f"{_GROUP}-backups", taken["id"], restored)
+    tags = [sandbox.types["Disk"].require(one).inputs.get("tags") for one in made]
+    assert tags == [_TAGS] * 3
+
+
+def test_the_group_of_the_backups_keeps_its_region_and_tags(sandbox, stack, capsys):
+    inputs = {
+        "resourceGroupName": "azure-swarm-prod-net-backups",
+        "location": "northeurope",
+        "tags": {"owner": "audit"},
+    }
+    group = sandbox.create("ResourceGroup", inputs)
+    with pytest.raises(arm.ArmError, match="InvalidResourceGroupLocation"):
+        sandbox.update("ResourceGroup", group.id, {**inputs, "location": "westeurope"})
+
+    run(capsys, backup.run, stack, Cloud.SANDBOX, "")
+
+    assert sandbox.types["ResourceGroup"].require(group.id).inputs == inputs
 
 
 def test_a_disk_is_not_smaller_than_its_source(sandbox):

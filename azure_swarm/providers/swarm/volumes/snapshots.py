@@ -68,9 +68,15 @@ async def back_up(
 ) -> Snapshot:
     """Take a backup, and delete all but the newest `keep`."""
     group_id = make_backup_group(get_group(disk_id))
-    found = await managed_disk.ManagedDisk(azure, disk_id).read()
-    body = {"location": found["location"]}
-    await azure.send("PUT", group_id, body, version=_GROUPS_VERSION)
+    try:
+        await azure.send("GET", group_id, version=_GROUPS_VERSION)
+    except resource_manager.RequestRefused as error:
+        if not error.is_gone:
+            raise
+        # Only now: an existing group may have another region, and tags of its own.
+        found = await managed_disk.ManagedDisk(azure, disk_id).read()
+        body = managed_disk.get_place(found)
+        await azure.send("PUT", group_id, body, version=_GROUPS_VERSION)
     return await _take(azure, disk_id, group_id, stack, keep)
 
 
@@ -134,7 +140,7 @@ class Precaution:
                     _BEFORE_UP,
                     _KEPT_BEFORE_UP,
                 )
-            except (kit.ResourceError, TimeoutError) as error:
+            except kit.ResourceError as error:
                 context.warn(
                     f"The update goes on without a snapshot of the volumes. {error}"
                 )
