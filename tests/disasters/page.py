@@ -6,6 +6,7 @@ import re
 from tests import checkout
 
 FILE = checkout.ROOT / "docs/disasters.md"
+_FIGURES = re.compile(r"^\| ([^|]+) \| (\d[\d |]*)$", re.MULTILINE)
 
 
 @dataclasses.dataclass(frozen=True)
@@ -22,14 +23,14 @@ class Row:
 
 
 def write(row: Row) -> None:
-    """Put new figures into the row of a disaster."""
+    """Put new figures into the row of a disaster. A new one goes below the others."""
     figures = " | ".join(f"{figure:.0f}" for figure in dataclasses.astuple(row)[1:])
-    start = f"| {row.disaster} |"
-    text, count = re.subn(
-        rf"^{re.escape(start)} \d.*$",
-        f"{start} {figures} |",
-        FILE.read_text(),
-        flags=re.MULTILINE,
-    )
-    assert count == 1, f"{FILE} has {count} rows for {row.disaster!r}"
+    line = f"| {row.disaster} | {figures} |"
+    text = FILE.read_text()
+    old = dict(_FIGURES.findall(text))
+    if row.disaster in old:
+        text = text.replace(f"| {row.disaster} | {old[row.disaster]}", line)
+    else:
+        *_, last = _FIGURES.finditer(text)
+        text = f"{text[: last.end()]}\n{line}{text[last.end() :]}"
     FILE.write_text(text)

@@ -4,10 +4,40 @@ Each is met as that page says.
 """
 
 from azure_swarm.engine_api import disk
+from sandbox import store, topology
+from sandbox.types import disks
+from tests import waiting
 from tests.day_two import runbooks
 from tests.e2e import environment, mishaps
 
 VOLUME = "ledger_data"
+_OTHER = {"worker-0": "worker-1", "worker-1": "worker-0"}
+
+
+def find_machine(env):
+    """Return the name of the machine that runs the database."""
+    return env.tasks("ledger_db")[0]["Node"]
+
+
+def get_host(machine):
+    return machine.rpartition("-")[0]
+
+
+def set_fault(env, token, name, fault):
+    """Let Azure fail for the only resource of a type whose name begins so."""
+    records = store.Store(env.state / "resources.json")
+    (record,) = (one for one in records.list_of(token) if one.name.startswith(name))
+    disks.set_fault(records, record.id, fault)
+
+
+def wait_until_down(env, machine):
+    """Wait until the managers miss a machine, as they do before a person notices."""
+
+    def is_down():
+        nodes = env.swarm("node", "ls")
+        return machine in [one["Hostname"] for one in nodes if one["Status"] == "Down"]
+
+    waiting.wait_for(is_down, 120, f"{machine} is down")
 
 
 def test_every_worker_is_replaced(ledger):
@@ -102,3 +132,48 @@ def test_a_new_environment_begins_with_a_snapshot(ledger):
         env.pulumi("stack", "init")
         env.configure(storageSource=newest["id"], protect=True, lock=True)
         env.make("up")
+
+
+def test_an_attachment_fails(ledger):
+    env = ledger.env
+    other = _OTHER[get_host(find_machine(env))]
+    env.configure(storageHost=other)
+    set_fault(env, topology.DISK, "", disks.Fault.ATTACHMENT)
+
+    with ledger.survives("an attachment of the disk failed"):
+        assert "AcquireDiskLeaseFailed" in env.make("up", check=False)
+        env.make("up")
+
+    assert get_host(find_machine(env)) == other
+
+
+def test_the_host_with_the_data_hangs(ledger):
+    env = ledger.env
+    machine = find_machine(env)
+    container = f"{env.prefix}-{machine}"
+    setting = f"hostSizes.{get_host(machine)}"
+
+    with ledger.survives("the host with the data hung"):
+        environment.docker("pause", container)
+        wait_until_down(env, machine)
+        env.pulumi("config", "set", "--path", setting, "Standard_D4s_v5")
+        env.make("up")
+
+    assert container not in env.containers()
+    assert get_host(find_machine(env)) == get_host(machine)
+
+
+def test_the_zone_with_the_data_is_lost(ledger):
+    """The zone stays down, so this is the last disaster."""
+    env = ledger.env
+    machine = find_machine(env)
+    other = _OTHER[get_host(machine)]
+
+    with ledger.survives("the zone of the host with the data lost"):
+        set_fault(env, topology.MACHINE, machine, disks.Fault.ZONE)
+        environment.docker("kill", f"{env.prefix}-{machine}")
+        wait_until_down(env, machine)
+        env.configure(storageHost=other)
+        env.make("up")
+
+    assert get_host(find_machine(env)) == other
