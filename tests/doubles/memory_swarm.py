@@ -15,7 +15,7 @@ from typing import Any
 
 from azure_swarm.engine_api import disk
 from azure_swarm.providers.swarm.transport.hosts import CONNECT_SECONDS, HostUnreachable
-from tests.doubles import memory_engine, memory_services, virtual_time
+from tests.doubles import memory_engine, memory_services, memory_volumes, virtual_time
 
 # What the API does not show of a node.
 _HIDDEN = ("silence", "returning", "joining", "consensus")
@@ -40,6 +40,9 @@ class Machine:
     swarm: "Swarm | None" = None
     containers: dict[str, Any] = dataclasses.field(default_factory=dict)
     """What the engine says of its containers, by id."""
+    files: memory_volumes.Files = dataclasses.field(
+        default_factory=memory_volumes.Files
+    )
     journal: str = ""
     leaving_since: float | None = None
     restarting: bool = False
@@ -154,7 +157,9 @@ class Swarm:
                     if machine.starting:
                         machine.starting -= 1
                         machine.state = "pending" if machine.starting else "active"
+        self.machines.volumes.prepare(self)
         self.objects.orchestrator.step()
+        self.machines.volumes.follow(self)
 
     def _elect(self) -> None:
         if self.election > 0:
@@ -210,6 +215,7 @@ class Machines:
         # No host can be reached over SSH until then.
         self.cut_until = 0.0
         self.swarms: list[Swarm] = []
+        self.volumes = memory_volumes.Volumes(self)
         for name in names:
             self.boot(name)
 
@@ -226,6 +232,7 @@ class Machines:
     def boot(self, name: str) -> Machine:
         """Start a new machine; it replaces a dead one of the same name."""
         self.all[name] = Machine(name, f"10.0.0.{len(self.all) + 10}")
+        self.volumes.lose(name)
         return self.all[name]
 
     def kill(self, name: str) -> None:
@@ -246,6 +253,8 @@ class Machines:
     def stop_engine(self, name: str) -> None:
         """Stop the engine of a machine."""
         self.all[name].engine_up = False
+        for container in self.all[name].files.containers.values():
+            container.runs = False
 
     def start_engine(self, name: str) -> None:
         """Start an engine again: it is locked, or pending until it is back in its swarm.
@@ -299,14 +308,12 @@ class Machines:
         machine = self._reach(host)
         now = asyncio.get_running_loop().time() + machine.clock_ahead
         self.step()
-        if (
-            disk.FOLDER in command
-            and command.split()[-1] != "mount"
-            and " volumes take" not in command
-        ):
-            # No volume of a host in memory has data, and no container uses one for long.
+        if memory_volumes.is_script(command):
+            return self.volumes.answer(host, command)
+        if disk.FOLDER in command:
+            # The doctor's report of a host.
             return ""
-        if command.startswith("sudo sh -c") or disk.FOLDER in command:
+        if command.startswith("sudo sh -c"):
             with self.changed("bring files up to date"):
                 return ""
         if "touch" in command:

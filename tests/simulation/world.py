@@ -43,7 +43,7 @@ class World(memory_swarm.Machines):
         """The machines that were deleted."""
         self.asleep: set[str] = set()
         """The machines that were shut down."""
-        self.volumes: dict[str, set[str]] = {}
+        self.used: dict[str, set[str]] = {}
         """By machine, the volumes on its disk."""
         self.members: dict[str, str] = {}
         """The ids of the nodes that have served, by host."""
@@ -100,7 +100,7 @@ class World(memory_swarm.Machines):
                 machine = swarm.machine_of(task["NodeID"])
                 if machine is not None and task["Status"]["State"] == "running":
                     mounts = task["Spec"]["ContainerSpec"].get("Mounts") or []
-                    self.volumes.setdefault(machine.name, set()).update(
+                    self.used.setdefault(machine.name, set()).update(
                         mount["Source"] for mount in mounts
                     )
 
@@ -167,7 +167,7 @@ class World(memory_swarm.Machines):
         """Delete a machine with its disk, as somebody else does."""
         self.kill(name)
         self.gone.add(name)
-        self.volumes.pop(name, None)
+        self.used.pop(name, None)
         self.members.pop(name, None)
         for record in [
             record
@@ -178,7 +178,7 @@ class World(memory_swarm.Machines):
 
     def delete(self, name: str) -> None:
         """Delete a machine with its disk, as our commands do."""
-        self.lost += sorted(self.volumes.get(name, ()))
+        self.lost += sorted(self.used.get(name, ()))
         self.lose(name)
 
     def arm(self, step: int, method: str, *arguments: Any) -> None:

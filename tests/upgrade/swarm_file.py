@@ -7,6 +7,7 @@ import itertools
 from collections.abc import Mapping
 from typing import Any
 
+from azure_swarm.engine_api import disk
 from tests.doubles import memory_swarm
 
 # Ids of new objects begin here, and no recorded one gets so far.
@@ -81,11 +82,16 @@ async def load(machines: memory_swarm.Machines, data: Mapping[str, Any]) -> None
         }
         if node.get("ManagerStatus", {}).get("Leader"):
             swarm.leader = node["ID"]
+        if disk.is_on(node):
+            machines.volumes.mounted_on = host
     objects = swarm.objects
     for kind in _KINDS:
         objects.stored[kind] = {
             item.get("Id") or item["ID"]: item for item in data[kind]
         }
+    for spec in filter(disk.follows, objects.list_specs()):
+        for volume in disk.list_volumes(spec):
+            machines.volumes.put_on_disk(volume)
     objects.tasks = {task["ID"]: task for task in data["tasks"]}
     # The tasks run what their services say.
     objects.orchestrator._endpoints = {

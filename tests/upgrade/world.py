@@ -69,6 +69,8 @@ class Machines(memory_swarm.Machines):
             self.boot(host)
         elif host in self.all:
             self.all[host].up = exists
+            if not exists:
+                self.volumes.lose(host)
         return super()._reach(host)
 
 

@@ -1,0 +1,503 @@
+"""The files of the hosts in memory: Docker's volumes, folders, and the disk for volumes.
+
+A file is a row with a number. A task writes one to each mount that it may write to: when
+it starts, when it is told to stop, and at `write_rows`. Tests find all of it at
+`Machines.volumes`.
+
+tests/sandbox/test_attached_disk.py holds it to a real host.
+"""
+
+import dataclasses
+import shlex
+from collections.abc import Iterable, Iterator, Mapping
+from typing import TYPE_CHECKING, Any
+
+from azure_swarm.engine_api import disk
+from azure_swarm.providers import kit
+from tests.doubles import virtual_time
+
+if TYPE_CHECKING:
+    from tests.doubles import memory_swarm
+
+Task = dict[str, Any]
+
+_AFTER_SCRIPT = "' volumes "
+_CHANGES = ("mount", "take", "set-aside", "fetch", "swap")
+_NOT_STARTED = ("pending", "preparing")
+_ROW_KIB = 4
+
+
+@dataclasses.dataclass(eq=False)
+class Folder:
+    """Rows in one place. A container keeps its folder if that is renamed."""
+
+    rows: list[int] = dataclasses.field(default_factory=list)
+    ballast_kib: int = 0
+
+    @property
+    def kib(self) -> int:
+        """The space that it takes."""
+        return self.ballast_kib + _ROW_KIB * len(self.rows)
+
+    def copy(self) -> "Folder":
+        """Return another folder with the same rows."""
+        return Folder(list(self.rows), self.ballast_kib)
+
+
+@dataclasses.dataclass(eq=False)
+class Volume:
+    """A volume of one engine. It keeps the driver and the options of its first mount."""
+
+    driver: str = "local"
+    options: Mapping[str, str] = dataclasses.field(default_factory=dict)
+    own: Folder = dataclasses.field(default_factory=Folder)
+    """Where its files are if it has no options."""
+
+    @property
+    def device(self) -> str:
+        """The folder of the host that it is bound to; empty if there is none."""
+        is_bound = "bind" in self.options.get("o", "").split(",")
+        return self.options["device"] if self.driver == "local" and is_bound else ""
+
+    @property
+    def is_on_disk(self) -> bool:
+        """True if it is a folder of the disk."""
+        return self.device.startswith(f"{disk.FOLDER}/")
+
+    @property
+    def is_foreign(self) -> bool:
+        """True if its files are on no host, as with NFS."""
+        return self.driver != "local" or bool(self.options and not self.device)
+
+
+@dataclasses.dataclass
+class Mount:
+    """What a container has at a path."""
+
+    source: str
+    """The name of a volume, or a path on the host; empty for a volume without a name."""
+    target: str
+    folder: Folder
+    volume: Volume | None = None
+    writes: bool = True
+
+    @property
+    def is_on_disk(self) -> bool:
+        """True if its folder is on the disk."""
+        return self.volume is not None and self.volume.is_on_disk
+
+
+@dataclasses.dataclass
+class Container:
+    """A container with mounts. One without a task was started by hand."""
+
+    name: str
+    mounts: list[Mount]
+    task: Task | None = None
+    runs: bool = False
+    has_written: bool = False
+
+
+@dataclasses.dataclass
+class Files:
+    """What a machine has on its own disk."""
+
+    volumes: dict[str, Volume] = dataclasses.field(default_factory=dict)
+    folders: dict[str, Folder] = dataclasses.field(default_factory=dict)
+    containers: dict[str, Container] = dataclasses.field(default_factory=dict)
+
+    def find_folder(self, name: str) -> Folder | None:
+        """Return the files of a volume, if they are on this machine."""
+        volume = self.volumes.get(name)
+        if volume is None or volume.is_on_disk or volume.is_foreign:
+            return None
+        return self.folders.get(volume.device) if volume.device else volume.own
+
+    def list_containers(self, name: str) -> list[Container]:
+        """List the containers that have a volume, also stopped ones."""
+        return [
+            container
+            for container in self.containers.values()
+            if any(mount.volume and mount.source == name for mount in container.mounts)
+        ]
+
+
+class _NotMounted(Exception):
+    """Docker cannot mount a volume."""
+
+
+class Volumes:
+    """The files of all machines, and the disk."""
+
+    def __init__(self, machines: "memory_swarm.Machines") -> None:
+        self._machines = machines
+        self.disk: dict[str, Folder] = {}
+        """The folders of the disk, by name."""
+        self.mounted_on = ""
+        """The host that has mounted the disk."""
+        self.free_kib = 30 * 2**20
+        """The free space of the disk. A larger copy fails."""
+        self.failing_copies = 0
+        """How many of the next copies to the disk fail."""
+        self.backup: dict[str, Folder] = {}
+        """The folders of the second disk, from which `fetch` copies."""
+        self.last_row = 0
+        self._foreign: dict[str, Folder] = {}
+
+    def read(self, service: str, target: str = "") -> list[int]:
+        """Return the rows that the one running task of a service sees.
+
+        `target` is the path in the container, if the service has several mounts.
+        """
+        ((_, container),) = self.list_running(service)
+        (mount,) = [mount for mount in container.mounts if target in ("", mount.target)]
+        return list(mount.folder.rows)
+
+    def read_disk(self, volume: str) -> list[int]:
+        """Return the rows in a folder of the disk."""
+        return list(self.disk.get(volume, Folder()).rows)
+
+    def read_host(self, host: str, volume: str) -> list[int]:
+        """Return the rows that a host has in a volume on its own disk."""
+        folder = self._machines.all[host].files.find_folder(volume)
+        return list(folder.rows) if folder else []
+
+    def put_on_host(
+        self,
+        host: str,
+        volume: str,
+        *,
+        options: Mapping[str, str] | None = None,
+        kib: int = 0,
+    ) -> list[int]:
+        """Write a row to a volume of a host, and return all its rows.
+
+        A new volume gets the `options`. The volume grows by `kib`, too.
+        """
+        driver = {"DriverConfig": {"Options": options}}
+        mount = {"Type": "volume", "Source": volume, "VolumeOptions": driver}
+        folder = self._open(self._machines.all[host], mount).folder
+        folder.ballast_kib += kib
+        return self._add_row(folder)
+
+    def put_on_disk(self, volume: str) -> list[int]:
+        """Write a row to a folder of the disk, and return all its rows."""
+        return self._add_row(self.disk.setdefault(volume, Folder()))
+
+    def start_by_hand(self, host: str, name: str, volume: str) -> Container:
+        """Start a container as `docker run -v` does. To stop it, set its `runs`."""
+        machine = self._machines.all[host]
+        mount = self._open(machine, {"Type": "volume", "Source": volume})
+        machine.files.containers[name] = Container(name, [mount], runs=True)
+        return machine.files.containers[name]
+
+    def list_running(self, service: str = "") -> list[tuple[str, Container]]:
+        """List the running containers with mounts, of one service or all, with their hosts."""
+        return [
+            (machine.name, container)
+            for machine in self._machines.all.values()
+            if machine.up and machine.engine_up
+            for container in machine.files.containers.values()
+            if container.runs and service in ("", container.name.partition(".")[0])
+        ]
+
+    def write_rows(self) -> None:
+        """Let every running task write."""
+        for host, container in self.list_running():
+            if container.task is not None:
+                self._write(host, container)
+
+    def lose(self, host: str) -> None:
+        """Delete what a machine has on its own disk. The disk for volumes stays."""
+        self._machines.all[host].files = Files()
+        if self.mounted_on == host:
+            self.mounted_on = ""
+
+    def detach(self) -> None:
+        """Take the disk from its host. Tasks that have it fail."""
+        for machine in self._machines.all.values():
+            for container in machine.files.containers.values():
+                if container.runs and any(one.is_on_disk for one in container.mounts):
+                    container.runs = False
+                    if container.task is not None and machine.swarm is not None:
+                        fail(machine.swarm, container.task, "task: non-zero exit (1)")
+        self.mounted_on = ""
+
+    def has_device(self, host: str) -> bool:
+        """True if a host can mount the disk. Azure decides that, and is not here."""
+        return True
+
+    def note(self, row: int, host: str, container: Container, mount: Mount) -> None:
+        """Do nothing. It is called for each row that a task has written."""
+
+    def prepare(self, swarm: "memory_swarm.Swarm") -> None:
+        """Create the containers of new tasks. A task fails if a mount does."""
+        for task in swarm.objects.tasks.values():
+            is_wanted = task["DesiredState"] in ("running", "complete")
+            if not is_wanted or task["Status"]["State"] not in ("preparing", "running"):
+                continue
+            mounts = (task["Spec"].get("ContainerSpec") or {}).get("Mounts")
+            machine = swarm.machine_of(task["NodeID"]) if mounts else None
+            if machine is None or task["Name"] in machine.files.containers:
+                continue
+            try:
+                opened = [
+                    self._open(machine, mount)
+                    for mount in mounts
+                    if mount.get("Type", "bind") in ("volume", "bind")
+                ]
+            except _NotMounted as error:
+                fail(swarm, task, str(error))
+            else:
+                container = Container(task["Name"], opened, task)
+                machine.files.containers[task["Name"]] = container
+
+    def follow(self, swarm: "memory_swarm.Swarm") -> None:
+        """Start, stop and remove containers as their tasks say."""
+        for machine in self._machines.all.values():
+            if machine.swarm in (swarm, None) and machine.up and machine.engine_up:
+                for container in list(machine.files.containers.values()):
+                    if container.task is not None:
+                        self._follow_task(machine, container, container.task)
+
+    def _follow_task(
+        self, machine: "memory_swarm.Machine", container: Container, task: Task
+    ) -> None:
+        state = task["Status"]["State"]
+        is_member = task["NodeID"] == machine.node_id
+        runs = state == "running" and is_member
+        is_first = runs and not container.runs
+        is_last = container.runs and state == "shutdown"
+        # A job may start and end within one step.
+        is_only = state == "complete" and not container.has_written
+        if is_first or is_last or is_only:
+            self._write(machine.name, container)
+        container.runs = runs
+        has_ended = not runs and state not in _NOT_STARTED
+        if not is_member or (has_ended and task["DesiredState"] == "remove"):
+            del machine.files.containers[container.name]
+
+    def _open(self, machine: "memory_swarm.Machine", mount: Mapping[str, Any]) -> Mount:
+        """Find or create what a container gets for a mount of its spec."""
+        files = machine.files
+        source = mount.get("Source") or ""
+        volume = None
+        if mount.get("Type", "bind") == "bind":
+            folder = files.folders.setdefault(source, Folder())
+        elif not source:
+            folder = Folder()
+        else:
+            driver = (mount.get("VolumeOptions") or {}).get("DriverConfig") or {}
+            new = Volume(driver.get("Name") or "local", driver.get("Options") or {})
+            volume = files.volumes.setdefault(source, new)
+            folder = self._open_volume(machine, source, volume)
+        writes = not mount.get("ReadOnly")
+        return Mount(source, mount.get("Target", ""), folder, volume, writes)
+
+    def _open_volume(
+        self, machine: "memory_swarm.Machine", name: str, volume: Volume
+    ) -> Folder:
+        # Docker mounts a volume once for all containers that have it at a time.
+        for container in machine.files.list_containers(name):
+            if container.runs:
+                return next(
+                    mount.folder for mount in container.mounts if mount.volume is volume
+                )
+        if volume.is_foreign:
+            return self._foreign.setdefault(name, Folder())
+        if not volume.device:
+            return volume.own
+        if not volume.is_on_disk:
+            return machine.files.folders.setdefault(volume.device, Folder())
+        folder = self.disk.get(volume.device.removeprefix(f"{disk.FOLDER}/"))
+        if folder is None or self.mounted_on != machine.name:
+            raise _NotMounted(
+                f"failed to mount local volume: mount {volume.device}:"
+                f"/var/lib/docker/volumes/{name}/_data, flags: 0x1000: "
+                "no such file or directory"
+            )
+        return folder
+
+    def _write(self, host: str, container: Container) -> None:
+        container.has_written = True
+        for mount in container.mounts:
+            if mount.writes:
+                self._add_row(mount.folder)
+                self.note(self.last_row, host, container, mount)
+
+    def _add_row(self, folder: Folder) -> list[int]:
+        self.last_row += 1
+        folder.rows.append(self.last_row)
+        return list(folder.rows)
+
+    def answer(self, host: str, command: str) -> str:
+        """Answer a command of host_disk.py."""
+        verb, *arguments = shlex.split(command.rpartition(_AFTER_SCRIPT)[2])
+        script = Script(self, self._machines.all[host])
+        if verb not in _CHANGES:
+            return script.run(verb, arguments)
+        with self._machines.changed(f"{verb} on {host}"):
+            return script.run(verb, arguments)
+
+
+def is_script(command: str) -> bool:
+    """True for a command of host_disk.py."""
+    return disk.FOLDER in command and _AFTER_SCRIPT in command
+
+
+def fail(swarm: "memory_swarm.Swarm", task: Task, error: str) -> None:
+    """End a task with an error. Its restart policy decides what follows."""
+    task["Status"] = {
+        "State": "failed",
+        "Err": error,
+        "Timestamp": virtual_time.format_time(),
+    }
+    swarm.objects.orchestrator._ended[task["ID"]] = virtual_time.get_time()
+
+
+class Script:
+    """The verbs of host_disk.py on one machine. Each returns the lines that it prints."""
+
+    def __init__(self, volumes: Volumes, machine: "memory_swarm.Machine") -> None:
+        self._volumes = volumes
+        self._disk = volumes.disk
+        self._host = machine.name
+        self._files = machine.files
+
+    def run(self, verb: str, arguments: Iterable[str]) -> str:
+        """Return the output of a verb. Raises a `ResourceError` if it fails."""
+        lines = getattr(self, f"_{verb.replace('-', '_')}")(*arguments)
+        return "".join(f"{line}\n" for line in lines or ())
+
+    def _list(self, *names: str) -> Iterator[str]:
+        for name in names:
+            if self._find_data(name):
+                yield f"host {name}"
+            if self._is_mounted() and self._volumes.read_disk(name):
+                yield f"disk {name}"
+            if name in self._files.volumes and self._files.volumes[name].is_foreign:
+                yield f"foreign {name}"
+
+    def _measure(self, *names: str) -> list[int]:
+        return [sum(folder.kib for folder in map(self._find_data, names) if folder)]
+
+    def _free(self) -> list[int]:
+        return [self._volumes.free_kib] if self._is_mounted() else []
+
+    def _mount(self, _gib: str = "") -> None:
+        if not self._volumes.has_device(self._host):
+            raise self._make_error("The disk does not appear as a device.")
+        if not self._is_mounted():
+            self._volumes.detach()
+            self._volumes.mounted_on = self._host
+
+    def _release(self) -> None:
+        if self._is_mounted():
+            self._volumes.mounted_on = ""
+
+    def _wait(self) -> None:
+        pass
+
+    def _take(self, *names: str) -> Iterator[str]:
+        self._require_disk()
+        for name in names:
+            volume = self._files.volumes.get(name)
+            if volume and not (volume.is_on_disk or volume.is_foreign):
+                self._remove_tasks(name)
+                if data := self._find_data(name):
+                    copied = self._copy(data, name)
+                    if self._volumes.read_disk(name):
+                        yield f"{name} {self._rename_on_disk(name)}"
+                    self._disk[name] = copied
+                self._remove(name)
+            self._disk.setdefault(name, Folder())
+
+    def _set_aside(self, *names: str) -> Iterator[str]:
+        for name in names:
+            if name in self._files.volumes and not self._files.volumes[name].is_on_disk:
+                self._remove_tasks(name)
+                if kept := self._remove(name):
+                    yield f"{name} {kept}"
+
+    def _fetch(self, name: str) -> None:
+        self._require_disk()
+        if name not in self._volumes.backup:
+            raise self._make_error(f"The backup has no volume '{name}'.")
+        self._disk[f".{name}"] = self._copy(self._volumes.backup[name], name)
+
+    def _swap(self, name: str) -> Iterator[str]:
+        if name in self._disk:
+            yield self._rename_on_disk(name)
+        self._disk[name] = self._disk.pop(f".{name}")
+
+    def _users(self, *names: str) -> Iterator[str]:
+        for name, volume in self._files.volumes.items():
+            if volume.is_on_disk and (not names or name in names):
+                containers = self._files.list_containers(name)
+                yield from (one.name for one in containers if one.runs)
+
+    def _local_users(self, *names: str) -> Iterator[str]:
+        for name in names:
+            if name in self._files.volumes and not self._files.volumes[name].is_on_disk:
+                yield from (one.name for one in self._files.list_containers(name))
+
+    def _is_mounted(self) -> bool:
+        return self._volumes.mounted_on == self._host
+
+    def _require_disk(self) -> None:
+        if not self._is_mounted():
+            raise self._make_error(f"The disk is not mounted at {disk.FOLDER}.")
+
+    def _find_data(self, name: str) -> Folder | None:
+        folder = self._files.find_folder(name)
+        return folder if folder and folder.rows else None
+
+    def _copy(self, folder: Folder, name: str) -> Folder:
+        fails = self._volumes.failing_copies > 0
+        self._volumes.failing_copies -= fails
+        if fails or folder.kib > self._volumes.free_kib:
+            raise self._make_error(
+                f"Volume '{name}' is not copied; "
+                "if the disk is full, raise storageDiskGib."
+            )
+        self._volumes.free_kib -= folder.kib
+        return folder.copy()
+
+    def _rename_on_disk(self, name: str) -> str:
+        kept = _make_name(name, self._disk)
+        self._disk[kept] = self._disk.pop(name)
+        return kept
+
+    def _remove_tasks(self, name: str) -> None:
+        """Remove the containers of tasks that have a volume, as `docker rm` does."""
+        for container in self._files.list_containers(name):
+            if container.task is None:
+                continue
+            if container.runs:
+                raise self._make_error(
+                    f"You cannot remove a running container {container.name}."
+                )
+            del self._files.containers[container.name]
+
+    def _remove(self, name: str) -> str:
+        """Remove a volume of the host. Return where its files stay, if it has any."""
+        if self._files.list_containers(name):
+            raise self._make_error(f"remove {name}: volume is in use")
+        has_data = self._find_data(name) is not None
+        volume = self._files.volumes.pop(name)
+        if not has_data:
+            return ""
+        kept = _make_name(name, self._files.volumes)
+        self._files.volumes[kept] = volume
+        return kept
+
+    def _make_error(self, text: str) -> kit.ResourceError:
+        return kit.ResourceError(f"A command on host '{self._host}' failed: {text}")
+
+
+def _make_name(name: str, taken: Mapping[str, Any]) -> str:
+    """Return a name with the time. A real step takes long enough to make it a new one."""
+    stamp = int(virtual_time.get_time())
+    while f"{name}.{stamp:014}" in taken:
+        stamp += 1
+    return f"{name}.{stamp:014}"
