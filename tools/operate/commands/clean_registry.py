@@ -6,7 +6,6 @@ digest (docs/adr/images.md).
 
 import collections
 import datetime
-import json
 import re
 from collections.abc import Iterable, Sequence
 
@@ -16,7 +15,7 @@ from tools.operate import messages, terminal
 from tools.operate.access import connections, forwarding
 from tools.operate.cloud import Cloud
 from tools.operate.commands import Command, Option
-from tools.operate.registry import entries, repositories, retention
+from tools.operate.registry import entries, repositories, retention, uses
 from tools.operate.stack import pulumi_cli, state
 
 COMMAND = Command(
@@ -24,7 +23,6 @@ COMMAND = Command(
     announces_stack=True,
 )
 
-_DIGEST = re.compile("sha256:[0-9a-f]{64}")
 _EXISTING = "azure-swarm:components:ExistingRegistry"
 _SHORT = len("sha256:") + 12
 
@@ -57,9 +55,16 @@ def run(
             "so it deletes nothing there."
         )
 
-    needed: set[str] = set()
+    used = uses.Uses()
     for stack in stacks:
-        needed |= _list_needed(stack, limit)
+        # Search the whole state: after a failed update, a service may run the image that
+        # is in its outputs.
+        recorded = stack.read("stack", "export")
+        if stack.stack == pulumi.stack or uses.may_pull(recorded, server):
+            recorded = stack.read("stack", "export", "--show-secrets")
+            used.add(uses.list_running(stack.stack, recorded, connect))
+        used.add(recorded)
+        used.add(uses.list_settings(stack, limit))
 
     with forwarding.forward_ports(export, connect):
         catalogue = image_registry.Repository(server, "its images", login)
@@ -67,9 +72,9 @@ def run(
         found = []
         for name in image_registry.repeat(catalogue.list_repositories):
             by_name[name] = image_registry.Repository(server, name, login)
-            found += repositories.list_entries(by_name[name], needed)
+            found += repositories.list_entries(by_name[name], used.digests)
 
-        plan = retention.make_plan(found, needed, limit)
+        plan = retention.make_plan(found, used.list_needed(found), limit)
         _show_plan(plan)
         if not plan.deletions:
             has_doubts = plan.undated or plan.unattached
@@ -87,26 +92,6 @@ def run(
         repositories.delete_entries(by_name, doomed)
         print(f"Deleted {counted}.")
         return 0
-
-
-def _list_needed(stack: pulumi_cli.Pulumi, limit: datetime.datetime) -> set[str]:
-    """Return the digests that a stack runs, or has run since a moment.
-
-    It may go back to those.
-    """
-    settings = []
-    for update in pulumi_cli.read_history(stack):
-        settings.append(update.get("config"))
-        if "endTime" not in update:
-            # It is still running.
-            continue
-        if datetime.datetime.fromisoformat(update["endTime"]) < limit:
-            break
-
-    # Search the whole state: after a failed update, a service may run the image that is
-    # in its outputs.
-    text = json.dumps([stack.read("stack", "export"), settings])
-    return set(_DIGEST.findall(text))
 
 
 def _show_plan(plan: retention.Plan) -> None:

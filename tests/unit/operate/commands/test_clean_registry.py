@@ -11,7 +11,7 @@ import pytest
 import tools
 from azure_swarm.providers import kit
 from azure_swarm.providers.swarm.transport import image_registry
-from tests.doubles import memory_registry
+from tests.doubles import memory_registry, swarm_provider, virtual_time
 from tests.doubles.fake_pulumi import FakePulumi
 from tests.unit.operate.stack import test_state as states
 from tools.operate.cloud import Cloud
@@ -322,3 +322,133 @@ def test_a_registry_that_only_its_host_reaches_is_reached_over_ssh(registry):
     assert clean_registry.run(pulumi, Cloud.SANDBOX, "30", [pulumi], _NOW, connect) == 0
     assert users == ["azureuser"]
     assert ("shop/web", old) not in registry.manifests
+
+
+@pytest.mark.parametrize(("written", "tag"), [(":1.4", "1.4"), ("", "latest")])
+def test_an_image_that_a_service_names_by_its_tag_stays(registry, written, tag):
+    named = add_image(registry, "2026-01-01", "tools/backup")
+    other = add_image(registry, "2026-01-02", "tools/other")
+    for repository, digest in (("tools/backup", named), ("tools/other", other)):
+        registry.manifests[repository, tag] = registry.manifests[repository, digest]
+    # Hosts pull from a registry of blobs at another address than the one for pushing.
+    spec = _make_spec(f"10.0.0.254/tools/backup{written}")
+
+    clean(registry, make_stack(states.make_service("shop_backup", spec=spec)))
+
+    assert list_digests(registry) == {named}
+
+
+def _make_spec(image):
+    return {"TaskTemplate": {"ContainerSpec": {"Image": image}}}
+
+
+@pytest.fixture
+def provider():
+    running = swarm_provider.SwarmProvider("manager-0")
+    running.join_all()
+    running.machines.boot("box")
+    for host in ("manager-0", "box"):
+        _set_containers(running, host)
+    return running
+
+
+def _set_containers(provider, host, *containers):
+    """Set the answer to /containers/json."""
+    provider.machines.all[host].containers["json"] = list(containers)
+
+
+def _list_hosts():
+    access = {**states.ACCESS, "operatorPrivateKey": states.make_secret("key")}
+    return [
+        states.make_resource("pulumi:providers:swarm", **access),
+        states.make_node("manager-0", "manager"),
+        states.make_resource("swarm:index:HostReady", host="box"),
+    ]
+
+
+def _clean_with_hosts(registry, provider, own=(), other=()):
+    """Clean the registry of dev. The resources are those of dev and of prod."""
+    dev = FakePulumi(states.make_export(make_provider(registry), *own))
+    stacks = [dev, make_stack(*other)]
+
+    def connect(_access, work):
+        return virtual_time.run(work(provider.machines))
+
+    clean_registry.run(dev, Cloud.SANDBOX, "30", stacks, _NOW, connect)
+
+
+@pytest.mark.parametrize("replicas", [1, 0])
+def test_what_a_service_has_and_would_roll_back_to_stays_after_its_tag_has_moved(
+    registry, provider, replicas
+):
+    days = ("2026-01-01", "2026-01-02", "2026-01-03", "2026-01-04")
+    _unused, former, running, tagged = (add_image(registry, day) for day in days)
+    image = f"{registry.address}/shop/web:2026-01-04"
+    spec = _make_spec(image) | {"Mode": {"Replicated": {"Replicas": replicas}}}
+    provider.swarm.objects.digests[image] = former
+    service = provider.create("Service", {"name": "shop_web", "spec": spec})
+    provider.swarm.objects.digests[image] = running
+    provider.update(service, name="shop_web", spec=spec)
+    recorded = states.make_service("shop_web", spec=spec)
+
+    _clean_with_hosts(registry, provider, other=[*_list_hosts(), recorded])
+
+    assert list_digests(registry) == {former, running, tagged}
+
+
+@pytest.mark.parametrize(
+    ("labels", "status", "stays"),
+    [
+        (None, "running", True),
+        ({}, "exited", True),
+        ({"com.docker.swarm.task.id": "1"}, "running", True),
+        ({"com.docker.swarm.task.id": "1"}, "exited", False),
+    ],
+)
+def test_the_image_of_a_container_stays_unless_that_is_an_ended_task(
+    registry, provider, labels, status, stays
+):
+    digest = add_image(registry, "2026-01-01")
+    container = {
+        "Image": f"{registry.address}/shop/web:moved",
+        "ImageID": registry.manifests["shop/web", digest].config,
+        "Labels": labels,
+        "State": status,
+    }
+    _set_containers(provider, "box", container)
+
+    _clean_with_hosts(registry, provider, _list_hosts())
+
+    assert (digest in list_digests(registry)) is stays
+
+
+@pytest.mark.parametrize("host", ["manager-0", "box"])
+def test_nothing_goes_while_a_host_is_silent(registry, provider, host):
+    old = add_image(registry, "2026-01-01")
+    provider.machines.stop(host)
+
+    with pytest.raises(
+        tools.ToolError,
+        match=rf"^Nothing is deleted until stack dev says .*'make wake'.*{host}",
+    ):
+        _clean_with_hosts(registry, provider, _list_hosts())
+
+    assert list_digests(registry) == {old}
+
+
+def test_a_stack_that_hides_a_spec_is_asked(registry, provider):
+    hidden = states.make_service("shop_web", spec={**states.SECRET, "ciphertext": "x"})
+    provider.machines.stop("manager-0")
+
+    with pytest.raises(tools.ToolError, match=r"^Nothing is deleted until stack prod"):
+        _clean_with_hosts(registry, provider, other=[*_list_hosts(), hidden])
+
+
+def test_a_stack_with_another_registry_may_sleep(registry, provider):
+    add_image(registry, "2026-01-01")
+    provider.machines.stop("manager-0")
+    resources = [*_list_hosts(), states.make_service("shop_web")]
+
+    _clean_with_hosts(registry, provider, other=resources)
+
+    assert registry.manifests == {}
