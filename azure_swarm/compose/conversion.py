@@ -436,6 +436,17 @@ def _list_warnings(project: model.Project) -> list[model.Notice]:
             project.warn((*path, "restart"), reason)
         action = deploy.get("update_config", {}).get("failure_action")
         policy = service_specs.make_restart(project, name) or {}
+        if policy.get("Condition") == "on-failure" and _is_server(project, name):
+            place: errors.Path = ("restart",)
+            advice = "always"
+            if "restart_policy" in deploy:
+                place = ("deploy", "restart_policy", "condition")
+                advice = "any"
+            reason = (
+                "leaves this server down if it exits with 0, as many do on a signal; "
+                f"use {advice} in place of on-failure, unless the service runs once"
+            )
+            project.warn((*path, *place), reason)
         if action == "rollback" and policy.get("Condition") == "none":
             reason = (
                 "undoes an update whose task ends within the time of monitor, even "

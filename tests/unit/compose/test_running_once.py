@@ -59,6 +59,33 @@ def test_a_server_that_is_never_restarted_has_a_warning(tmp_path, keys, other):
 
 
 @pytest.mark.parametrize(
+    ("keys", "key", "advice"),
+    [
+        ("restart: on-failure, ports: [80]", "restart", "use always"),
+        ("restart: 'on-failure:3', healthcheck: {test: x}", "restart", "use always"),
+        (
+            "deploy: {restart_policy: {condition: on-failure}}, ports: [80]",
+            "deploy.restart_policy.condition",
+            "use any",
+        ),
+    ],
+)
+def test_a_server_that_is_restarted_only_after_a_failure_has_a_warning(
+    tmp_path, keys, key, advice
+):
+    [notice] = _convert(tmp_path, keys).warnings
+
+    assert notice.key == key
+    assert notice.reason.startswith("leaves this server down if it exits with 0")
+    assert advice in notice.reason
+
+
+@pytest.mark.parametrize("keys", ["", "ports: [80], deploy: {mode: replicated-job}"])
+def test_what_is_no_server_may_be_restarted_only_after_a_failure(tmp_path, keys):
+    assert _convert(tmp_path, f"restart: on-failure, {keys}").warnings == []
+
+
+@pytest.mark.parametrize(
     ("keys", "mode", "policy"),
     [
         ("", {"ReplicatedJob": {}}, _NEVER),
