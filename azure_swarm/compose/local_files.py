@@ -3,10 +3,12 @@
 `./nginx.conf:/etc/nginx/nginx.conf:ro` names a file that is here, while its container
 runs on a node. So the content travels as a config, and a change of it updates the
 service. A folder becomes a config for each of its files, in an empty folder of the
-container. Images are built here, so their files only have to exist.
+container. A folder for data, such as `./data:/data`, becomes a named volume. Images are
+built here, so their files only have to exist.
 
 The same commit must make the same service on every machine. So a file's mode is the
-one that git knows, and what editors and systems leave in a folder stays behind.
+one that git knows, what editors and systems leave in a folder stays behind, and a folder
+for data may be missing, or full of files that git ignores.
 """
 
 import fnmatch
@@ -16,7 +18,7 @@ import pathlib
 import posixpath
 import re
 import stat
-from collections.abc import Iterator
+from collections.abc import Iterator, Mapping
 from typing import Any
 
 from azure_swarm import user_files
@@ -44,14 +46,24 @@ _LEFTOVER = re.compile("|".join(map(fnmatch.translate, _LEFTOVERS)))
 _PLACEHOLDERS = (".gitignore", ".gitkeep", ".keep")
 # A key may follow its certificate in the same file.
 _PRIVATE_KEY = re.compile(rb"^-----BEGIN [A-Z0-9 ]*PRIVATE KEY", re.MULTILINE)
+# Such as nginx.conf, Caddyfile and .env, but not conf.d, pg-17.2 or .cache.
+_FILE_NAME = re.compile(r".+\.[A-Za-z]\w+|[A-Z]\w*file|\.(env.*|ht\w+|\w+rc)")
+_PLAIN_PATH = re.compile(r"[A-Za-z0-9_/-]{1,100}")
 _ADD_READ_ONLY = "add :ro (read_only: true in the long form)"
 
 
 def attach(project: model.Project) -> None:
-    """Replace the mounts of local files by configs.
+    """Replace the mounts of local files by configs, and of folders for data by volumes.
 
     Refuse files that cannot travel as configs, and builds whose files are missing.
     """
+    data: dict[pathlib.Path, str] = {}
+    for path, volume in _list_mounts(project):
+        if _is_for_data(project, path, volume):
+            folder = pathlib.Path(volume["source"])
+            if folder not in data:
+                data[folder] = _declare_volume(project, path, folder)
+
     for name, service in project.services.items():
         if "build" in service:
             build = service["build"]
@@ -74,7 +86,7 @@ def attach(project: model.Project) -> None:
                 continue
             path = ("services", name, "volumes", index)
             try:
-                volumes += _replace_mount(project, path, service, volume)
+                volumes += _replace_mount(project, path, service, volume, data)
             except errors.Refusal as refusal:
                 raise project.refuse(path, refusal.text) from refusal
         service["volumes"] = volumes
@@ -94,13 +106,144 @@ def is_leftover(name: str) -> bool:
     return _LEFTOVER.fullmatch(name) is not None
 
 
+def _list_mounts(project: model.Project) -> list[tuple[errors.Path, dict[str, Any]]]:
+    """List the volumes of all services, each with its path."""
+    mounts: list[tuple[errors.Path, dict[str, Any]]] = []
+    for name, service in project.services.items():
+        for index, volume in enumerate(service.get("volumes", [])):
+            mounts.append((("services", name, "volumes", index), volume))
+    return mounts
+
+
+def _is_for_data(
+    project: model.Project,
+    path: errors.Path,
+    volume: dict[str, Any],
+) -> bool:
+    """True for a writable mount of a local folder that a fresh clone has no files in."""
+    source = volume.get("source")
+    if not isinstance(source, model.LocalPath) or volume.get("read_only"):
+        return False
+    if source.written.startswith("~"):
+        # The way from the project to a home differs from machine to machine.
+        return False
+
+    folder = pathlib.Path(source)
+    if not os.path.exists(folder):
+        names = (folder.name, posixpath.basename(volume.get("target", "")))
+        is_file = any(map(_FILE_NAME.fullmatch, names))
+        return source.written.endswith("/") or not is_file
+    if not os.path.isdir(folder):
+        return False
+    file, _ = project.locate(project.get_written(path))
+    return _is_empty(folder) or _is_ignored(folder, pathlib.Path(file))
+
+
+def _is_empty(folder: pathlib.Path) -> bool:
+    """True if a folder shows no files with content, except placeholders."""
+    files = filter(user_files.is_file, _find_entries(folder))
+    return all(file.name in _PLACEHOLDERS or not file.stat().st_size for file in files)
+
+
+def _is_ignored(folder: pathlib.Path, compose_file: pathlib.Path) -> bool:
+    """True if git ignores all files in a folder, except placeholders.
+
+    That says nothing if it ignores the compose file as well.
+    """
+    if not _ask_git(compose_file):
+        return False
+    kept = _ask_git(folder)
+    if kept is None:
+        return False
+    for file in kept:
+        is_placeholder = file.name in _PLACEHOLDERS or is_leftover(file.name)
+        is_blank = user_files.is_file(file) and not file.stat().st_size
+        if not is_placeholder and not is_blank:
+            return False
+    return True
+
+
+def _ask_git(path: pathlib.Path) -> list[pathlib.Path] | None:
+    """List the files at a path that git does not ignore; None without git or repository."""
+    # Imported here because most files do not need it, and imports take most of the time.
+    import subprocess
+
+    # A repository could name a program as its monitor.
+    git = ["git", "--literal-pathspecs", "-c", "core.fsmonitor=false"]
+    listing = ["ls-files", "-z", "--cached", "--others", "--exclude-standard"]
+    command = [*git, *listing, "--", path.name]
+    try:
+        done = subprocess.run(command, cwd=path.parent, capture_output=True, check=True)
+    except (OSError, subprocess.CalledProcessError):
+        return None
+    return [path.parent / name for name in os.fsdecode(done.stdout).split("\0") if name]
+
+
+def _declare_volume(
+    project: model.Project,
+    path: errors.Path,
+    folder: pathlib.Path,
+) -> str:
+    """Add the volume that stands for a folder, and return its key.
+
+    The key depends on the folder's path alone: a volume with another name starts empty.
+    """
+    relative = os.path.relpath(folder, project.directory)
+    words = re.findall(r"[A-Za-z0-9_-]+", relative)
+    key = ".".join(["folder", *words])
+    if not _PLAIN_PATH.fullmatch(relative):
+        # No plain path leads to two dots.
+        digest = hashlib.sha256(os.fsencode(relative)).hexdigest()[:8]
+        key = f"{key[:100]}..{digest}"
+
+    name = f"{project.stack}_{key}"
+    for other in project.volumes:
+        if other == key or project.object_name("volumes", other) == name:
+            text = (
+                f"would become the volume {name}, which volumes.{other} declares; "
+                "mount that volume instead, or rename it."
+            )
+            raise project.refuse(path, text)
+    project.volumes[key] = {}
+    reason = (
+        f"becomes the named volume {name}, "
+        f"and nothing in the folder {_decode(relative)} of this machine travels"
+    )
+    project.warn(path, reason)
+    return key
+
+
+def _check_nesting(
+    project: model.Project,
+    path: errors.Path,
+    source: pathlib.Path,
+    data: Mapping[pathlib.Path, str],
+) -> None:
+    """Warn of a folder for data inside another, and refuse other mounts that overlap one."""
+    for folder, key in data.items():
+        is_inside = folder in source.parents
+        other = f"{_join_names([folder], project.directory)}, which becomes the volume "
+        other += project.object_name("volumes", key)
+        if source in data and is_inside:
+            project.warn(path, f"does not share its files with the folder {other}")
+        elif source not in data and (is_inside or source in folder.parents):
+            raise errors.Refusal(
+                f"must not overlap the folder {other}; "
+                "put the two side by side, or mount the same folder."
+            )
+
+
 def _replace_mount(
     project: model.Project,
     path: errors.Path,
     service: dict[str, Any],
     volume: dict[str, Any],
+    data: Mapping[pathlib.Path, str],
 ) -> list[dict[str, Any]]:
-    """Add a mount's files to a service's configs; return the volumes that remain."""
+    """Add a mount's files to a service's configs; return the volumes that remain.
+
+    `data` has the keys of the volumes that stand for folders.
+    """
     source = pathlib.Path(volume["source"])
     written = volume["source"].written
     try:
@@ -115,6 +258,12 @@ def _replace_mount(
         ) from refusal
     if not volume.get("target"):
         raise errors.Refusal("must have a target, since its type is bind.")
+
+    _check_nesting(project, path, source, data)
+    if source in data:
+        named = volume | {"type": "volume", "source": data[source]}
+        named.pop("bind", None)
+        return [named]
 
     if not os.path.exists(source):
         raise errors.Refusal(
@@ -163,10 +312,7 @@ def _check_folder(
 ) -> None:
     """Refuse a folder that is to be written to, and warn of one that seems to be."""
     folder = pathlib.Path(volume["source"])
-    files = filter(user_files.is_file, _find_entries(folder))
-    is_empty = all(
-        file.name in _PLACEHOLDERS or not file.stat().st_size for file in files
-    )
+    is_empty = _is_empty(folder)
 
     if not volume.get("read_only"):
         if is_empty:

@@ -2,6 +2,7 @@
 
 import base64
 import os
+import shutil
 
 import pytest
 
@@ -118,9 +119,20 @@ def data(folder, request):
         (folder / "data" / name).write_text(content)
 
 
-def test_an_empty_folder_is_refused_without_the_advice_to_add_ro(folder, data):
+def test_an_empty_folder_becomes_the_same_volume_as_a_missing_one(folder, data):
+    spec = _convert(folder, "./data:/x")
+    shutil.rmtree(folder / "data")
+
+    assert spec == _convert(folder, "./data:/x")
+
+
+def test_an_empty_folder_at_home_is_refused_without_the_advice_to_add_ro(
+    folder, data, monkeypatch
+):
+    monkeypatch.setenv("HOME", str(folder))
+
     with pytest.raises(compose.KeyRefused) as refused:
-        _convert(folder, "./data:/x")
+        _convert(folder, "~/data:/x")
 
     assert refused.value.text.startswith("must be a named volume")
     assert ":ro" not in refused.value.text
@@ -232,9 +244,9 @@ def test_a_path_of_the_nodes_stays_a_mount(folder):
             "(read_only: true in the long form).",
         ),
         (
-            "./gone:/x",
+            "./gone.conf:/x",
             "must name a file or folder that exists, or a named volume for data; "
-            "FOLDER/gone does not exist.",
+            "FOLDER/gone.conf does not exist.",
         ),
         (
             "./gone:/x:ro",
