@@ -56,7 +56,7 @@ def make_container(project: model.Project, name: str) -> dict[str, Any]:
     mounts = []
     for index, volume in enumerate(service.get("volumes", [])):
         try:
-            mounts.append(_make_mount(project, volume))
+            mounts.append(make_mount(project, volume))
         except errors.Refusal as refusal:
             path = ("services", name, "volumes", index, *refusal.path)
             raise project.refuse(path, refusal.text) from refusal
@@ -286,7 +286,7 @@ def _identify_object(
     }
 
 
-def _make_mount(
+def make_mount(
     project: model.Project,
     volume: dict[str, Any],
 ) -> dict[str, Any]:

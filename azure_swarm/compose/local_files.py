@@ -22,7 +22,8 @@ from collections.abc import Iterator, Mapping
 from typing import Any
 
 from azure_swarm import user_files
-from azure_swarm.compose import conversion, errors, model, sections
+from azure_swarm.compose import container_specs, conversion, errors, model, sections
+from azure_swarm.engine_api import homes
 
 _MOST_FILES = 50
 _NAME_LENGTH = 12
@@ -49,6 +50,19 @@ _PRIVATE_KEY = re.compile(rb"^-----BEGIN [A-Z0-9 ]*PRIVATE KEY", re.MULTILINE)
 # Such as nginx.conf, Caddyfile and .env, but not conf.d, pg-17.2 or .cache.
 _FILE_NAME = re.compile(r".+\.[A-Za-z]\w+|[A-Z]\w*file|\.(env.*|ht\w+|\w+rc)")
 _PLAIN_PATH = re.compile(r"[A-Za-z0-9_/-]{1,100}")
+# Every host has these too, although they may hold data.
+_STANDARD = (
+    "/home",
+    "/media",
+    "/mnt",
+    "/opt",
+    "/root",
+    "/srv",
+    "/usr",
+    "/var",
+    "/var/lib",
+)
+_OURS = "/var/lib/azure-swarm"
 _ADD_READ_ONLY = "add :ro (read_only: true in the long form)"
 
 
@@ -56,7 +70,9 @@ def attach(project: model.Project) -> None:
     """Replace the mounts of local files by configs, and of folders for data by volumes.
 
     Refuse files that cannot travel as configs, and builds whose files are missing.
+    Warn of folders that the nodes must have.
     """
+    _warn_of_host_folders(project)
     data: dict[pathlib.Path, str] = {}
     for path, volume in _list_mounts(project):
         if _is_for_data(project, path, volume):
@@ -113,6 +129,29 @@ def _list_mounts(project: model.Project) -> list[tuple[errors.Path, dict[str, An
         for index, volume in enumerate(service.get("volumes", [])):
             mounts.append((("services", name, "volumes", index), volume))
     return mounts
+
+
+def _warn_of_host_folders(project: model.Project) -> None:
+    """Warn once of each mounted path of the hosts that does not come with a new one."""
+    known = {"", *_STANDARD}
+    for path, volume in _list_mounts(project):
+        if isinstance(volume.get("source"), model.LocalPath):
+            continue
+        try:
+            folder = homes.find_folder(container_specs.make_mount(project, volume))
+        except errors.Refusal:
+            # The conversion refuses it.
+            continue
+        is_ours = f"{folder}/".startswith(f"{_OURS}/")
+        if folder in known or is_ours or homes.is_of_every_host(folder):
+            continue
+        known.add(folder)
+        reason = (
+            f"starts no task on a host without {folder}, such as a new one; use a named "
+            "volume without driver_opts, which can be on the disk for volumes and in "
+            "backups, or create the path with hostConfig (docs/host-config.md)"
+        )
+        project.warn(path, reason)
 
 
 def _is_for_data(
@@ -252,9 +291,9 @@ def _replace_mount(
         if not written.startswith("~"):
             raise
         raise errors.Refusal(
-            "must be an absolute path if you mean the nodes, since ~ is your home on "
-            f"this machine, from which nothing travels {sections.UNLESS_ALLOWED}; "
-            f"got {errors.show(written)}."
+            "must be a named volume for data, or else a path beside this file, "
+            "since ~ is your home on this machine, from which nothing travels "
+            f"{sections.UNLESS_ALLOWED}; got {errors.show(written)}."
         ) from refusal
     if not volume.get("target"):
         raise errors.Refusal("must have a target, since its type is bind.")

@@ -228,6 +228,28 @@ def test_a_path_of_the_nodes_stays_a_mount(folder):
     )
 
 
+@pytest.mark.parametrize("volume", ["/srv/wiki:/x", "/srv/wiki/:/x:ro", "db:/x"])
+def test_a_folder_that_new_hosts_lack_has_one_warning(folder, volume):
+    rest = (
+        "  b: {image: x, volumes: ['/srv/wiki:/y', 'db:/z']}\n"
+        "volumes: {db: {driver_opts: {type: none, o: bind, device: /srv/wiki}}}"
+    )
+
+    [notice] = _convert(folder, volume, rest).warnings
+
+    assert notice.full_key == "services.a.volumes[0]"
+    assert notice.reason.startswith("starts no task on a host without /srv/wiki,")
+    assert "hostConfig" in notice.reason
+
+
+@pytest.mark.parametrize(
+    "path",
+    ["/", "/var/run/docker.sock", "/var/log", "/srv", "/var/lib/azure-swarm/metrics"],
+)
+def test_what_every_host_has_is_no_warning(folder, path):
+    assert _convert(folder, f"'{path}:/x'").warnings == []
+
+
 @pytest.mark.parametrize(
     ("volume", "refusal"),
     [
@@ -260,8 +282,8 @@ def test_a_path_of_the_nodes_stays_a_mount(folder):
         ),
         (
             "~/x:/x:ro",
-            "must be an absolute path if you mean the nodes, since ~ is your home on "
-            "this machine, from which nothing travels unless the setting "
+            "must be a named volume for data, or else a path beside this file, since ~ "
+            "is your home on this machine, from which nothing travels unless the setting "
             "composeAllowOutside or the option --allow-outside is on; got '~/x'.",
         ),
         (
