@@ -240,7 +240,9 @@ class Cluster:
     @property
     def _has_disk(self) -> bool:
         # Once there is a disk, it stays: services may come back to their data.
-        return bool(self._applications.on_disk or present.find_disk_gib(self._disk_name))
+        return bool(
+            self._applications.on_disk or present.find_disk_gib(self._disk_name)
+        )
 
     def _plan_forwarding(self) -> forwarding.Forwarding:
         """Decide what the load balancer forwards, and tell what the files do not show."""

@@ -66,7 +66,9 @@ class Applications:
         for name, model in self.models.items():
             for service, spec in model.services.items():
                 for risk in storage.list_warnings(spec, self.missing_disk):
-                    warnings.append(f"ComposeStack '{name}': service '{service}' {risk}")
+                    warnings.append(
+                        f"ComposeStack '{name}': service '{service}' {risk}"
+                    )
         for warning in warnings:
             pulumi.warn(warning)
 

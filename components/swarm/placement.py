@@ -145,7 +145,9 @@ def list_warnings(
                 f"{service.title} publishes port {port} on every node, so a start-first "
                 "update would wait forever for a free one; use 'order: stop-first'."
             )
-        elif most and not service.is_global and service.replicas >= most * len(suitable):
+        elif (
+            most and not service.is_global and service.replicas >= most * len(suitable)
+        ):
             warnings.append(
                 f"{service.title} has its max_replicas_per_node on every node, so a "
                 "start-first update would wait forever for room; raise that limit, "

@@ -38,7 +38,9 @@ def choose_host(
     if any(homes.STORAGE_LABEL in host.labels for host in hosts):
         return list(hosts)
     specs = [spec for model in models.values() for spec in model.services.values()]
-    is_wanted = any(map(disk.list_volumes, specs)) and not storage.has_used_hosts(models)
+    is_wanted = any(map(disk.list_volumes, specs)) and not storage.has_used_hosts(
+        models
+    )
     if not is_wanted and not present.find_disk_gib(name):
         return list(hosts)
     first, *others = hosts

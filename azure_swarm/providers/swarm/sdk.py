@@ -338,12 +338,12 @@ class AttachedDiskArgs(TypedDict):
     """The disk's id on Azure. A change replaces the resource."""
     host: pulumi.Input[str]
     """The host that is to have the disk."""
-    machine_id: pulumi.Input[str]
-    """The id of its machine on Azure."""
     size_gib: pulumi.Input[int]
     """The disk's size. The file system grows with it."""
     services: pulumi.Input[Mapping[str, Any]]
     """The volumes on the disk, by the service that uses them."""
+    machine_id: NotRequired[pulumi.Input[str | None]]
+    """The id of its machine on Azure; default in the resource group of the disk."""
     zone: NotRequired[pulumi.Input[str | None]]
     """The zone of that machine; empty for none. Default empty."""
 
@@ -557,6 +557,9 @@ class ServiceArgs(TypedDict):
     """username, password and serveraddress of the registry; default none. No task restarts for it. Always a secret."""
     disk_id: NotRequired[pulumi.Input[str | None]]
     """The disk with its volumes, which gets a snapshot before the tasks restart."""
+    shared_with: NotRequired[pulumi.Input[Sequence[Any] | None]]
+    """The other services of its application that are meant to use its data on hosts. With it, any other one stops
+    before this one gets that data."""
     timeout_seconds: NotRequired[pulumi.Input[int | None]]
     """How long the tasks may stand still, beyond what the spec explains. `custom_timeouts` limit the whole wait for
     them instead. Default 600."""

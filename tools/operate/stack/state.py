@@ -145,7 +145,7 @@ def read_swarm(export: _Export | None) -> DesiredSwarm:
             if rule.get("protocol") == "Tcp" and "backendPort" in rule:
                 forwarded.append(int(rule["backendPort"]))
 
-    allow_data_loss = []
+    allow_data_loss: list[str] = []
     for config in _list_inputs(export, _PROVIDER):
         allow_data_loss += config.get("allowDataLoss") or []
 

@@ -138,4 +138,6 @@ async def ask_hosts(
 
     await asyncio.gather(*map(ask, sorted(asked - facts.silent)))
     silent = facts.silent | (asked - places.keys())
-    return dataclasses.replace(facts, silent=silent, places=dict(sorted(places.items())))
+    return dataclasses.replace(
+        facts, silent=silent, places=dict(sorted(places.items()))
+    )

@@ -74,7 +74,9 @@ class DiskMove:
             return False
         if await self._list_waiting():
             return False
-        if kit.contains_unknown([self._inputs["diskId"], self._inputs.get("machineId")]):
+        if kit.contains_unknown(
+            [self._inputs["diskId"], self._inputs.get("machineId")]
+        ):
             return False
         machine_id = await self._disk.find_machine()
         return machine_id.lower() == self._make_machine_id(self._host).lower()
@@ -204,9 +206,11 @@ class DiskMove:
             return
         needed = 0.0
         for volume, host in copied.items():
-            needed += await HostDisk(self._client, host).measure([volume]) / _KIB_PER_GIB
+            needed += (
+                await HostDisk(self._client, host).measure([volume]) / _KIB_PER_GIB
+            )
 
-        size = self._inputs["sizeGib"]
+        size: int = self._inputs["sizeGib"]
         used = 0.0
         for host in facts.places.keys() & facts.disk_hosts:
             free = await HostDisk(self._client, host).find_free()
@@ -283,7 +287,9 @@ class DiskMove:
                 continue
             on_hosts = homes.list_data(spec, homes.Kind.HOST)
             volumes = {data for data in on_hosts if not data.startswith("/")}
-            if disk.follows(spec) or volumes <= self._volumes & {*disk.list_volumes(spec)}:
+            if disk.follows(spec) or volumes <= self._volumes & {
+                *disk.list_volumes(spec)
+            }:
                 services.append(service)
         return services
 
@@ -349,7 +355,9 @@ class DiskMove:
         is_in_group = machine_id.lower() == self._make_machine_id(host).lower()
         known = [*map(read_hostname, nodes), self._state.get("host", "")]
         logical_names = map(host_names.strip_generation, known)
-        is_ours = host_names.matches_any(host_names.strip_generation(host), logical_names)
+        is_ours = host_names.matches_any(
+            host_names.strip_generation(host), logical_names
+        )
         if not is_in_group or not is_ours:
             raise kit.ResourceError(
                 "The disk must be free, or on a host of the swarm; "

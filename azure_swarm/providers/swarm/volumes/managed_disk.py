@@ -13,8 +13,6 @@ from azure_swarm.providers.swarm.transport import resource_manager, waiting
 
 VERSION = "2024-03-02"
 """The version of Azure's API for disks and snapshots."""
-MOST_GROWN_GIB = 4095
-"""Azure does not grow an attached disk past this size, unless it is larger already."""
 _MACHINES_VERSION = "2024-11-01"
 _SECONDS = 600
 # How long Azure may take to stop a machine and detach the disk, before force is used.

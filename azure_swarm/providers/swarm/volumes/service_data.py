@@ -146,10 +146,11 @@ async def find_drift(
 
 async def pin(client: SwarmClient, service_id: str, spec: ApiObject) -> None:
     """Pin a service to the host that swarm has chosen for it."""
-    if _list_guarded(client, spec):
-        if host := await _find_new_pin(client, service_id, spec):
-            alter = functools.partial(constraints.pin, host=host)
-            await client.change(f"/services/{service_id}", alter)
+    if not _list_guarded(client, spec):
+        return
+    if host := await _find_new_pin(client, service_id, spec):
+        alter = functools.partial(constraints.pin, host=host)
+        await client.change(f"/services/{service_id}", alter)
 
 
 async def _find_new_pin(
