@@ -5,6 +5,7 @@ import json
 
 import pytest
 
+from azure_swarm.engine_api.disk import MOST_GROWN_GIB
 from azure_swarm.providers.swarm.transport import resource_manager
 from azure_swarm.providers.swarm.volumes import managed_disk
 from sandbox import arm, disks, driver, endpoint, store, topology
@@ -254,12 +255,12 @@ def test_an_attached_disk_does_not_grow_past_the_limit(cloud, network):
         network.update("Disk", _DISK, {**_EMPTY, "diskSizeGB": gib})
 
     run(cloud.disk.attach(_OLD))
-    grow(managed_disk.MOST_GROWN_GIB)
+    grow(MOST_GROWN_GIB)
 
     with pytest.raises(arm.ArmError, match="InvalidResizeForLargeDisks"):
-        grow(managed_disk.MOST_GROWN_GIB + 1)
+        grow(MOST_GROWN_GIB + 1)
 
     run(cloud.disk.detach(_OLD))
-    grow(managed_disk.MOST_GROWN_GIB + 1)
+    grow(MOST_GROWN_GIB + 1)
     run(cloud.disk.attach(_OLD))
-    grow(2 * managed_disk.MOST_GROWN_GIB)
+    grow(2 * MOST_GROWN_GIB)
