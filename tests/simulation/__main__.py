@@ -13,6 +13,9 @@ import sys
 import time
 
 from tests.simulation import scenarios
+from tests.simulation.data import scenarios as data_scenarios
+
+_SUBJECTS = {"hosts": scenarios, "data": data_scenarios}
 
 
 def main() -> int:
@@ -27,7 +30,11 @@ def main() -> int:
         default=sys.maxsize,
         help="how many; by default until Ctrl-C",
     )
+    parser.add_argument(
+        "--only", choices=_SUBJECTS, help="one subject; by default a seed plays both"
+    )
     arguments = parser.parse_args()
+    subjects = [arguments.only] if arguments.only else list(_SUBJECTS)
     # A command that was killed leaves tasks whose errors nobody has read.
     logging.getLogger("asyncio").setLevel(logging.CRITICAL)
     # Copies of whole environments come and go: by default, a quarter of the time goes
@@ -38,16 +45,18 @@ def main() -> int:
     started = time.monotonic()
     with contextlib.suppress(KeyboardInterrupt):
         for seed in itertools.islice(itertools.count(arguments.seed), arguments.count):
-            fault = scenarios.find_fault(seed)
-            happened.update(
-                event.kind
-                for event in scenarios.generate(seed).events
-                if event.kind in scenarios.KINDS
-            )
-            if fault is not None:
-                faults[fault.fault] += 1
-                if faults[fault.fault] == 1:
-                    print(f"SEED={seed} {fault}\n", flush=True)
+            for name in subjects:
+                subject = _SUBJECTS[name]
+                fault = subject.find_fault(seed)
+                # A fault ends its scenario, so only the events that cause it count.
+                played = fault.scenario if fault else subject.generate(seed)
+                happened.update(
+                    event.kind for event in played.events if event.kind in subject.KINDS
+                )
+                if fault is not None:
+                    faults[fault.fault] += 1
+                    if faults[fault.fault] == 1:
+                        print(f"SEED={seed} ONLY={name} {fault}\n", flush=True)
     print(
         f"{happened.total()} events in {time.monotonic() - started:.0f} s: "
         f"{dict(happened.most_common())}"

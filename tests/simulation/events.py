@@ -27,13 +27,13 @@ class Event:
         KINDS[self.kind](environment, random.Random(self.seed))
 
 
-def _choose_step(pick: random.Random) -> int:
+def choose_step(pick: random.Random) -> int:
     """Return a step of a command. The first ones are as likely as the many later ones."""
     return pick.choice((int(_LONGEST ** pick.random()), pick.randrange(_LONGEST)))
 
 
 def _restart_machine(environment: Environment, pick: random.Random) -> None:
-    step = _choose_step(pick)
+    step = choose_step(pick)
     for _ in range(pick.randint(1, 3)):
         environment.world.arm(
             step, "restart_machine", pick.random(), pick.randint(10, 90)
@@ -42,28 +42,26 @@ def _restart_machine(environment: Environment, pick: random.Random) -> None:
 
 def _restart_engine(environment: Environment, pick: random.Random) -> None:
     environment.world.arm(
-        _choose_step(pick), "restart_engine", pick.random(), pick.randint(3, 20)
+        choose_step(pick), "restart_engine", pick.random(), pick.randint(3, 20)
     )
 
 
 def _cut(shortest: int, longest: int) -> Callable[[Environment, random.Random], None]:
     def cut(environment: Environment, pick: random.Random) -> None:
-        environment.world.arm(
-            _choose_step(pick), "cut", pick.randint(shortest, longest)
-        )
+        environment.world.arm(choose_step(pick), "cut", pick.randint(shortest, longest))
 
     return cut
 
 
 def _lose_host(environment: Environment, pick: random.Random) -> None:
-    step = _choose_step(pick)
+    step = choose_step(pick)
     for _ in range(pick.randint(1, 2)):
         environment.world.arm(step, "lose_one", pick.random())
 
 
 def _delay_answers(environment: Environment, pick: random.Random) -> None:
     environment.world.arm(
-        _choose_step(pick),
+        choose_step(pick),
         "delay",
         pick.choice((0.5, 3.0, 10.0)),
         pick.randint(30, 600),
@@ -76,7 +74,7 @@ def _refuse_creation(environment: Environment, pick: random.Random) -> None:
 
 
 def _expire_certificates(environment: Environment, pick: random.Random) -> None:
-    environment.world.arm(_choose_step(pick), "expire_one", pick.random())
+    environment.world.arm(choose_step(pick), "expire_one", pick.random())
 
 
 def _replace_hosts(plan: program.Plan, pick: random.Random) -> program.Plan:
@@ -145,7 +143,7 @@ def _wake(environment: Environment, pick: random.Random) -> None:
 
 
 def _kill(environment: Environment, pick: random.Random) -> None:
-    environment.kill_at = _choose_step(pick)
+    environment.kill_at = choose_step(pick)
 
 
 def _work_beside(environment: Environment, pick: random.Random) -> None:

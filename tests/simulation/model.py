@@ -27,6 +27,7 @@ import pulumi.provider.experimental.provider as experimental
 from azure_swarm.providers import kit
 from azure_swarm.providers.kit import server, wire
 from azure_swarm.providers.swarm import plugin
+from azure_swarm.providers.swarm.transport import tags
 from tests.doubles import virtual_time
 from tests.simulation import program, recording, world
 from tests.simulation.recording import Registration
@@ -48,7 +49,7 @@ class Model:
     """`pulumi` for one stack, whose program declares `plan`."""
 
     stack = recording.STACK
-    variables: Mapping[str, str] = {}
+    variables: Mapping[str, str] = {tags.ONLY_MANAGERS: "1"}
     """What the commands need in their environment."""
 
     def __init__(self, machines: world.World, plan: program.Plan) -> None:
@@ -74,7 +75,7 @@ class Model:
         if command[0] == "refresh":
             work = run.refresh(targets)
         else:
-            work = run.update(_record(self.plan) if command[0] == "up" else [])
+            work = run.update(self.record() if command[0] == "up" else [])
         # The processes of one run share files there.
         with (
             tempfile.TemporaryDirectory() as home,
@@ -82,6 +83,10 @@ class Model:
         ):
             virtual_time.run(work)
         return 1 if self.errors else 0
+
+    def record(self) -> Sequence[Registration]:
+        """Return what the program registers."""
+        return _record(self.plan)
 
     def run_with_report(self, *command: str) -> pulumi_cli.Report:
         """See `pulumi_cli.Pulumi`."""
@@ -97,7 +102,7 @@ class Model:
     def read_plan(self) -> Any:
         """See `pulumi_cli.Pulumi`."""
         plans = {}
-        for item in _record(self.plan):
+        for item in self.record():
             goal = {
                 "type": item.token,
                 "custom": item.custom,
@@ -122,7 +127,6 @@ class Model:
 
 @functools.cache
 def _record(plan: program.Plan) -> Sequence[Registration]:
-    """Return what the program registers."""
     with tempfile.TemporaryDirectory() as folder:
         return recording.record(lambda: program.declare(plan, pathlib.Path(folder)))
 

@@ -41,6 +41,10 @@ class Plan:
     moved: str = ""
     """What has a component of the user's as its parent: nothing, the `swarm`, or `all`."""
 
+    def __str__(self) -> str:
+        locked = " with autolock" * self.autolock
+        return f"{self.managers} managers{locked}, {self.workers} workers"
+
 
 class _Platform(pulumi.ComponentResource):
     def __init__(self) -> None:

@@ -5,12 +5,17 @@ without an engine.
 import asyncio
 import contextvars
 import dataclasses
+import functools
+import json
 from collections.abc import Callable, Mapping, Sequence
 from typing import Any
+from unittest import mock
 
-from pulumi.runtime import mocks, rpc
+from pulumi.runtime import mocks, resource, rpc
+from pulumi.runtime.proto import source_pb2
 
 from azure_swarm import testing
+from azure_swarm.boot import host_config
 
 PROJECT = "azure-swarm"
 STACK = "dev"
@@ -64,8 +69,22 @@ def record(program: Callable[[], None]) -> list[Registration]:
         mocks.set_mocks(monitor.mocks, project=PROJECT, stack=STACK, monitor=monitor)
         mocks.test(program)()  # type: ignore[no-untyped-call]
 
-    contextvars.Context().run(run)
+    # These two would take half of the time.
+    with (
+        mock.patch.object(host_config, "dump", _dump),
+        mock.patch.object(resource, "_get_stack_trace", source_pb2.StackTrace),
+    ):
+        contextvars.Context().run(run)
     return sorted(monitor.registered, key=lambda item: item.urn)
+
+
+def _dump(document: Mapping[str, Any]) -> str:
+    return _dump_once(json.dumps(document))
+
+
+@functools.lru_cache(maxsize=256)
+def _dump_once(document: str, dump: Callable[[Any], str] = host_config.dump) -> str:
+    return dump(json.loads(document))
 
 
 class _Monitor(mocks.MockMonitor):

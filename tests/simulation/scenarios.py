@@ -7,7 +7,7 @@ import dataclasses
 import functools
 import random
 import re
-from collections.abc import Sequence
+from collections.abc import Callable, Sequence
 
 from tests.doubles import virtual_time
 from tests.simulation import environment, events, judge, model, program, real
@@ -16,7 +16,7 @@ KINDS = [kind for kind in events.KINDS if kind not in events.ORDINARY]
 """What happens to an environment beside ordinary work."""
 REAL_EVERY = 16
 """One scenario in so many runs on Pulumi's real engine, the others on the model of it."""
-_START = 1_000_000.0
+START = 1_000_000.0
 """When a scenario starts, long after its environment was deployed.
 
 The same event then has the same effect.
@@ -34,8 +34,7 @@ class Scenario:
 
     def __str__(self) -> str:
         happened = "; ".join(f"{event.kind} ({event.seed})" for event in self.events)
-        locked = " with autolock" * self.start.autolock
-        return f"{self.start.managers} managers{locked}, {self.start.workers} workers: {happened}"
+        return f"{self.start}: {happened}"
 
 
 @dataclasses.dataclass(frozen=True)
@@ -92,13 +91,13 @@ def generate(seed: int) -> Scenario:
 def find_fault(seed: int) -> Failure | None:
     """Play the scenario of a seed. If it breaks something, return the fewest events that do."""
     failure = play(generate(seed))
-    return failure and reduce(failure)
+    return failure and reduce(failure, play)
 
 
 def play(scenario: Scenario) -> Failure | None:
     """Play a scenario, and check after each command what must hold."""
     deployed = _deploy(scenario.start, scenario.engine)
-    virtual_time.set_time(_START)
+    virtual_time.set_time(START)
     with environment.fork(deployed) as stage:
         for event in scenario.events:
             event.happen(stage)
@@ -115,15 +114,14 @@ def _deploy(plan: program.Plan, engine: type[model.Model]) -> environment.Enviro
     return environment.deploy(plan, engine)
 
 
-def reduce(failure: Failure) -> Failure:
+def reduce(failure: Failure, play: Callable[[Scenario], Failure | None]) -> Failure:
     """Return the same failure with the fewest events."""
-    for index in range(len(failure.scenario.events)):
-        fewer = [
-            event
-            for number, event in enumerate(failure.scenario.events)
-            if number != index
-        ]
-        found = play(dataclasses.replace(failure.scenario, events=fewer))
-        if found is not None and found.kind == failure.kind:
-            return reduce(found)
-    return failure
+    count = len(failure.scenario.events)
+    for index in reversed(range(count)):
+        happened = failure.scenario.events
+        if index < len(happened):
+            fewer = [*happened[:index], *happened[index + 1 :]]
+            found = play(dataclasses.replace(failure.scenario, events=fewer))
+            if found is not None and found.kind == failure.kind:
+                failure = found
+    return failure if len(failure.scenario.events) == count else reduce(failure, play)

@@ -155,6 +155,16 @@ class World(memory_swarm.Machines):
 
         virtual_time.run(wait())
 
+    def pass_timers(self) -> None:
+        """Let time pass until all has happened that was to."""
+        while self.timers:
+            now = virtual_time.get_time()
+            virtual_time.set_time(max(now, min(self.timers).when))
+            self.pass_time(_MOST_MISSED)
+
+    def reconcile(self) -> None:
+        """Do nothing. It is called when Azure has changed a record."""
+
     def boot(self, name: str) -> memory_swarm.Machine:
         """Start a new machine at an address that none has had."""
         machine = super().boot(name)
@@ -303,7 +313,7 @@ class Switch:
         self._machines.sleep(machine_id.rpartition("/")[2] for machine_id in ids)
 
 
-class _Store(store.Store):
+class Store(store.Store):
     """The sandbox's records in memory."""
 
     def __init__(self, records: dict[str, store.Record]) -> None:
@@ -335,6 +345,12 @@ class _Driver(driver.NullDriver):
         machine = self._world.boot(record.name)
         machine.booted_at = virtual_time.get_time() + _BOOT_SECONDS
 
+    async def stop_machines(self, ids: Iterable[str]) -> None:
+        self._world.sleep(machine_id.rpartition("/")[2] for machine_id in ids)
+
+    async def reconcile(self) -> None:
+        self._world.reconcile()
+
     async def exists(self, record: store.Record) -> bool:
         return record.token != MACHINE or record.name not in self._world.gone
 
@@ -350,5 +366,5 @@ class _Driver(driver.NullDriver):
 def make_azure(world: World) -> provider.Plugin:
     """Return azure-native as the sandbox records it, with the machines of the world."""
     place = home.Home(pathlib.Path(), "simulation", "")
-    covered = types.make_types(_Store(world.records), _Driver(world), place)
+    covered = types.make_types(Store(world.records), _Driver(world), place)
     return provider.Plugin(name="azure-native", version="3.29.0", types=covered)

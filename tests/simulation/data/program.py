@@ -1,0 +1,164 @@
+"""The Pulumi program of the scenarios about data: a `Cluster` with two services."""
+
+import dataclasses
+import json
+import pathlib
+from typing import Any
+
+import pulumi
+
+from azure_swarm import transformations
+from azure_swarm.components import cluster, options
+from azure_swarm.components.host import plan_options
+from azure_swarm.components.registry import existing_registry
+
+APPLICATION = "shop"
+VOLUMES = ("data", "logs")
+"""Each is mounted at a path of its name."""
+UNNAMED = "/state"
+"""The path of a volume without a name."""
+TIE = "node.labels.storage == true"
+CONSTRAINTS = (
+    "",
+    TIE,
+    "node.role == worker",
+    "node.role == manager",
+    "node.labels.db == true",
+)
+SIZES = ("Standard_B2als_v2", "Standard_B2as_v2", "Standard_D2as_v5")
+_ACCESS = options.AccessOptions(
+    operator_networks=("198.51.100.0/24",), access="private"
+)
+
+
+@dataclasses.dataclass(frozen=True, repr=False)
+class Service:
+    """A service of the compose file."""
+
+    name: str
+    """`db` or `web`, with a digit after a renaming."""
+    mounts: tuple[str, ...] = ()
+    replicas: int = 1
+    constraint: str = ""
+    start_first: str = ""
+    """The key of `deploy` that has this order, if any."""
+    rolls_back: bool = False
+    variable: int = 0
+
+    def __repr__(self) -> str:
+        usual = vars(Service(""))
+        others = [
+            f"{key}={value}" for key, value in vars(self).items() if value != usual[key]
+        ]
+        return f"<{' '.join(others).removeprefix('name=')}>"
+
+    @property
+    def full_name(self) -> str:
+        """Its name in the swarm."""
+        return f"{APPLICATION}_{self.name}"
+
+    @property
+    def targets(self) -> list[str]:
+        """The paths of its mounts."""
+        return [mount.removesuffix(":ro").rpartition(":")[2] for mount in self.mounts]
+
+
+@dataclasses.dataclass(frozen=True)
+class Plan:
+    """What somebody wants. The first worker has the label `db`."""
+
+    db: Service
+    web: Service
+    managers: int = 1
+    workers: int = 1
+    storage_host: str = "manager-0"
+    sizes: tuple[tuple[str, str], ...] = ()
+    """Hosts with their sizes, as in `hostSizes`."""
+    bound: tuple[str, ...] = ()
+    """The volumes whose `driver_opts` bind them to a folder of the host."""
+    allowed: tuple[str, ...] = ()
+    """`allowDataLoss`."""
+
+    def __str__(self) -> str:
+        return (
+            f"{self.managers} managers, {self.workers} workers, storage on "
+            f"{self.storage_host}, {self.db}, {self.web}, bound {self.bound}"
+        )
+
+    @property
+    def services(self) -> tuple[Service, Service]:
+        """Both services."""
+        return self.db, self.web
+
+    @property
+    def hosts(self) -> list[str]:
+        """The names of the hosts."""
+        managers = [f"manager-{number}" for number in range(self.managers)]
+        return managers + [f"worker-{number}" for number in range(self.workers)]
+
+    def get_size(self, host: str) -> str:
+        """Return the size of a host."""
+        return dict(self.sizes).get(host, SIZES[0])
+
+    def resize(self, host: str) -> "Plan":
+        """Return a plan in which a host has another size, and so another machine."""
+        size = SIZES[(SIZES.index(self.get_size(host)) + 1) % len(SIZES)]
+        sizes = dict(self.sizes) | {host: size}
+        return dataclasses.replace(self, sizes=tuple(sorted(sizes.items())))
+
+
+def declare(plan: Plan, folder: pathlib.Path) -> None:
+    """Declare the resources of a plan. The compose file is written to the folder."""
+    transformations.drop_version_aliases()
+    hosts = plan_options.PlanOptions(
+        managers=plan.managers,
+        workers=plan.workers,
+        host_sizes={host: plan.get_size(host) for host in plan.hosts},
+        host_labels={"worker-0": {"db": "true"}},
+        storage_host=plan.storage_host,
+    )
+    registry = existing_registry.ExistingRegistry(
+        "registry", {"server": "registry.invalid", "account": "user:password"}
+    )
+    path = folder / "compose.yaml"
+    path.write_text(json.dumps(_make_compose_file(plan)))
+    made = cluster.Cluster(
+        "",
+        {
+            "access_options": _ACCESS,
+            "hosts": hosts.hosts,
+            "registry": registry,
+            "applications": {APPLICATION: str(path)},
+            "allow_data_loss": list(plan.allowed),
+        },
+    )
+    pulumi.export("nodes", made.swarm.members)
+
+
+def _make_compose_file(plan: Plan) -> dict[str, Any]:
+    volumes: dict[str, Any] = {name: {} for name in VOLUMES}
+    for name in plan.bound:
+        bind = {"type": "none", "o": "bind", "device": f"/srv/{name}"}
+        volumes[name] = {"driver_opts": bind}
+    services = {service.name: _make_service(service) for service in plan.services}
+    return {"services": services, "volumes": volumes}
+
+
+def _make_service(service: Service) -> dict[str, Any]:
+    deploy: dict[str, Any] = {
+        "replicas": service.replicas,
+        "update_config": {"monitor": "1s"},
+    }
+    if service.constraint:
+        deploy["placement"] = {"constraints": [service.constraint]}
+    if service.start_first:
+        deploy.setdefault(service.start_first, {})["order"] = "start-first"
+    if service.rolls_back:
+        deploy["update_config"]["failure_action"] = "rollback"
+    return {
+        "image": "box:1",
+        "environment": {"VARIABLE": str(service.variable)},
+        "stop_grace_period": "1s",
+        "volumes": list(service.mounts),
+        "deploy": deploy,
+    }

@@ -1,0 +1,74 @@
+"""Scenarios about data: an environment, and some rounds of edits, mishaps and `up`."""
+
+import dataclasses
+import functools
+import random
+
+from tests.doubles import virtual_time
+from tests.simulation import scenarios
+from tests.simulation.data import environment, events, judge, program
+from tests.simulation.data.program import Plan, Service
+from tests.simulation.environment import fork
+
+KINDS = [*events.EDITS, *events.MISHAPS]
+"""What happens to an environment beside ordinary work."""
+_ROUNDS = 4
+_DATA = ("data:/data",)
+_WEB = Service("web", replicas=2)
+_FILES = (
+    Plan(Service("db", _DATA), _WEB),
+    Plan(Service("db", _DATA, constraint=program.TIE, rolls_back=True), _WEB),
+    Plan(Service("db", _DATA), Service("web", _DATA)),
+    Plan(Service("db", _DATA), Service("web", ("logs:/logs",), replicas=2)),
+    Plan(Service("db", _DATA, constraint="node.labels.db == true"), _WEB),
+    Plan(Service("db", _DATA, constraint=program.TIE), _WEB, bound=("data",)),
+)
+_HOSTS = (
+    {"workers": 1},
+    {"workers": 1, "storage_host": "worker-0"},
+    {"workers": 2},
+    {"workers": 2, "storage_host": "worker-1"},
+    {"workers": 1, "managers": 3},
+)
+
+
+def generate(seed: int) -> scenarios.Scenario:
+    """Return the scenario of a seed."""
+    pick = random.Random(seed)
+    start = dataclasses.replace(pick.choice(_FILES), **pick.choice(_HOSTS))
+    happened = list[str]()
+    for _ in range(_ROUNDS):
+        happened += pick.sample(list(events.EDITS), pick.randint(1, 4))
+        happened += pick.sample(list(events.MISHAPS), pick.choice((0, 0, 1, 1, 2)))
+        happened += ["up", "answer"]
+    return scenarios.Scenario(
+        environment.Model,
+        start,
+        [events.Event(kind, pick.randrange(1000)) for kind in happened],
+    )
+
+
+def find_fault(seed: int) -> scenarios.Failure | None:
+    """Play the scenario of a seed. If it breaks something, return the fewest events that do."""
+    failure = play(generate(seed))
+    return failure and scenarios.reduce(failure, play)
+
+
+def play(scenario: scenarios.Scenario) -> scenarios.Failure | None:
+    """Play a scenario, and check after each `up` what must hold."""
+    deployed = _deploy(scenario.start)
+    virtual_time.set_time(scenarios.START)
+    with fork(deployed) as stage:
+        for count, event in enumerate(scenario.events, start=1):
+            ups = stage.ups
+            event.happen(stage)
+            if stage.ups != ups and (problems := judge.find_problems(stage)):
+                played = dataclasses.replace(scenario, events=scenario.events[:count])
+                return scenarios.Failure(played, problems, stage.log)
+    return None
+
+
+@functools.cache
+def _deploy(plan: Plan) -> environment.Environment:
+    virtual_time.set_time(0)
+    return environment.deploy(plan)
