@@ -331,7 +331,7 @@ class Volumes:
         return list(folder.rows)
 
     def answer(self, host: str, command: str) -> str:
-        """Answer a command of host_disk.py."""
+        """Answer a command of host_disk.sh."""
         verb, *arguments = shlex.split(command.rpartition(_AFTER_SCRIPT)[2])
         script = Script(self, self._machines.all[host])
         if verb not in _CHANGES:
@@ -341,7 +341,7 @@ class Volumes:
 
 
 def is_script(command: str) -> bool:
-    """True for a command of host_disk.py."""
+    """True for a command of host_disk.sh."""
     return disk.FOLDER in command and _AFTER_SCRIPT in command
 
 
@@ -356,7 +356,7 @@ def fail(swarm: "memory_swarm.Swarm", task: Task, error: str) -> None:
 
 
 class Script:
-    """The verbs of host_disk.py on one machine. Each returns the lines that it prints."""
+    """The verbs of host_disk.sh on one machine. Each returns the lines that it prints."""
 
     def __init__(self, volumes: Volumes, machine: "memory_swarm.Machine") -> None:
         self._volumes = volumes
@@ -401,45 +401,53 @@ class Script:
     def _take(self, *names: str) -> Iterator[str]:
         self._require_disk()
         for name in names:
-            volume = self._files.volumes.get(name)
-            if volume and not (volume.is_on_disk or volume.is_foreign):
-                self._remove_tasks(name)
-                if data := self._find_data(name):
-                    copied = self._copy(data, name)
-                    if self._volumes.read_disk(name):
-                        yield f"{name} {self._rename_on_disk(name)}"
-                    self._disk[name] = copied
-                self._remove(name)
+            if data := self._find_data(name):
+                self._copy(data, name)
+        for name in names:
+            if self._find_data(name):
+                yield from [f"{name} {kept}" for kept in self._swap(name)]
+            self._set_aside(name)
             self._disk.setdefault(name, Folder())
 
-    def _set_aside(self, *names: str) -> Iterator[str]:
-        for name in names:
-            if name in self._files.volumes and not self._files.volumes[name].is_on_disk:
-                self._remove_tasks(name)
-                if kept := self._remove(name):
-                    yield f"{name} {kept}"
+    def _set_aside(self, *names: str) -> list[str]:
+        lines = []
+        for name in filter(self._is_local, names):
+            self._remove_containers(name)
+            has_data = self._find_data(name)
+            volume = self._files.volumes.pop(name)
+            kept = volume.device or _make_name(name, self._files.volumes)
+            if has_data:
+                lines.append(f"{name} {kept}")
+            if has_data and not volume.device:
+                self._files.volumes[kept] = volume
+        return lines
 
     def _fetch(self, name: str) -> None:
         self._require_disk()
         if name not in self._volumes.backup:
             raise self._make_error(f"The backup has no volume '{name}'.")
-        self._disk[f".{name}"] = self._copy(self._volumes.backup[name], name)
+        self._copy(self._volumes.backup[name], name)
 
     def _swap(self, name: str) -> Iterator[str]:
-        if name in self._disk:
-            yield self._rename_on_disk(name)
+        if self._volumes.read_disk(name):
+            kept = _make_name(name, self._disk)
+            self._disk[kept] = self._disk[name]
+            yield kept
         self._disk[name] = self._disk.pop(f".{name}")
 
     def _users(self, *names: str) -> Iterator[str]:
-        for name, volume in self._files.volumes.items():
-            if volume.is_on_disk and (not names or name in names):
-                containers = self._files.list_containers(name)
-                yield from (one.name for one in containers if one.runs)
+        on_disk = [name for name, one in self._files.volumes.items() if one.is_on_disk]
+        for name in names or on_disk:
+            containers = self._files.list_containers(name)
+            yield from (container.name for container in containers if container.runs)
 
     def _local_users(self, *names: str) -> Iterator[str]:
-        for name in names:
-            if name in self._files.volumes and not self._files.volumes[name].is_on_disk:
-                yield from (one.name for one in self._files.list_containers(name))
+        for name in filter(self._is_local, names):
+            yield from (one.name for one in self._files.list_containers(name))
+
+    def _is_local(self, name: str) -> bool:
+        volume = self._files.volumes.get(name)
+        return volume is not None and not (volume.is_on_disk or volume.is_foreign)
 
     def _is_mounted(self) -> bool:
         return self._volumes.mounted_on == self._host
@@ -452,44 +460,24 @@ class Script:
         folder = self._files.find_folder(name)
         return folder if folder and folder.rows else None
 
-    def _copy(self, folder: Folder, name: str) -> Folder:
-        fails = self._volumes.failing_copies > 0
-        self._volumes.failing_copies -= fails
-        if fails or folder.kib > self._volumes.free_kib:
+    def _copy(self, folder: Folder, name: str) -> None:
+        """Copy a folder beside a volume of the disk."""
+        if folder.kib >= self._volumes.free_kib:
             raise self._make_error(
-                f"Volume '{name}' is not copied; "
-                "if the disk is full, raise storageDiskGib."
+                f"Volume '{name}' does not fit on the disk; raise storageDiskGib."
             )
+        if self._volumes.failing_copies:
+            self._volumes.failing_copies -= 1
+            raise self._make_error(f"Volume '{name}' is not copied: Input/output error")
         self._volumes.free_kib -= folder.kib
-        return folder.copy()
+        self._disk[f".{name}"] = folder.copy()
 
-    def _rename_on_disk(self, name: str) -> str:
-        kept = _make_name(name, self._disk)
-        self._disk[kept] = self._disk.pop(name)
-        return kept
-
-    def _remove_tasks(self, name: str) -> None:
-        """Remove the containers of tasks that have a volume, as `docker rm` does."""
+    def _remove_containers(self, name: str) -> None:
+        """Remove the containers that have a volume. Only those of ended tasks may go."""
         for container in self._files.list_containers(name):
-            if container.task is None:
-                continue
-            if container.runs:
-                raise self._make_error(
-                    f"You cannot remove a running container {container.name}."
-                )
+            if container.runs or container.task is None:
+                raise self._make_error(f"remove {name}: volume is in use")
             del self._files.containers[container.name]
-
-    def _remove(self, name: str) -> str:
-        """Remove a volume of the host. Return where its files stay, if it has any."""
-        if self._files.list_containers(name):
-            raise self._make_error(f"remove {name}: volume is in use")
-        has_data = self._find_data(name) is not None
-        volume = self._files.volumes.pop(name)
-        if not has_data:
-            return ""
-        kept = _make_name(name, self._files.volumes)
-        self._files.volumes[kept] = volume
-        return kept
 
     def _make_error(self, text: str) -> kit.ResourceError:
         return kit.ResourceError(f"A command on host '{self._host}' failed: {text}")
