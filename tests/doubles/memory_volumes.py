@@ -122,7 +122,7 @@ class Files:
         ]
 
 
-class _NotMounted(Exception):
+class NotMounted(Exception):
     """Docker cannot mount a volume."""
 
 
@@ -246,7 +246,7 @@ class Volumes:
                     for mount in mounts
                     if mount.get("Type", "bind") in ("volume", "bind")
                 ]
-            except _NotMounted as error:
+            except NotMounted as error:
                 fail(swarm, task, str(error))
             else:
                 container = Container(task["Name"], opened, task)
@@ -311,7 +311,7 @@ class Volumes:
             return machine.files.folders.setdefault(volume.device, Folder())
         folder = self.disk.get(volume.device.removeprefix(f"{disk.FOLDER}/"))
         if folder is None or self.mounted_on != machine.name:
-            raise _NotMounted(
+            raise NotMounted(
                 f"failed to mount local volume: mount {volume.device}:"
                 f"/var/lib/docker/volumes/{name}/_data, flags: 0x1000: "
                 "no such file or directory"

@@ -21,7 +21,7 @@ from azure_swarm.providers.swarm.transport.swarm_client import (
 )
 from azure_swarm.providers.swarm.volumes.host_disk import HostDisk
 from tests.doubles import host_keys, swarm_provider, virtual_time
-from tests.sandbox import docker
+from tests.sandbox import docker, volume_contract
 from tests.sandbox.azure import USER
 from tests.waiting import wait_for
 
@@ -323,6 +323,17 @@ def test_the_disk_leaves_a_host_that_hangs_and_one_that_is_lost(environment):
     assert environment.find_task()[1] == "front"
     assert environment.read_rows(front)[: len(rows)] == rows
     assert azure.read(environment.disk)["managedBy"] == front.resource.id
+
+
+def test_a_host_in_memory_keeps_volumes_as_a_real_one_does(environment):
+    front = environment.front
+    environment.bring(front)
+    real = volume_contract.RealHost(front, _Hosts(front))
+
+    answers = virtual_time.run_in_real_time(volume_contract.play(real))
+
+    in_memory = volume_contract.play(volume_contract.MemoryHost())
+    assert virtual_time.run(in_memory) == answers
 
 
 def test_the_disk_stays_when_its_machine_is_deleted(environment):
