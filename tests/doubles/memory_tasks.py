@@ -1,4 +1,4 @@
-"""The swarm's orchestrator in memory: it starts, restarts and updates tasks as swarmkit does.
+"""The swarm's orchestrator in memory: it starts, restarts, updates and rolls back as swarmkit does.
 
 tests/sandbox/test_contract.py holds it to a real engine. An image whose name contains
 "broken" fails at every start, one with "missing" is rejected, and a command `exit N`
@@ -65,13 +65,25 @@ class Orchestrator:
         # starts no other one: it leaves the service stalled.
         self._paused: dict[str, tuple[Any, float]] = {}
         self._stalled: set[str] = set()
+        # Tasks that an update has stopped get a successor. For those that their node
+        # has lost, the restart policy decides.
+        self._replaced: set[str] = set()
+        self._evicted: set[str] = set()
+        # Each write gives a service another version, and a task has the one that it
+        # began with. The times of a slot's restarts count for one version (restart.go).
+        self._versions: dict[str, int] = {}
+        self._restarts: dict[tuple[str, Any], tuple[int, list[float]]] = {}
 
     def step(self) -> None:
         """Move every task and every service on by one step."""
         for task in list(self._objects.tasks.values()):
             self._run(task)
         for service in self._objects.stored["services"].values():
+            if service["ID"] in self.written:
+                self._versions[service["ID"]] = self._versions.get(service["ID"], 0) + 1
             slots = self._list_slots(service)
+            if "Replicated" in service["Spec"]["Mode"]:
+                self._scale_down(service, slots)
             for task in self._list_tasks(service):
                 if get_slot(task) not in slots and not (
                     self._is_frozen(task) and self._suits(service, task)
@@ -116,6 +128,31 @@ class Orchestrator:
             for task in self._objects.tasks.values()
             if task["ServiceID"] == service["ID"]
         ]
+
+    def _scale_down(self, service: Service, slots: list[Any]) -> None:
+        """Remove the tasks beyond the slots (replicated/services.go: reconcile).
+
+        The records of earlier tasks stay until another write. That removes them all, or
+        only the newest if the restart policy has given up.
+        """
+        surplus: dict[Any, list[Task]] = {}
+        for task in self._list_tasks(service):
+            if task["DesiredState"] == "remove" and task["Status"]["State"] in _ENDED:
+                del self._objects.tasks[task["ID"]]
+            elif get_slot(task) not in slots:
+                surplus.setdefault(get_slot(task), []).append(task)
+
+        for tasks in surplus.values():
+            wanted = [task for task in tasks if task["DesiredState"] == "running"]
+            for task in wanted:
+                task["DesiredState"] = "remove" if is_alive(task) else "shutdown"
+            if wanted or service["ID"] not in self.written:
+                continue
+            if self._may_restart(service, tasks[-1]):
+                for task in tasks:
+                    del self._objects.tasks[task["ID"]]
+            else:
+                tasks[-1]["DesiredState"] = "remove"
 
     def _run(self, task: Task) -> None:
         """Do what the node's agent does."""
@@ -222,6 +259,8 @@ class Orchestrator:
         """Start a task in a slot without one, if the restart policy allows it."""
         for task in tasks:
             if not self._can_stay(task):
+                if is_alive(task):
+                    self._evicted.add(task["ID"])
                 _stop(task)
             elif task["Status"]["State"] == "pending" and is_alive(task):
                 self._assign(task)
@@ -240,29 +279,54 @@ class Orchestrator:
             ),
             None,
         )
-        if last is None or last["Status"]["State"] not in (*_FAILED, "complete"):
+        if last is None or self._is_owed_a_successor(service, last):
             self._create(service, slot)
-        elif self._restarts(service, last, tasks):
-            last["DesiredState"] = "shutdown"
+        elif not self._may_restart(service, last):
+            if not is_job(service):
+                _stop(last)
+        elif last["ID"] in self._evicted:
+            self._restart(service, last)
+        elif last["DesiredState"] in ("shutdown", "remove"):
             self._create(service, slot)
-        elif not is_job(service):
-            last["DesiredState"] = "shutdown"
+        elif _now() - self._ended.get(last["ID"], 0) >= _read_delay(last):
+            self._restart(service, last)
 
-    def _restarts(self, service: Service, last: Task, tasks: list[Task]) -> bool:
-        policy = service["Spec"]["TaskTemplate"].get("RestartPolicy") or {}
+    def _is_owed_a_successor(self, service: Service, task: Task) -> bool:
+        """True if an update has stopped a task, or the run of a job was cut short."""
+        has_run_out = task["Status"]["State"] in (*_FAILED, "complete")
+        return task["ID"] in self._replaced or (is_job(service) and not has_run_out)
+
+    def _may_restart(self, service: Service, task: Task) -> bool:
+        """True if a task's restart policy allows a successor (restart.go: shouldRestart)."""
+        policy = task["Spec"].get("RestartPolicy") or {}
         condition = policy.get("Condition", "any")
-        most = policy.get("MaxAttempts") or 0
-        attempts = [
-            task
-            for task in tasks
-            if task["Spec"] == last["Spec"] and task["Status"]["State"] in _ENDED
-        ]
-        done = last["Status"]["State"] == "complete" and (
-            condition == "on-failure" or is_job(service)
-        )
-        if condition == "none" or done or (most and len(attempts) > most):
+        may_end = condition == "on-failure" or is_job(service)
+        if condition == "none" or (may_end and task["Status"]["State"] == "complete"):
             return False
-        return _now() - self._ended.get(last["ID"], 0) >= _read_seconds(policy, "Delay")
+
+        version, times = self._restarts.get((service["ID"], get_slot(task)), (0, []))
+        if version != self._versions.get(task["ID"]):
+            return True
+        window = (policy.get("Window") or math.inf) / _NANO
+        since = self._ended.get(task["ID"], _now()) - window
+        attempts = sum(time > since for time in times)
+        return attempts < (policy.get("MaxAttempts") or math.inf)
+
+    def _restart(self, service: Service, task: Task) -> None:
+        """Replace a task, which uses up an attempt."""
+        _stop(task)
+        successor = self._create(service, get_slot(task))
+        key = service["ID"], get_slot(task)
+        version, times = self._restarts.get(key, (0, []))
+        if version != self._versions[successor["ID"]]:
+            times = []
+        self._restarts[key] = self._versions[successor["ID"]], [*times, _now()]
+
+    def _is_given_up(self, service: Service, task: Task) -> bool:
+        """True if the last task of a slot is over, and only an update replaces it."""
+        if is_alive(task) or task["ID"] in self._replaced:
+            return False
+        return not self._may_restart(service, task)
 
     def _create(self, service: Service, slot: Any) -> Task:
         task_id = self._objects.swarm.machines.new_id("task")
@@ -282,6 +346,7 @@ class Orchestrator:
         self._objects.tasks[task_id] = task if is_global else task | {"Slot": slot}
         self._endpoints[task_id] = copy.deepcopy(service["Spec"].get("EndpointSpec"))
         self._accounts[task_id] = self._objects.accounts.get(service["ID"])
+        self._versions[task_id] = self._versions.get(service["ID"], 0)
         self._assign(self._objects.tasks[task_id])
         return self._objects.tasks[task_id]
 
@@ -345,27 +410,35 @@ class Orchestrator:
 
     def _update(self, service: Service) -> None:
         """Replace outdated tasks, as many at once as the service allows."""
-        config = service["Spec"].get("UpdateConfig") or {}
-        status = service.get("UpdateStatus") or {}
+        config = _read_config(service)
+        state = _read_state(service)
+        rolls_back = state == "rollback_started"
         tasks = [
             task for task in self._list_tasks(service) if not self._is_frozen(task)
         ]
         latest = {get_slot(task): task for task in tasks}
-        finished = [task for task in latest.values() if _is_finished(task)]
+        finished = [
+            latest[slot]
+            for slot in self._list_slots(service)
+            if slot in latest and self._is_given_up(service, latest[slot])
+        ]
         outdated = [
             task
             for task in tasks
             if (is_alive(task) or task in finished) and self._is_outdated(service, task)
         ]
         current = [task for task in tasks if not self._is_outdated(service, task)]
-        if status.get("State") == "paused" or (
-            not outdated and status.get("State") != "updating"
-        ):
+        is_under_way = rolls_back or state == "updating"
+        if state.endswith("paused") or not (outdated or is_under_way):
             return
-        if not status:
+        if not state:
             self._updated[service["ID"]] = _now()
             self._older[service["ID"]] = {task["ID"] for task in tasks}
-        service["UpdateStatus"] = {"State": "updating", "Message": "update in progress"}
+        if not rolls_back:
+            service["UpdateStatus"] = {
+                "State": "updating",
+                "Message": "update in progress",
+            }
         older = self._older.get(service["ID"], ())
         failed = [
             task
@@ -373,11 +446,8 @@ class Orchestrator:
             if task["Status"]["State"] in (*_FAILED, "complete")
             and task["ID"] not in older
         ]
-        if failed and config.get("FailureAction", "pause") == "pause":
-            reason = f"update paused due to failure or early termination of task {failed[0]['ID']}"
-            service["UpdateStatus"] = {"State": "paused", "Message": reason}
-            until = _now() + config.get("Delay", 0) / _NANO
-            self._paused[service["ID"]] = copy.deepcopy(service["Spec"]), until
+        if failed and config.get("FailureAction") != "continue":
+            self._give_up_update(service, failed[0])
             return
         busy = [
             task
@@ -403,16 +473,44 @@ class Orchestrator:
             )
         elif _now() - self._updated[service["ID"]] >= _read_seconds(config, "Monitor"):
             service["UpdateStatus"] = {
-                "State": "completed",
-                "Message": "update completed",
+                "State": "rollback_completed" if rolls_back else "completed",
+                "Message": "rollback completed" if rolls_back else "update completed",
             }
+
+    def _give_up_update(self, service: Service, failed: Task) -> None:
+        """Pause an update or a rollback, or roll an update back."""
+        config = _read_config(service)
+        cause = f"due to failure or early termination of task {failed['ID']}"
+        if _read_state(service) == "rollback_started":
+            status = {"State": "rollback_paused", "Message": f"rollback paused {cause}"}
+        elif config.get("FailureAction") == "rollback":
+            status = {
+                "State": "rollback_started",
+                "Message": f"update rolled back {cause}",
+            }
+            self._roll_back(service)
+        else:
+            status = {"State": "paused", "Message": f"update paused {cause}"}
+            until = _now() + config.get("Delay", 0) / _NANO
+            self._paused[service["ID"]] = copy.deepcopy(service["Spec"]), until
+        service["UpdateStatus"] = status
+
+    def _roll_back(self, service: Service) -> None:
+        """Return to the spec before the last write, whatever that write was for."""
+        service["Spec"] = service.pop("PreviousSpec")
+        service["Version"]["Index"] = self._objects.swarm.next_version()
+        tasks = self._list_tasks(service)
+        self._versions[service["ID"]] += 1
+        self._updated[service["ID"]] = _now()
+        self._older[service["ID"]] = {task["ID"] for task in tasks}
+        # A rollback fills every slot, whatever the restart policy says.
+        latest = {get_slot(task): task for task in tasks}
+        self._replaced |= {task["ID"] for task in latest.values() if not is_alive(task)}
 
     def _replace(
         self, service: Service, outdated: list[Task], current: list[Task], count: int
     ) -> None:
-        start_first = (service["Spec"].get("UpdateConfig") or {}).get(
-            "Order"
-        ) == "start-first"
+        start_first = _read_config(service).get("Order") == "start-first"
         successors = {get_slot(task): task for task in current if is_alive(task)}
         for task in outdated:
             successor = successors.get(get_slot(task))
@@ -421,11 +519,12 @@ class Orchestrator:
                     _stop(task)
             elif count > 0:
                 count -= 1
-                if _is_finished(task):
+                if not is_alive(task):
                     self._create(service, get_slot(task))
                 elif start_first and "Slot" in task and self._can_stay(task):
                     self._create(service, task["Slot"])
                 else:
+                    self._replaced.add(task["ID"])
                     _stop(task)
 
     def _is_outdated(self, service: Service, task: Task) -> bool:
@@ -521,11 +620,18 @@ def _read_placement(template: Mapping[str, Any]) -> dict[str, Any] | None:
     )
 
 
-def _is_finished(task: Task) -> bool:
-    """True if a task has ended by itself, and only an update replaces it."""
-    condition = (task["Spec"].get("RestartPolicy") or {}).get("Condition")
-    final = {"none": (*_FAILED, "complete"), "on-failure": ("complete",)}
-    return task["Status"]["State"] in final.get(condition, ())
+def _read_state(service: Service) -> str:
+    return (service.get("UpdateStatus") or {}).get("State", "")
+
+
+def _read_config(service: Service) -> Mapping[str, Any]:
+    """Return the settings of the update or the rollback that is under way."""
+    rolls_back = _read_state(service) == "rollback_started"
+    return service["Spec"].get("RollbackConfig" if rolls_back else "UpdateConfig") or {}
+
+
+def _read_delay(task: Task) -> float:
+    return _read_seconds(task["Spec"].get("RestartPolicy") or {}, "Delay")
 
 
 def _is_stopping(task: Task) -> bool:

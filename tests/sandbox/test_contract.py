@@ -12,7 +12,7 @@ import urllib.parse
 import pytest
 
 from azure_swarm.engine_api import nodes, platforms
-from azure_swarm.providers.swarm.services import judgement
+from azure_swarm.providers.swarm.services import changes, judgement
 from azure_swarm.providers.swarm.transport.hosts import EngineError
 from tests.sandbox import contract_swarm
 from tests.sandbox.contract_swarm import (
@@ -60,6 +60,8 @@ def _wait_for_task(swarm, service):
 
 def _set_availability(swarm, availability):
     (node,) = swarm.request("GET", "/nodes")
+    # The clock in memory stands still between requests.
+    swarm.sleep(0.01)
     update(
         swarm,
         f"/nodes/{node['ID']}",
@@ -252,6 +254,152 @@ def test_a_task_that_fails_pauses_the_update(swarm):
     )
 
     wait_for(swarm, lambda: _read_status(swarm, service) == "paused")
+
+
+def _create_with_rollback(swarm, name, order="stop-first", command="", **template):
+    spec = make_spec(name, command=command, **template)
+    spec["UpdateConfig"] |= {"FailureAction": "rollback", "Order": order}
+    spec["RollbackConfig"] = {"Monitor": SECOND, "Order": order}
+    return create(swarm, spec)
+
+
+def _change(swarm, services, change):
+    for service in services:
+        update(swarm, f"/services/{service}", change)
+
+
+def _list_states(swarm, service):
+    return sorted(task["Status"]["State"] for task in list_tasks(swarm, service))
+
+
+def _break(tag, failure_action):
+    """Return a change to an image whose tasks do not run, not even for a moment."""
+
+    def change(spec):
+        image = f"{contract_swarm.REGISTRY}/missing:{tag}"
+        spec["TaskTemplate"]["ContainerSpec"]["Image"] = image
+        spec["UpdateConfig"]["FailureAction"] = failure_action
+
+    return change
+
+
+def test_a_task_that_fails_rolls_the_update_back_but_not_the_rollback(swarm):
+    never = {"Condition": "none"}
+    stopped = _create_with_rollback(swarm, "stopped", RestartPolicy=never)
+    kept = _create_with_rollback(swarm, "kept", "start-first", RestartPolicy=never)
+    broken = _create_with_rollback(swarm, "broken", "start-first", RestartPolicy=never)
+    services = [stopped, kept, broken]
+    before = [_wait_for_task(swarm, service) for service in services]
+
+    _change(swarm, [broken], _break(1, "pause"))
+    wait_for(swarm, lambda: _read_status(swarm, broken) == "paused")
+    specs = [swarm.request("GET", f"/services/{one}")["Spec"] for one in services]
+
+    _change(swarm, services, _break(2, "rollback"))
+
+    ends = ["rollback_completed", "rollback_completed", "rollback_paused"]
+    wait_for(swarm, lambda: [_read_status(swarm, one) for one in services] == ends)
+    after = [swarm.request("GET", f"/services/{one}") for one in services]
+    assert [service["Spec"] for service in after] == specs
+    assert not any("PreviousSpec" in service for service in after)
+    assert _wait_for_task(swarm, stopped) != before[0]
+    assert _wait_for_task(swarm, kept) == before[1]
+
+
+def _pause(spec):
+    spec["Mode"]["Replicated"]["Replicas"] = 0
+    spec["TaskTemplate"]["Placement"] = {"Constraints": ["node.id==none"]}
+
+
+def _resume(spec):
+    spec["Mode"]["Replicated"]["Replicas"] = 1
+    spec["TaskTemplate"]["Placement"] = {}
+
+
+def test_a_service_without_replicas_loses_its_tasks_and_starts_without_an_update(swarm):
+    never = {"Condition": "none"}
+    web = _create_with_rollback(swarm, "web", "start-first")
+    once = _create_with_rollback(swarm, "once", RestartPolicy=never)
+    failing = _create_with_rollback(swarm, "failing", RestartPolicy=never)
+    services = [web, once, failing]
+    for service in services:
+        _wait_for_task(swarm, service)
+
+    _change(swarm, services, _pause)
+    wait_for(swarm, lambda: not any(list_tasks(swarm, one) for one in services))
+    _change(swarm, [failing], _break(1, "rollback"))
+    _change(swarm, services, _resume)
+
+    states = [["running"], ["running"], ["rejected"]]
+    wait_for(swarm, lambda: [_list_states(swarm, one) for one in services] == states)
+    swarm.sleep(0.5)
+    assert [_read_status(swarm, service) for service in services] == [""] * 3
+
+
+def test_records_of_earlier_tasks_hold_a_slot_until_more_writes_remove_them(swarm):
+    policy = {"MaxAttempts": 1, "Delay": 1}
+    service = _create_with_rollback(
+        swarm, "web", command="exit 1", RestartPolicy=policy
+    )
+
+    def write(change, states):
+        _change(swarm, [service], change)
+        wait_for(swarm, lambda: _list_states(swarm, service) == states)
+        swarm.sleep(0.5)
+        assert _list_states(swarm, service) == states
+
+    wait_for(swarm, lambda: _list_states(swarm, service) == ["failed"] * 2)
+    write(_pause, ["failed"])
+    write(_resume, ["failed"])
+    write(_pause, [])
+    write(_resume, ["failed"] * 2)
+    assert _read_status(swarm, service) == ""
+
+
+def test_a_drain_counts_as_a_restart_and_only_an_update_undoes_that(swarm):
+    never = {"Condition": "none"}
+    twice = create(swarm, make_spec("twice", RestartPolicy={"MaxAttempts": 1}))
+    once = create(swarm, make_spec("once", RestartPolicy=never))
+    agent = create(
+        swarm, make_spec("agent", RestartPolicy=never) | {"Mode": {"Global": {}}}
+    )
+    services = [twice, once, agent]
+
+    def count_running():
+        return [_list_states(swarm, one).count("running") for one in services]
+
+    def drain():
+        _set_availability(swarm, "drain")
+        wait_for(swarm, lambda: count_running() == [0, 0, 0])
+        _set_availability(swarm, "active")
+
+    wait_for(swarm, lambda: count_running() == [1, 1, 1])
+    drain()
+    wait_for(swarm, lambda: count_running() == [1, 0, 0])
+    drain()
+    _change(swarm, services, lambda _: None)
+    swarm.sleep(1)
+    states = [_list_states(swarm, service) for service in services]
+    _change(swarm, services, changes.force_update)
+
+    assert states == [["shutdown"] * 2, ["shutdown"], ["shutdown"]]
+    wait_for(swarm, lambda: count_running() == [1, 1, 1])
+
+
+def test_a_constraint_in_capitals_names_a_host(swarm):
+    (node,) = swarm.request("GET", "/nodes")
+    here = {"Constraints": [f"NODE.HOSTNAME=={node['Description']['Hostname']}"]}
+    away = {"Constraints": ["NODE.HOSTNAME==other"]}
+    held = create(swarm, make_spec("held"))
+    before = _wait_for_task(swarm, held)
+
+    _change(swarm, [held], lambda spec: spec["TaskTemplate"].update(Placement=here))
+    placed = create(swarm, make_spec("placed", Placement=here))
+    homeless = create(swarm, make_spec("homeless", Placement=away))
+
+    assert _wait_for_verdict(swarm, placed) == "running"
+    assert "constraints not satisfied" in _wait_for_verdict(swarm, homeless)
+    assert (_wait_for_task(swarm, held), _read_status(swarm, held)) == (before, "")
 
 
 def test_a_task_that_has_done_its_work_pauses_the_update_until_it_is_written_again(
