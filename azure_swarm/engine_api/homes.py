@@ -83,6 +83,11 @@ class Home:
     """How the data would be kept; empty if it is, or is not meant to be."""
 
     @property
+    def is_volume(self) -> bool:
+        """True for a volume with a name."""
+        return self.data != "" and not self.data.startswith("/")
+
+    @property
     def title(self) -> str:
         """Such as "volume 'shop_data'"."""
         return describe_data(self.data) if self.data else f"the volume at {self.target}"
@@ -104,6 +109,20 @@ def list_data(spec: ApiObject, *kinds: Kind) -> list[str]:
     """List the volumes and folders of a ServiceSpec that have one of these homes."""
     found = [home.data for home in list_homes(spec) if home.kind in kinds]
     return list(dict.fromkeys(found))
+
+
+def list_off_disk(spec: ApiObject) -> list[Home]:
+    """List the homes of named volumes that are not on the disk, and of data in folders."""
+    return [
+        home
+        for home in list_homes(spec)
+        if home.kind is Kind.HOST or (home.is_volume and home.kind is not Kind.DISK)
+    ]
+
+
+def list_volumes(spec: ApiObject) -> list[str]:
+    """List the named volumes of a ServiceSpec, wherever they are."""
+    return [home.data for home in list_homes(spec) if home.is_volume]
 
 
 def list_at_risk(spec: ApiObject) -> list[Home]:
@@ -159,7 +178,7 @@ def _explain_absence(spec: ApiObject) -> tuple[str, str]:
         return reason, f"let them share the disk for volumes by {tie}"
     return (
         "the service, or another with this volume, does not follow the disk",
-        "let all of them run and fit on the storageHost, with 'order: stop-first'",
+        "let all of them run and fit on the storageHost",
     )
 
 

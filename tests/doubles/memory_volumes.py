@@ -22,7 +22,7 @@ if TYPE_CHECKING:
 Task = dict[str, Any]
 
 _AFTER_SCRIPT = "' volumes "
-_CHANGES = ("mount", "take", "set-aside", "fetch", "swap")
+_CHANGES = ("mount", "take", "set-aside", "unlink", "fetch", "swap")
 _NOT_STARTED = ("pending", "preparing")
 _ROW_KIB = 4
 
@@ -97,6 +97,10 @@ class Container:
     runs: bool = False
     has_written: bool = False
 
+    def has_volume(self, name: str) -> bool:
+        """True if it mounts a volume."""
+        return any(mount.volume and mount.source == name for mount in self.mounts)
+
 
 @dataclasses.dataclass
 class Files:
@@ -118,7 +122,7 @@ class Files:
         return [
             container
             for container in self.containers.values()
-            if any(mount.volume and mount.source == name for mount in container.mounts)
+            if container.has_volume(name)
         ]
 
 
@@ -377,6 +381,8 @@ class Script:
                 yield f"disk {name}"
             if name in self._files.volumes and self._files.volumes[name].is_foreign:
                 yield f"foreign {name}"
+            if name in self._files.volumes and self._files.volumes[name].is_on_disk:
+                yield f"link {name}"
 
     def _measure(self, *names: str) -> list[int]:
         return [sum(folder.kib for folder in map(self._find_data, names) if folder)]
@@ -421,6 +427,12 @@ class Script:
             if has_data and not volume.device:
                 self._files.volumes[kept] = volume
         return lines
+
+    def _unlink(self, *names: str) -> None:
+        for name in names:
+            if name in self._files.volumes and self._files.volumes[name].is_on_disk:
+                self._remove_containers(name)
+                del self._files.volumes[name]
 
     def _fetch(self, name: str) -> None:
         self._require_disk()

@@ -3,6 +3,7 @@ written is lost.
 """
 
 import asyncio
+import importlib.resources
 import json
 import os
 import shlex
@@ -14,6 +15,7 @@ import pytest
 from azure_swarm import boot
 from azure_swarm.engine_api import disk
 from azure_swarm.providers import kit
+from azure_swarm.providers.swarm import volumes
 from azure_swarm.providers.swarm.transport.hosts import EngineError, HostUnreachable
 from azure_swarm.providers.swarm.transport.swarm_client import (
     SwarmClient,
@@ -239,26 +241,38 @@ def test_nothing_stops_while_another_container_uses_the_disk(environment):
     assert environment.find_task() == before
 
 
-def test_a_volume_of_a_host_takes_the_place_of_an_empty_folder_and_of_nothing_else(
-    environment,
-):
+def test_a_copy_keeps_its_owner_and_overwrites_nothing(environment):
     front = environment.front
     front.run(f"cd {disk.FOLDER} && mkdir empty used && echo disk >used/file")
     for volume in ("empty", "used"):
         front.run(
             f"docker run --rm --network none -v {volume}:/data tools /busybox sh -c "
-            "'echo host >/data/file'"
+            "'echo host >/data/file; /busybox chown 999 /data; /busybox chmod 700 /data'"
         )
     on_host = HostDisk(SwarmClient(_Hosts(front), ["front"]), "front")
 
-    left = virtual_time.run_in_real_time(on_host.take(["empty", "used"]))
+    former = virtual_time.run_in_real_time(on_host.take(["empty", "used"]))
 
-    assert front.run(f"cd {disk.FOLDER} && cat empty/file used/file").split() == [
-        "host",
-        "disk",
-    ]
-    assert [*left] == ["used"]
-    assert front.run(f"cat /var/lib/docker/volumes/{left['used']}/_data/file") == "host"
+    assert [*former] == ["used"]
+    files = front.run(
+        f"cd {disk.FOLDER} && cat empty/file used/file {former['used']}/file"
+    )
+    assert files.split() == ["host", "host", "disk"]
+    assert front.run(f"stat -c %u:%a {disk.FOLDER}/empty").strip() == "999:700"
+    assert front.run("cat /var/lib/docker/volumes/empty.*/_data/file").strip() == "host"
+
+
+def test_a_damaged_file_system_is_not_formatted(environment):
+    front = environment.front
+    script = importlib.resources.files(volumes).joinpath("host_disk.sh").read_text()
+    functions = script.partition("# A step ends even")[0]
+    front.run("truncate -s 1G /tmp/disk && mkfs.ext4 -q /tmp/disk")
+    front.run("dd if=/dev/zero of=/tmp/disk bs=4k count=1 conv=notrunc")
+
+    code = f"{functions}\ndevice=/tmp/disk\nformat_if_new"
+    said = front.run(f"sh -euc {shlex.quote(code)} volumes mount 2>&1 || true")
+
+    assert "file system is damaged; run 'sudo e2fsck /tmp/disk'" in said
 
 
 def test_the_disk_grows_although_a_unit_began_while_it_was_mounted(environment):

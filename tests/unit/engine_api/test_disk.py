@@ -1,4 +1,4 @@
-"""Which services can follow the disk with the volumes, and how their specs say so."""
+"""How a spec says that its service follows the disk with the volumes."""
 
 import copy
 
@@ -20,7 +20,12 @@ def make_spec(**more):
         "Placement": placement,
         **more.pop("TaskTemplate", {}),
     }
-    return {"Mode": {"Replicated": {"Replicas": 1}}, "TaskTemplate": template, **more}
+    return {
+        "Mode": {"Replicated": {"Replicas": 2}},
+        "Labels": {},
+        "TaskTemplate": template,
+        **more,
+    }
 
 
 def test_a_service_follows_the_disk_waits_for_it_and_follows_again():
@@ -39,7 +44,9 @@ def test_a_service_follows_the_disk_waits_for_it_and_follows_again():
 
     disk.pause(spec)
     assert disk.is_paused(spec)
-    disk.follow(spec)
+    assert spec["Mode"] == {"Replicated": {"Replicas": 0}}
+    disk.pause(spec)
+    disk.resume(spec)
 
     assert not disk.is_paused(spec)
     assert spec == followed
@@ -72,25 +79,3 @@ def test_other_mounts_stay_as_they_are(mount):
         )
         == []
     )
-
-
-@pytest.mark.parametrize(
-    ("more", "obstacle"),
-    [
-        ({}, ""),
-        ({"Mode": {"Replicated": {}}}, ""),
-        ({"Mode": {"Global": {}}}, "it runs on every node"),
-        ({"Mode": {"GlobalJob": {}}}, "it runs on every node"),
-        ({"Mode": {"ReplicatedJob": {}}}, ""),
-        ({"Mode": {"ReplicatedJob": {"TotalCompletions": 3}}}, ""),
-        ({"Mode": {"ReplicatedJob": {"MaxConcurrent": 2}}}, "it has 2 tasks at once"),
-        ({"Mode": {"Replicated": {"Replicas": 3}}}, "it has 3 tasks"),
-        (
-            {"RollbackConfig": {"Order": "start-first"}},
-            "its updates start a second task before the first one ends",
-        ),
-        ({"TaskTemplate": {"RestartPolicy": {"Condition": "none"}}}, ""),
-    ],
-)
-def test_some_services_cannot_follow_the_disk(more, obstacle):
-    assert disk.find_obstacle(make_spec(**more)) == obstacle

@@ -234,6 +234,19 @@ def test_the_last_backup_is_one_that_outlives_the_environment(sandbox, stack, ca
     assert last.age < datetime.timedelta(minutes=5)
 
 
+def test_a_backup_names_the_data_that_it_lacks(sandbox, capsys):
+    mount = {"Type": "bind", "Source": "/srv/pg", "Target": "/data"}
+    spec = {"TaskTemplate": {"ContainerSpec": {"Mounts": [mount]}}}
+    stack = make_stack(
+        states.make_resource("swarm:index:AttachedDisk", **_PLACE),
+        states.make_resource("swarm:index:Service", name="shop_db", spec=spec),
+    )
+
+    assert backup.run(stack, Cloud.SANDBOX, "", False) == 0
+
+    assert "No backup has folder '/srv/pg' of shop_db" in capsys.readouterr().err
+
+
 def test_all_pages_of_a_list_are_read(monkeypatch):
     pages = {
         "/list?api-version=1": {"value": [1], "nextLink": "https://next"},

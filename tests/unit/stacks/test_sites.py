@@ -12,6 +12,7 @@ import yaml
 
 from azure_swarm import testing
 from azure_swarm.components import cluster, options
+from azure_swarm.components.host import plans
 from azure_swarm.components.swarm.sites import built_in
 from tests.unit.components import samples
 from tests.unit.stacks import environments
@@ -139,6 +140,11 @@ def test_without_a_disk_the_certificates_do_not_keep_their_host():
     args = {
         "access_options": options.AccessOptions(operator_networks=("203.0.113.0/24",)),
         "site_options": built_in.SiteOptions(sites=True),
+        # With two such labels, no host is the storage host.
+        "hosts": [
+            plans.HostPlan(role, role, labels={"storage": "true"})
+            for role in plans.ROLES
+        ],
     }
 
     deployed = testing.deploy(lambda: cluster.Cluster("one", args))

@@ -43,6 +43,8 @@ def check_homes(observation: Observation) -> list[Finding]:
 
     findings = []
     for name, spec in observation.swarm.specs.items():
+        if disk.is_paused(spec):
+            continue
         source, command = swarm_checks.find_source(observation, name)
         for home in homes.list_at_risk(spec):
             if data_loss.is_allowed(home.data, observation.desired.allow_data_loss):

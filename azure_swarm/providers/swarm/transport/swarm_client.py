@@ -64,6 +64,8 @@ class SwarmClient:
         self.retired: dict[str, str] = {}
         # The hosts that this run deletes in the end: no data may go there.
         self.leaving: frozenset[str] = frozenset()
+        # Held while a service stops others to get their data.
+        self.data_lock = asyncio.Lock()
         # When this run first saw each node serve, for `successors.Ages`.
         self.first_seen: dict[tuple[str, str], float] = {}
         # The managers that may still be in the swarm although the last search failed.

@@ -32,7 +32,6 @@ from azure_swarm.providers.swarm.transport.swarm_client import (
 from azure_swarm.providers.swarm.types import objects
 from azure_swarm.providers.swarm.volumes import (
     data_loss,
-    disk_services,
     service_data,
     snapshots,
 )
@@ -239,7 +238,7 @@ class Service(kit.ResourceType):
             await schedules.warn_of_cronjob(client, context, inputs)
             live = existing["Spec"] if existing else None
             resolved = await self._resolve(context, client, inputs, spec, live)
-            await service_data.plan(client, context, inputs, resolved)
+            await service_data.check(client, context, inputs, resolved)
             if existing is None or live is None:
                 return None
 
@@ -280,7 +279,7 @@ class Service(kit.ResourceType):
             service_id = state["serviceId"]
             live = await _find_live_spec(client, service_id)
             spec = await self._resolve(context, client, inputs, inputs["spec"], live)
-            await service_data.plan(client, context, inputs, spec)
+            await service_data.check(client, context, inputs, spec)
             _warn_of_kept_volumes(context, inputs, live)
             await schedules.warn_of_cronjob(client, context, inputs)
             await schedules.warn_of_run(client, context, inputs, service_id)
@@ -393,7 +392,6 @@ class Service(kit.ResourceType):
         spec = names.replace_references(inputs["spec"], ids)
         await self._images.learn_platforms(client, inputs, live)
         spec = await self._resolve(context, client, inputs, spec, live)
-        planned = await service_data.plan(client, context, inputs, spec)
 
         starts_tasks = not live or changes.restarts_tasks(spec, live)
         if starts_tasks:
@@ -401,8 +399,8 @@ class Service(kit.ResourceType):
         if "diskId" in inputs and live and starts_tasks:
             await self._precaution.take(context, inputs["diskId"])
 
-        await disk_services.stop(client, context, planned.replaced)
-        spec = constraints.pin_copy(spec, planned.host)
+        host = await service_data.prepare(client, context, inputs, spec)
+        spec = constraints.pin_copy(spec, host)
 
         # The service takes ports from others last, once it runs without them.
         moves = await self._find_moves(client, inputs["name"], spec)

@@ -404,7 +404,7 @@ async def _check_change(
     facts = await copies.read_swarm(client)
     data = []
     for service in facts.services:
-        data += homes.list_data(service["Spec"], homes.Kind.HOST, homes.Kind.SHARE)
+        data += [home.data for home in homes.list_off_disk(service["Spec"])]
     facts = await copies.ask_hosts(client, facts, data, facts.leaving)
     moving = inputs.get("movingVolumes") or ()
     losses = list(data_loss.judge_nodes(facts, before, wanted, moving))

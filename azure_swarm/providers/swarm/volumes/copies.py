@@ -29,7 +29,7 @@ class Facts:
     """By host, the answer of `HostDisk.list_places`."""
 
     def list_seen(self, place: str, volume: str) -> list[str]:
-        """List the hosts that have seen a volume in a place: host, disk or foreign."""
+        """List the hosts that have seen a volume in a place of `list_places`."""
         return [host for host, found in self.places.items() if (place, volume) in found]
 
     def list_holders(self, data: str) -> list[str]:
@@ -45,11 +45,15 @@ class Facts:
         return list(dict.fromkeys([*self.list_seen("host", data), *unseen]))
 
     def list_users(self, data: str) -> list[str]:
-        """List the hosts on whose own disks services use a volume or folder."""
-        hosts = []
-        for service in self.services:
-            if _keeps_on_host(service["Spec"], data):
-                hosts += self.list_used(service)
+        """List the hosts on whose own disks services use a volume or folder.
+
+        What a server writes counts for more than what a job has prepared, and comes first.
+        """
+        services = [
+            item for item in self.services if _keeps_on_host(item["Spec"], data)
+        ]
+        services.sort(key=lambda service: judgement.may_end(service["Spec"]))
+        hosts = [host for service in services for host in self.list_used(service)]
         return list(dict.fromkeys(hosts))
 
     def list_used(self, service: ApiObject) -> list[str]:
@@ -75,17 +79,23 @@ class Facts:
             if task.get("NodeID") in hosts and task["Status"]["State"] != "rejected"
         ]
 
-    def is_followed(self, volume: str) -> bool:
-        """True if a service has a volume on the disk."""
-        return any(
-            volume in homes.list_data(service["Spec"], homes.Kind.DISK)
+    def list_followers(self, volume: str) -> list[ApiObject]:
+        """List the services that have a volume on the disk."""
+        return [
+            service
             for service in self.services
-        )
+            if volume in homes.list_data(service["Spec"], homes.Kind.DISK)
+        ]
 
     def find_service(self, name: str) -> ApiObject | None:
         """Return the service with a name."""
         named = (item for item in self.services if item["Spec"]["Name"] == name)
         return next(named, None)
+
+    @property
+    def answering(self) -> set[str]:
+        """The hosts that are not silent."""
+        return set(map(read_hostname, self.nodes)) - self.silent
 
     @property
     def disk_hosts(self) -> list[str]:

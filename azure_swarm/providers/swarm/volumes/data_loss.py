@@ -23,7 +23,6 @@ Specs = Mapping[str, ApiObject]
 """The role and labels of nodes by host (Engine API: NodeSpec)."""
 DISK = "the disk for volumes"
 """Stands for the disk where hosts are named."""
-_OFF_DISK = (homes.Kind.HOST, homes.Kind.SHARE)
 
 
 @dataclasses.dataclass(frozen=True)
@@ -107,15 +106,16 @@ def judge_swarm(name: str, spec: ApiObject) -> Iterator[Loss]:
         )
 
 
-def list_new_homes(spec: ApiObject, live: ApiObject | None) -> list[homes.Home]:
+def list_new_homes(facts: Facts, name: str, spec: ApiObject) -> list[homes.Home]:
     """List the homes off the disk that a service does not use at present."""
+    service = facts.find_service(name)
     present = set()
-    if live is not None and not disk.is_paused(live):
-        present = {(home.data, home.kind) for home in homes.list_homes(live)}
+    if service is not None and not disk.is_paused(service["Spec"]):
+        present = {(home.data, home.kind) for home in homes.list_homes(service["Spec"])}
     return [
         home
-        for home in homes.list_homes(spec)
-        if home.kind in _OFF_DISK and (home.data, home.kind) not in present
+        for home in homes.list_off_disk(spec)
+        if (home.data, home.kind) not in present
     ]
 
 
@@ -130,7 +130,7 @@ def judge_service(
     The `sharers` go on using its volumes on their own hosts.
     """
     service = facts.find_service(name)
-    new_homes = list_new_homes(spec, service and service["Spec"])
+    new_homes = list_new_homes(facts, name, spec)
     for home in new_homes:
         if _is_newest_on_disk(facts, home.data):
             advice = f" (to keep it, {home.advice})" if home.advice else ""
@@ -162,7 +162,7 @@ def judge_service(
 
 def _is_newest_on_disk(facts: Facts, volume: str) -> bool:
     """True if the disk has a volume, and no service has gone on with a host's copy."""
-    if facts.is_followed(volume):
+    if facts.list_followers(volume):
         return True
     in_use = set(facts.list_users(volume)) & set(facts.list_holders(volume))
     return bool(facts.list_seen("disk", volume)) and not in_use
@@ -214,7 +214,7 @@ def judge_nodes(
     for service in facts.services:
         spec = constraints.pin_copy(service["Spec"], "")
         on_hosts = homes.list_data(spec, homes.Kind.HOST)
-        named = homes.list_data(spec, *_OFF_DISK)
+        named = [home.data for home in homes.list_off_disk(spec)]
         if homes.is_global(spec) or not named:
             continue
 
@@ -298,14 +298,14 @@ def list_sources(facts: Facts, volume: str) -> list[str]:
     holders = facts.list_holders(volume)
     is_on_disk = bool(facts.list_seen("disk", volume))
     users = facts.list_users(volume)
-    if facts.is_followed(volume) and not users:
+    if facts.list_followers(volume) and not users:
         # Docker ignores a mount's options if its host has the volume.
         users = facts.disk_hosts
         holders = facts.list_seen("host", volume)
         if is_on_disk or not facts.places.keys() & users:
             holders = [host for host in holders if host in users]
 
-    ordered = sorted(holders, key=lambda host: host not in users)
+    ordered = [host for host in dict.fromkeys([*users, *holders]) if host in holders]
     return [*ordered, DISK] if is_on_disk else ordered
 
 

@@ -6,6 +6,7 @@ Each step looks at the facts first: where Azure says that the disk is, what the 
 have, and which services wait. So an interrupted move continues with the next `up`.
 """
 
+import contextlib
 import dataclasses
 import functools
 import math
@@ -192,7 +193,7 @@ class DiskMove:
                     "so its files would not be on the disk for volumes; declare these "
                     "in the compose file, or give the volume another name."
                 )
-                if not facts.is_followed(volume):
+                if not facts.list_followers(volume):
                     raise kit.ResourceError(text)
                 self._context.warn(text)
 
@@ -212,7 +213,7 @@ class DiskMove:
 
         size: int = self._inputs["sizeGib"]
         used = 0.0
-        for host in facts.places.keys() & facts.disk_hosts:
+        for host in facts.answering.intersection(facts.disk_hosts):
             free = await HostDisk(self._client, host).find_free()
             if free is not None:
                 used = self._state.get("sizeGib", size) * _USABLE - free / _KIB_PER_GIB
@@ -234,19 +235,19 @@ class DiskMove:
             if disk.follows(spec):
                 return True
             if spec["Name"] in self._services:
-                return not self._volumes.isdisjoint(_list_volumes(spec))
+                return not self._volumes.isdisjoint(homes.list_volumes(spec))
             is_deployed = names.get_stack(spec.get("Labels")) is not None
-            return is_deployed and not gained.isdisjoint(_list_volumes(spec))
+            return is_deployed and not gained.isdisjoint(homes.list_volumes(spec))
 
         return [service for service in services if is_user(service["Spec"])]
 
     def _list_gained(self, services: Sequence[ApiObject]) -> set[str]:
         """List the volumes that a service of the program has yet to get on the disk."""
-        running = {
-            spec["Name"]: homes.list_data(spec, homes.Kind.DISK)
-            for spec in (service["Spec"] for service in services)
-            if not disk.is_paused(spec)
-        }
+        running = {}
+        for service in services:
+            spec = service["Spec"]
+            if not disk.is_paused(spec):
+                running[spec["Name"]] = homes.list_data(spec, homes.Kind.DISK)
         gained = set()
         for name, volumes in self._services.items():
             gained |= set(volumes) - set(running.get(name, ()))
@@ -260,7 +261,7 @@ class DiskMove:
     ) -> bool:
         """True if a service stops although the disk stays where it is."""
         spec = service["Spec"]
-        volumes = set(_list_volumes(spec))
+        volumes = set(homes.list_volumes(spec))
         if not disk.follows(spec) or volumes & copied.keys():
             return True
         given_up = volumes - set(self._services.get(spec["Name"], ()))
@@ -272,7 +273,9 @@ class DiskMove:
         Then it must not start again as it is: two databases would destroy their files.
         """
         spec = service["Spec"]
-        given_up = set(_list_volumes(spec)) - set(self._services.get(spec["Name"], ()))
+        given_up = set(homes.list_volumes(spec)) - set(
+            self._services.get(spec["Name"], ())
+        )
         return not given_up.isdisjoint(self._volumes)
 
     async def _list_waiting(self) -> list[ApiObject]:
@@ -300,13 +303,15 @@ class DiskMove:
         route: Sequence[str],
     ) -> None:
         """Refuse to take a volume from a container that `up` does not stop."""
-        for host in sorted(facts.places.keys() & {*facts.disk_hosts, *route}):
+        for host in sorted({*facts.disk_hosts, *route} & facts.answering):
             on_host = HostDisk(self._client, host)
             containers = []
-            if host in route:
-                containers += await on_host.list_local_users(self._volumes)
-            if route != [host]:
-                containers += await on_host.list_users()
+            # Managers need some seconds to notice that a host is lost.
+            with contextlib.suppress(HostUnreachable):
+                if host in route:
+                    containers += await on_host.list_local_users(self._volumes)
+                if route != [host]:
+                    containers += await on_host.list_users()
             disk_services.refuse_strangers(containers, users, host)
 
     async def _bring(self, host: str) -> None:
@@ -438,10 +443,6 @@ class DiskMove:
             if disk.is_on(node) is not wanted:
                 alter = functools.partial(disk.set_label, wanted=wanted)
                 await self._client.change(f"/nodes/{node['ID']}", alter)
-
-
-def _list_volumes(spec: ApiObject) -> list[str]:
-    return homes.list_data(spec, homes.Kind.DISK, homes.Kind.HOST)
 
 
 def _list_named(nodes: Sequence[ApiObject], host: str) -> list[ApiObject]:

@@ -36,8 +36,8 @@ class HostDisk:
     async def list_places(self, volumes: Iterable[str]) -> set[tuple[str, str]]:
         """Return where volumes are, as pairs such as ("disk", "shop_data").
 
-        `host` and `disk` are places that have files. A `foreign` volume has another
-        driver here, or the options of a share.
+        `host` and `disk` are places that have files. A `link` is a volume that leads to
+        the disk, and a `foreign` one has another driver, or the options of a share.
         """
         return set(_read_pairs(await self._run("list", volumes)))
 
@@ -67,6 +67,10 @@ class HostDisk:
     async def set_aside(self, volumes: Iterable[str]) -> dict[str, str]:
         """Free the names of the host's volumes. Return where their files stay."""
         return dict(_read_pairs(await self._run("set-aside", volumes)))
+
+    async def unlink(self, volumes: Iterable[str]) -> None:
+        """Let Docker forget that volumes lead to the disk. Their files stay there."""
+        await self._run("unlink", volumes)
 
     async def fetch(self, volume: str) -> None:
         """Copy a volume from the second disk of the host, beside the present one."""

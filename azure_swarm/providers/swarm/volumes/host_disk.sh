@@ -17,7 +17,7 @@ read_fact() { # VOLUME TEMPLATE
 # Prints how Docker keeps a volume here: nothing if it has none, else plain, disk, bound
 # (to another folder of the host) or foreign.
 find_kind() {
-    template='{{.Driver}}{{len .Options}}{{with .Options}} {{.device}} ,{{.o}},{{end}}'
+    template='{{.Driver}}{{len .Options}}{{with .Options}} {{index . "device"}} ,{{index . "o"}},{{end}}'
     case $(read_fact "$1" "$template") in
     local0) echo plain ;;
     local?" $folder"/*) echo disk ;;
@@ -32,8 +32,14 @@ find_kind() {
 find_data() {
     case $(find_kind "$1") in
     plain) read_fact "$1" '{{.Mountpoint}}' ;;
-    bound) read_fact "$1" '{{.Options.device}}' ;;
+    bound) read_fact "$1" '{{index .Options "device"}}' ;;
     esac
+}
+
+list_links() { # The volumes that lead to the disk.
+    docker volume ls -q |
+        xargs -r docker volume inspect --format '{{.Name}} {{index .Options "device"}}' 2>/dev/null |
+        grep " $folder/" | cut -d ' ' -f 1
 }
 
 has_files() { # FOLDER
@@ -123,13 +129,17 @@ swap() { # VOLUME
     sync -f "$folder"
 }
 
+remove_tasks() { # VOLUME
+    docker ps -aq --filter "volume=$1" --filter label=com.docker.swarm.task |
+        xargs -r docker rm >/dev/null
+}
+
 # Removes a volume of the host, since Docker ignores the options of one that exists.
 # Prints where its files stay.
 set_aside() { # VOLUME
     data=$(find_data "$1")
     [ -n "$data" ] || return 0
-    docker ps -aq --filter "volume=$1" --filter label=com.docker.swarm.task |
-        xargs -r docker rm >/dev/null
+    remove_tasks "$1"
     if has_files "$data"; then
         kept=$data
         if [ "$(find_kind "$1")" = plain ]; then
@@ -152,7 +162,10 @@ list)
     for v; do
         if has_files "$(find_data "$v")"; then echo "host $v"; fi
         if mountpoint -q "$folder" && has_files "$folder/$v"; then echo "disk $v"; fi
-        if [ "$(find_kind "$v")" = foreign ]; then echo "foreign $v"; fi
+        case $(find_kind "$v") in
+        disk) echo "link $v" ;;
+        foreign) echo "foreign $v" ;;
+        esac
     done
     ;;
 measure)
@@ -218,6 +231,14 @@ take)
 set-aside)
     for v; do set_aside "$v"; done
     ;;
+unlink)
+    for v; do
+        if [ "$(find_kind "$v")" = disk ]; then
+            remove_tasks "$v"
+            docker volume rm "$v" >/dev/null
+        fi
+    done
+    ;;
 fetch)
     require_disk
     await_device "$lun_of_copy"
@@ -233,8 +254,7 @@ swap)
     swap "$1"
     ;;
 users)
-    for v in ${*:-$(docker volume ls -q | xargs -r docker volume inspect \
-        --format '{{.Name}} {{.Options.device}}' 2>/dev/null | grep " $folder/" | cut -d' ' -f1)}; do
+    for v in ${*:-$(list_links)}; do
         docker ps --filter "volume=$v" --format '{{.Names}}'
     done
     ;;

@@ -4,9 +4,8 @@ Swarm may start any task on any suitable node. So the only task of a service wit
 on a host is pinned there, by a constraint that no comparison of specs sees.
 """
 
-import dataclasses
 import functools
-from collections.abc import Collection, Sequence
+from collections.abc import Collection
 
 from azure_swarm.engine_api import (
     ApiObject,
@@ -19,47 +18,99 @@ from azure_swarm.engine_api import (
 from azure_swarm.providers import kit
 from azure_swarm.providers.swarm.services import convergence, judgement
 from azure_swarm.providers.swarm.transport.swarm_client import SwarmClient
-from azure_swarm.providers.swarm.volumes import copies, data_loss
+from azure_swarm.providers.swarm.volumes import copies, data_loss, disk_services
+from azure_swarm.providers.swarm.volumes.host_disk import HostDisk
 
 
-@dataclasses.dataclass(frozen=True)
-class Plan:
-    """What a new spec needs, so that its service finds its data."""
-
-    host: str = ""
-    """The host that the service is pinned to; empty for none."""
-    replaced: Sequence[ApiObject] = ()
-    """The services that must stop first, since this one takes over their data."""
-
-
-async def plan(
+async def check(
     client: SwarmClient,
     context: kit.Context,
     inputs: kit.Plain,
     spec: ApiObject,
-) -> Plan:
-    """Plan the write of a spec. Raise a `ResourceError` if it would lose data."""
-    if not _is_off_disk(spec):
-        return Plan()
+) -> None:
+    """Raise a `ResourceError` if a new spec would take a service from its data."""
+    if _is_off_disk(spec):
+        await _judge(client, context, inputs, spec)
 
+
+async def _judge(
+    client: SwarmClient,
+    context: kit.Context,
+    inputs: kit.Plain,
+    spec: ApiObject,
+) -> tuple[copies.Facts, list[str]]:
+    """Refuse losses. Return the facts, and the data that is new to the service."""
     facts = await copies.read_swarm(client)
-    service = facts.find_service(inputs["name"])
-    new = data_loss.list_new_homes(spec, service and service["Spec"])
-    facts = await copies.ask_hosts(client, facts, [home.data for home in new])
-    sharers = inputs.get("sharedWith")
-    losses = data_loss.judge_service(facts, inputs["name"], spec, sharers or ())
+    new = [home.data for home in data_loss.list_new_homes(facts, inputs["name"], spec)]
+    facts = await copies.ask_hosts(client, facts, new)
+    sharers = inputs.get("sharedWith", ())
+    losses = data_loss.judge_service(facts, inputs["name"], spec, sharers)
     data_loss.refuse(list(losses), client.options.allow_data_loss, context.warn)
+    return facts, new
 
-    host = _choose_host(client, facts, service, spec)
-    if sharers is None:
-        return Plan(host)
-    gained = {home.data for home in new} & {*homes.list_written(spec)}
-    others = _list_writers(facts, spec, gained, [inputs["name"], *sharers])
-    return Plan(host, others)
+
+async def prepare(
+    client: SwarmClient,
+    context: kit.Context,
+    inputs: kit.Plain,
+    spec: ApiObject,
+) -> str:
+    """Check a new spec, and free the data that it gains.
+
+    Return the host to pin the service to; empty for none.
+    """
+    if not _is_off_disk(spec):
+        return ""
+    # Services that share a volume leave the disk together.
+    async with client.data_lock:
+        facts, new = await _judge(client, context, inputs, spec)
+        await disk_services.stop(client, context, _list_replaced(facts, inputs, new))
+        await _leave_disk(client, context, facts, new)
+    return _choose_host(client, facts, facts.find_service(inputs["name"]), spec)
+
+
+def _list_replaced(
+    facts: copies.Facts,
+    inputs: kit.Plain,
+    data: Collection[str],
+) -> list[ApiObject]:
+    """List the services that write to some data and are not meant to, as after a renaming.
+
+    Pulumi deletes them only after their successor has started.
+    """
+    if "sharedWith" not in inputs:
+        return []
+    meant = [inputs["name"], *inputs["sharedWith"]]
+    stack = names.get_stack(inputs["spec"].get("Labels"))
+    return [
+        service
+        for service in facts.services
+        if service["Spec"]["Name"] not in meant
+        and names.get_stack(service["Spec"].get("Labels")) == stack
+        and not set(data).isdisjoint(homes.list_written(service["Spec"]))
+    ]
+
+
+async def _leave_disk(
+    client: SwarmClient,
+    context: kit.Context,
+    facts: copies.Facts,
+    volumes: Collection[str],
+) -> None:
+    """Remove volumes from the hosts where they lead to the disk.
+
+    Docker would ignore their new options there.
+    """
+    for volume in volumes:
+        hosts = facts.list_seen("link", volume)
+        if hosts:
+            await disk_services.stop(client, context, facts.list_followers(volume))
+        for host in hosts:
+            await HostDisk(client, host).unlink([volume])
 
 
 def _is_off_disk(spec: ApiObject) -> bool:
-    """True if a service is known to have data on hosts or on a share."""
+    """True if a service is known to have data or volumes off the disk."""
     parts = [
         disk.list_mounts(spec),
         spec["TaskTemplate"].get("Placement"),
@@ -67,7 +118,7 @@ def _is_off_disk(spec: ApiObject) -> bool:
     ]
     if kit.contains_unknown(parts):
         return False
-    return bool(homes.list_data(spec, homes.Kind.HOST, homes.Kind.SHARE))
+    return bool(homes.list_off_disk(spec))
 
 
 def _list_guarded(client: SwarmClient, spec: ApiObject) -> list[str]:
@@ -102,23 +153,6 @@ def _choose_host(
         # Swarm might choose a host that this `up` deletes.
         hosts += [host for host in suitable if host not in facts.leaving]
     return next((host for host in hosts if host in suitable), "")
-
-
-def _list_writers(
-    facts: copies.Facts,
-    spec: ApiObject,
-    data: Collection[str],
-    known: Collection[str],
-) -> list[ApiObject]:
-    """List the other services of an application that write to some data, as before a renaming."""
-    stack = names.get_stack(spec.get("Labels"))
-    return [
-        service
-        for service in facts.services
-        if service["Spec"]["Name"] not in known
-        and names.get_stack(service["Spec"].get("Labels")) == stack
-        and any(name in data for name in homes.list_written(service["Spec"]))
-    ]
 
 
 async def find_drift(

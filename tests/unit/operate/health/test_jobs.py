@@ -142,7 +142,7 @@ def test_earlier_runs_are_neither_missing_tasks_nor_a_restart_loop(state, count)
 def test_a_stack_without_jobs_and_ranges_hears_of_neither():
     report = show(status.make_report, samples.make_observation())["swarm"]
 
-    assert list(report) == ["nodes", "services", "tasks", "quorum", "drift"]
+    assert list(report) == ["nodes", "services", "tasks", "mounts", "quorum", "drift"]
     assert "range" not in report["services"][0]
 
 

@@ -7,7 +7,7 @@ import pytest
 
 from azure_swarm.engine_api import disk
 from tests.unit.operate import samples
-from tools.operate.health import doctor
+from tools.operate.health import doctor, status, volume_checks
 from tools.operate.health.observations import HostReport, LastBackup
 from tools.operate.hosts import host_script
 
@@ -37,6 +37,21 @@ def test_a_full_disk_is_to_grow():
             "sandbox/run pulumi config set storageDiskGib 128 -s dev && make up",
         )
     ]
+
+
+def test_the_advice_stays_within_what_azure_can_grow():
+    hosts = [
+        samples.make_host("manager-0", report=HostReport(disks={disk.FOLDER: 0.9}))
+    ]
+    desired = dataclasses.replace(
+        samples.make_observation().desired, disk={"sizeGib": 3_000}
+    )
+
+    (finding,) = volume_checks.check_volume_disk(
+        samples.make_observation(hosts=hosts, desired=desired)
+    )
+
+    assert "storageDiskGib 4095 " in finding.command
 
 
 def test_a_service_that_a_killed_move_has_left_is_one_finding():
@@ -69,7 +84,53 @@ def test_a_service_that_a_killed_move_has_left_is_one_finding():
     ids=["recent", "old", "new disk", "none", "unknown"],
 )
 def test_data_of_days_must_have_a_backup(last, findings):
-    assert examine(last_backup=last) == findings
+    desired = samples.make_observation().desired
+    protected = dataclasses.replace(desired, is_protected=True)
+
+    assert examine(last_backup=last, desired=protected) == findings
+    assert examine(last_backup=last) == []
+
+
+def make_swarm(*names):
+    """Return a swarm whose service has volumes, the first of them on the disk."""
+    spec = samples.make_spec()
+    mounts = [
+        {"Type": "volume", "Source": name, "Target": f"/{name}"} for name in names
+    ]
+    spec["TaskTemplate"]["ContainerSpec"]["Mounts"] = mounts[:1]
+    disk.follow(spec)
+    spec["TaskTemplate"]["ContainerSpec"]["Mounts"] = mounts
+    return samples.make_swarm(services=[samples.make_service(spec)])
+
+
+def test_a_volume_in_no_backup_is_found_unless_it_may_be_lost():
+    desired = samples.make_observation().desired
+    allowed = dataclasses.replace(desired, allow_data_loss=["rows"])
+    swarm = make_swarm("data", "rows")
+
+    found = volume_checks.check_homes(samples.make_observation(swarm=swarm))
+    accepted = volume_checks.check_homes(
+        samples.make_observation(swarm=swarm, desired=allowed)
+    )
+
+    assert volume_checks.check_homes in doctor.CHECKS
+    assert [item.what for item in found] == [
+        "No backup has volume 'rows' of service shop_web."
+    ]
+    assert accepted == []
+
+
+def test_the_status_has_the_home_and_the_backup_of_each_mount():
+    stack = dataclasses.replace(status.make_status("dev", {}), backup="dev-1")
+    desired = samples.make_observation().desired
+
+    report = status.make_report(stack, {}, desired, make_swarm("data", "rows"), "")
+
+    rows = report["swarm"]["mounts"]
+    assert [(row["mount"], row["home"], row["backup"]) for row in rows] == [
+        ("shop_web:/data", "disk", "dev-1"),
+        ("shop_web:/rows", "host", ""),
+    ]
 
 
 SMALL = {"type": "tmpfs", "o": "size=10m"}

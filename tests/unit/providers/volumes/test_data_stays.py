@@ -6,6 +6,7 @@ import asyncio
 
 import pytest
 
+from azure_swarm.engine_api import constraints
 from azure_swarm.engine_api.nodes import Role
 from azure_swarm.providers import kit
 from azure_swarm.providers.swarm.membership import membership, planner
@@ -28,7 +29,7 @@ def _make(*mounts, replicas=1):
         "Placement": {"Constraints": ["node.role==worker"]},
     }
     spec = {"TaskTemplate": template, "Mode": {"Replicated": {"Replicas": replicas}}}
-    provider.create("Service", {"name": "store", "spec": spec})
+    provider.store = provider.create("Service", {"name": "store", "spec": spec})
     return provider, node.id
 
 
@@ -80,6 +81,38 @@ def test_a_service_with_its_data_on_a_host_waits_for_its_restart(mount):
     assert node_id not in str(provider.swarm.objects.list_specs())
 
 
+@pytest.mark.parametrize("mount", [_VOLUME, _FOLDER], ids=["volume", "folder"])
+def test_a_service_does_not_start_elsewhere_while_its_host_is_down(mount):
+    provider, node_id = _make(mount)
+
+    async def wait():
+        for _ in range(30):
+            provider.machines.step()
+            await asyncio.sleep(1)
+
+    provider.machines.stop("worker-0")
+    virtual_time.run(wait())
+
+    assert provider.swarm.nodes[node_id]["Status"]["State"] == "down"
+    assert _list_used(provider) == {node_id}
+
+
+def test_a_pin_is_no_difference_and_a_missing_one_comes_without_a_restart():
+    provider, _ = _make(_VOLUME)
+    (service,) = provider.swarm.objects.stored["services"].values()
+    tasks = list(provider.swarm.objects.tasks)
+    assert provider.find_drift(provider.store) == {}
+    assert provider.read(provider.store).state["spec"] == provider.store.state["spec"]
+    constraints.pin(service["Spec"], "")
+
+    assert provider.find_drift(provider.store) != {}
+    provider.update(provider.store)
+
+    assert provider.infos[0].startswith("Service 'store' is pinned to worker-0")
+    assert constraints.find_pin(service["Spec"]) == "worker-0"
+    assert list(provider.swarm.objects.tasks) == tasks
+
+
 def test_a_service_without_data_moves_before_a_restart():
     provider, node_id = _make()
 
@@ -115,6 +148,8 @@ def test_an_allowed_loss_lets_a_host_drain():
     provider.allow_data_loss = ["/srv/pg"]
 
     provider.update(provider.join("worker-0"), availability="drain")
+    assert list(provider.find_drift(provider.store)) == ["spec.TaskTemplate.Placement"]
+    provider.update(provider.store)
 
     assert provider.swarm.nodes[node_id]["Spec"]["Availability"] == "drain"
     assert len(_list_used(provider)) == 2

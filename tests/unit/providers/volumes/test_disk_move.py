@@ -5,6 +5,7 @@ Azure and the hosts' files are in memory here.
 tests/sandbox/test_attached_disk.py has the same steps on real hosts.
 """
 
+import contextlib
 import copy
 import dataclasses
 
@@ -14,9 +15,12 @@ from azure_swarm.engine_api import disk
 from azure_swarm.providers import kit
 from azure_swarm.providers.swarm.transport import resource_manager
 from azure_swarm.providers.swarm.volumes import snapshots
-from azure_swarm.providers.swarm.volumes.host_disk import HostDisk
 from azure_swarm.providers.swarm.volumes.managed_disk import ManagedDisk
-from tests.doubles import memory_tasks, swarm_provider
+from tests.doubles import memory_tasks, memory_volumes, swarm_provider, virtual_time
+from tests.doubles.fake_pulumi import FakePulumi
+from tests.unit.operate.stack import test_state as states
+from tools.operate.cloud import Cloud
+from tools.operate.commands import restore as command
 
 _VOLUME = {"Type": "volume", "Source": "shop_data", "Target": "/data"}
 _OTHER = {"Type": "volume", "Source": "blog_data", "Target": "/data"}
@@ -27,7 +31,7 @@ _HOSTS = ("manager-0", "worker-0", "worker-1")
 
 @dataclasses.dataclass
 class World:
-    """The swarm, the machine with the disk, and by host its own volumes and containers.
+    """The swarm, and the machine with the disk.
 
     `steps` has what was done.
     """
@@ -35,9 +39,11 @@ class World:
     provider: swarm_provider.SwarmProvider
     nodes: dict[str, swarm_provider.Resource]
     machine: str = ""
-    local: dict[str, dict[str, int]] = dataclasses.field(default_factory=dict)
-    containers: dict[str, list[str]] = dataclasses.field(default_factory=dict)
     steps: list[str] = dataclasses.field(default_factory=list)
+
+    @property
+    def volumes(self):
+        return self.provider.machines.volumes
 
     def note(self, step):
         self.steps.append(
@@ -117,20 +123,15 @@ def world(monkeypatch):
         world.note("snapshot")
         return snapshots.Snapshot("before-up-1", "/snapshot", "")
 
-    async def list_local(on_host, _volumes):
-        return world.local.get(on_host._host, {})
-
-    async def list_users(on_host, *_volumes):
-        return world.containers.get(on_host._host, [])
+    async def is_attached(_disk, machine_id):
+        return world.machine == machine_id
 
     for owner, name, double in (
         (ManagedDisk, "read", read),
         (ManagedDisk, "attach", attach),
         (ManagedDisk, "detach", detach),
         (snapshots, "_take", take_snapshot),
-        (HostDisk, "list_local", list_local),
-        (HostDisk, "list_users", list_users),
-        (HostDisk, "list_local_users", list_users),
+        (ManagedDisk, "is_attached", is_attached),
     ):
         monkeypatch.setattr(owner, name, double)
     return world
@@ -191,7 +192,6 @@ def test_a_service_that_gets_its_first_volume_does_not_stop_for_the_disk(world):
 
 def test_a_new_disk_is_attached_before_a_service_stops_for_its_copy(world):
     world.deploy("store", make_spec(_VOLUME, on="node.hostname==worker-0"))
-    world.local = {"worker-0": {"shop_data": 1}}
 
     world.bring("worker-0")
 
@@ -202,7 +202,8 @@ def test_a_new_disk_is_attached_before_a_service_stops_for_its_copy(world):
     "more", [{"replicas": 2}, {"UpdateConfig": {"Order": "start-first"}}], ids=str
 )
 def test_a_service_that_the_disk_could_not_carry_comes_there_with_one_task(world, more):
-    world.deploy("store", make_spec(_VOLUME, **more))
+    world.deploy("store", make_spec(_VOLUME, on="node.role==worker", **more))
+    world.provider.allow_data_loss = ["shop_data"]
 
     world.bring("worker-1")
 
@@ -210,6 +211,7 @@ def test_a_service_that_the_disk_could_not_carry_comes_there_with_one_task(world
 
 
 def test_a_service_that_the_program_no_longer_has_stops_for_a_move(world, store):
+    world.bring("worker-0", _STORE | {"blog": ["blog_data"]})
     world.deploy("blog", following(make_spec(_OTHER)))
 
     world.bring("worker-1")
@@ -241,7 +243,7 @@ def test_a_volume_that_gets_another_name_is_pointed_out(world, store):
 
 
 def test_the_disk_visits_no_host_for_old_data_of_a_service_that_is_on_it(world, store):
-    world.local = {"manager-0": {"shop_data": 1}}
+    world.volumes.put_on_host("manager-0", "shop_data")
 
     world.bring("worker-1")
 
@@ -249,7 +251,7 @@ def test_the_disk_visits_no_host_for_old_data_of_a_service_that_is_on_it(world, 
 
 
 def test_no_service_stops_for_a_move_that_another_container_prevents(world, store):
-    world.containers = {"worker-0": ["store.1.abc", "eager_turing"]}
+    world.volumes.start_by_hand("worker-0", "eager_turing", "shop_data")
 
     with pytest.raises(
         kit.ResourceError, match="remove eager_turing on host 'worker-0' first"
@@ -261,7 +263,7 @@ def test_no_service_stops_for_a_move_that_another_container_prevents(world, stor
 
 def test_no_service_stops_for_a_disk_that_is_too_small(world):
     world.deploy("store", make_spec(_VOLUME, on="node.hostname==worker-0"))
-    world.local = {"worker-0": {"shop_data": 10 * 2**20}}
+    world.volumes.put_on_host("worker-0", "shop_data", kib=10 * 2**20 - 100)
 
     with pytest.raises(
         kit.ResourceError,
@@ -300,9 +302,10 @@ def test_a_service_does_not_leave_the_disk_for_an_empty_volume(world, store):
         world.provider.update(store, spec=make_spec(_VOLUME, replicas=2))
 
     assert str(refused.value).startswith(
-        "Service 'store' has volume 'shop_data' on the disk for volumes, "
-        "but after this change it has 2 tasks, so it "
-        "can start where the volume is empty, such as on 'manager-0'; to accept that"
+        "Service 'store' leaves the files of volume 'shop_data' behind on the disk for "
+        "volumes, since after this change the service has up to 2 tasks at once (to keep "
+        "it, let them share the disk for volumes by the constraint "
+        "'node.labels.storage == true'); to accept that"
     )
     assert world.list_running() == ["store@worker-0"]
 
@@ -400,7 +403,6 @@ def test_a_job_that_keeps_failing_does_not_hold_the_disk(world, store):
 def test_the_volume_of_what_has_done_its_work_is_copied(world, make):
     init = world.deploy("init", make(on="node.hostname==worker-1"))
     before = world.read(init)
-    world.local = {"worker-1": {"shop_data": 1}}
 
     world.bring("worker-0", {"init": ["shop_data"]})
 
@@ -409,31 +411,121 @@ def test_the_volume_of_what_has_done_its_work_is_copied(world, make):
 
 
 @_RUNS_ONCE
-def test_the_disk_gets_the_data_of_the_server_and_not_of_its_job(world, make):
-    world.deploy("store", make_spec(_VOLUME, on="node.role==worker"))
+def test_of_two_copies_the_disk_gets_that_of_the_server_once_that_is_allowed(
+    world, make
+):
     world.deploy("init", make(on="node.role==manager"))
-    world.local = {"manager-0": {"shop_data": 1}, "worker-0": {"shop_data": 1}}
+    world.provider.allow_data_loss = ["shop_data"]
+    world.deploy("store", make_spec(_VOLUME, on="node.role==worker"))
+    world.provider.allow_data_loss = []
+    rows = world.volumes.read("store")
 
+    with pytest.raises(kit.ResourceError, match="files on worker-0 and on manager-0"):
+        world.bring("worker-1", _BOTH)
+    assert world.list_running() == ["store@worker-0"]
+    world.provider.allow_data_loss = ["shop_data"]
     world.bring("worker-1", _BOTH)
 
-    assert world.provider.warnings == [
-        "Volume 'shop_data' gets the data of worker-0; manager-0 has some, too."
-    ]
+    assert world.volumes.read("store")[: len(rows)] == rows
+    assert (
+        "goes on without the files that were on manager-0"
+        in world.provider.warnings[-1]
+    )
 
 
-def test_the_container_that_a_job_has_left_does_not_prevent_the_copy(
-    world, monkeypatch
-):
-    async def list_local_users(*_arguments):
-        return ["init.1.abc"]
-
-    monkeypatch.setattr(HostDisk, "list_local_users", list_local_users)
+def test_the_container_that_a_job_has_left_does_not_prevent_the_copy(world):
     world.deploy("store", make_spec(_VOLUME))
     world.deploy("init", make_job())
 
     world.bring("worker-1", _BOTH)
 
     assert world.list_running() == ["store@worker-1"]
+
+
+def test_no_service_stops_for_a_copy_that_the_free_space_does_not_take(world, store):
+    world.deploy("blog", make_spec(_OTHER, on="node.hostname==worker-0"))
+    world.volumes.put_on_host("worker-0", "blog_data", kib=2 * 2**20)
+    world.volumes.free_kib = 2**20
+
+    with pytest.raises(kit.ResourceError, match="storageDiskGib must be at least 11"):
+        world.bring("worker-0", _STORE | {"blog": ["blog_data"]})
+
+    assert world.list_running() == ["blog@worker-0", "store@worker-0"]
+
+
+def test_a_volume_that_a_host_has_as_a_share_is_not_taken_for_moved(world):
+    options = {"type": "nfs", "device": ":/export"}
+    world.volumes.put_on_host("worker-0", "shop_data", options=options)
+
+    with pytest.raises(kit.ResourceError, match="options of its own on worker-0"):
+        world.bring("worker-0")
+
+
+def test_a_disk_in_no_zone_is_refused_with_a_way_on(world, store):
+    with pytest.raises(kit.ResourceError, match="new stack with it as storageSource"):
+        world.provider.preview_update(
+            world.bring("worker-0"), host="worker-1", zone="1"
+        )
+
+
+def test_a_machine_that_azure_has_refused_adds_no_error_of_its_own():
+    inputs = {"diskId": "/disk", "host": "worker-0", "sizeGib": 8, "services": {}}
+
+    assert swarm_provider.failures("AttachedDisk", inputs) == {}
+
+
+def test_a_service_without_attempts_left_is_not_rolled_back_to_its_pause(world):
+    world.bring("worker-0")
+    spec = without_restarts(
+        make_spec(_VOLUME, UpdateConfig={"FailureAction": "rollback"})
+    )
+    store = world.deploy("store", following(spec))
+
+    world.bring("worker-1")
+
+    assert not disk.is_paused(world.read(store)["PreviousSpec"])
+
+
+def restore(world, monkeypatch):
+    """Run `make restore` for the store's volume, from a backup with the row 0."""
+
+    async def list_all(*_arguments):
+        return [snapshots.Snapshot("dev-1", "/snapshot", "")]
+
+    async def fetch(_azure, host, _place, volume, _backup):
+        await host.fetch(volume)
+
+    def connect(_access, work):
+        return virtual_time.run(work(world.provider.machines))
+
+    world.volumes.backup = {"shop_data": memory_volumes.Folder([0])}
+    monkeypatch.setattr(command.azure_requests, "open_manager", contextlib.nullcontext)
+    monkeypatch.setattr(command.backups, "list_all", list_all)
+    monkeypatch.setattr(command, "_fetch", fetch)
+    monkeypatch.setattr(command.state, "make_access", lambda *_arguments: None)
+    export = states.make_export(
+        states.make_resource(
+            "swarm:index:AttachedDisk", **world.bring("worker-0").inputs
+        ),
+        states.make_resource("swarm:index:SwarmNode", host="manager-0", role="manager"),
+    )
+    pulumi = FakePulumi(export, {"nodes": []})
+    return command.run(pulumi, Cloud.SANDBOX, "shop_data", "", connect)
+
+
+def test_a_restore_waits_until_no_other_container_has_the_volume(
+    world, store, monkeypatch
+):
+    shell = world.volumes.start_by_hand("worker-0", "eager_turing", "shop_data")
+
+    with pytest.raises(
+        kit.ResourceError, match="remove eager_turing on host 'worker-0'"
+    ):
+        restore(world, monkeypatch)
+    shell.runs = False
+
+    assert restore(world, monkeypatch) == 0
+    assert world.volumes.read("store")[0] == 0
 
 
 def make_nodes(storage_host, *hosts):

@@ -6,6 +6,7 @@ import shlex
 
 import pytest
 
+from azure_swarm.engine_api import constraints
 from azure_swarm.providers import kit
 from tests.doubles import swarm_provider
 
@@ -183,13 +184,21 @@ def test_a_service_whose_only_node_stays_keeps_its_data(shop):
     nodes = _plan(_MANAGER, _HOME, _OTHER, _ADDITION)
     nodes[_ADDITION]["Labels"] = {"storage": "true"}
 
-    shop.provider.preview_update(shop.swarm, nodes=nodes)
+    shop.provider.update(shop.swarm, nodes=nodes)
+    shop.provider.join(_ADDITION, labels={"storage": "true"})
+    assert shop.provider.find_drift(shop.store) != {}
+    shop.provider.update(shop.store)
 
-    (warning,) = shop.provider.warnings
-    assert (
-        f"on node '{_HOME}', and can also start on others after this change, such as '{_ADDITION}'"
-        in warning
-    )
+    (spec,) = shop.provider.swarm.objects.list_specs()
+    assert constraints.find_pin(spec) == _HOME
+
+
+def test_a_host_does_not_go_with_files_that_its_service_has_left_there(shop):
+    shop.provider.machines.volumes.put_on_host(_OTHER, "shop_data")
+
+    refusal = shop.refuse(shop.swarm, nodes=_plan(_MANAGER, _HOME))
+
+    assert f"has volume 'shop_data' on node '{_OTHER}'" in refusal
 
 
 @pytest.mark.parametrize(
