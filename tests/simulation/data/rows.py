@@ -4,7 +4,8 @@
 2. Two tasks write to the same files only if the compose file asks for that.
 
 A row is no longer confirmed once an `up` has run whose `allowDataLoss` names its volume,
-or once its host is lost while the row is not on the disk.
+or once its host is lost while the row is not on the disk. What an `up` may lose, those
+that continue it may lose, too.
 
 These are the limits that the manual states:
 - A volume off the disk is *spread* if its service has several replicas that are not tied
@@ -77,7 +78,8 @@ class Ledger(memory_volumes.Volumes):
         }
 
     def _is_given_up(self, row: Row) -> bool:
-        if row.names.intersection(self.plans[-1].allowed):
+        tried = self.plans[1:] or self.plans
+        if any(row.names.intersection(plan.allowed) for plan in tried):
             return True
         return any(
             service.replicas > 1
