@@ -85,6 +85,7 @@ class Swarm:
         }
         self.unlock_key = ""
         self.version = 10
+        self._described: dict[str, dict[str, Any]] | None = None
         self.objects = memory_services.Objects(self)
 
     def add(self, machine: Machine, role: str, availability: str) -> None:
@@ -158,7 +159,10 @@ class Swarm:
                         machine.starting -= 1
                         machine.state = "pending" if machine.starting else "active"
         self.machines.volumes.prepare(self)
+        # The orchestrator reads a node for each task, and changes none.
+        self._described = {}
         self.objects.orchestrator.step()
+        self._described = None
         self.machines.volumes.follow(self)
 
     def _elect(self) -> None:
@@ -180,6 +184,8 @@ class Swarm:
 
     def describe(self, node_id: str) -> dict[str, Any]:
         """Return a node as the API does."""
+        if self._described and node_id in self._described:
+            return self._described[node_id]
         node = {
             key: value
             for key, value in self.nodes[node_id].items()
@@ -197,6 +203,8 @@ class Swarm:
                 "Addr": address,
             }
         copied: dict[str, Any] = json.loads(json.dumps(node))
+        if self._described is not None:
+            self._described[node_id] = copied
         return copied
 
 

@@ -3,15 +3,17 @@ without an engine.
 """
 
 import asyncio
+import contextlib
 import contextvars
 import dataclasses
 import functools
 import json
-from collections.abc import Callable, Mapping, Sequence
+from collections.abc import Callable, Iterator, Mapping, Sequence
+from concurrent import futures
 from typing import Any
 from unittest import mock
 
-from pulumi.runtime import mocks, resource, rpc
+from pulumi.runtime import mocks, resource, rpc, settings
 from pulumi.runtime.proto import source_pb2
 
 from azure_swarm import testing
@@ -65,17 +67,42 @@ def record(program: Callable[[], None]) -> list[Registration]:
     monitor = _Monitor()
 
     def run() -> None:
-        asyncio.set_event_loop(asyncio.new_event_loop())
         mocks.set_mocks(monitor.mocks, project=PROJECT, stack=STACK, monitor=monitor)
         mocks.test(program)()  # type: ignore[no-untyped-call]
 
-    # These two would take half of the time.
     with (
+        _open_loop(),
+        # These two would take half of the time.
         mock.patch.object(host_config, "dump", _dump),
         mock.patch.object(resource, "_get_stack_trace", source_pb2.StackTrace),
     ):
         contextvars.Context().run(run)
     return sorted(monitor.registered, key=lambda item: item.urn)
+
+
+class _Inline(futures.ThreadPoolExecutor):
+    """Answers the program's requests at once, without a thread."""
+
+    def submit(self, function: Any, /, *arguments: Any) -> futures.Future[Any]:
+        answer = futures.Future[Any]()
+        answer.set_result(function(*arguments))
+        return answer
+
+
+@contextlib.contextmanager
+def _open_loop() -> Iterator[None]:
+    """Give a program a loop, and leave nothing of it: thousands run in one process."""
+    loop = asyncio.new_event_loop()
+    loop.set_default_executor(_Inline())
+    asyncio.set_event_loop(loop)
+    try:
+        yield
+    finally:
+        testing._cancel_tasks()
+        loop.run_until_complete(settings._shutdown_callbacks())
+        loop.close()
+        # Other tests with Pulumi's mocks expect one.
+        asyncio.set_event_loop(asyncio.new_event_loop())
 
 
 def _dump(document: Mapping[str, Any]) -> str:

@@ -53,15 +53,18 @@ def _settle(environment: Environment) -> None:
 
 
 def _deploy_again(environment: Environment) -> None:
-    """Run one more `up`. If it refuses, take the edit back; then follow its advice."""
-    environment.up()
-    if environment.code and environment.is_refused:
-        tried = environment.plan
+    """Run one more `up`. A refused edit is taken back; other advice is followed."""
+    if not _is_edit_refused(environment):
+        environment.up()
+    if _is_edit_refused(environment):
         environment.take_back(environment.deployed)
-        if environment.plan != tried:
-            environment.up()
+        environment.up()
     while environment.code and environment.follow_advice():
         environment.up()
+
+
+def _is_edit_refused(environment: Environment) -> bool:
+    return environment.is_refused and environment.plan != environment.deployed
 
 
 def _check_laws(environment: Environment) -> Iterator[str]:
