@@ -789,7 +789,11 @@ def test_an_engine_that_restarts_is_the_same_node_and_the_tasks_that_it_ended_pa
     swarm,
 ):
     service = create(swarm, make_spec("web", RestartPolicy={"Delay": SECOND}))
+    never = {"Condition": "none"}
+    once = create(swarm, make_spec("once", command="exit 0", RestartPolicy=never))
     before = _wait_for_task(swarm, service)
+    wait_for(swarm, lambda: _list_states(swarm, once) == ["complete"])
+    ended_at = list_tasks(swarm, once)[0]["Status"]["Timestamp"]
     node = swarm.request("GET", "/info")["Swarm"]["NodeID"]
 
     swarm.restart()
@@ -809,6 +813,8 @@ def test_an_engine_that_restarts_is_the_same_node_and_the_tasks_that_it_ended_pa
     wait_for(swarm, lambda: _read_status(swarm, service) == "completed")
     assert _wait_for_task(swarm, service) not in (before, after)
     assert swarm.request("GET", "/info")["Swarm"]["NodeID"] == node
+    # How long a task has lived tells a server from what runs once.
+    assert list_tasks(swarm, once)[0]["Status"]["Timestamp"] == ended_at
 
 
 def test_a_manager_needs_the_unlock_key_after_a_restart(swarm):

@@ -15,7 +15,7 @@ from azure_swarm.boot import host_names
 from azure_swarm.engine_api import automation, comparison, disk
 from azure_swarm.engine_api.nodes import has_expired, read_hostname, read_node
 from azure_swarm.providers.swarm.membership import quorum
-from azure_swarm.providers.swarm.services import judgement
+from azure_swarm.providers.swarm.services import judgement, revival
 from tools.operate import messages
 from tools.operate.health import endpoints, site_probes
 from tools.operate.stack import state
@@ -161,9 +161,17 @@ class Swarm:
         return mounts
 
     def judge(self, service: Plain) -> judgement.Judgement:
-        """Judge a service as an `up` does."""
+        """Judge a service as an `up` does; it has failed if a slot stays empty."""
         tasks = self.list_tasks(service["Spec"]["Name"])
-        return judgement.judge(service, tasks, self.nodes)
+        result = judgement.judge(service, tasks, self.nodes)
+        if self.list_unreplaced(service):
+            return dataclasses.replace(result, verdict=judgement.Verdict.FAILED)
+        return result
+
+    def list_unreplaced(self, service: Plain) -> list[Plain]:
+        """List the last tasks of the slots that swarm leaves empty."""
+        tasks = self.list_tasks(service["Spec"]["Name"])
+        return revival.list_unreplaced(service, tasks[::-1], self.nodes)
 
     @property
     def quorum(self) -> Quorum:

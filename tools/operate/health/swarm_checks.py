@@ -6,7 +6,7 @@ import shlex
 from collections.abc import Callable, Sequence
 
 from azure_swarm.engine_api import automation, constraints, names, platforms
-from azure_swarm.providers.swarm.services import judgement, ports
+from azure_swarm.providers.swarm.services import judgement, ports, revival
 from tools.operate import messages
 from tools.operate.health import jobs, lost_quorum, room
 from tools.operate.health.observations import (
@@ -360,7 +360,11 @@ def check_failures(observation: Observation, swarm: Swarm) -> list[Finding]:
 
         name = service["Spec"]["Name"]
         status = service.get("UpdateStatus") or {}
-        if str(status.get("State", "")).startswith(("paused", "rollback")):
+        unreplaced = swarm.list_unreplaced(service)
+        stopped = [task for task in unreplaced if revival.is_blameless(service, task)]
+        if stopped:
+            findings.append(_explain_stop(observation, name, stopped[0]))
+        elif str(status.get("State", "")).startswith(("paused", "rollback")):
             source, command = find_source(observation, name)
             message = str(status.get("Message", "")).rstrip(".")
             what = f"The update of service {name} is {status['State']}."
@@ -373,6 +377,21 @@ def check_failures(observation: Observation, swarm: Swarm) -> list[Finding]:
             command = observation.commands.make("logs", SERVICE=name)
             findings.append(Finding(what, why, command))
     return findings + jobs.examine(observation, swarm)
+
+
+def _explain_stop(observation: Observation, name: str, task: Plain) -> Finding:
+    """Explain why a task that has not failed gets no successor."""
+    source, _ = find_source(observation, name)
+    if task["Status"]["State"] == "complete":
+        cause = "It is a server, but its task has ended with 0"
+    else:
+        cause = "A drain or the loss of a host has ended its task"
+    what = f"Service {name} lacks a task, and swarm does not start it again."
+    why = (
+        f"{cause}, and its restart policy allows no other. "
+        f"The condition 'any' without max_attempts keeps it running{source}."
+    )
+    return Finding(what, why, observation.commands.make("restart", SERVICE=name))
 
 
 @_needs_swarm

@@ -241,8 +241,8 @@ def wake(
     """Start the stopped machines of a stack and return their names.
 
     The managers start together, since the swarm needs most of them, and the workers
-    once a manager answers. After a failure, start the other machines anyway, and raise
-    a `ToolError` at the end.
+    once a manager answers. Then services start that swarm leaves down. After a failure,
+    start the other machines anyway, and raise a `ToolError` at the end.
     """
     run = _Run(export, commands, report)
     workers = [name for name in run.stopped if name in run.swarm.workers]
@@ -266,7 +266,12 @@ def wake(
             for name in run.stopped
             if name in run.swarm.nodes and name not in asleep.names
         ]
-        ask(lambda hosts: managers.await_nodes(hosts, nodes, _RETURN_SECONDS))
+
+        async def bring_back(hosts: Hosts) -> None:
+            await managers.await_nodes(hosts, nodes, _RETURN_SECONDS)
+            await managers.start_services(hosts, nodes, _RETURN_SECONDS)
+
+        ask(bring_back)
 
     run.finish(f"{asleep.advice}." if asleep.advice else "")
     return run.stopped

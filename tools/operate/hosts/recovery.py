@@ -4,17 +4,19 @@
 """
 
 import contextlib
-from collections.abc import Callable, Sequence
+from collections.abc import Callable, Sequence, Set
 
 import tools
 from azure_swarm.engine_api.nodes import LocalState
 from azure_swarm.providers.swarm.membership import unlocking
+from azure_swarm.providers.swarm.services import convergence, revival
 from azure_swarm.providers.swarm.transport import waiting
 from azure_swarm.providers.swarm.transport.absence import (
     QuorumLost,
     make_recovery_command,
 )
 from azure_swarm.providers.swarm.transport.hosts import (
+    GONE,
     EngineError,
     Hosts,
     HostUnreachable,
@@ -150,3 +152,67 @@ class Managers:
                 f"stopped: '{self._commands.make('up')}' lets them join "
                 "the swarm again."
             )
+
+    async def start_services(
+        self,
+        hosts: Hosts,
+        nodes: Sequence[str],
+        seconds: float,
+    ) -> None:
+        """Start the services that their restart policy leaves down.
+
+        `nodes` have just started, so the managers may not know yet what has ended there.
+        """
+        client = SwarmClient(hosts, self.names)
+        services = await client.request("GET", "/services") or []
+        ids = {
+            service["ID"]
+            for service in services
+            if revival.may_stay_down(service["Spec"])
+        }
+        if not ids:
+            return
+
+        async def probe(waiter: waiting.Waiter) -> bool | None:
+            late = [
+                host for host in nodes if not await _has_reported(client, host, ids)
+            ]
+            waiter.last_seen = f"not yet: {', '.join(late)}"
+            return None if late else True
+
+        what = "the hosts to report their tasks"
+        await waiting.wait_for(what, probe, seconds=seconds)
+        down = await revival.start_again(client, revival.may_have_ended_with_host)
+        for service in down:
+            name = service["Spec"]["Name"]
+            self._report(f"Starting {name}, which its restart policy has left down.")
+
+
+async def _has_reported(client: SwarmClient, host: str, services: Set[str]) -> bool:
+    """True if a node is ready, and runs what the managers believe of these services."""
+    view = await client.inspect(host)
+    ready = [node.node_id for node in await client.list_nodes() if node.ready]
+    if view is None or view.node_id not in ready:
+        return False
+
+    engine = await client.hosts.engine(host)
+    for task in await convergence.list_tasks(client, {"node": [view.node_id]}):
+        if task["ServiceID"] not in services:
+            continue
+        status = task["Status"]
+        has_ended = status["State"] in ("failed", "complete")
+        if has_ended and task["DesiredState"] == "running":
+            # Swarm has yet to decide about a successor.
+            return False
+        container_id = (status.get("ContainerStatus") or {}).get("ContainerID")
+        if status["State"] != "running" or not container_id:
+            continue
+        try:
+            container = await engine.request("GET", f"/containers/{container_id}/json")
+        except EngineError as error:
+            if error.status != GONE:
+                raise
+            return False
+        if not container["State"]["Running"]:
+            return False
+    return True

@@ -25,7 +25,7 @@ from typing import Any
 from azure_swarm.engine_api import ApiObject, automation, constraints, homes, platforms
 from azure_swarm.providers import kit
 from azure_swarm.providers.swarm.membership import moves, quorum, successors
-from azure_swarm.providers.swarm.services import convergence, judgement
+from azure_swarm.providers.swarm.services import convergence, judgement, revival
 from azure_swarm.providers.swarm.transport import waiting
 from azure_swarm.providers.swarm.transport.hosts import (
     GONE,
@@ -378,9 +378,9 @@ async def await_end(
 async def release(client: SwarmClient, node_id: str, seconds: float) -> None:
     """Remove our constraints about a node from all services; tasks stay where they are.
 
-    If the node takes tasks, services that were held there must run first: their tasks
-    could still start elsewhere. One that does not run in time stays held until its next
-    change.
+    If the node takes tasks, services start again that the drain has ended for good. Those
+    that were held there must run first: their tasks could still start elsewhere. One that
+    does not run in time stays held until its next change.
     """
     nodes = await client.request("GET", "/nodes")
     takes_tasks = any(
@@ -388,14 +388,25 @@ async def release(client: SwarmClient, node_id: str, seconds: float) -> None:
     )
     free = functools.partial(constraints.free_from_node, node_id=node_id)
 
+    held = []
     for service in await client.request("GET", "/services") or []:
         is_held = constraints.is_held(service["Spec"], node_id)
-        must_run_first = is_held and takes_tasks
-        if must_run_first and not await _await_complete(client, service["ID"], seconds):
-            continue
-        if is_held or node_id in constraints.list_excluded_nodes(service["Spec"]):
-            path = f"/services/{service['ID']}"
-            await ignore_missing(client.change(path, free))
+        if is_held and takes_tasks:
+            held.append(service["ID"])
+        elif is_held or node_id in constraints.list_excluded_nodes(service["Spec"]):
+            await ignore_missing(client.change(f"/services/{service['ID']}", free))
+    if not takes_tasks:
+        return
+
+    def was_stopped_here(service: ApiObject, task: ApiObject) -> bool:
+        return task.get("NodeID") == node_id and revival.is_blameless(service, task)
+
+    for service in await revival.start_again(client, was_stopped_here):
+        if service["ID"] not in held:
+            await _await_complete(client, service["ID"], seconds)
+    for service_id in held:
+        if await _await_complete(client, service_id, seconds):
+            await ignore_missing(client.change(f"/services/{service_id}", free))
 
 
 async def _await_complete(client: SwarmClient, service_id: str, seconds: float) -> bool:

@@ -128,7 +128,7 @@ def may_end(spec: ApiObject) -> bool:
     """True if a task of a ServiceSpec that ends with 0 is done, and not restarted."""
     if is_job(spec):
         return True
-    return _get_policy({"Spec": spec}).get("Condition") in ("none", "on-failure")
+    return get_policy({"Spec": spec}).get("Condition") in ("none", "on-failure")
 
 
 def runs_once(service: ApiObject, tasks: Sequence[ApiObject]) -> bool:
@@ -136,7 +136,7 @@ def runs_once(service: ApiObject, tasks: Sequence[ApiObject]) -> bool:
     if is_job(service["Spec"]):
         return True
     in_order = sorted(tasks, key=lambda task: str(task.get("CreatedAt", "")))
-    latest = {_get_slot(task): task for task in in_order}
+    latest = {get_slot(task): task for task in in_order}
     return bool(latest) and all(_is_complete(service, task) for task in latest.values())
 
 
@@ -161,7 +161,7 @@ def _is_false_alarm(
     old = [task for task in tasks if not runs_wanted(service, task)]
     if any(task["Status"]["State"] == "running" for task in old):
         return False
-    if baseline.running and _get_policy(service).get("Condition") != "none":
+    if baseline.running and get_policy(service).get("Condition") != "none":
         return False
     return bool(ended) and all(_is_complete(service, task) for task in ended)
 
@@ -193,12 +193,12 @@ def _judge_tasks(
         if runs_wanted(service, task) and may_stay:
             current.append(task)
 
-    busy_slots = {_get_slot(task) for task in alive}
+    busy_slots = {get_slot(task) for task in alive}
     attempts = [task for task in tasks if runs_wanted(service, task)]
     complete = {
-        _get_slot(task): task
+        get_slot(task): task
         for task in attempts
-        if _get_slot(task) not in busy_slots and _is_complete(service, task)
+        if get_slot(task) not in busy_slots and _is_complete(service, task)
     }
 
     # Count the tasks that are missing or superfluous.
@@ -225,8 +225,8 @@ def _judge_tasks(
     if outdated:
         text += f", {outdated} outdated"
 
-    begun = {_get_slot(task) for task in attempts}
-    well = {_get_slot(task) for task in counted}
+    begun = {get_slot(task) for task in attempts}
+    well = {get_slot(task) for task in counted}
     failures = [
         task
         for task in attempts
@@ -246,7 +246,7 @@ def _judge_tasks(
     if not result.left and (is_full or get_update_state(service) != "updating"):
         return result
 
-    unreplaced = [task for task in failures if _get_slot(task) not in busy_slots]
+    unreplaced = [task for task in failures if get_slot(task) not in busy_slots]
     given_up = _has_given_up(service, unreplaced)
     rejected = not current and _is_rejected(failures)
     return dataclasses.replace(
@@ -280,7 +280,7 @@ def _is_complete(service: ApiObject, task: ApiObject) -> bool:
 
 def _has_given_up(service: ApiObject, failures: Sequence[ApiObject]) -> bool:
     """True if the restart policy allows no more tasks in one of the slots."""
-    policy = _get_policy(service)
+    policy = get_policy(service)
     if policy.get("Condition") == "none":
         return bool(failures)
     most_restarts = policy.get("MaxAttempts") or math.inf
@@ -303,7 +303,8 @@ def _lack_image(tasks: Sequence[ApiObject]) -> bool:
     return bool(tasks) and all(lacks_image(task) for task in tasks)
 
 
-def _get_policy(service: ApiObject) -> ApiObject:
+def get_policy(service: ApiObject) -> ApiObject:
+    """Return the restart policy of a service."""
     return service["Spec"]["TaskTemplate"].get("RestartPolicy") or {}
 
 
@@ -426,13 +427,20 @@ def _strip_empty(value: Any) -> Any:
 
 def _count_most(tasks: Sequence[ApiObject]) -> int:
     """Return how many of the tasks are in the slot that has the most."""
-    slots = [_get_slot(task) for task in tasks]
+    slots = [get_slot(task) for task in tasks]
     return max((slots.count(slot) for slot in slots), default=0)
 
 
-def _get_slot(task: ApiObject) -> Any:
+def get_slot(task: ApiObject) -> Any:
     """Return a task's slot; that of a global service is its node."""
     return task.get("Slot") or task.get("NodeID")
+
+
+def has_health_check(service: ApiObject) -> bool:
+    """True if the spec of a service has a health check; that of its image is unknown."""
+    container = service["Spec"]["TaskTemplate"].get("ContainerSpec") or {}
+    check = container.get("Healthcheck") or {}
+    return bool(check.get("Test")) and check["Test"] != ["NONE"]
 
 
 def get_monitor_seconds(service: ApiObject) -> float:
@@ -440,9 +448,7 @@ def get_monitor_seconds(service: ApiObject) -> float:
 
     With a health check, it runs only once it is healthy.
     """
-    container = service["Spec"]["TaskTemplate"].get("ContainerSpec") or {}
-    check = container.get("Healthcheck") or {}
-    if check.get("Test") and check["Test"] != ["NONE"]:
+    if has_health_check(service):
         return 0
     monitor = (service["Spec"].get("UpdateConfig") or {}).get("Monitor")
     return float(monitor) / _NANO if monitor else _MONITOR_SECONDS
@@ -484,7 +490,7 @@ def get_step_seconds(service: ApiObject) -> float:
     update = service["Spec"].get("UpdateConfig") or {}
     delay = update.get("Delay") or 0
     waits = [
-        _get_policy(service).get("Delay") or 0,
+        get_policy(service).get("Delay") or 0,
         delay,
         # After the last task, swarm watches it for at least one more delay.
         max(delay, update.get("Monitor") or 0),

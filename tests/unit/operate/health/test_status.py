@@ -1,7 +1,7 @@
 """The tables of `make up` and `make status`."""
 
 from tests.unit.operate import samples
-from tests.unit.operate.health.test_swarm_checks import end_tasks
+from tests.unit.operate.health.test_swarm_checks import end_server, end_tasks
 from tools.operate.health import endpoints, status
 from tools.operate.stack import pulumi_cli, state
 
@@ -161,6 +161,13 @@ def test_a_service_that_has_run_once_is_done():
     swarm = end_tasks("complete", condition="none", UpdateStatus=paused).swarm
 
     assert "0/0      registry/shop/web  sha256:0123456789ab  done" in show(swarm)
+
+
+def test_a_server_that_has_ended_well_is_not_done():
+    text = show(end_server("complete", "on-failure").swarm)
+
+    assert "shop_web  replicated  0/1 " in text
+    assert "done" not in text
 
 
 def test_a_task_without_a_node_is_shown_with_its_error():

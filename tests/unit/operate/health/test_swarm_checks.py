@@ -512,6 +512,28 @@ def test_a_task_that_has_ended_well_is_no_worry(observation):
     assert doctor.examine(observation) == []
 
 
+def end_server(ended, condition):
+    """Return a service with a published port, whose task has ended."""
+    observation = end_tasks(ended, condition=condition)
+    endpoint = {"Ports": [{"TargetPort": 80, "PublishedPort": 80}]}
+    observation.swarm.services[0]["Spec"]["EndpointSpec"] = endpoint
+    return observation
+
+
+@pytest.mark.parametrize(
+    ("ended", "condition", "cause"),
+    [("complete", "on-failure", "has ended with 0"), ("shutdown", "none", "A drain")],
+)
+def test_a_server_that_swarm_leaves_down_is_found(ended, condition, cause):
+    finding = take_only(swarm_checks.check_failures(end_server(ended, condition)))
+
+    assert (finding.what, finding.command) == (
+        "Service shop_web lacks a task, and swarm does not start it again.",
+        "make restart SERVICE=shop_web",
+    )
+    assert cause in finding.why
+
+
 def test_a_task_that_runs_once_and_has_failed_is_found():
     finding = take_only(doctor.examine(end_tasks("failed", condition="none")))
 

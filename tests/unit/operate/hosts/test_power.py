@@ -1,11 +1,12 @@
 """Which machines are stopped, and in which order they stop and start."""
 
+import asyncio
 import json
 
 import pytest
 
 import tools
-from tests.doubles import virtual_time
+from tests.doubles import swarm_provider, virtual_time
 from tests.unit.operate.azure.test_shortages import HOST_URN
 from tests.unit.operate.health.test_inspection import (
     COMMANDS,
@@ -13,6 +14,7 @@ from tests.unit.operate.health.test_inspection import (
     make_deployed,
     make_machines,
 )
+from tests.unit.providers.services import test_revival
 from tools.operate import commands, messages
 from tools.operate.cloud import Cloud
 from tools.operate.commands import doctor, refresh, sleep, status, up
@@ -265,6 +267,77 @@ def test_a_host_that_does_not_come_back_is_named(switch):
         match="for the hosts to be back in the swarm; last seen: without worker-1",
     ):
         wake(machines)
+
+
+def deploy(policy, container=None, **more):
+    """Return hosts with a service on their manager."""
+    provider = swarm_provider.SwarmProvider("manager-0", "worker-0", "worker-1")
+    provider.join_all()
+    spec = test_revival.make_spec(policy, container, "manager-0", **more)
+    test_revival.deploy(provider, spec)
+    return provider.machines
+
+
+async def boot(machines):
+    machines.start("manager-0")
+
+
+@pytest.mark.parametrize("policy", [test_revival.NEVER, test_revival.ONCE_MORE])
+def test_a_service_runs_after_each_sleep_whatever_its_restart_policy(switch, policy):
+    machines = deploy(policy)
+    switch.stopped = {"manager-0"}
+
+    for _ in range(2):
+        virtual_time.run(boot(machines))
+        lines = wake(machines)
+        assert test_revival.list_states(machines)[-1] == "running"
+
+    assert lines[-1] == "Starting shop_web, which its restart policy has left down."
+
+
+@pytest.mark.parametrize(
+    ("more", "states"),
+    [(test_revival.PORT, ["complete", "running"]), ({}, ["complete"])],
+    ids=["server", "migration"],
+)
+def test_of_what_has_ended_well_only_a_server_starts_again(switch, more, states):
+    machines = deploy(test_revival.ON_FAILURE, **more)
+    test_revival.end_well(machines)
+
+    wake(machines)
+
+    assert test_revival.list_states(machines) == states
+
+
+def test_a_migration_that_has_failed_does_not_run_again(switch):
+    machines = deploy(test_revival.NEVER)
+    (task,) = machines.swarm.objects.tasks.values()
+    task["Status"] |= {"State": "failed", "Err": "task: non-zero exit (1)"}
+    switch.stopped = {"manager-0"}
+
+    wake(machines)
+
+    assert test_revival.list_states(machines) == ["failed"]
+
+
+def test_a_task_whose_end_the_managers_learn_late_starts_again(switch):
+    machines = deploy(test_revival.NEVER)
+    (task,) = machines.swarm.objects.tasks.values()
+    task["Status"]["ContainerStatus"] = {"ContainerID": "dead"}
+    machines.all["manager-0"].containers["dead"] = {"State": {"Running": False}}
+    switch.stopped = {"manager-0"}
+
+    async def report_late(work):
+        fail_tasks = machines.swarm.objects.orchestrator.fail_tasks
+        asyncio.get_running_loop().call_later(30, fail_tasks, task["NodeID"])
+        await work(machines)
+
+    def connect(_access, work):
+        virtual_time.run(report_late(work))
+
+    power.wake(make_stack().read("stack", "export"), COMMANDS, "", print, connect)
+
+    assert test_revival.list_states(machines) == ["failed", "running"]
 
 
 def test_workers_stop_before_managers_and_the_jump_host(switch):

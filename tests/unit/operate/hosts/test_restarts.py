@@ -12,6 +12,7 @@ from azure_swarm.providers import kit
 from azure_swarm.providers.swarm.transport.hosts import HostUnreachable
 from tests.doubles import memory_swarm, swarm_provider, virtual_time
 from tests.unit.operate.health import test_jobs
+from tests.unit.providers.services import test_revival
 from tools.operate.hosts import restarts
 from tools.operate.stack import state
 
@@ -387,3 +388,28 @@ def test_an_up_repairs_a_run_that_was_killed_while_a_host_restarted(monkeypatch)
 
     assert list(drift) == ["availability"]
     assert provider.names("worker") == ["worker-0", "worker-1"]
+
+
+@pytest.mark.parametrize("policy", [test_revival.NEVER, test_revival.ONCE_MORE])
+@pytest.mark.parametrize(
+    "place",
+    [
+        {"host": "manager-0"},
+        {"container": test_revival.VOLUME},
+        {"host": "manager-0", "Mode": {"Global": {}}},
+    ],
+    ids=["only here", "held with its data", "global"],
+)
+def test_a_service_runs_after_each_restart_whatever_its_restart_policy(policy, place):
+    provider = swarm_provider.SwarmProvider("manager-0", "worker-0")
+    node = provider.join_all()["manager-0"]
+    test_revival.deploy(provider, test_revival.make_spec(policy, **place))
+    machines = _add_disks(provider)
+
+    for _ in range(3):
+        _restart(machines, "manager-0")
+        assert test_revival.list_states(machines)[-1] == "running"
+
+    tasks = machines.swarm.objects.tasks.values()
+    assert {task["NodeID"] for task in tasks} == {node.id}
+    assert _list_leftovers(machines) == []

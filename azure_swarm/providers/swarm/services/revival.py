@@ -1,0 +1,196 @@
+"""Starts services again that are down through no fault of theirs.
+
+To swarm, a task that a drain or a stopped host has ended is like one that has crashed:
+the restart policy decides whether it gets a successor. And a server that exits with 0
+has not failed. Only a forced update fills such slots again.
+"""
+
+import datetime
+import math
+import re
+from collections.abc import Callable, Sequence
+
+from azure_swarm.engine_api import ApiObject, automation, disk, homes
+from azure_swarm.providers.swarm.services import changes, convergence, judgement, ports
+from azure_swarm.providers.swarm.transport import waiting
+from azure_swarm.providers.swarm.transport.swarm_client import (
+    SwarmClient,
+    ignore_missing,
+)
+
+# An `up` gives up on a task that is neither healthy nor complete for so long.
+_STANDSTILL_SECONDS = 600
+# A global service gets its task a moment after a node has returned.
+_SETTLE_SECONDS = 5
+# The exit codes of SIGKILL and SIGTERM, and of a container that an engine finds dead.
+_KILLED = re.compile(r"non-zero exit \((137|143|255)\)|No such container")
+
+Choice = Callable[[ApiObject, ApiObject], bool]
+"""Says of a service and one of its ended tasks whether that is to get a successor."""
+
+
+def may_stay_down(spec: ApiObject) -> bool:
+    """True if the restart policy of a ServiceSpec can leave a slot without a task.
+
+    Jobs, and what a scheduler starts, are not meant to have one.
+    """
+    if judgement.is_job(spec) or automation.SCHEDULE in (spec.get("Labels") or {}):
+        return False
+    policy = judgement.get_policy({"Spec": spec})
+    return judgement.may_end(spec) or bool(policy.get("MaxAttempts"))
+
+
+def list_unreplaced(
+    service: ApiObject,
+    tasks: Sequence[ApiObject],
+    nodes: Sequence[ApiObject],
+) -> list[ApiObject]:
+    """List the last tasks of the slots that swarm leaves empty.
+
+    The list is empty for a service that runs once, if any task has done its work.
+    """
+    spec = service["Spec"]
+    if not may_stay_down(spec):
+        return []
+
+    wanted = [task for task in tasks if task["DesiredState"] in ("ready", "running")]
+    alive = judgement.list_alive(tasks, nodes)
+    filled = {judgement.get_slot(task) for task in (*wanted, *alive)}
+    in_order = sorted(tasks, key=lambda task: str(task.get("CreatedAt", "")))
+    latest = {judgement.get_slot(task): task for task in in_order}
+    ended = [
+        task
+        for slot, task in latest.items()
+        if slot not in filled and judgement.runs_wanted(service, task)
+    ]
+    if any(_is_done(service, task) for task in ended):
+        return []
+
+    if "Global" in spec["Mode"]:
+        eligible = judgement.list_eligible(service, nodes)
+        return [task for task in ended if task.get("NodeID") in eligible]
+    # Slots that were scaled away keep their earlier tasks.
+    replicas = (spec["Mode"]["Replicated"] or {}).get("Replicas", 1)
+    return ended if len(filled) < replicas else []
+
+
+def _is_done(service: ApiObject, task: ApiObject) -> bool:
+    if task["Status"]["State"] != "complete" or not judgement.may_end(service["Spec"]):
+        return False
+    never_restarts = judgement.get_policy(service).get("Condition") == "none"
+    return never_restarts or not _has_served(service, task)
+
+
+def _has_served(service: ApiObject, task: ApiObject) -> bool:
+    """True if an ended task was that of a server.
+
+    A migration may share the health check of a server, and a task does not tell whether
+    it has ever passed. But one that never passes is ended soon.
+    """
+    if ports.read_ports(service["Spec"]):
+        return True
+    if not judgement.has_health_check(service):
+        return False
+    try:
+        start = datetime.datetime.fromisoformat(task["CreatedAt"])
+        end = datetime.datetime.fromisoformat(task["Status"]["Timestamp"])
+    except (KeyError, ValueError):
+        return False
+    longest = _STANDSTILL_SECONDS + judgement.get_step_seconds(service)
+    return (end - start).total_seconds() > longest
+
+
+def is_blameless(service: ApiObject, task: ApiObject) -> bool:
+    """True if swarm has stopped an unreplaced task, or a server has exited with 0."""
+    state = task["Status"]["State"]
+    if state == "complete":
+        return judgement.may_end(service["Spec"])
+    return state not in judgement.FAILED_STATES
+
+
+def may_have_ended_with_host(service: ApiObject, task: ApiObject) -> bool:
+    """True if an unreplaced task may have ended because its host was shut down."""
+    always_restarts = not judgement.may_end(service["Spec"])
+    if always_restarts or is_blameless(service, task):
+        return True
+    error = str(task["Status"].get("Err") or "")
+    return bool(_KILLED.search(error)) or _has_served(service, task)
+
+
+def can_start(
+    service: ApiObject,
+    tasks: Sequence[ApiObject],
+    nodes: Sequence[ApiObject],
+) -> bool:
+    """True if a service lacks a task, and a forced update starts it with its data."""
+    unreplaced = list_unreplaced(service, tasks, nodes)
+    eligible = set(judgement.list_eligible(service, nodes))
+    if not unreplaced or not eligible:
+        return False
+
+    spec = service["Spec"]
+    if "Global" in spec["Mode"] or disk.follows(spec):
+        return True
+    alive = judgement.list_alive(tasks, nodes)
+    used = {task.get("NodeID") for task in (*unreplaced, *alive)}
+    return eligible <= used or not homes.list_data(spec, homes.Kind.HOST)
+
+
+def _needs_start(
+    service: ApiObject,
+    tasks: Sequence[ApiObject],
+    nodes: Sequence[ApiObject],
+    is_chosen: Choice,
+) -> bool:
+    """True if a service can start, and is to. `tasks` are those of all services."""
+    own = [task for task in tasks if task["ServiceID"] == service["ID"]]
+    unreplaced = list_unreplaced(service, own, nodes)
+    is_due = any(is_chosen(service, task) for task in unreplaced)
+    return is_due and can_start(service, own, nodes)
+
+
+async def was_down(client: SwarmClient, service_id: str) -> bool:
+    """True if a service needed a start when this run first looked."""
+    for service in await client.read_shared("/services", math.inf):
+        if service["ID"] == service_id and may_stay_down(service["Spec"]):
+            tasks = await client.read_shared("/tasks", math.inf)
+            nodes = await client.read_shared("/nodes", math.inf)
+            return _needs_start(service, tasks, nodes, is_blameless)
+    return False
+
+
+def describe(name: str) -> str:
+    """Return why an `up` starts a service again."""
+    return (
+        f"Service '{name}' lacks a task that its restart policy does not replace, so "
+        "its tasks start again; the condition 'any' without max_attempts keeps a server "
+        "running, and 'none' lets a task end for good."
+    )
+
+
+async def start_again(client: SwarmClient, is_chosen: Choice) -> list[ApiObject]:
+    """Force an update of the services that need a start, and return them."""
+    settled_at = waiting.get_time() + _SETTLE_SECONDS
+
+    async def probe(_waiter: waiting.Waiter) -> list[ApiObject] | None:
+        down = await _list_down(client, is_chosen)
+        return None if down and waiting.get_time() < settled_at else down
+
+    services = await waiting.wait_for("swarm to start tasks", probe, seconds=math.inf)
+    for service in services:
+        path = f"/services/{service['ID']}"
+        await ignore_missing(client.change(path, changes.force_update))
+    return services
+
+
+async def _list_down(client: SwarmClient, is_chosen: Choice) -> list[ApiObject]:
+    services = await client.request("GET", "/services") or []
+    if not any(may_stay_down(service["Spec"]) for service in services):
+        return []
+    tasks = await convergence.list_tasks(client, {})
+    nodes = await client.request("GET", "/nodes")
+    return [
+        service
+        for service in services
+        if _needs_start(service, tasks, nodes, is_chosen)
+    ]
