@@ -163,7 +163,7 @@ config:
       type: string
     description: >-
       The data that may be lost: names of volumes, such as shop_data, and paths of folders on hosts, such as /srv/pg. A
-      change that takes a service from other data on its host is refused, for example if it replaces the host.
+      change that takes a service from other data is refused, for example if it replaces the host; see docs/data.md.
     default: []
   hostImage:
     type: string

@@ -142,6 +142,10 @@ async def play(host):
     seen["rows that were set aside"] = host.write(kept["c-aside"], {})
     seen["rows under the free name"] = host.write("c-aside", {})
 
+    await host.disk.unlink(["c-disk", "c-aside", "c-no"])
+    seen["rows after unlink"] = host.write("c-disk", {})
+    seen["list after unlink"] = sorted(await host.disk.list_places(["c-disk", "c-aside"]))
+
     host.start("c-three", "c-aside")
     try:
         await host.disk.set_aside(["c-aside"])

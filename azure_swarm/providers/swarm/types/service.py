@@ -22,6 +22,7 @@ from azure_swarm.providers.swarm.services import (
     networks,
     placement,
     ports,
+    revival,
     schedules,
 )
 from azure_swarm.providers.swarm.transport.swarm_client import (
@@ -41,6 +42,7 @@ _SHARED_SECONDS = 1
 _IMAGE = "spec.TaskTemplate.ContainerSpec.Image"
 _REPLICAS = "spec.Mode.Replicated.Replicas"
 _PLACEMENT = "spec.TaskTemplate.Placement"
+_FORCED = "spec.TaskTemplate.ForceUpdate"
 _MODES = ("Replicated", "Global", "ReplicatedJob", "GlobalJob")
 
 
@@ -161,7 +163,8 @@ class Service(kit.ResourceType):
     ) -> dict[str, kit.Change]:
         """Find a deleted service, a moved tag, and ports or nodes lost to a successor.
 
-        A number of replicas outside its range counts too, and so does a missing pin.
+        A number of replicas outside its range counts too, and so do a missing pin and a
+        task that the restart policy does not replace.
         Raises a `ResourceError` if it would start without its data, in another swarm.
         """
         await self._refuse_other_swarm(context, resource_id, state)
@@ -181,6 +184,8 @@ class Service(kit.ResourceType):
                 changed[_REPLICAS] = kit.Change(kit.ChangeKind.UPDATE)
             if await service_data.find_drift(client, context, resource_id, spec, live):
                 changed[_PLACEMENT] = kit.Change(kit.ChangeKind.UPDATE)
+            if await revival.was_down(client, resource_id):
+                changed[_FORCED] = kit.Change(kit.ChangeKind.UPDATE)
             return changed | ports.find_losses(spec, live, nodes)
 
         deletion = await objects.find_deletion(
@@ -283,6 +288,8 @@ class Service(kit.ResourceType):
             _warn_of_kept_volumes(context, inputs, live)
             await schedules.warn_of_cronjob(client, context, inputs)
             await schedules.warn_of_run(client, context, inputs, service_id)
+            if await revival.was_down(client, service_id):
+                context.warn(revival.describe(inputs["name"]))
             if live and (bound := _find_bound(spec, live)) is not None:
                 context.warn(
                     f"Service '{inputs['name']}' has {automation.find_replicas(live)} "
@@ -628,12 +635,15 @@ async def _update(
     failed = judgement.judge(live, tasks, nodes).verdict is judgement.Verdict.FAILED
     paused = judgement.get_update_state(live) == "paused"
     repins = host != constraints.find_pin(live["Spec"]) and not runs_once
-    if not (differences or failed or paused or sends_account or repins):
+    is_down = revival.can_start(live, tasks, nodes)
+    if not (differences or failed or paused or sends_account or repins or is_down):
         return judgement.Baseline(running=baseline.running)
 
     def overwrite(present: dict[str, Any]) -> None:
         changes.overwrite(present, wanted)
         constraints.pin(present, host)
+        if is_down:
+            changes.force_update(present)
 
     await client.change(f"/services/{service_id}", overwrite, registry_auth=auth)
     return baseline
