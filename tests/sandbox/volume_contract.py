@@ -144,7 +144,9 @@ async def play(host):
 
     await host.disk.unlink(["c-disk", "c-aside", "c-no"])
     seen["rows after unlink"] = host.write("c-disk", {})
-    seen["list after unlink"] = sorted(await host.disk.list_places(["c-disk", "c-aside"]))
+    seen["list after unlink"] = sorted(
+        await host.disk.list_places(["c-disk", "c-aside"])
+    )
 
     host.start("c-three", "c-aside")
     try:

@@ -172,6 +172,16 @@ def test_a_new_database_does_not_begin_on_a_host_that_the_same_update_deletes():
     assert len(story.list_hosts("shop_db")) == 1
 
 
+def test_a_host_does_not_go_with_what_the_same_update_has_written_there():
+    story = Story(workers=2)
+    story.resize("worker-1")
+
+    refusal = story.fail(web={"mounts": ("logs:/logs",), "replicas": 3})
+
+    assert "has volume 'shop_logs' on node 'worker-1-" in refusal
+    assert judge.find_problems(story.stage) == []
+
+
 def test_a_volume_without_a_name_outlives_its_task_and_its_host():
     story = Story(Service("db", (UNNAMED,)))
 

@@ -62,6 +62,8 @@ class SwarmClient:
         # By host, the nodes that get no more requests in this run: others that leave
         # must not rely on them.
         self.retired: dict[str, str] = {}
+        # The program's hosts; none in a run without it, such as `destroy`.
+        self.planned_hosts: Sequence[str] = ()
         # The hosts that this run deletes in the end: no data may go there.
         self.leaving: frozenset[str] = frozenset()
         # Held while a service stops others to get their data.

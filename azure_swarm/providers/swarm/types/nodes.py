@@ -22,6 +22,7 @@ from azure_swarm.providers.swarm.transport.swarm_client import (
     SwarmClientSource,
 )
 from azure_swarm.providers.swarm.types import objects
+from azure_swarm.providers.swarm.volumes import node_data
 
 _STEP_SECONDS = 180
 # Nodes also change without us, so a waiting worker checks again after a while.
@@ -429,6 +430,7 @@ class SwarmNode(kit.ResourceType):
             if engine is not None and context.is_claimed(engine.node_id):
                 # It has joined again since, for another resource.
                 return
+            await node_data.check_departure(client, host)
             await member.perform(planner.plan_leave(host, node_id, snapshot))
 
     async def _leave_without_managers(

@@ -5,7 +5,6 @@ from collections.abc import Mapping
 from typing import Any
 
 from azure_swarm.boot import host_names
-from azure_swarm.engine_api import homes
 from azure_swarm.engine_api.nodes import LocalState, Role, read_node
 from azure_swarm.providers import kit
 from azure_swarm.providers.kit import Plain
@@ -21,7 +20,7 @@ from azure_swarm.providers.swarm.transport.swarm_client import (
     SwarmClientSource,
 )
 from azure_swarm.providers.swarm.types import ingress
-from azure_swarm.providers.swarm.volumes import copies, data_loss
+from azure_swarm.providers.swarm.volumes import node_data
 
 _HISTORY = 5
 _HOUR = 3_600 * 10**9
@@ -127,13 +126,14 @@ class Swarm(kit.ResourceType):
         return checked.refuse(kit.CheckFailure("managers", reason))
 
     def diff(self, state: Plain, inputs: Plain) -> dict[str, kit.Change]:
-        """Return the changes, and remember the address book.
+        """Return the changes, and remember the address book and the program's hosts.
 
-        Nodes come later in the run, and may need it to join.
+        Nodes come later in the run, and may need them to join or to leave.
         """
         client = self._client.find()
         if client is not None:
             client.remember(state.get("addressBook", []), state.get("swarmId", ""))
+            client.planned_hosts = _list_hosts(inputs)
         return super().diff(state, inputs)
 
     async def find_drift(
@@ -398,17 +398,14 @@ async def _check_change(
     before = {}
     if state is not None:
         before = state.get("nodes") or wanted
-    nodes = await client.request("GET", "/nodes") or []
-    client.leaving = frozenset(data_loss.list_leaving(nodes, before, wanted))
-
-    facts = await copies.read_swarm(client)
-    data = []
-    for service in facts.services:
-        data += [home.data for home in homes.list_off_disk(service["Spec"])]
-    facts = await copies.ask_hosts(client, facts, data, facts.leaving)
     moving = inputs.get("movingVolumes") or ()
-    losses = list(data_loss.judge_nodes(facts, before, wanted, moving))
-    data_loss.refuse(losses, client.options.allow_data_loss, context.warn)
+    client.leaving = await node_data.check_change(
+        client,
+        before,
+        wanted,
+        moving,
+        context.warn,
+    )
 
 
 def _read_fixed(swarm: Plain) -> Plain:

@@ -11,5 +11,5 @@ request to Azure. Open `disk_move` first.
 - `snapshots` takes backups, and a snapshot before an update.
 - `copies` asks the swarm and the hosts where data really is.
 - `data_loss` judges every change by these facts.
-- `service_data` keeps a service with its data on a host.
+- `node_data` asks it before hosts change, and `service_data` before a service does.
 """

@@ -1,0 +1,39 @@
+"""Lets a host go only after its data is elsewhere."""
+
+import dataclasses
+from collections.abc import Callable, Collection
+
+from azure_swarm.boot import host_names
+from azure_swarm.engine_api import homes
+from azure_swarm.providers.swarm.transport.swarm_client import SwarmClient
+from azure_swarm.providers.swarm.volumes import copies, data_loss
+
+
+async def check_change(
+    client: SwarmClient,
+    before: data_loss.Specs,
+    after: data_loss.Specs,
+    moving: Collection[str],
+    warn: Callable[[str], None],
+) -> frozenset[str]:
+    """Raise a `ResourceError` if a change of hosts loses data. Return those that go."""
+    facts = await copies.read_swarm(client)
+    leaving = frozenset(data_loss.list_leaving(facts.nodes, before, after))
+    data = []
+    for service in facts.services:
+        data += [home.data for home in homes.list_off_disk(service["Spec"])]
+    facts = await copies.ask_hosts(client, facts, data, leaving)
+    facts = dataclasses.replace(facts, leaving=leaving)
+    losses = list(data_loss.judge_nodes(facts, before, after, moving))
+    data_loss.refuse(losses, client.options.allow_data_loss, warn)
+    return leaving
+
+
+async def check_departure(client: SwarmClient, host: str) -> None:
+    """Look once more just before an `up` removes a host.
+
+    Tasks may have written there since `Swarm` has checked, perhaps in an earlier run.
+    """
+    planned = client.planned_hosts
+    if planned and not host_names.matches_any(host, planned):
+        await check_change(client, {host: {}}, {}, (), warn=lambda _text: None)
