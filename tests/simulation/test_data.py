@@ -5,6 +5,6 @@ import pytest
 from tests.simulation.data import scenarios
 
 
-@pytest.mark.parametrize("seed", (0, 1, 7, 8, 9))
+@pytest.mark.parametrize("seed", [0, 1, 7, 8, 9])
 def test_each_confirmed_row_is_still_read(seed):
     assert str(scenarios.find_fault(seed) or "") == ""

@@ -34,6 +34,10 @@ class Facts:
 
     def list_holders(self, data: str) -> list[str]:
         """List the hosts that have files of a volume or folder on their own disks."""
+        seen = self.list_seen("host", data)
+        if not self.silent:
+            return seen
+
         held = self.list_users(data)
         for task in self.tasks:
             if _keeps_on_host({"TaskTemplate": task["Spec"]}, data):
@@ -42,7 +46,7 @@ class Facts:
             if disk.is_paused(spec) and _keeps_on_host(spec, data):
                 held += list_suitable(spec, self.nodes)
         unseen = [host for host in held if host in self.silent]
-        return list(dict.fromkeys([*self.list_seen("host", data), *unseen]))
+        return list(dict.fromkeys([*seen, *unseen]))
 
     def list_users(self, data: str) -> list[str]:
         """List the hosts on whose own disks services use a volume or folder.

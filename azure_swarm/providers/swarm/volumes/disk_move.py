@@ -10,10 +10,10 @@ import contextlib
 import dataclasses
 import functools
 import math
-from collections.abc import Callable, Mapping, Sequence
+from collections.abc import Callable, Iterable, Mapping, Sequence
 
 from azure_swarm.boot import host_names
-from azure_swarm.engine_api import ApiObject, constraints, disk, homes, names
+from azure_swarm.engine_api import ApiObject, constraints, disk
 from azure_swarm.engine_api.nodes import read_hostname
 from azure_swarm.providers import kit
 from azure_swarm.providers.swarm.transport import resource_manager, waiting
@@ -23,6 +23,7 @@ from azure_swarm.providers.swarm.volumes import (
     copies,
     data_loss,
     disk_services,
+    disk_users,
     managed_disk,
     snapshots,
 )
@@ -66,18 +67,24 @@ class DiskMove:
         self._volumes = disk.collect_volumes(self._services)
 
     async def is_complete(self) -> bool:
-        """True if managers and Azure see the disk on its host, and no service waits."""
+        """True if the disk is on its host, and no service waits for it."""
+        users = await self._read_users()
+        return not users.list_waiting() and await self._is_in_place()
+
+    async def _read_users(self) -> disk_users.Users:
+        services = await self._client.request("GET", "/services") or []
+        return disk_users.Users(services, self._services)
+
+    async def _is_in_place(self) -> bool:
+        """True if both the managers and Azure see the disk on its host."""
         nodes = await self._client.read_shared("/nodes", waiting.LONGEST_INTERVAL)
         # A lost machine and its replacement have the same name.
         named = _list_named(nodes, self._host)
         present = max(named, key=constraints.is_ready, default=None)
         if [node for node in nodes if disk.is_on(node)] != [present]:
             return False
-        if await self._list_waiting():
-            return False
-        if kit.contains_unknown(
-            [self._inputs["diskId"], self._inputs.get("machineId")]
-        ):
+        ids = [self._inputs["diskId"], self._inputs.get("machineId")]
+        if kit.contains_unknown(ids):
             return False
         machine_id = await self._disk.find_machine()
         return machine_id.lower() == self._make_machine_id(self._host).lower()
@@ -85,10 +92,11 @@ class DiskMove:
     async def announce(self) -> None:
         """Say which services stop. Raise a `ResourceError` if the move cannot work."""
         plan = await self._plan()
+        users = await self._read_users()
         moving = []
         replaced = []
         for service in await disk_services.list_unfinished(self._client, plan.stopping):
-            if self._gives_up(service):
+            if users.list_given_up(service["Spec"]):
                 replaced.append(service)
             else:
                 moving.append(service)
@@ -119,6 +127,12 @@ class DiskMove:
             await self._bring(plan.route[0])
             plan = await self._plan()
         await disk_services.stop(self._client, self._context, plan.stopping)
+        if not all(map(disk.follows, specs)):
+            late = _choose_sources(await self._gather(), self._volumes)
+            if late.keys() - plan.copied.keys():
+                # A volume was empty, and has got files before its service stopped.
+                await self.perform(precaution)
+                return
 
         uncopied = dict(plan.copied)
         failure = None
@@ -131,9 +145,10 @@ class DiskMove:
                 failure = failure or error
 
         await self._label(self._host)
+        users = await self._read_users()
         ready = [
             service
-            for service in await self._list_waiting()
+            for service in users.list_waiting()
             if uncopied.keys().isdisjoint(disk.list_volumes(service["Spec"]))
         ]
         await disk_services.start(self._client, self._context, ready)
@@ -145,22 +160,14 @@ class DiskMove:
 
         Raises a `ResourceError` now if a step would fail after services have stopped.
         """
-        facts = await self._judge(self._context.warn)
-        copied = {}
-        for volume in sorted(self._volumes):
-            sources = data_loss.list_sources(facts, volume)
-            source = next((host for host in sources if host not in facts.silent), "")
-            if source in facts.places:
-                copied[volume] = source
+        facts = await self._gather()
+        self._refuse_losses(facts, self._context.warn)
+        copied = _choose_sources(facts, self._volumes)
         route = [*sorted(set(copied.values()) - {self._host}), self._host]
 
-        users = await self._list_users()
-        moves = len(route) > 1 or not await self.is_complete()
-        stopping = [
-            service
-            for service in users
-            if moves or self._must_stop(service, facts, copied)
-        ]
+        users = disk_users.Users(facts.services, self._services)
+        moves = len(route) > 1 or not await self._is_in_place()
+        stopping = users.list_all() if moves else users.list_stopping(copied)
 
         if moves and self._inputs["diskId"] is not kit.UNKNOWN:
             reason = await self._disk.explain_zone(self._inputs.get("zone", ""))
@@ -173,16 +180,16 @@ class DiskMove:
         self._refuse_foreign(facts)
         await self._refuse_full_disk(facts, copied)
         if moves or copied:
-            await self._refuse_strangers(facts, users, route)
+            await self._refuse_strangers(facts, users.list_all(), route)
         return _Plan(stopping, copied, route)
 
-    async def _judge(self, warn: Callable[[str], None]) -> copies.Facts:
-        """Return what hosts and disk hold. Raise a `ResourceError` if data would be lost."""
+    async def _gather(self) -> copies.Facts:
         facts = await copies.read_swarm(self._client)
-        facts = await copies.ask_hosts(self._client, facts, self._volumes)
+        return await copies.ask_hosts(self._client, facts, self._volumes)
+
+    def _refuse_losses(self, facts: copies.Facts, warn: Callable[[str], None]) -> None:
         losses = list(data_loss.judge_disk(facts, self._services, self._host))
         data_loss.refuse(losses, self._client.options.allow_data_loss, warn)
-        return facts
 
     def _refuse_foreign(self, facts: copies.Facts) -> None:
         """Refuse a volume whose name Docker has with another driver or other options."""
@@ -207,9 +214,8 @@ class DiskMove:
             return
         needed = 0.0
         for volume, host in copied.items():
-            needed += (
-                await HostDisk(self._client, host).measure([volume]) / _KIB_PER_GIB
-            )
+            kib = await HostDisk(self._client, host).measure([volume])
+            needed += kib / _KIB_PER_GIB
 
         size: int = self._inputs["sizeGib"]
         used = 0.0
@@ -222,79 +228,6 @@ class DiskMove:
                 f"storageDiskGib must be at least {math.ceil(used + 2 * needed)}, "
                 f"since there are {needed:.3g} GiB in {', '.join(copied)}; got {size}."
             )
-
-    async def _list_users(self) -> list[ApiObject]:
-        """List the services whose volumes are on the disk, or are to be there.
-
-        Some may no longer be in the program: Pulumi deletes them last.
-        """
-        services = await self._client.request("GET", "/services") or []
-        gained = self._list_gained(services)
-
-        def is_user(spec: ApiObject) -> bool:
-            if disk.follows(spec):
-                return True
-            if spec["Name"] in self._services:
-                return not self._volumes.isdisjoint(homes.list_volumes(spec))
-            is_deployed = names.get_stack(spec.get("Labels")) is not None
-            return is_deployed and not gained.isdisjoint(homes.list_volumes(spec))
-
-        return [service for service in services if is_user(service["Spec"])]
-
-    def _list_gained(self, services: Sequence[ApiObject]) -> set[str]:
-        """List the volumes that a service of the program has yet to get on the disk."""
-        running = {}
-        for service in services:
-            spec = service["Spec"]
-            if not disk.is_paused(spec):
-                running[spec["Name"]] = homes.list_data(spec, homes.Kind.DISK)
-        gained = set()
-        for name, volumes in self._services.items():
-            gained |= set(volumes) - set(running.get(name, ()))
-        return gained
-
-    def _must_stop(
-        self,
-        service: ApiObject,
-        facts: copies.Facts,
-        copied: Mapping[str, str],
-    ) -> bool:
-        """True if a service stops although the disk stays where it is."""
-        spec = service["Spec"]
-        volumes = set(homes.list_volumes(spec))
-        if not disk.follows(spec) or volumes & copied.keys():
-            return True
-        given_up = volumes - set(self._services.get(spec["Name"], ()))
-        return bool(given_up & self._list_gained(facts.services))
-
-    def _gives_up(self, service: ApiObject) -> bool:
-        """True if a service leaves a volume to others, as after a renaming.
-
-        Then it must not start again as it is: two databases would destroy their files.
-        """
-        spec = service["Spec"]
-        given_up = set(homes.list_volumes(spec)) - set(
-            self._services.get(spec["Name"], ())
-        )
-        return not given_up.isdisjoint(self._volumes)
-
-    async def _list_waiting(self) -> list[ApiObject]:
-        """List the paused services that can start on the disk, also since an earlier run.
-
-        The others get their new spec from their own resource.
-        """
-        services = []
-        for service in await self._list_users():
-            spec = service["Spec"]
-            if not disk.is_paused(spec) or self._gives_up(service):
-                continue
-            on_hosts = homes.list_data(spec, homes.Kind.HOST)
-            volumes = {data for data in on_hosts if not data.startswith("/")}
-            if disk.follows(spec) or volumes <= self._volumes & {
-                *disk.list_volumes(spec)
-            }:
-                services.append(service)
-        return services
 
     async def _refuse_strangers(
         self,
@@ -333,8 +266,8 @@ class DiskMove:
         on_host = HostDisk(self._client, host)
         if not await on_host.mount(self._inputs["sizeGib"]):
             # The file system can grow only while it is unmounted.
-            users = await self._list_users()
-            await disk_services.stop(self._client, self._context, users)
+            users = await self._read_users()
+            await disk_services.stop(self._client, self._context, users.list_all())
             await self._unmount(host)
             await on_host.mount(self._inputs["sizeGib"])
 
@@ -360,9 +293,8 @@ class DiskMove:
         is_in_group = machine_id.lower() == self._make_machine_id(host).lower()
         known = [*map(read_hostname, nodes), self._state.get("host", "")]
         logical_names = map(host_names.strip_generation, known)
-        is_ours = host_names.matches_any(
-            host_names.strip_generation(host), logical_names
-        )
+        logical_name = host_names.strip_generation(host)
+        is_ours = host_names.matches_any(logical_name, logical_names)
         if not is_in_group or not is_ours:
             raise kit.ResourceError(
                 "The disk must be free, or on a host of the swarm; "
@@ -404,8 +336,9 @@ class DiskMove:
         """
         volumes = [volume for volume in uncopied if uncopied[volume] == host]
         if volumes:
-            # Only now may the disk tell what it holds.
-            facts = await self._judge(warn=lambda _text: None)
+            # Only now may the disk tell what it holds. The plan has judged silent hosts.
+            facts = dataclasses.replace(await self._gather(), silent=frozenset())
+            self._refuse_losses(facts, warn=lambda _text: None)
             self._context.progress(f"putting {', '.join(volumes)} on the disk")
             former = await HostDisk(self._client, host).take(volumes)
             for volume in volumes:
@@ -443,6 +376,17 @@ class DiskMove:
             if disk.is_on(node) is not wanted:
                 alter = functools.partial(disk.set_label, wanted=wanted)
                 await self._client.change(f"/nodes/{node['ID']}", alter)
+
+
+def _choose_sources(facts: copies.Facts, volumes: Iterable[str]) -> dict[str, str]:
+    """Return, by volume, the host whose files are to be copied to the disk."""
+    chosen = {}
+    for volume in sorted(volumes):
+        sources = data_loss.list_sources(facts, volume)
+        source = next((place for place in sources if place not in facts.silent), "")
+        if source not in ("", data_loss.DISK):
+            chosen[volume] = source
+    return chosen
 
 
 def _list_named(nodes: Sequence[ApiObject], host: str) -> list[ApiObject]:

@@ -453,6 +453,17 @@ def test_no_service_stops_for_a_copy_that_the_free_space_does_not_take(world, st
     assert world.list_running() == ["blog@worker-0", "store@worker-0"]
 
 
+def test_a_volume_that_gets_its_first_file_while_its_service_stops_is_copied(world):
+    world.deploy("store", make_spec(_VOLUME, on="node.role==worker"))
+    ((host, container),) = world.volumes.list_running("store")
+    container.mounts[0].folder.rows.clear()
+    last_words = world.volumes.last_row + 1
+
+    world.bring("worker-1" if host == "worker-0" else "worker-0")
+
+    assert world.volumes.read("store")[0] == last_words
+
+
 def test_a_volume_that_a_host_has_as_a_share_is_not_taken_for_moved(world):
     options = {"type": "nfs", "device": ":/export"}
     world.volumes.put_on_host("worker-0", "shop_data", options=options)

@@ -1,0 +1,78 @@
+"""Which services stop for a change of the disk, and which start again afterwards. Pure."""
+
+import dataclasses
+from collections.abc import Collection, Mapping, Sequence
+
+from azure_swarm.engine_api import ApiObject, disk, homes, names
+
+
+@dataclasses.dataclass(frozen=True)
+class Users:
+    """The swarm's services, and the volumes that the program wants on the disk by service.
+
+    Some services may no longer be in the program: Pulumi deletes them last.
+    """
+
+    services: Sequence[ApiObject]
+    wanted: Mapping[str, Sequence[str]]
+
+    def list_all(self) -> list[ApiObject]:
+        """List the services whose volumes are on the disk, or are to be there."""
+        volumes = disk.collect_volumes(self.wanted)
+        gained = self._list_gained()
+
+        def is_user(spec: ApiObject) -> bool:
+            if disk.follows(spec):
+                return True
+            if spec["Name"] in self.wanted:
+                return not volumes.isdisjoint(homes.list_volumes(spec))
+            is_deployed = names.get_stack(spec.get("Labels")) is not None
+            return is_deployed and not gained.isdisjoint(homes.list_volumes(spec))
+
+        return [service for service in self.services if is_user(service["Spec"])]
+
+    def list_stopping(self, copied: Collection[str]) -> list[ApiObject]:
+        """List the services that stop even if the disk stays where it is."""
+        gained = self._list_gained()
+        return [
+            service
+            for service in self.list_all()
+            if not disk.follows(service["Spec"])
+            or set(copied).intersection(homes.list_volumes(service["Spec"]))
+            or gained & self.list_given_up(service["Spec"])
+        ]
+
+    def list_waiting(self) -> list[ApiObject]:
+        """List the paused services that can start on the disk, also since an earlier run.
+
+        The others get their new spec from their own resource.
+        """
+        waiting = []
+        for service in self.list_all():
+            spec = service["Spec"]
+            if not disk.is_paused(spec) or self.list_given_up(spec):
+                continue
+            movable = set(disk.list_volumes(spec)) & {
+                *self.wanted.get(spec["Name"], ())
+            }
+            if disk.follows(spec) or movable.issuperset(homes.list_volumes(spec)):
+                waiting.append(service)
+        return waiting
+
+    def list_given_up(self, spec: ApiObject) -> set[str]:
+        """List the volumes that a service leaves to others, as after a renaming.
+
+        Then it must not start again as it is: two databases would destroy their files.
+        """
+        kept = self.wanted.get(spec["Name"], ())
+        dropped = set(homes.list_volumes(spec)).difference(kept)
+        return dropped & disk.collect_volumes(self.wanted)
+
+    def _list_gained(self) -> set[str]:
+        """List the volumes that a service of the program has yet to get on the disk."""
+        missing = {name: set(volumes) for name, volumes in self.wanted.items()}
+        for service in self.services:
+            spec = service["Spec"]
+            if spec["Name"] in missing and not disk.is_paused(spec):
+                missing[spec["Name"]] -= set(homes.list_data(spec, homes.Kind.DISK))
+        return set().union(*missing.values())
