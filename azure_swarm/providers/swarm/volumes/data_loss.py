@@ -87,7 +87,7 @@ def _describe_copies(volume: str, holders: Sequence[str]) -> Loss:
     return Loss(
         volume,
         f"Volume '{volume}' has separate files on {' and on '.join(holders)}, and "
-        f"goes on with those on {first} alone (for those on {others[0]}, stop its "
+        f"would go on with those on {first} alone (for those on {others[0]}, stop its "
         f"services and run 'docker volume rm {volume}' on the other hosts)",
     )
 
