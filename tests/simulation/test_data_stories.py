@@ -211,6 +211,15 @@ def test_a_service_that_gives_up_a_shared_volume_runs_as_it_is_written():
     assert not disk.follows(web)
 
 
+def test_a_new_reader_does_not_stop_the_writer_of_a_folder():
+    web = Service("web", ("logs:/logs",), replicas=2)
+    story = Story(web=web, bound=("data",))
+
+    story.up(web={"mounts": ("logs:/logs", "data:/data:ro")})
+
+    assert len(story.list_hosts("shop_db")) == 1
+
+
 def test_an_edit_whose_copy_failed_is_taken_back():
     web = Service("web", ("logs:/logs",), replicas=2, constraint="node.role == manager")
     story = Story(web=web)

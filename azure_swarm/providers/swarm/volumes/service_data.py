@@ -80,6 +80,7 @@ def _list_replaced(
     """
     if "sharedWith" not in inputs:
         return []
+    written = set(data).intersection(homes.list_written(inputs["spec"]))
     meant = [inputs["name"], *inputs["sharedWith"]]
     stack = names.get_stack(inputs["spec"].get("Labels"))
     return [
@@ -87,7 +88,7 @@ def _list_replaced(
         for service in facts.services
         if service["Spec"]["Name"] not in meant
         and names.get_stack(service["Spec"].get("Labels")) == stack
-        and not set(data).isdisjoint(homes.list_written(service["Spec"]))
+        and not written.isdisjoint(homes.list_written(service["Spec"]))
     ]
 
 
