@@ -18,6 +18,13 @@ from tests.upgrade import releases
 _SETTINGS = "Pulumi.prod.yaml"
 _SMALL = {"managers": 1, "workers": 2, "addressSpace": "10.127.0.0/16"}
 
+# The first release is the only one whose volumes are copied to the disk.
+_FIRST = "6c9ab74"
+_RELEASES = [
+    pytest.param(release, marks=() if release == _FIRST else pytest.mark.long)
+    for release in releases.list_releases()
+]
+
 
 class Laptop:
     """A folder with the program of a release.
@@ -60,7 +67,7 @@ class Laptop:
         settings.write_text(kept)
 
 
-@pytest.fixture(scope="module", params=releases.list_releases())
+@pytest.fixture(scope="module", params=_RELEASES)
 def laptop(request, tmp_path_factory):
     """A release that has deployed an environment with prod's protection, and an order
     in its store.
