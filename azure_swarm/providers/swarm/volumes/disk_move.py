@@ -146,9 +146,10 @@ class DiskMove:
 
         await self._label(self._host)
         users = await self._read_users()
+        stopped = [spec["Name"] for spec in specs if not disk.is_paused(spec)]
         ready = [
             service
-            for service in users.list_waiting()
+            for service in users.list_waiting(stopped)
             if uncopied.keys().isdisjoint(disk.list_volumes(service["Spec"]))
         ]
         await disk_services.start(self._client, self._context, ready)

@@ -42,15 +42,17 @@ class Users:
             or gained & self.list_given_up(service["Spec"])
         ]
 
-    def list_waiting(self) -> list[ApiObject]:
+    def list_waiting(self, stopped: Collection[str] = ()) -> list[ApiObject]:
         """List the paused services that can start on the disk, also since an earlier run.
 
-        The others get their new spec from their own resource.
+        The others get their new spec from their own resource. This run has `stopped` some.
         """
         waiting = []
         for service in self.list_all():
             spec = service["Spec"]
             if not disk.is_paused(spec) or self.list_given_up(spec):
+                continue
+            if spec["Name"] not in stopped and self._may_be_replaced(spec):
                 continue
             movable = set(disk.list_volumes(spec)) & {
                 *self.wanted.get(spec["Name"], ())
@@ -64,9 +66,20 @@ class Users:
 
         Then it must not start again as it is: two databases would destroy their files.
         """
+        return self._list_dropped(spec) & disk.collect_volumes(self.wanted)
+
+    def _may_be_replaced(self, spec: ApiObject) -> bool:
+        """True if another service has a volume that the program takes from this one."""
+        dropped = self._list_dropped(spec)
+        return any(
+            dropped.intersection(homes.list_volumes(service["Spec"]))
+            for service in self.services
+            if service["Spec"]["Name"] != spec["Name"]
+        )
+
+    def _list_dropped(self, spec: ApiObject) -> set[str]:
         kept = self.wanted.get(spec["Name"], ())
-        dropped = set(homes.list_volumes(spec)).difference(kept)
-        return dropped & disk.collect_volumes(self.wanted)
+        return set(homes.list_volumes(spec)).difference(kept)
 
     def _list_gained(self) -> set[str]:
         """List the volumes that a service of the program has yet to get on the disk."""

@@ -232,6 +232,17 @@ def test_a_renamed_service_stops_before_the_new_one_gets_its_volume(world, store
     assert world.list_running() == ["store@worker-0"]
 
 
+def test_a_renamed_service_stays_stopped_when_its_volume_leaves_the_program(
+    world, store
+):
+    world.bring("worker-0", {"db": ["shop_data"]})
+    world.deploy("db", following(make_spec(_VOLUME)))
+
+    world.bring("worker-1", {})
+
+    assert world.list_running() == ["db@worker-1"]
+
+
 def test_a_volume_that_gets_another_name_is_pointed_out(world, store):
     world.provider.preview_update(
         world.bring("worker-0"), services={"blog": ["blog_data"]}
