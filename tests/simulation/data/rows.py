@@ -14,6 +14,8 @@ These are the limits that the manual states:
 - A volume without a name belongs to the name of its service. With several replicas, it
   goes with its task.
 - A volume off the disk that no service mounts may go with its host.
+- A task is pinned to its host only by an `up` whose `allowDataLoss` lacks its volume. Until
+  then, it may start elsewhere while that host is silent.
 
 The laws ask the plans and the files, and never the code that they are about.
 """
@@ -66,6 +68,11 @@ class Ledger(memory_volumes.Volumes):
     def forget_host(self, host: str) -> None:
         """Note that a host is lost, with its own disk."""
         self._forget(lambda row: row.host == host)
+
+    def forget_unpinned(self, host: str) -> None:
+        """Note that a host falls silent, perhaps before the next `up` has pinned a task."""
+        allowed = self.plans[0].allowed if self.plans else ()
+        self._forget(lambda row: row.host == host and not row.names.isdisjoint(allowed))
 
     def forget_unmounted(self, host: str) -> None:
         """Note that a command deletes a host."""

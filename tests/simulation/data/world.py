@@ -72,6 +72,11 @@ class World(world.World):
         if self._find_owner() == name:
             self._set_owner("")
 
+    def stop(self, name: str) -> None:
+        """Stop a machine. Its disk stays."""
+        super().stop(name)
+        self.volumes.forget_unpinned(name)
+
     def return_machine(self, name: str) -> None:
         """Start a machine again, unless it hangs for good."""
         if name not in self.hung:
