@@ -14,6 +14,7 @@ These are the limits that the manual states:
 - A volume without a name belongs to the name of its service. With several replicas, it
   goes with its task.
 - A volume off the disk that no service mounts may go with its host.
+- A folder of the hosts that services only read is not guarded.
 - A task is pinned to its host only by an `up` whose `allowDataLoss` lacks its volume. Until
   then, it may start elsewhere while that host is silent.
 
@@ -87,6 +88,8 @@ class Ledger(memory_volumes.Volumes):
     def _is_given_up(self, row: Row) -> bool:
         tried = self.plans[1:] or self.plans
         if any(row.names.intersection(plan.allowed) for plan in tried):
+            return True
+        if row.host and any(_is_only_read(plan, row.volume) for plan in self.plans):
             return True
         return any(
             service.replicas > 1
@@ -229,6 +232,14 @@ def _list_volumes(plan: program.Plan) -> set[str]:
         for service in plan.services
         for target in service.targets
     }
+
+
+def _is_only_read(plan: program.Plan, volume: str) -> bool:
+    """True if a volume is bound to a folder that services read, and none writes to."""
+    mounts = [mount for service in plan.services for mount in service.mounts]
+    writable = f"{volume[1:]}:{volume}"
+    is_bound = volume[1:] in plan.bound
+    return is_bound and f"{writable}:ro" in mounts and writable not in mounts
 
 
 def _list_users(plan: program.Plan, volume: str) -> list[program.Service]:
