@@ -102,6 +102,16 @@ def test_a_storage_manager_that_hangs_is_replaced(fault):
         story.up()
 
 
+def test_the_disk_leaves_a_zone_that_stays_down():
+    story = Story(workers=2, storage_host="worker-0")
+
+    with story.keeping():
+        story.world.hang_storage(disks.Fault.ZONE)
+        story.world.pass_time(20)
+        story.edit(storage_host="worker-1")
+        assert story.stage.up() == 0, story.stage.errors
+
+
 def test_a_storage_worker_that_hangs_is_replaced_at_the_second_try():
     story = Story(workers=2, storage_host="worker-0")
 

@@ -2,7 +2,7 @@
 
 import contextlib
 import math
-from collections.abc import Callable, Sequence
+from collections.abc import Callable, Mapping, Sequence
 from typing import Any, assert_never
 
 from azure_swarm.boot import host_names
@@ -204,6 +204,17 @@ class Membership:
         if engine is None or not engine.node_id:
             return None
         return await self._find(engine.node_id)
+
+    async def label_if_down(self, node_id: str, labels: Mapping[str, str]) -> bool:
+        """Set the labels of a node that is down, which needs only the managers.
+
+        Return False, and do nothing, unless the swarm lists it as down.
+        """
+        node = await self._find(node_id)
+        if node is None or node.ready:
+            return False
+        await self._change(node_id, Labels=dict(labels))
+        return True
 
     async def _find(self, node_id: str) -> Node | None:
         for node in await self._client.list_nodes():

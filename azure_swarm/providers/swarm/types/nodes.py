@@ -397,7 +397,17 @@ class SwarmNode(kit.ResourceType):
         state: Plain,
         inputs: Plain,
     ) -> Plain:
-        """Change role, labels or availability in place; a host that left rejoins."""
+        """Change role, labels or availability in place; a host that left rejoins.
+
+        Labels change even while the host is away, such as `storage` in a lost zone.
+        """
+        changed = self.diff(state, inputs)
+        if changed and all(path.startswith("labels") for path in changed):
+            member = self._make_membership(context, inputs)
+            is_away = await self._client.get().inspect(inputs["host"]) is None
+            labels = inputs.get("labels") or {}
+            if is_away and await member.label_if_down(resource_id, labels):
+                return {key: state[key] for key in self.outputs}
         return await self._apply(context, resource_id, state, inputs)
 
     async def delete(

@@ -8,6 +8,7 @@ import math
 import pytest
 
 from azure_swarm.engine_api import constraints
+from azure_swarm.providers import kit
 from tests.doubles import swarm_provider, virtual_time
 
 _SPEC = {
@@ -28,6 +29,20 @@ def _cut_off(provider, host):
     provider.machines.all[host].reaches_managers = False
     for _ in range(10):
         provider.machines.step()
+
+
+def test_a_host_that_is_down_gets_other_labels_but_no_other_role():
+    provider, node = _make()
+    labelled = provider.update(node, labels={"storage": "true"})
+    provider.machines.kill("worker-1")
+    _cut_off(provider, "worker-1")
+
+    updated = provider.update(labelled, labels=None)
+
+    assert provider.swarm.nodes[node.id]["Spec"]["Labels"] == {}
+    assert updated.state["nodeId"] == node.id
+    with pytest.raises(kit.ResourceError, match="cannot be reached"):
+        provider.update(updated, role="manager", labels={"a": "b"})
 
 
 def test_a_worker_that_has_just_restarted_stays_the_same_node():
