@@ -4,6 +4,7 @@ import asyncio
 import contextlib
 import copy
 import dataclasses
+import functools
 import os
 import sys
 import tempfile
@@ -70,11 +71,11 @@ class Environment:
             self.world.unsettled = False
         return code
 
-    def refresh(self) -> int:
+    def refresh(self, *, force: bool = False) -> int:
         """Run `make refresh`."""
         damaged = self.world.damaged
         self.world.damaged = False
-        code = self._run("refresh", refresh.run)
+        code = self._run("refresh", functools.partial(refresh.run, force=force))
         self.world.damaged |= damaged and code != 0
         return code
 

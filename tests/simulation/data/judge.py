@@ -47,8 +47,9 @@ def _settle(environment: Environment) -> None:
     if machines.asleep - machines.hung.keys():
         environment.wake()
         machines.pass_timers()
-    if machines.damaged:
-        environment.refresh()
+    if machines.damaged and environment.refresh() and machines.hung:
+        # A machine that is stopped for good refuses a plain refresh.
+        environment.refresh(force=True)
     environment.replace_hung()
 
 
