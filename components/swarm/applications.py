@@ -145,8 +145,7 @@ def read(
         schedules.refuse_on_flatcar(models)
     if routes is not None:
         _join_proxies(models, routes)
-    plan = volume_disk.choose_host(disk_name, models, plan)
-    on_disk = volume_disk.put_on_disk(models, plan)
+    plan, on_disk = volume_disk.plan_disk(disk_name, models, plan)
     ports = list_published_ports(models)
     missing_disk = "" if volume_disk.find_host(plan) else _LABEL_ONE_HOST
     return Applications(files, models, plan, on_disk, ports, routes, missing_disk)

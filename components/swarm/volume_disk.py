@@ -26,26 +26,26 @@ def find_host(hosts: Sequence[plans.HostPlan]) -> plans.HostPlan | None:
     return labelled[0] if len(labelled) == 1 else None
 
 
-def choose_host(
+def plan_disk(
     name: str,
     models: Mapping[str, compose.StackSpec],
     hosts: Sequence[plans.HostPlan],
-) -> list[plans.HostPlan]:
-    """Return the plan with the label `storage` on its first host, if the disk needs one.
+) -> tuple[Sequence[plans.HostPlan], dict[str, list[str]]]:
+    """Do `put_on_disk`, and return the hosts beside its result.
 
-    Services that already run with their volumes on hosts wait until somebody chooses.
+    If none has the label `storage` and the disk needs one, the first gets it. But services
+    that already run with their volumes on hosts wait until somebody chooses.
     """
-    if any(homes.STORAGE_LABEL in host.labels for host in hosts):
-        return list(hosts)
-    specs = [spec for model in models.values() for spec in model.services.values()]
-    is_wanted = any(map(disk.list_volumes, specs)) and not storage.has_used_hosts(
-        models
-    )
-    if not is_wanted and not present.find_disk_gib(name):
-        return list(hosts)
+    exists = bool(present.find_disk_gib(name))
+    is_chosen = any(homes.STORAGE_LABEL in host.labels for host in hosts)
+    if is_chosen or (storage.has_used_hosts(models) and not exists):
+        return hosts, put_on_disk(models, hosts)
+
     first, *others = hosts
     labels = {**first.labels, homes.STORAGE_LABEL: "true"}
-    return [dataclasses.replace(first, labels=labels), *others]
+    labelled = [dataclasses.replace(first, labels=labels), *others]
+    on_disk = put_on_disk(models, labelled)
+    return labelled if on_disk or exists else hosts, on_disk
 
 
 def label_host(hosts: Sequence[plans.HostPlan]) -> list[plans.HostPlan]:

@@ -65,8 +65,9 @@ def test_a_cluster_without_the_label_gives_the_disk_to_its_first_host(program, a
     assert program.warnings == []
 
 
-def test_a_cluster_without_volumes_labels_no_host(program):
-    program.deploy({"image": "box"})
+@pytest.mark.parametrize("service", [{"image": "box"}, _DB], ids=["none", "replicas"])
+def test_a_cluster_without_volumes_for_the_disk_labels_no_host(program, service):
+    program.deploy(service, deploy={"replicas": 2})
 
     assert "labels" not in program.deployed.one("swarm:index:SwarmNode").inputs
 
