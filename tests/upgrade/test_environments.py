@@ -8,13 +8,30 @@ import pytest
 from azure_swarm import values
 from tests.upgrade import losses, project, releases
 
-ENVIRONMENTS = releases.list_environments()
+_FIRST = "6c9ab74/"
+
+
+def list_environments(stacks=(), *, later_in_ci=()):
+    """List the environments with these stacks, by default all.
+
+    Those of later releases are long proofs, except for some stacks.
+    """
+    listed = []
+    for name in releases.list_environments():
+        stack = name.partition("/")[2]
+        is_in_ci = name.startswith(_FIRST) or stack in later_in_ci
+        if not stacks or stack in stacks:
+            listed.append(
+                pytest.param(name, marks=() if is_in_ci else pytest.mark.long)
+            )
+    return listed
+
+
+ENVIRONMENTS = list_environments(later_in_ci=("prod", "private", "existing-hosts"))
 # An update takes longer than a preview. Together, these have most kinds of resources.
-UPDATED = [name for name in ENVIRONMENTS if name.endswith(("/dev", "/private"))]
+UPDATED = list_environments(("dev", "private"), later_in_ci=("dev",))
 # Other tests create environments with the repository's own settings.
-CREATED = [
-    name for name in ENVIRONMENTS if name.endswith(("/bastion", "/private", "/uat"))
-]
+CREATED = list_environments(("bastion", "private", "uat"))
 
 
 @pytest.fixture
