@@ -9,7 +9,7 @@ tests/sandbox/test_attached_disk.py holds it to a real host.
 
 import dataclasses
 import shlex
-from collections.abc import Iterable, Iterator, Mapping
+from collections.abc import Callable, Iterable, Iterator, Mapping
 from typing import TYPE_CHECKING, Any
 
 from azure_swarm.engine_api import disk
@@ -109,6 +109,7 @@ class Files:
     volumes: dict[str, Volume] = dataclasses.field(default_factory=dict)
     folders: dict[str, Folder] = dataclasses.field(default_factory=dict)
     containers: dict[str, Container] = dataclasses.field(default_factory=dict)
+    restore: str = ""
 
     def find_folder(self, name: str) -> Folder | None:
         """Return the files of a volume, if they are on this machine."""
@@ -143,7 +144,7 @@ class Volumes:
         """The free space of the disk. A larger copy fails."""
         self.failing_copies = 0
         """How many of the next copies to the disk fail."""
-        self.backup: dict[str, Folder] = {}
+        self.read_backup: Callable[[], dict[str, Folder]] = dict
         """The folders of the second disk, from which `fetch` copies."""
         self.last_row = 0
         self._foreign: dict[str, Folder] = {}
@@ -401,8 +402,14 @@ class Script:
         if self._is_mounted():
             self._volumes.mounted_on = ""
 
-    def _wait(self) -> None:
-        pass
+    def _claim(self, restore: str) -> None:
+        self._files.restore = restore
+
+    def _wait(self, restore: str) -> None:
+        if restore != self._files.restore:
+            raise self._make_error(
+                "Another restore has begun; run this one again when that has ended."
+            )
 
     def _take(self, *names: str) -> Iterator[str]:
         self._require_disk()
@@ -411,7 +418,7 @@ class Script:
                 self._copy(data, name)
         for name in names:
             if self._find_data(name):
-                yield from [f"{name} {kept}" for kept in self._swap(name)]
+                yield from [f"{name} {kept}" for kept in self._put_copy(name)]
             self._set_aside(name)
             self._disk.setdefault(name, Folder())
 
@@ -434,13 +441,23 @@ class Script:
                 self._remove_containers(name)
                 del self._files.volumes[name]
 
-    def _fetch(self, name: str) -> None:
+    def _fetch(self, name: str, restore: str) -> None:
+        self._wait(restore)
         self._require_disk()
-        if name not in self._volumes.backup:
+        backup = self._volumes.read_backup()
+        if name not in backup:
             raise self._make_error(f"The backup has no volume '{name}'.")
-        self._copy(self._volumes.backup[name], name)
+        self._copy(backup[name], name)
 
-    def _swap(self, name: str) -> Iterator[str]:
+    def _swap(self, name: str, restore: str) -> Iterator[str]:
+        self._wait(restore)
+        if users := " ".join(self._users(name)):
+            raise self._make_error(
+                f"Volume '{name}' is not restored while it is used by {users}."
+            )
+        return self._put_copy(name)
+
+    def _put_copy(self, name: str) -> Iterator[str]:
         if self._volumes.read_disk(name):
             kept = _make_name(name, self._disk)
             self._disk[kept] = self._disk[name]

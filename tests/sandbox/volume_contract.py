@@ -3,8 +3,11 @@
 test_attached_disk.py compares the answers. Both hosts have mounted the disk.
 """
 
+import copy
 import re
 import shlex
+
+import pytest
 
 from azure_swarm.engine_api import disk
 from azure_swarm.providers import kit
@@ -153,5 +156,20 @@ async def play(host):
         await host.disk.set_aside(["c-aside"])
     except kit.ResourceError as error:
         seen["set-aside of a volume in use"] = "volume is in use" in str(error)
+
+    earlier = copy.copy(host.disk)
+    await earlier.begin_restore()
+    await host.disk.begin_restore()
+    await host.disk.wait_until_idle()
+    seen["an earlier restore waits"] = await _read_refusal(earlier.wait_until_idle())
+    seen["an earlier restore copies"] = await _read_refusal(earlier.fetch("c-disk"))
+    seen["an earlier restore swaps"] = await _read_refusal(earlier.swap("c-disk"))
+    seen["swap of a volume in use"] = await _read_refusal(host.disk.swap("c-aside"))
     host.remove("c-three")
     return seen
+
+
+async def _read_refusal(step):
+    with pytest.raises(kit.ResourceError) as refused:
+        await step
+    return str(refused.value).rpartition("failed: ")[2].strip()

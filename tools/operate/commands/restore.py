@@ -49,15 +49,7 @@ def run(
     async def restore(hosts: Hosts) -> int:
         async with azure_requests.open_manager(cloud) as azure:
             found = await backups.list_all(azure, snapshots.get_group(place["diskId"]))
-            if not found:
-                raise tools.ToolError("There is no backup to restore.")
-            matching = [backup for backup in found if source in ("", backup.name)]
-            if not matching:
-                names = ", ".join(backup.name for backup in found)
-                raise tools.ToolError(
-                    f"FROM must be one of the backups ({names}); got '{source}'."
-                )
-            backup = matching[0]
+            backup = _choose(found, source)
 
             machine_id = await ManagedDisk(azure, place["diskId"]).find_machine()
             if machine_id.lower() != place["machineId"].lower():
@@ -75,9 +67,15 @@ def run(
                 return 1
 
             client = SwarmClient(hosts, state.read_swarm(export).managers)
-            await _list_services(client, place["host"], volume, users)
-            await _fetch(azure, HostDisk(client, place["host"]), place, volume, backup)
-            kept = await _swap(client, place["host"], volume, users)
+            host = HostDisk(client, place["host"])
+            services = await _list_services(client, users)
+            # While any container has a volume, Docker gives the next one the same files.
+            containers = await host.list_users([volume])
+            disk_services.refuse_strangers(containers, services, place["host"])
+
+            await host.begin_restore()
+            await _fetch(azure, host, place, volume, backup)
+            kept = await _swap(client, host, volume, users)
             remark = f" What it had is in {disk.FOLDER}/{kept}." if kept else ""
             print(f"Restored {volume}.{remark}")
             return 0
@@ -85,6 +83,26 @@ def run(
     access = state.make_access(pulumi_cli.read_outputs(pulumi), export)
     code: int = connect(access, restore)
     return code
+
+
+def _choose(found: Sequence[snapshots.Snapshot], source: str) -> snapshots.Snapshot:
+    """Return the snapshot with a name, by default the newest."""
+    if not found:
+        raise tools.ToolError("There is no backup to restore.")
+    chosen = next((backup for backup in found if source in ("", backup.name)), None)
+    if chosen is None:
+        names = ", ".join(backup.name for backup in found)
+        raise tools.ToolError(
+            f"FROM must be one of the backups ({names}); got '{source}'."
+        )
+
+    taken = [backup.name for backup in found if not backup.is_of_update]
+    if not source and chosen.is_of_update and taken:
+        terminal.log(
+            f"An update has taken {chosen.name}, perhaps after the damage; "
+            f"FROM={taken[0]} is the newest backup."
+        )
+    return chosen
 
 
 async def _fetch(
@@ -117,26 +135,14 @@ async def _fetch(
         await discard()
 
 
-async def _list_services(
-    client: SwarmClient,
-    host: str,
-    volume: str,
-    users: Sequence[str],
-) -> list[ApiObject]:
-    """List the services of a volume. Raise a `ResourceError` if others have it, too.
-
-    While any container has a volume, Docker gives the next one the same files.
-    """
-    all_services = await client.request("GET", "/services")
-    services = [service for service in all_services if service["Spec"]["Name"] in users]
-    containers = await HostDisk(client, host).list_users([volume])
-    disk_services.refuse_strangers(containers, services, host)
-    return services
+async def _list_services(client: SwarmClient, names: Sequence[str]) -> list[ApiObject]:
+    services = await client.request("GET", "/services")
+    return [service for service in services if service["Spec"]["Name"] in names]
 
 
 async def _swap(
     client: SwarmClient,
-    host: str,
+    host: HostDisk,
     volume: str,
     users: Sequence[str],
 ) -> str:
@@ -145,9 +151,9 @@ async def _swap(
     Return the name under which the old volume stays.
     """
     context = kit.Context("restore", "", 0, terminal.log, terminal.log, terminal.log)
-    services = await _list_services(client, host, volume, users)
+    services = await _list_services(client, users)
     try:
         await disk_services.stop(client, context, services)
-        return await HostDisk(client, host).swap(volume)
+        return await host.swap(volume)
     finally:
         await disk_services.start(client, context, services)

@@ -2,6 +2,7 @@
 
 import importlib.resources
 import shlex
+import uuid
 from collections.abc import Iterable
 
 from azure_swarm.engine_api import disk
@@ -20,6 +21,7 @@ class HostDisk:
     def __init__(self, client: SwarmClient, host: str) -> None:
         self._client = client
         self._host = host
+        self._restore = ""
 
     async def _run(
         self,
@@ -72,20 +74,25 @@ class HostDisk:
         """Let Docker forget that volumes lead to the disk. Their files stay there."""
         await self._run("unlink", volumes)
 
+    async def begin_restore(self) -> None:
+        """Let `fetch`, `wait_until_idle` and `swap` fail in all earlier restores."""
+        self._restore = uuid.uuid4().hex
+        await self._run("claim", [self._restore], _COPY_SECONDS)
+
     async def fetch(self, volume: str) -> None:
         """Copy a volume from the second disk of the host, beside the present one."""
-        await self._run("fetch", [volume], _COPY_SECONDS)
+        await self._run("fetch", [volume, self._restore], _COPY_SECONDS)
 
     async def wait_until_idle(self) -> None:
-        """Wait for the end of a step that an interrupted run began."""
-        await self._run("wait", seconds=_COPY_SECONDS)
+        """Wait for the end of a step of the restore, such as an interrupted one."""
+        await self._run("wait", [self._restore], _COPY_SECONDS)
 
     async def swap(self, volume: str) -> str:
         """Put the copy that `fetch` made in the place of the volume.
 
         Return the new name of the old volume; empty if there was none.
         """
-        return (await self._run("swap", [volume])).strip()
+        return (await self._run("swap", [volume, self._restore])).strip()
 
     async def list_users(self, volumes: Iterable[str] = ()) -> list[str]:
         """List the containers that use these volumes, by default any on the disk."""

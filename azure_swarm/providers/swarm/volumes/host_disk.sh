@@ -2,6 +2,7 @@
 # $1 is the verb, and $v is one volume at a time.
 unit=azure-swarm-volumes.service
 backup=/run/azure-swarm-backup
+claim=/run/azure-swarm-restore
 verb=$1
 shift
 
@@ -48,6 +49,16 @@ has_files() { # FOLDER
 
 require_disk() {
     mountpoint -q "$folder" || fail "The disk is not mounted at $folder."
+}
+
+# Restores share the second disk. The latest wins, since an earlier one may be dead.
+require_claim() { # RESTORE
+    grep -qsx "$1" "$claim" ||
+        fail 'Another restore has begun; run this one again when that has ended.'
+}
+
+list_users() { # VOLUME
+    docker ps --filter "volume=$1" --format '{{.Names}}'
 }
 
 find_free() { # In KiB.
@@ -239,7 +250,11 @@ unlink)
         fi
     done
     ;;
+claim)
+    echo "$1" >"$claim"
+    ;;
 fetch)
+    require_claim "$2"
     require_disk
     await_device "$lun_of_copy"
     mkdir -p "$backup"
@@ -249,14 +264,18 @@ fetch)
     copy "$backup/$1" "$1"
     ;;
 # The lock is all that it waits for.
-wait) ;;
+wait)
+    require_claim "$1"
+    ;;
 swap)
+    require_claim "$2"
+    # Docker would go on with the former files.
+    users=$(list_users "$1" | xargs)
+    [ -z "$users" ] || fail "Volume '$1' is not restored while it is used by $users."
     swap "$1"
     ;;
 users)
-    for v in ${*:-$(list_links)}; do
-        docker ps --filter "volume=$v" --format '{{.Names}}'
-    done
+    for v in ${*:-$(list_links)}; do list_users "$v"; done
     ;;
 # Docker removes no volume that a stopped container has, either.
 local-users)

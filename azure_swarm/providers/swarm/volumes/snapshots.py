@@ -28,6 +28,11 @@ class Snapshot:
     id: str
     created: str
 
+    @property
+    def is_of_update(self) -> bool:
+        """True if an `up` has taken it by itself."""
+        return self.name.startswith(f"{_BEFORE_UP}-")
+
 
 def get_group(disk_id: str) -> str:
     """Return the id of a disk's resource group."""

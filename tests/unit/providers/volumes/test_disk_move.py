@@ -5,7 +5,6 @@ Azure and the hosts' files are in memory here.
 tests/sandbox/test_attached_disk.py has the same steps on real hosts.
 """
 
-import contextlib
 import copy
 import dataclasses
 
@@ -16,11 +15,7 @@ from azure_swarm.providers import kit
 from azure_swarm.providers.swarm.transport import resource_manager
 from azure_swarm.providers.swarm.volumes import snapshots
 from azure_swarm.providers.swarm.volumes.managed_disk import ManagedDisk
-from tests.doubles import memory_tasks, memory_volumes, swarm_provider, virtual_time
-from tests.doubles.fake_pulumi import FakePulumi
-from tests.unit.operate.stack import test_state as states
-from tools.operate.cloud import Cloud
-from tools.operate.commands import restore as command
+from tests.doubles import memory_tasks, swarm_provider
 
 _VOLUME = {"Type": "volume", "Source": "shop_data", "Target": "/data"}
 _OTHER = {"Type": "volume", "Source": "blog_data", "Target": "/data"}
@@ -506,48 +501,6 @@ def test_a_service_without_attempts_left_is_not_rolled_back_to_its_pause(world):
     world.bring("worker-1")
 
     assert not disk.is_paused(world.read(store)["PreviousSpec"])
-
-
-def restore(world, monkeypatch):
-    """Run `make restore` for the store's volume, from a backup with the row 0."""
-
-    async def list_all(*_arguments):
-        return [snapshots.Snapshot("dev-1", "/snapshot", "")]
-
-    async def fetch(_azure, host, _place, volume, _backup):
-        await host.fetch(volume)
-
-    def connect(_access, work):
-        return virtual_time.run(work(world.provider.machines))
-
-    world.volumes.backup = {"shop_data": memory_volumes.Folder([0])}
-    monkeypatch.setattr(command.azure_requests, "open_manager", contextlib.nullcontext)
-    monkeypatch.setattr(command.backups, "list_all", list_all)
-    monkeypatch.setattr(command, "_fetch", fetch)
-    monkeypatch.setattr(command.state, "make_access", lambda *_arguments: None)
-    export = states.make_export(
-        states.make_resource(
-            "swarm:index:AttachedDisk", **world.bring("worker-0").inputs
-        ),
-        states.make_resource("swarm:index:SwarmNode", host="manager-0", role="manager"),
-    )
-    pulumi = FakePulumi(export, {"nodes": []})
-    return command.run(pulumi, Cloud.SANDBOX, "shop_data", "", connect)
-
-
-def test_a_restore_waits_until_no_other_container_has_the_volume(
-    world, store, monkeypatch
-):
-    shell = world.volumes.start_by_hand("worker-0", "eager_turing", "shop_data")
-
-    with pytest.raises(
-        kit.ResourceError, match="remove eager_turing on host 'worker-0'"
-    ):
-        restore(world, monkeypatch)
-    shell.runs = False
-
-    assert restore(world, monkeypatch) == 0
-    assert world.volumes.read("store")[0] == 0
 
 
 def make_nodes(storage_host, *hosts):

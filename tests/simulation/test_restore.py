@@ -1,0 +1,127 @@
+"""`make restore` on hosts in memory, with the sandbox's disks and snapshots."""
+
+import asyncio
+import contextlib
+
+import pytest
+
+from azure_swarm.providers import kit
+from azure_swarm.providers.swarm.transport import resource_manager
+from azure_swarm.providers.swarm.volumes import snapshots
+from azure_swarm.providers.swarm.volumes.managed_disk import ManagedDisk
+from sandbox import topology
+from tests.doubles import memory_volumes, virtual_time
+from tests.simulation.data import world
+from tests.simulation.test_data_stories import Story
+from tools.operate.cloud import Cloud
+from tools.operate.commands import restore
+
+_MONDAY = "dev-20260105-010000"
+_TUESDAY = "dev-20260106-010000"
+_BEFORE_UP = "before-up-20260106-090000"
+_ROWS = {_MONDAY: -1, _TUESDAY: -2, _BEFORE_UP: -3}
+
+
+class Restores(Story):
+    """An environment with three snapshots, each with one row of its own."""
+
+    async def take_snapshots(self):
+        disk_id = self.world.find_record(topology.DISK).id
+        disk = ManagedDisk(resource_manager.ResourceManager(), disk_id)
+        folder = f"{snapshots.get_group(disk_id)}/providers/Microsoft.Compute/snapshots"
+        for name in _ROWS:
+            await disk.take_snapshot(f"{folder}/{name}")
+
+    def read_backup(self):
+        """Return the volumes of the second disk, if Azure has attached one."""
+        copy = self.world.find_record(topology.DISK, "volumes-restore")
+        if copy is None or not copy.facts.get("machine"):
+            return {}
+        source = copy.inputs["creationData"]["sourceResourceId"].rpartition("/")[2]
+        return {"shop_data": memory_volumes.Folder([_ROWS[source]])}
+
+    async def restore(self, source):
+        def connect(_access, work):
+            return work(self.world)
+
+        pulumi = self.stage.pulumi
+        return await restore.run(pulumi, Cloud.SANDBOX, "shop_data", source, connect)
+
+
+@pytest.fixture
+def story(monkeypatch):
+    story = Restores()
+    azure = contextlib.nullcontext(resource_manager.ResourceManager())
+    monkeypatch.setattr(restore.azure_requests, "open_manager", lambda _cloud: azure)
+    monkeypatch.setattr(restore.state, "make_access", lambda *_arguments: None)
+    story.volumes.read_backup = story.read_backup
+    with world.answer_provider(story.world):
+        virtual_time.run(story.take_snapshots())
+        yield story
+
+
+def test_a_restore_waits_until_no_other_container_has_the_volume(story):
+    (host,) = story.list_hosts("shop_db")
+    shell = story.volumes.start_by_hand(host, "eager_turing", "shop_data")
+
+    with pytest.raises(
+        kit.ResourceError, match=f"remove eager_turing on host '{host}'"
+    ):
+        virtual_time.run(story.restore(_MONDAY))
+    shell.runs = False
+
+    assert virtual_time.run(story.restore(_MONDAY)) == 0
+    assert story.volumes.read("shop_db")[0] == _ROWS[_MONDAY]
+
+
+def test_the_snapshot_of_an_up_is_not_taken_for_the_last_backup(story, capsys):
+    assert virtual_time.run(story.restore("")) == 0
+
+    assert story.volumes.read("shop_db")[0] == _ROWS[_BEFORE_UP]
+    assert f"FROM={_TUESDAY} is the newest backup" in "".join(capsys.readouterr())
+
+
+def before(monkeypatch, step, happening):
+    """Let something happen just before a step on the host, once."""
+    original = getattr(restore.HostDisk, step)
+
+    async def delayed(host, *arguments):
+        monkeypatch.setattr(restore.HostDisk, step, original)
+        await happening()
+        return await original(host, *arguments)
+
+    monkeypatch.setattr(restore.HostDisk, step, delayed)
+
+
+@pytest.mark.parametrize("step", ["fetch", "swap"])
+def test_a_restore_does_not_get_the_snapshot_of_a_later_one(story, monkeypatch, step):
+    later = []
+
+    async def let_another_copy():
+        later.append(asyncio.create_task(story.restore(_TUESDAY)))
+        while story.volumes.read_disk(".shop_data") != [_ROWS[_TUESDAY]]:
+            assert not later[0].done()
+            await asyncio.sleep(0.01)
+
+    async def restore_twice():
+        with pytest.raises(kit.ResourceError, match="Another restore has begun"):
+            await story.restore(_MONDAY)
+        return await later[0]
+
+    before(monkeypatch, step, let_another_copy)
+
+    assert virtual_time.run(restore_twice()) == 0
+    assert story.volumes.read("shop_db")[0] == _ROWS[_TUESDAY]
+    assert story.read_backup() == {}
+
+
+def test_a_volume_is_not_swapped_under_a_container_that_came_late(story, monkeypatch):
+    (host,) = story.list_hosts("shop_db")
+
+    async def open_shell():
+        story.volumes.start_by_hand(host, "eager_turing", "shop_data")
+
+    before(monkeypatch, "swap", open_shell)
+
+    with story.keeping(), pytest.raises(kit.ResourceError, match="eager_turing"):
+        virtual_time.run(story.restore(_MONDAY))
