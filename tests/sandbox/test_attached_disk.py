@@ -32,6 +32,7 @@ _WRITE = (
 )
 _SERVICE = "shop_store"
 _JOB = "shop_init"
+_UNIT = "azure-swarm-volumes.service"
 _SNAPSHOT = "taking a snapshot of the volumes"
 
 
@@ -301,6 +302,25 @@ def test_the_disk_moves_on_after_a_host_kept_it_mounted_for_a_while(environment)
     environment.bring(front)
 
     assert environment.read_rows(front)[: len(rows)] == rows
+
+
+def test_a_boot_does_not_wait_for_a_disk_that_has_left(environment):
+    back = environment.back
+
+    back.run(f"timeout 60 systemctl start {_UNIT}")
+
+    assert not back.succeeds(f"mountpoint {disk.FOLDER}")
+    back.run(f"systemctl stop {_UNIT}")
+
+
+def test_a_boot_mounts_the_disk(environment):
+    front = environment.front
+    front.run(f"umount {disk.FOLDER}")
+
+    front.run(f"systemctl restart {_UNIT}")
+
+    rows = f"test -s {disk.FOLDER}/shop_data/rows"
+    wait_for(lambda: front.succeeds(rows), 60, "the disk is mounted")
 
 
 def test_the_disk_follows_its_host(environment):

@@ -3,6 +3,7 @@
 unit=azure-swarm-volumes.service
 backup=/run/azure-swarm-backup
 claim=/run/azure-swarm-restore
+lookup=$folder-device.sh
 verb=$1
 shift
 
@@ -65,22 +66,32 @@ find_free() { # In KiB.
     df -k --output=avail "$folder" | tail -n 1
 }
 
-# Sets $device, which appears some seconds after Azure has attached the disk. Images
-# without azure-vm-utils have no link for NVMe, where LUN 0 is namespace 2.
+# Writes the script that prints the device of a LUN. A boot needs it too: names of NVMe
+# devices change, and the disk of a restore has the same UUID as ours.
+write_lookup() {
+    mkdir -p "$folder"
+    cat >"$lookup.new" <<'SCRIPT'
+for link in "/dev/disk/azure/data/by-lun/$1" "/dev/disk/azure/scsi1/lun$1"; do
+    if [ -b "$link" ]; then exec echo "$link"; fi
+done
+# Images without azure-vm-utils have no link for NVMe, where LUN 0 is namespace 2.
+for block in /sys/block/nvme*n*; do
+    grep -qs 'MSFT NVMe Accelerator' "$block/device/model" || continue
+    if grep -qsx "$(($1 + 2))" "$block/nsid"; then exec echo "/dev/${block##*/}"; fi
+done
+exit 1
+SCRIPT
+    mv "$lookup.new" "$lookup"
+}
+
+# Sets $device, which appears some seconds after Azure has attached the disk.
 await_device() { # LUN
+    write_lookup
     end=$(($(date +%s) + 240))
-    while [ "$(date +%s)" -lt "$end" ]; do
-        for device in "/dev/disk/azure/data/by-lun/$1" "/dev/disk/azure/scsi1/lun$1"; do
-            if [ -b "$device" ]; then return; fi
-        done
-        for block in /sys/block/nvme*n*; do
-            device=/dev/${block##*/}
-            grep -qs 'MSFT NVMe Accelerator' "$block/device/model" || continue
-            if grep -qsx "$(($1 + 2))" "$block/nsid"; then return; fi
-        done
+    until device=$(sh "$lookup" "$1"); do
+        [ "$(date +%s)" -lt "$end" ] || fail 'The disk does not appear as a device.'
         sleep 1
     done
-    fail 'The disk does not appear as a device.'
 }
 
 # A disk tells its new size only when it is asked.
@@ -204,18 +215,15 @@ mount)
         e2fsck -fp "$device" >/dev/null || [ $? = 1 ]
         resize2fs "$device" >/dev/null 2>&1
     fi
-    mkdir -p "$folder"
     mountpoint -q "$folder" || mount -t ext4 "$device" "$folder"
     # A boot does not wait for it: the disk may have left while the host was stopped.
-    # Devices of NVMe have no lasting names, and a restore's disk has the same UUID.
-    case $device in /dev/nvme*) device=/dev/disk/by-uuid/$(blkid -o value -s UUID "$device") ;; esac
     cat >"/etc/systemd/system/$unit" <<UNIT
 [Unit]
 Description=The disk with the volumes
 [Service]
 Type=exec
 RemainAfterExit=yes
-ExecStart=/bin/sh -c 'until mountpoint -q $folder || mount -t ext4 $device $folder; do sleep 1; done'
+ExecStart=/bin/sh -c 'until mountpoint -q $folder || mount -t ext4 "\$\$(sh $lookup 0)" $folder; do sleep 1; done'
 [Install]
 WantedBy=multi-user.target
 UNIT
