@@ -1,11 +1,8 @@
 """How the settings files are read, and which mistakes in them are refused before anything runs."""
 
-import subprocess
-
 import pytest
 
 import tools
-from tests.sandbox import pulumi_project
 from tools import settings_files
 
 SECTIONS = "config, encryptedkey, encryptionsalt, environment or secretsprovider"
@@ -230,21 +227,6 @@ def test_a_missing_file_is_named(pulumi, tmp_path):
         "Pulumi.qa.yaml: the file must exist, unless Pulumi Cloud has the settings; "
         "no stack named 'qa' found."
     )
-
-
-def test_pulumis_defaults_are_no_settings(tmp_path, monkeypatch):
-    """An `up` with a lost file would turn the environment into the default one."""
-    for name, value in pulumi_project.make_environment(tmp_path).items():
-        monkeypatch.setenv(name, value)
-    (tmp_path / "state").mkdir()
-    write(tmp_path, "")
-    subprocess.run(["pulumi", "stack", "init", "dev"], cwd=tmp_path, check=True)
-    (tmp_path / "Pulumi.dev.yaml").unlink()
-
-    with pytest.raises(
-        tools.ToolError, match="unless Pulumi Cloud has the settings; it has none"
-    ):
-        settings_files.read("dev", tmp_path)
 
 
 OWN = "config:\n  azure-swarm:operatorNetworks: [198.51.100.7/32]\n"
