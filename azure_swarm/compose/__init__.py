@@ -11,7 +11,8 @@ reads it. A file passes through the modules in this order:
     merging          merges several files, `include` and `extends`
     normalization    applies profiles, and finishes the `model.Project`
 `attach_local_files`
-    local_files      turns mounts of local files into configs, and of folders into volumes
+    data_folders     turns folders for data into volumes; `local_folders` looks into them
+    local_files      turns mounts of local files into configs
 `convert`, which `conversion` leads
     labels           makes scheduled jobs, and checks ranges of replicas
     engine_rules     refuses what a swarm would refuse

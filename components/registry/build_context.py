@@ -8,7 +8,7 @@ import re
 from collections.abc import Iterator, Sequence
 
 from azure_swarm.components import inputs
-from azure_swarm.compose import local_files
+from azure_swarm.compose import local_folders
 
 Entry = os.DirEntry[str]
 
@@ -135,7 +135,7 @@ def _list_entries(
     """List what is in a folder, without what editors, systems and programs leave there."""
     for entry in sorted(os.scandir(folder), key=lambda entry: entry.name):
         name = f"{prefix}{entry.name}"
-        if entry.name == FILES or local_files.is_leftover(entry.name):
+        if entry.name == FILES or local_folders.is_leftover(entry.name):
             continue
         if name not in ignored:
             yield name, entry

@@ -1,0 +1,157 @@
+"""Folders that services write to.
+
+One beside the compose file, such as `./data:/data`, becomes a named volume. It may be
+missing, or full of files that git ignores. One on the hosts gets a warning.
+"""
+
+import hashlib
+import os
+import pathlib
+import posixpath
+import re
+from collections.abc import Mapping
+from typing import Any
+
+from azure_swarm.compose import container_specs, errors, local_folders, model
+from azure_swarm.engine_api import homes
+
+# Such as nginx.conf, Caddyfile and .env, but not conf.d, pg-17.2 or .cache.
+_FILE_NAME = re.compile(r".+\.[A-Za-z]\w+|[A-Z]\w*file|\.(env.*|ht\w+|\w+rc)")
+_PLAIN_PATH = re.compile(r"[A-Za-z0-9_/-]{1,100}")
+# Every host has these too, although they may hold data.
+_STANDARD = (
+    "/home",
+    "/media",
+    "/mnt",
+    "/opt",
+    "/root",
+    "/srv",
+    "/usr",
+    "/var",
+    "/var/lib",
+)
+_OURS = "/var/lib/azure-swarm"
+
+
+def declare_volumes(project: model.Project) -> dict[pathlib.Path, str]:
+    """Add a volume for each local folder for data, and return their keys."""
+    data: dict[pathlib.Path, str] = {}
+    for path, volume in _list_mounts(project):
+        if _is_for_data(project, path, volume):
+            folder = pathlib.Path(volume["source"])
+            if folder not in data:
+                data[folder] = _declare_volume(project, path, folder)
+    return data
+
+
+def _list_mounts(project: model.Project) -> list[tuple[errors.Path, dict[str, Any]]]:
+    """List the volumes of all services, each with its path."""
+    mounts: list[tuple[errors.Path, dict[str, Any]]] = []
+    for name, service in project.services.items():
+        for index, volume in enumerate(service.get("volumes", [])):
+            mounts.append((("services", name, "volumes", index), volume))
+    return mounts
+
+
+def warn_of_host_folders(project: model.Project) -> None:
+    """Warn once of each mounted path of the hosts that does not come with a new one."""
+    known = {"", *_STANDARD}
+    for path, volume in _list_mounts(project):
+        if isinstance(volume.get("source"), model.LocalPath):
+            continue
+        try:
+            folder = homes.find_folder(container_specs.make_mount(project, volume))
+        except errors.Refusal:
+            # The conversion refuses it.
+            continue
+        is_ours = f"{folder}/".startswith(f"{_OURS}/")
+        if folder in known or is_ours or homes.is_of_every_host(folder):
+            continue
+        known.add(folder)
+        reason = (
+            f"starts no task on a host without {folder}, such as a new one; use a named "
+            "volume without driver_opts, which can be on the disk for volumes and in "
+            "backups, or create the path with hostConfig (docs/host-config.md)"
+        )
+        project.warn(path, reason)
+
+
+def _is_for_data(
+    project: model.Project,
+    path: errors.Path,
+    volume: dict[str, Any],
+) -> bool:
+    """True for a writable mount of a local folder that a fresh clone has no files in."""
+    source = volume.get("source")
+    if not isinstance(source, model.LocalPath) or volume.get("read_only"):
+        return False
+    if source.written.startswith("~"):
+        # The way from the project to a home differs from machine to machine.
+        return False
+
+    folder = pathlib.Path(source)
+    if not os.path.exists(folder):
+        names = (folder.name, posixpath.basename(volume.get("target", "")))
+        is_file = any(map(_FILE_NAME.fullmatch, names))
+        return source.written.endswith("/") or not is_file
+    if not os.path.isdir(folder):
+        return False
+    file, _ = project.locate(project.get_written(path))
+    return local_folders.is_empty(folder) or local_folders.is_ignored(
+        folder, pathlib.Path(file)
+    )
+
+
+def _declare_volume(
+    project: model.Project,
+    path: errors.Path,
+    folder: pathlib.Path,
+) -> str:
+    """Add the volume that stands for a folder, and return its key.
+
+    The key depends on the folder's path alone: a volume with another name starts empty.
+    """
+    relative = os.path.relpath(folder, project.directory)
+    words = re.findall(r"[A-Za-z0-9_-]+", relative)
+    key = ".".join(["folder", *words])
+    if not _PLAIN_PATH.fullmatch(relative):
+        # No plain path leads to two dots.
+        digest = hashlib.sha256(os.fsencode(relative)).hexdigest()[:8]
+        key = f"{key[:100]}..{digest}"
+
+    name = f"{project.stack}_{key}"
+    for other in project.volumes:
+        if other == key or project.object_name("volumes", other) == name:
+            text = (
+                f"would become the volume {name}, which volumes.{other} declares; "
+                "mount that volume instead, or rename it."
+            )
+            raise project.refuse(path, text)
+    project.volumes[key] = {}
+    reason = (
+        f"becomes the named volume {name}, "
+        f"and nothing in the folder {local_folders.decode(relative)} of this machine travels"
+    )
+    project.warn(path, reason)
+    return key
+
+
+def check_nesting(
+    project: model.Project,
+    path: errors.Path,
+    source: pathlib.Path,
+    data: Mapping[pathlib.Path, str],
+) -> None:
+    """Warn of a folder for data inside another, and refuse other mounts that overlap one."""
+    for folder, key in data.items():
+        is_inside = folder in source.parents
+        name = local_folders.join_names([folder], project.directory)
+        volume = project.object_name("volumes", key)
+        other = f"{name}, which becomes the volume {volume}"
+        if source in data and is_inside:
+            project.warn(path, f"does not share its files with the folder {other}")
+        elif source not in data and (is_inside or source in folder.parents):
+            raise errors.Refusal(
+                f"must not overlap the folder {other}; "
+                "put the two side by side, or mount the same folder."
+            )

@@ -1,0 +1,90 @@
+"""What a folder of this machine holds, as every clone of its commit would see it."""
+
+import fnmatch
+import os
+import pathlib
+import re
+from collections.abc import Iterator
+
+from azure_swarm import user_files
+
+_LEFTOVERS = (
+    # macOS and Windows
+    ".DS_Store",
+    "._*",
+    "Thumbs.db",
+    "[Dd]esktop.ini",
+    "*:Zone.Identifier",
+    # Editors and Python
+    "*~",
+    ".*.sw[a-p]",
+    "#*#",
+    ".#*",
+    "*.kate-swp",
+    "__pycache__",
+)
+_LEFTOVER = re.compile("|".join(map(fnmatch.translate, _LEFTOVERS)))
+# Files that keep an empty folder in git.
+_PLACEHOLDERS = (".gitignore", ".gitkeep", ".keep")
+
+
+def is_leftover(name: str) -> bool:
+    """True for a file or folder that an editor or a system writes by itself."""
+    return _LEFTOVER.fullmatch(name) is not None
+
+
+def find_entries(folder: pathlib.Path) -> Iterator[pathlib.Path]:
+    """Find all that is in a folder, except leftovers and the content of linked folders."""
+    for entry in folder.rglob("*"):
+        if not any(map(is_leftover, entry.relative_to(folder).parts)):
+            yield entry
+
+
+def is_empty(folder: pathlib.Path) -> bool:
+    """True if a folder shows no files with content, except placeholders."""
+    files = filter(user_files.is_file, find_entries(folder))
+    return all(file.name in _PLACEHOLDERS or not file.stat().st_size for file in files)
+
+
+def is_ignored(folder: pathlib.Path, compose_file: pathlib.Path) -> bool:
+    """True if git ignores all files in a folder, except placeholders.
+
+    That says nothing if it ignores the compose file as well.
+    """
+    if not _ask_git(compose_file):
+        return False
+    kept = _ask_git(folder)
+    if kept is None:
+        return False
+    for file in kept:
+        is_placeholder = file.name in _PLACEHOLDERS or is_leftover(file.name)
+        is_blank = user_files.is_file(file) and not file.stat().st_size
+        if not is_placeholder and not is_blank:
+            return False
+    return True
+
+
+def _ask_git(path: pathlib.Path) -> list[pathlib.Path] | None:
+    """List the files at a path that git does not ignore; None without git or repository."""
+    # Imported here because most files do not need it, and imports take most of the time.
+    import subprocess
+
+    # A repository could name a program as its monitor.
+    git = ["git", "--literal-pathspecs", "-c", "core.fsmonitor=false"]
+    listing = ["ls-files", "-z", "--cached", "--others", "--exclude-standard"]
+    command = [*git, *listing, "--", path.name]
+    try:
+        done = subprocess.run(command, cwd=path.parent, capture_output=True, check=True)
+    except (OSError, subprocess.CalledProcessError):
+        return None
+    return [path.parent / name for name in os.fsdecode(done.stdout).split("\0") if name]
+
+
+def join_names(files: list[pathlib.Path], folder: pathlib.Path) -> str:
+    """Return the paths of files from a folder, for a message."""
+    return ", ".join(decode(os.path.relpath(file, folder)) for file in files)
+
+
+def decode(path: pathlib.Path | str) -> str:
+    """Return a path as UTF-8 reads it, whatever the locale."""
+    return os.fsencode(path).decode(errors="replace")
