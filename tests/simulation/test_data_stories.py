@@ -289,3 +289,12 @@ def test_an_attachment_that_azure_has_failed_is_sent_again():
         story.world.fail_attachment()
         assert "AcquireDiskLeaseFailed" in story.fail(storage_host="worker-0")
         story.up()
+
+
+def test_a_service_does_not_follow_the_disk_away_from_a_volume_with_driver_opts():
+    story = Story(Service("db", (*_DATA, "logs:/logs")), bound=("logs",))
+
+    refusal = story.fail(storage_host="worker-0")
+    story.up(bound=())
+
+    assert "has volume 'shop_logs' on node 'manager-0-" in refusal

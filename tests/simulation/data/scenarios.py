@@ -41,11 +41,12 @@ def generate(seed: int) -> scenarios.Scenario:
         happened += pick.sample(list(events.EDITS), pick.randint(1, 4))
         happened += pick.sample(list(events.MISHAPS), pick.choice((0, 0, 1, 1, 2)))
         happened += ["up", "answer"]
-    return scenarios.Scenario(
-        environment.Model,
-        start,
-        [events.Event(kind, pick.randrange(1000)) for kind in happened],
-    )
+    played = [events.Event(kind, pick.randrange(1000)) for kind in happened]
+    # Edits alone seldom give one service data in two homes.
+    if seed % 4 == 2:
+        db = dataclasses.replace(start.db, mounts=(*_DATA, "logs:/logs"))
+        start = dataclasses.replace(start, db=db, bound=("logs",))
+    return scenarios.Scenario(environment.Model, start, played)
 
 
 def find_fault(seed: int) -> scenarios.Failure | None:

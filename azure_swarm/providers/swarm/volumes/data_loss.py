@@ -329,9 +329,11 @@ def judge_disk(
 
     for service in facts.services:
         spec = service["Spec"]
-        if spec["Name"] not in services:
+        if spec["Name"] not in services and not disk.follows(spec):
             continue
+        # A plain volume moves along, unless the program has taken it from the service.
+        movable = [*services.get(spec["Name"], ()), *disk.list_volumes(spec)]
         left = [used for used in facts.list_used(service) if used != host]
         for data in homes.list_data(spec, homes.Kind.HOST):
-            if left and data.startswith("/"):
+            if left and data not in movable:
                 yield _describe_move(spec["Name"], data, left[0], [host])

@@ -13,7 +13,7 @@ import math
 from collections.abc import Callable, Iterable, Mapping, Sequence
 
 from azure_swarm.boot import host_names
-from azure_swarm.engine_api import ApiObject, constraints, disk
+from azure_swarm.engine_api import ApiObject, constraints, disk, homes
 from azure_swarm.engine_api.nodes import read_hostname
 from azure_swarm.providers import kit
 from azure_swarm.providers.swarm.transport import resource_manager, waiting
@@ -127,7 +127,7 @@ class DiskMove:
             await self._bring(plan.route[0])
             plan = await self._plan()
         await disk_services.stop(self._client, self._context, plan.stopping)
-        if not all(map(disk.follows, specs)):
+        if any(map(homes.list_off_disk, specs)):
             late = _choose_sources(await self._gather(), self._volumes)
             if late.keys() - plan.copied.keys():
                 # A volume was empty, and has got files before its service stopped.

@@ -10,7 +10,8 @@ from azure_swarm.engine_api import ApiObject, disk, homes, names
 class Users:
     """The swarm's services, and the volumes that the program wants on the disk by service.
 
-    Some services may no longer be in the program: Pulumi deletes them last.
+    Some services may no longer be in the program: Pulumi deletes them last. One that
+    follows the disk may have other volumes elsewhere.
     """
 
     services: Sequence[ApiObject]
@@ -33,14 +34,15 @@ class Users:
 
     def list_stopping(self, copied: Collection[str]) -> list[ApiObject]:
         """List the services that stop even if the disk stays where it is."""
+        volumes = disk.collect_volumes(self.wanted)
         gained = self._list_gained()
-        return [
-            service
-            for service in self.list_all()
-            if not disk.follows(service["Spec"])
-            or set(copied).intersection(homes.list_volumes(service["Spec"]))
-            or gained & self.list_given_up(service["Spec"])
-        ]
+
+        def must_stop(spec: ApiObject) -> bool:
+            arrives = any(home.data in volumes for home in homes.list_off_disk(spec))
+            is_copied = not set(copied).isdisjoint(homes.list_volumes(spec))
+            return arrives or is_copied or bool(gained & self.list_given_up(spec))
+
+        return [service for service in self.list_all() if must_stop(service["Spec"])]
 
     def list_waiting(self, stopped: Collection[str] = ()) -> list[ApiObject]:
         """List the paused services that can start on the disk, also since an earlier run.
@@ -54,10 +56,11 @@ class Users:
                 continue
             if spec["Name"] not in stopped and self._may_be_replaced(spec):
                 continue
-            movable = set(disk.list_volumes(spec)) & {
-                *self.wanted.get(spec["Name"], ())
-            }
-            if disk.follows(spec) or movable.issuperset(homes.list_volumes(spec)):
+            mounted = set(homes.list_volumes(spec))
+            wanted = mounted.intersection(self.wanted.get(spec["Name"], ()))
+            # A mount with options of its own would lead to the files before the copy.
+            is_plain = wanted.issubset(disk.list_volumes(spec))
+            if is_plain and (disk.follows(spec) or wanted == mounted):
                 waiting.append(service)
         return waiting
 
@@ -70,7 +73,7 @@ class Users:
 
     def _may_be_replaced(self, spec: ApiObject) -> bool:
         """True if another service has a volume that the program takes from this one."""
-        dropped = self._list_dropped(spec)
+        dropped = self._list_dropped(spec).intersection(disk.list_volumes(spec))
         return any(
             dropped.intersection(homes.list_volumes(service["Spec"]))
             for service in self.services

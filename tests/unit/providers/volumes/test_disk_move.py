@@ -20,6 +20,7 @@ from tests.doubles import memory_tasks, swarm_provider
 _VOLUME = {"Type": "volume", "Source": "shop_data", "Target": "/data"}
 _OTHER = {"Type": "volume", "Source": "blog_data", "Target": "/data"}
 _FOLDER = {"Type": "bind", "Source": "/srv/pg", "Target": "/dumps"}
+_SLOT = {"Type": "volume", "Source": "dumps-{{.Task.Slot}}", "Target": "/dumps"}
 _STORE = {"store": ["shop_data"]}
 _HOSTS = ("manager-0", "worker-0", "worker-1")
 
@@ -280,16 +281,65 @@ def test_no_service_stops_for_a_disk_that_is_too_small(world):
     assert world.list_running() == ["store@worker-0"]
 
 
-def test_a_service_does_not_follow_the_disk_away_from_its_folder(world):
+@pytest.mark.parametrize(
+    "services",
+    [_STORE, {"db": ["shop_data"]}, {}],
+    ids=["as it is", "renamed", "without its volume"],
+)
+@pytest.mark.parametrize(
+    ("mount", "data"),
+    [
+        (_FOLDER, "folder '/srv/pg'"),
+        (_SLOT, "volume 'dumps-{{.Task.Slot}}'"),
+    ],
+    ids=["folder", "template"],
+)
+def test_a_service_does_not_follow_the_disk_away_from_its_other_data(
+    world, mount, data, services
+):
     world.bring("worker-0")
-    world.deploy("store", following(make_spec(_VOLUME, _FOLDER)))
+    world.deploy("store", following(make_spec(_VOLUME, mount)))
 
-    with pytest.raises(
-        kit.ResourceError, match="has folder '/srv/pg' on node 'worker-0'"
-    ):
-        world.bring("worker-1")
+    with pytest.raises(kit.ResourceError, match=f"has {data} on node 'worker-0'"):
+        world.bring("worker-1", services)
 
     assert world.list_running() == ["store@worker-0"]
+
+
+def with_options(mount, **options):
+    driver = {"Name": "local", "Options": options}
+    return mount | {"Target": "/other", "VolumeOptions": {"DriverConfig": driver}}
+
+
+def test_a_failed_move_goes_on_for_a_service_that_has_a_share_too(world, monkeypatch):
+    share = with_options(_OTHER, type="nfs", device=":/export")
+    world.bring("worker-0")
+    world.deploy("store", following(make_spec(_VOLUME, share)))
+    world.deploy("blog", make_spec(share, on="node.role==manager"))
+
+    async def refuse(*_arguments):
+        raise resource_manager.RequestRefused(409, "Busy.")
+
+    with monkeypatch.context() as patch:
+        patch.setattr(ManagedDisk, "attach", refuse)
+        with pytest.raises(kit.ResourceError, match="Busy"):
+            world.bring("worker-1")
+    world.bring("worker-1")
+
+    assert world.list_running() == ["blog@manager-0", "store@worker-1"]
+
+
+def test_a_service_on_the_disk_stops_when_its_empty_second_volume_comes_there(world):
+    bound = with_options(_OTHER, type="none", o="bind", device="/srv/blog")
+    world.bring("worker-0")
+    world.deploy("store", following(make_spec(_VOLUME, bound)))
+    ((_, container),) = world.volumes.list_running("store")
+    folder = container.mounts[1].folder
+    folder.rows.clear()
+
+    world.bring("worker-0", {"store": ["shop_data", "blog_data"]})
+
+    assert world.volumes.read_disk("blog_data") == folder.rows != []
 
 
 def test_a_volume_whose_host_is_silent_does_not_begin_empty_on_the_disk(world):
