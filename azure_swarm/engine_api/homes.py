@@ -8,7 +8,7 @@ import dataclasses
 import enum
 import posixpath
 
-from azure_swarm.engine_api import ApiObject, automation, constraints, disk
+from azure_swarm.engine_api import ApiObject, constraints, disk, modes
 
 STORAGE_LABEL = "storage"
 """The label of the host that is to have the disk for volumes."""
@@ -130,7 +130,7 @@ def list_at_risk(spec: ApiObject) -> list[Home]:
 
     What a global service writes is about its node.
     """
-    if is_global(spec):
+    if modes.is_global(spec):
         return []
     return [home for home in list_homes(spec) if home.advice]
 
@@ -171,10 +171,10 @@ def _find_home(spec: ApiObject, mount: ApiObject) -> Home:
 def _explain_absence(spec: ApiObject) -> tuple[str, str]:
     """Return why a plain volume is not on the disk, and what would bring it there."""
     tie = f"the constraint 'node.labels.{STORAGE_LABEL} == true'"
-    if is_global(spec):
+    if modes.is_global(spec):
         return "the service runs on every node", ""
     if not can_follow_disk(spec):
-        reason = f"the service has up to {count_tasks(spec)} tasks at once"
+        reason = f"the service has up to {modes.count_tasks(spec).high} tasks at once"
         return reason, f"let them share the disk for volumes by {tie}"
     return (
         "the service, or another with this volume, does not follow the disk",
@@ -187,32 +187,15 @@ def can_follow_disk(spec: ApiObject) -> bool:
 
     Several tasks are mostly meant for several hosts, so their file must ask for it.
     """
-    if is_global(spec):
+    if modes.is_global(spec):
         return False
-    return count_tasks(spec) <= 1 or is_tied_to_storage(spec)
+    return modes.is_single(spec) or is_tied_to_storage(spec)
 
 
 def is_tied_to_storage(spec: ApiObject) -> bool:
     """True if a constraint keeps a service on the host that is to have the disk."""
     tie = constraints.Constraint(f"node.labels.{STORAGE_LABEL}", True, "true")
     return tie in map(constraints.parse, constraints.list_constraints(spec))
-
-
-def is_global(spec: ApiObject) -> bool:
-    """True if a service or job has a task on every node."""
-    return any(mode.startswith("Global") for mode in spec.get("Mode") or ())
-
-
-def count_tasks(spec: ApiObject) -> int:
-    """Return how many tasks a service that is not global may have at once."""
-    if automation.awaits_schedule(spec):
-        return automation.get_run_size(spec)
-    if allowed := automation.find_range(spec):
-        return allowed.high
-    mode = spec.get("Mode") or {}
-    if "ReplicatedJob" in mode:
-        return int((mode["ReplicatedJob"] or {}).get("MaxConcurrent", 1))
-    return int((mode.get("Replicated") or {}).get("Replicas", 1))
 
 
 def list_written(spec: ApiObject) -> list[str]:

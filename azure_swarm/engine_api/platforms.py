@@ -8,7 +8,7 @@ import copy
 from collections.abc import Iterable, Sequence
 from typing import Any
 
-from azure_swarm.engine_api import ApiObject, constraints
+from azure_swarm.engine_api import ApiObject, constraints, modes
 
 EXCLUSION = "NODE.PLATFORM.ARCH!="
 """The constraint that keeps a global service off an architecture, whose name follows.
@@ -96,7 +96,7 @@ def restrict(
     restricted = copy.deepcopy(dict(spec))
     template = restricted["TaskTemplate"]
     template["Placement"] = {**(template.get("Placement") or {}), "Platforms": wanted}
-    if not is_global(spec):
+    if not modes.is_global(spec):
         return restricted
 
     present = {get_platform(node).get("Architecture") for node in nodes}
@@ -121,8 +121,3 @@ def lift(spec: ApiObject) -> dict[str, Any]:
 def list_exclusions(texts: Iterable[str] | None) -> list[str]:
     """List the constraints that `restrict` has added."""
     return [text for text in texts or () if str(text).startswith(EXCLUSION)]
-
-
-def is_global(spec: ApiObject) -> bool:
-    """True if a ServiceSpec asks for a task on every node."""
-    return any(mode.startswith("Global") for mode in spec.get("Mode") or ())

@@ -14,7 +14,7 @@ from azure_swarm import compose
 from azure_swarm.arm import sizes
 from azure_swarm.components import inputs
 from azure_swarm.components.host import plans
-from azure_swarm.engine_api import automation, constraints
+from azure_swarm.engine_api import automation, constraints, modes
 
 _NANO = 1e9
 _MIB = 2**20
@@ -52,7 +52,7 @@ class _Service:
 
     @property
     def is_global(self) -> bool:
-        return bool({"Global", "GlobalJob"} & set(self.spec.get("Mode") or {}))
+        return modes.is_global(self.spec)
 
     @property
     def host_ports(self) -> list[compose.PublishedPort]:
@@ -61,16 +61,7 @@ class _Service:
     @property
     def replicas(self) -> int:
         """How many tasks must find room at the same time."""
-        if automation.awaits_schedule(self.spec):
-            return automation.get_run_size(self.spec)
-        if allowed := automation.find_range(self.spec):
-            return allowed.low
-        mode = self.spec.get("Mode") or {}
-        replicas = (mode.get("Replicated") or {}).get("Replicas")
-        concurrent = (mode.get("ReplicatedJob") or {}).get("MaxConcurrent")
-        if replicas is not None:
-            return int(replicas)
-        return 1 if concurrent is None else int(concurrent)
+        return modes.count_tasks(self.spec).low
 
     def get_reserved(self, key: str) -> Any:
         """Return what each task reserves of `NanoCPUs` or `MemoryBytes`."""

@@ -11,7 +11,7 @@ from typing import Any
 
 from azure_swarm import compose
 from azure_swarm.components.host import present
-from azure_swarm.engine_api import ApiObject, disk, homes, names
+from azure_swarm.engine_api import ApiObject, disk, homes, modes, names
 
 _ORDERED = ("UpdateConfig", "RollbackConfig")
 
@@ -27,7 +27,6 @@ def name_volumes(model: compose.StackSpec) -> None:
             for mount in disk.list_mounts(last):
                 deployed[mount.get("Target")] = mount.get("Source") or ""
 
-        is_single = not homes.is_global(spec) and homes.count_tasks(spec) <= 1
         for mount in disk.list_mounts(spec):
             if mount["Type"] != "volume" or mount.get("Source"):
                 continue
@@ -36,7 +35,7 @@ def name_volumes(model: compose.StackSpec) -> None:
             if deployed.get(target) in ("", name):
                 is_named = deployed[target] == name
             else:
-                is_named = is_single and not homes.is_cache(target)
+                is_named = modes.is_single(spec) and not homes.is_cache(target)
             if is_named:
                 stack = names.get_stack(spec["Labels"])
                 mount["Source"] = name
@@ -67,10 +66,8 @@ def stop_first(spec: dict[str, Any]) -> bool:
 
 def _starts_first(spec: ApiObject) -> bool:
     """True if a service with one task has two while it is updated."""
-    if homes.is_global(spec) or homes.count_tasks(spec) > 1:
-        return False
     orders = [(spec.get(field) or {}).get("Order") for field in _ORDERED]
-    return "start-first" in orders
+    return modes.is_single(spec) and "start-first" in orders
 
 
 def stays_on_hosts(spec: ApiObject) -> bool:
@@ -151,7 +148,7 @@ def list_warnings(spec: ApiObject, missing_disk: str) -> Iterator[str]:
         volumes = f"volume{'s' * (len(found) > 1)} {', '.join(found)}"
         if kind is homes.Kind.NOWHERE:
             risk = f"begins each task with empty {volumes}"
-        elif homes.is_global(spec) or homes.count_tasks(spec) > 1:
+        elif not modes.is_single(spec):
             risk = f"has separate files in {volumes} on each host, in no backup"
         else:
             risk = f"keeps {volumes} on its host, in no backup"

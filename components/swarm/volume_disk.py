@@ -13,7 +13,7 @@ from azure_swarm.components import inputs, validators
 from azure_swarm.components.azure import resources
 from azure_swarm.components.host import container_host, plans, present
 from azure_swarm.components.swarm import placement, storage, swarm_cluster
-from azure_swarm.engine_api import disk, homes
+from azure_swarm.engine_api import disk, homes, modes
 from azure_swarm.providers.swarm import sdk
 
 # Azure keeps each in three zones.
@@ -41,9 +41,7 @@ def plan_disk(
     if is_chosen or (storage.has_used_hosts(models) and not exists):
         return hosts, put_on_disk(models, hosts)
 
-    first, *others = hosts
-    labels = {**first.labels, homes.STORAGE_LABEL: "true"}
-    labelled = [dataclasses.replace(first, labels=labels), *others]
+    labelled = [_add_label(hosts[0], homes.STORAGE_LABEL), *hosts[1:]]
     on_disk = put_on_disk(models, labelled)
     return labelled if on_disk or exists else hosts, on_disk
 
@@ -51,11 +49,11 @@ def plan_disk(
 def label_host(hosts: Sequence[plans.HostPlan]) -> list[plans.HostPlan]:
     """Return the plan with the label that the disk gives to its host, for checks of placement."""
     found = find_host(hosts)
-    labels = {**found.labels, disk.LABEL: "true"} if found else {}
-    return [
-        dataclasses.replace(host, labels=labels) if host is found else host
-        for host in hosts
-    ]
+    return [_add_label(host, disk.LABEL) if host is found else host for host in hosts]
+
+
+def _add_label(host: plans.HostPlan, label: str) -> plans.HostPlan:
+    return dataclasses.replace(host, labels={**host.labels, label: "true"})
 
 
 def put_on_disk(
@@ -127,7 +125,7 @@ def _reserve(
     spec: Mapping[str, Any],
 ) -> dict[str, float]:
     """Return what is left of processors and memory beside a service on this host."""
-    tasks = max(homes.count_tasks(spec), 1)
+    tasks = max(modes.count_tasks(spec).high, 1)
     return {key: free[key] - tasks * placement.get_reserved(spec, key) for key in free}
 
 

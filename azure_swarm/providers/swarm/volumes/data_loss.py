@@ -14,7 +14,7 @@ import shlex
 from collections.abc import Callable, Collection, Iterator, Mapping, Sequence
 
 from azure_swarm.boot import host_names
-from azure_swarm.engine_api import ApiObject, constraints, disk, homes
+from azure_swarm.engine_api import ApiObject, constraints, disk, homes, modes
 from azure_swarm.engine_api.nodes import read_hostname
 from azure_swarm.providers import kit
 from azure_swarm.providers.swarm.volumes.copies import Facts, list_suitable
@@ -94,7 +94,7 @@ def _describe_copies(volume: str, holders: Sequence[str]) -> Loss:
 
 def judge_swarm(name: str, spec: ApiObject) -> Iterator[Loss]:
     """List what a service loses if it starts in another swarm."""
-    if homes.is_global(spec):
+    if modes.is_global(spec):
         return
     for data in homes.list_data(spec, homes.Kind.HOST, homes.Kind.DISK):
         described = homes.describe_data(data)
@@ -139,12 +139,13 @@ def judge_service(
                 f"Service '{name}' leaves the files of volume '{home.data}' behind on "
                 f"{DISK}, since after this change {home.reason}{advice}",
             )
-    if homes.is_global(spec):
+    if modes.is_global(spec):
         return
 
     places = list_suitable(spec, facts.nodes)
     staying = [host for host in places if host not in facts.leaving]
-    shared = _list_shared_hosts(facts, sharers)
+    sharing = filter(None, map(facts.find_service, sharers))
+    shared = [host for other in sharing for host in facts.list_used(other)]
     for data in homes.list_data(spec, homes.Kind.HOST):
         if service is not None and all(home.data != data for home in new_homes):
             before = list_suitable(service["Spec"], facts.nodes)
@@ -153,7 +154,7 @@ def judge_service(
         else:
             holders = list_candidates(facts, data)
             found = [host for host in holders if host in staying]
-            if len(found) > 1 and homes.count_tasks(spec) == 1:
+            if len(found) > 1 and modes.count_tasks(spec).high == 1:
                 yield _describe_copies(data, found)
             left = [] if found else [host for host in holders if host not in shared]
         if left:
@@ -171,14 +172,6 @@ def _is_newest_on_disk(facts: Facts, volume: str) -> bool:
 def list_candidates(facts: Facts, data: str) -> list[str]:
     """List the hosts whose copy a service may begin with: those in use, else all."""
     return facts.list_users(data) or facts.list_holders(data)
-
-
-def _list_shared_hosts(facts: Facts, sharers: Collection[str]) -> list[str]:
-    hosts = []
-    for service in facts.services:
-        if service["Spec"]["Name"] in sharers:
-            hosts += facts.list_used(service)
-    return hosts
 
 
 def list_leaving(nodes: Sequence[ApiObject], before: Specs, after: Specs) -> list[str]:
@@ -215,7 +208,7 @@ def judge_nodes(
         spec = constraints.pin_copy(service["Spec"], "")
         on_hosts = homes.list_data(spec, homes.Kind.HOST)
         named = [home.data for home in homes.list_off_disk(spec)]
-        if homes.is_global(spec) or not named:
+        if modes.is_global(spec) or not named:
             continue
 
         places = list_suitable(spec, staying)
@@ -282,7 +275,7 @@ def judge_drain(facts: Facts, node_id: str) -> Iterator[Loss]:
     for service in facts.services:
         spec = constraints.pin_copy(service["Spec"], "")
         on_hosts = homes.list_data(spec, homes.Kind.HOST)
-        if homes.is_global(spec) or not on_hosts:
+        if modes.is_global(spec) or not on_hosts:
             continue
         places = list_suitable(spec, others)
         if places and here and here[0] in facts.list_used(service):

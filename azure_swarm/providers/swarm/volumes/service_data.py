@@ -13,6 +13,7 @@ from azure_swarm.engine_api import (
     constraints,
     disk,
     homes,
+    modes,
     names,
 )
 from azure_swarm.providers import kit
@@ -124,7 +125,7 @@ def _is_off_disk(spec: ApiObject) -> bool:
 
 def _list_guarded(client: SwarmClient, spec: ApiObject) -> list[str]:
     """List the data on a host that a service is to be pinned to."""
-    is_single = not homes.is_global(spec) and homes.count_tasks(spec) == 1
+    is_single = not modes.is_global(spec) and modes.count_tasks(spec).high == 1
     if not is_single or disk.follows(spec) or automation.find_schedule(spec):
         return []
     allowed = client.options.allow_data_loss
