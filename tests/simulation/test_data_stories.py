@@ -298,3 +298,28 @@ def test_a_service_does_not_follow_the_disk_away_from_a_volume_with_driver_opts(
     story.up(bound=())
 
     assert "has volume 'shop_logs' on node 'manager-0-" in refusal
+
+
+def test_a_service_that_a_move_has_put_on_the_disk_is_not_left_there_unnoticed():
+    web = Service("web", ("logs:/logs",), replicas=2, constraint="node.role == manager")
+    story = Story(web=web)
+    services = story.world.swarm.objects.stored["services"].values()
+    (live,) = [item["Spec"] for item in services if item["Spec"]["Name"] == "shop_web"]
+    disk.follow(live)
+
+    assert "leaves the files of volume 'shop_logs' behind" in story.fail()
+
+
+@pytest.mark.parametrize("replicas", [1, 3])
+def test_a_silent_host_keeps_a_volume_whose_removal_is_taken_back(replicas):
+    db = Service("db", _DATA, replicas, "node.labels.db == true")
+    story = Story(db, storage_host="worker-0", bound=("data",))
+    story.world.hang_storage(disks.Fault.NONE)
+    story.world.pass_time(20)
+    story.fail(db={"mounts": ()})
+    story.edit(db={"mounts": _DATA})
+    story.resize("worker-0")
+
+    refusals = [story.fail(), story.fail()]
+
+    assert all("has volume 'shop_data' on node 'worker-0-" in one for one in refusals)

@@ -1,9 +1,11 @@
 """What the disk and the hosts really hold. A host that is silent holds what it held."""
 
 import asyncio
+import collections
 import contextlib
 import copy
 import dataclasses
+import functools
 from collections.abc import Iterable, Mapping, Sequence
 
 from azure_swarm.engine_api import ApiObject, constraints, disk, homes
@@ -62,17 +64,34 @@ class Facts:
 
     def list_used(self, service: ApiObject) -> list[str]:
         """List the hosts where a service runs, or else where it ran last."""
-        own = [task for task in self.tasks if task["ServiceID"] == service["ID"]]
+        own = self._tasks_by_service[service["ID"]]
         alive = self._list_hosts(judgement.list_alive(own, self.nodes))
         if alive:
             return alive
-        own.sort(key=lambda task: str(task["CreatedAt"]))
         earlier = self._list_hosts(own)
         # Swarm forgets the last tasks of a paused service.
         if earlier and not disk.is_paused(service["Spec"]):
             return earlier[-1:]
         suitable = list_suitable(service["Spec"], self.nodes)
         return suitable if len(suitable) == 1 else []
+
+    def list_mounted(self, service: ApiObject) -> list[str]:
+        """List a service's data off the disk, also that of tasks with a former spec.
+
+        An update that has not reached them may be taken back.
+        """
+        found = homes.list_off_disk(service["Spec"])
+        for task in self._tasks_by_service[service["ID"]]:
+            if task["Status"]["State"] == "running":
+                found += homes.list_off_disk({"TaskTemplate": task["Spec"]})
+        return list(dict.fromkeys(home.data for home in found))
+
+    @functools.cached_property
+    def _tasks_by_service(self) -> Mapping[str, list[ApiObject]]:
+        index = collections.defaultdict(list)
+        for task in sorted(self.tasks, key=lambda task: str(task["CreatedAt"])):
+            index[task["ServiceID"]].append(task)
+        return index
 
     def _list_hosts(self, tasks: Iterable[ApiObject]) -> list[str]:
         """List the hosts of the tasks that a node has accepted."""

@@ -177,15 +177,15 @@ def list_candidates(facts: Facts, data: str) -> list[str]:
 def list_leaving(nodes: Sequence[ApiObject], before: Specs, after: Specs) -> list[str]:
     """List the hosts that a change of the program's hosts removes.
 
-    Nodes that others added stay, and so does what the swarm remembers of lost ones.
+    That includes earlier generations, which a failed `up` has left. Nodes that others
+    added stay.
     """
     successors = {host_names.strip_generation(host) for host in after}
     leaving = []
     for node in nodes:
         name = read_hostname(node)
         is_replaced = host_names.strip_generation(name) in successors
-        is_ours = host_names.matches_any(name, before)
-        is_ours |= is_replaced and constraints.is_ready(node)
+        is_ours = is_replaced or host_names.matches_any(name, before)
         if is_ours and not host_names.matches_any(name, after):
             leaving.append(name)
     return leaving
@@ -207,7 +207,7 @@ def judge_nodes(
     for service in facts.services:
         spec = constraints.pin_copy(service["Spec"], "")
         on_hosts = homes.list_data(spec, homes.Kind.HOST)
-        named = [home.data for home in homes.list_off_disk(spec)]
+        named = facts.list_mounted(service)
         if modes.is_global(spec) or not named:
             continue
 

@@ -4,7 +4,6 @@ import dataclasses
 from collections.abc import Callable, Collection
 
 from azure_swarm.boot import host_names
-from azure_swarm.engine_api import homes
 from azure_swarm.providers.swarm.transport.swarm_client import SwarmClient
 from azure_swarm.providers.swarm.volumes import copies, data_loss
 
@@ -19,9 +18,7 @@ async def check_change(
     """Raise a `ResourceError` if a change of hosts loses data. Return those that go."""
     facts = await copies.read_swarm(client)
     leaving = frozenset(data_loss.list_leaving(facts.nodes, before, after))
-    data = []
-    for service in facts.services:
-        data += [home.data for home in homes.list_off_disk(service["Spec"])]
+    data = [name for service in facts.services for name in facts.list_mounted(service)]
     facts = await copies.ask_hosts(client, facts, data, leaving)
     facts = dataclasses.replace(facts, leaving=leaving)
     losses = list(data_loss.judge_nodes(facts, before, after, moving))

@@ -164,8 +164,8 @@ async def find_drift(
     spec: ApiObject,
     live: ApiObject,
 ) -> bool:
-    """True if a service has another pin than it needs, or waits for the disk in vain."""
-    if disk.is_paused(live):
+    """True if a service has another pin than it needs, or is tied to the disk in vain."""
+    if disk.is_paused(live) or disk.follows(live):
         return not disk.follows(spec)
     pinned = constraints.find_pin(live)
     if not pinned and not _list_guarded(client, spec):
