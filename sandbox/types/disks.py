@@ -149,13 +149,15 @@ class Disk(_Copied):
         super().validate(record, inputs, old)
         if old is None:
             return
-        if inputs["diskSizeGB"] < old.inputs["diskSizeGB"]:
+        present: int = old.facts["gib"]
+        wanted = inputs.get("diskSizeGB", present)
+        if wanted < present:
             raise arm.ArmError(
                 400,
                 "ResizeDiskError",
                 "Disk size can only be increased.",
             )
-        is_past = old.inputs["diskSizeGB"] <= _MOST_GROWN_GIB < inputs["diskSizeGB"]
+        is_past = present <= _MOST_GROWN_GIB < wanted
         if is_past and self.find_machine(old):
             raise arm.ArmError(
                 409,

@@ -180,6 +180,20 @@ def test_a_disk_from_a_backup_can_go_where_the_present_one_can(sandbox, stack, c
     assert ask(copy) == ""
 
 
+def test_a_copy_can_be_asked_for_again_but_not_from_another_source(stack, capsys):
+    (taken,) = run(capsys, backup.run, stack, Cloud.SANDBOX, "")
+
+    async def copy(manager):
+        restored = ManagedDisk(manager, f"{_DISK}-restore")
+        model = ManagedDisk(manager, _DISK)
+        await restored.create_from(taken["id"], model)
+        await restored.create_from(taken["id"], model)
+        with pytest.raises(resource_manager.RequestRefused, match="creationData"):
+            await restored.create_from(_DISK, model)
+
+    ask(copy)
+
+
 def test_what_is_made_from_the_disk_has_its_tags(sandbox, stack, capsys):
     (taken,) = run(capsys, backup.run, stack, Cloud.SANDBOX, "")
     restored = f"{_DISK}-restore"
