@@ -323,3 +323,43 @@ def test_a_silent_host_keeps_a_volume_whose_removal_is_taken_back(replicas):
     refusals = [story.fail(), story.fail()]
 
     assert all("has volume 'shop_data' on node 'worker-0-" in one for one in refusals)
+
+
+def test_a_silent_disk_holds_the_volume_that_was_copied_to_it():
+    db = Service("db", (*_DATA, "logs:/logs"), constraint="node.labels.db == true")
+    story = Story(db, workers=2, storage_host="worker-1", bound=("logs",))
+    story.fail(db={"name": "db2", "constraint": TIE})
+    story.world.hang_storage(disks.Fault.NONE)
+    story.world.pass_time(20)
+    story.resize("worker-1")
+
+    refusal = story.fail(db={"name": "db", "constraint": db.constraint})
+
+    assert "leaves the files of volume 'shop_data' behind" in refusal
+
+
+def test_a_service_that_hands_over_a_volume_on_hosts_runs_as_it_is_written():
+    story = Story(Service("db", _DATA, constraint="node.labels.db == true"), workers=2)
+    story.resize("manager-0")
+    story.fail(db={"name": "db2"}, web={"mounts": _DATA})
+
+    story.up(db={"name": "db"}, web={"mounts": ()}, sizes=())
+
+    assert not disk.is_paused(story.read_spec("shop_web"))
+
+
+@pytest.mark.parametrize("storage_host", ["worker-0", "manager-0"])
+def test_a_volume_leaves_the_disk_only_when_every_host_can_be_told(storage_host):
+    story = Story(storage_host="worker-0")
+    (worker,) = story.list_hosts("shop_db")
+    story.up(storage_host=storage_host)
+    story.world.stop(worker)
+    story.world.pass_time(20)
+
+    refusal = story.fail(db={"replicas": 2}, allowed=_ALLOWED)
+    story.world.after(0, "return_machine", worker)
+    story.world.pass_time(20)
+    story.up(db={"constraint": _WORKER})
+
+    assert worker in refusal
+    assert story.list_hosts("shop_db") == [worker, worker]

@@ -44,11 +44,15 @@ class Facts:
         for task in self.tasks:
             if _keeps_on_host({"TaskTemplate": task["Spec"]}, data):
                 held += self._list_hosts([task])
-        for spec in (service["Spec"] for service in self.services):
-            if disk.is_paused(spec) and _keeps_on_host(spec, data):
-                held += list_suitable(spec, self.nodes)
+        for spec in self.list_paused(data):
+            held += list_suitable(spec, self.nodes)
         unseen = [host for host in held if host in self.silent]
         return list(dict.fromkeys([*seen, *unseen]))
+
+    def list_paused(self, data: str) -> list[ApiObject]:
+        """List the specs of the paused services with a volume or folder on hosts."""
+        paused = filter(disk.is_paused, (service["Spec"] for service in self.services))
+        return [spec for spec in paused if _keeps_on_host(spec, data)]
 
     def list_users(self, data: str) -> list[str]:
         """List the hosts on whose own disks services use a volume or folder.

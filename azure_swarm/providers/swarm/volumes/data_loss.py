@@ -132,7 +132,7 @@ def judge_service(
     service = facts.find_service(name)
     new_homes = list_new_homes(facts, name, spec)
     for home in new_homes:
-        if _is_newest_on_disk(facts, home.data):
+        if home.is_volume and _is_newest_on_disk(facts, home.data):
             advice = f" (to keep it, {home.advice})" if home.advice else ""
             yield Loss(
                 home.data,
@@ -165,7 +165,12 @@ def _is_newest_on_disk(facts: Facts, volume: str) -> bool:
     """True if the disk has a volume, and no service has gone on with a host's copy."""
     if facts.list_followers(volume):
         return True
-    in_use = set(facts.list_users(volume)) & set(facts.list_holders(volume))
+    holders = facts.list_holders(volume)
+    is_silent = facts.answering.isdisjoint(facts.disk_hosts)
+    if is_silent and facts.list_paused(volume) and not holders:
+        # A move has paused its service, and taken its files from their host.
+        return True
+    in_use = set(facts.list_users(volume)).intersection(holders)
     return bool(facts.list_seen("disk", volume)) and not in_use
 
 

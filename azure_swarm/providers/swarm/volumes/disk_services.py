@@ -4,7 +4,7 @@ The pause is part of a service's spec (`disk.pause`). So the swarm itself knows 
 interrupted run has left.
 """
 
-from collections.abc import Iterable, Sequence
+from collections.abc import Callable, Iterable, Sequence
 from typing import Any
 
 from azure_swarm.engine_api import ApiObject, automation, constraints, disk, homes
@@ -34,11 +34,18 @@ async def stop(
     client: SwarmClient,
     context: kit.Context,
     services: Sequence[ApiObject],
+    is_meant: Callable[[ApiObject], bool] = lambda _spec: True,
 ) -> None:
     """Stop services, and wait until their tasks end. New tasks wait for `start`.
 
-    Jobs end by themselves first, since they may need the other services.
+    Jobs end by themselves first, since they may need the other services. A service's own
+    update may come in between: it goes on unless its new spec `is_meant`, too.
     """
+
+    def pause(spec: dict[str, Any]) -> None:
+        if is_meant(spec):
+            disk.pause(spec)
+
     for service in services:
         if judgement.is_job(service["Spec"]):
             await _wait_for_job(client, context, service)
@@ -50,13 +57,14 @@ async def stop(
     for service in services:
         # After another write, swarm would no longer list a task that is still stopping.
         if not disk.is_paused(service["Spec"]):
-            await client.change(f"/services/{service['ID']}", disk.pause)
+            await client.change(f"/services/{service['ID']}", pause)
 
     async def probe(waiter: waiting.Waiter) -> bool | None:
         ids = [service["ID"] for service in services]
         tasks = await convergence.list_tasks(client, {"service": ids})
         nodes = await client.request("GET", "/nodes")
-        left = _list_placed(tasks, nodes)
+        meant = [task for task in tasks if is_meant({"TaskTemplate": task["Spec"]})]
+        left = _list_placed(meant, nodes)
         waiter.last_seen = f"{len(left)} that run"
         return None if left else True
 

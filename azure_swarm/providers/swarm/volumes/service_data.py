@@ -7,6 +7,7 @@ on a host is pinned there, by a constraint that no comparison of specs sees.
 import functools
 from collections.abc import Collection
 
+from azure_swarm.boot import host_names
 from azure_swarm.engine_api import (
     ApiObject,
     automation,
@@ -47,6 +48,15 @@ async def _judge(
     sharers = inputs.get("sharedWith", ())
     losses = data_loss.judge_service(facts, inputs["name"], spec, sharers)
     data_loss.refuse(list(losses), client.options.allow_data_loss, context.warn)
+
+    # A host that misses `_leave_disk` would go on with the disk's files, or with none.
+    followed = list(filter(facts.list_followers, new))
+    for host in sorted(facts.silent):
+        if followed and host_names.matches_any(host, client.planned_hosts):
+            raise kit.ResourceError(
+                f"Volume '{followed[0]}' cannot leave the disk for volumes while host "
+                f"'{host}' does not answer; bring that back, or replace it."
+            )
     return facts, new
 
 
@@ -65,50 +75,61 @@ async def prepare(
     # Services that share a volume leave the disk together.
     async with client.data_lock:
         facts, new = await _judge(client, context, inputs, spec)
-        await disk_services.stop(client, context, _list_replaced(facts, inputs, new))
-        await _leave_disk(client, context, facts, new)
+        await _stop_replaced(client, context, facts, inputs, new)
+        for volume in new:
+            await _leave_disk(client, context, facts, volume)
     return _choose_host(client, facts, facts.find_service(inputs["name"]), spec)
 
 
-def _list_replaced(
+async def _stop_replaced(
+    client: SwarmClient,
+    context: kit.Context,
     facts: copies.Facts,
     inputs: kit.Plain,
     data: Collection[str],
-) -> list[ApiObject]:
-    """List the services that write to some data and are not meant to, as after a renaming.
+) -> None:
+    """Stop the services that write to some data and are not meant to, as after a renaming.
 
     Pulumi deletes them only after their successor has started.
     """
     if "sharedWith" not in inputs:
-        return []
+        return
     written = set(data).intersection(homes.list_written(inputs["spec"]))
     meant = [inputs["name"], *inputs["sharedWith"]]
     stack = names.get_stack(inputs["spec"].get("Labels"))
-    return [
+
+    def writes(spec: ApiObject) -> bool:
+        return not written.isdisjoint(homes.list_written(spec))
+
+    replaced = [
         service
         for service in facts.services
         if service["Spec"]["Name"] not in meant
         and names.get_stack(service["Spec"].get("Labels")) == stack
-        and not written.isdisjoint(homes.list_written(service["Spec"]))
+        and writes(service["Spec"])
     ]
+    await disk_services.stop(client, context, replaced, writes)
 
 
 async def _leave_disk(
     client: SwarmClient,
     context: kit.Context,
     facts: copies.Facts,
-    volumes: Collection[str],
+    volume: str,
 ) -> None:
-    """Remove volumes from the hosts where they lead to the disk.
+    """Remove a volume from the hosts where it leads to the disk.
 
-    Docker would ignore their new options there.
+    Docker would ignore its new options there.
     """
-    for volume in volumes:
-        hosts = facts.list_seen("link", volume)
-        if hosts:
-            await disk_services.stop(client, context, facts.list_followers(volume))
-        for host in hosts:
-            await HostDisk(client, host).unlink([volume])
+
+    def follows(spec: ApiObject) -> bool:
+        return volume in homes.list_data(spec, homes.Kind.DISK)
+
+    hosts = facts.list_seen("link", volume)
+    if hosts:
+        await disk_services.stop(client, context, facts.list_followers(volume), follows)
+    for host in hosts:
+        await HostDisk(client, host).unlink([volume])
 
 
 def _is_off_disk(spec: ApiObject) -> bool:
