@@ -270,7 +270,7 @@ def test_a_damaged_file_system_is_not_formatted(environment):
     front.run("truncate -s 1G /tmp/disk && mkfs.ext4 -q /tmp/disk")
     front.run("dd if=/dev/zero of=/tmp/disk bs=4k count=1 conv=notrunc")
 
-    code = f"{functions}\ndevice=/tmp/disk\nformat_if_new"
+    code = f"folder={disk.FOLDER}\n{functions}\ndevice=/tmp/disk\nformat_if_new"
     said = front.run(f"sh -euc {shlex.quote(code)} volumes mount 2>&1 || true")
 
     assert "file system is damaged; run 'sudo e2fsck /tmp/disk'" in said
