@@ -294,8 +294,14 @@ config:
   variables:
     type: object
     description: >-
-      The values of variables in the compose files, such as DOMAIN. They override those in a .env file. Previews show
-      them, so they cannot be secret.
+      The values of variables in the compose files, such as DOMAIN. They override those in a .env file. Set a password
+      with `pulumi config set --secret --path variables.DB_PASSWORD`; then no preview shows it.
+    default: {}
+  secrets:
+    type: object
+    description: >-
+      The values of the compose files' secrets, in place of their files: `token` for all applications, or `shop_token`
+      for one. They must be encrypted, with `pulumi config set --secret --path secrets.token`.
     default: {}
   sites:
     type: boolean

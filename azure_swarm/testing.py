@@ -28,6 +28,7 @@ from typing import Any
 
 import pulumi
 import yaml
+from google.protobuf import json_format
 from pulumi.runtime import config, mocks, rpc
 from pulumi.runtime.proto import resource_pb2
 
@@ -309,6 +310,9 @@ class _Monitor(mocks.MockMonitor):
 
 def _read_resource(request: Any, id_: str, outputs: dict[str, Any]) -> arm.Resource:
     inputs = rpc.deserialize_properties(request.object)
+    # To Pulumi's SDK, a whole input is secret if a part is. Most of a spec is not.
+    has_parts = request.type == sdk.Service.token
+    marked = json_format.MessageToDict(request.object) if has_parts else inputs
 
     aliases = []
     for alias in request.aliases:
@@ -329,7 +333,7 @@ def _read_resource(request: Any, id_: str, outputs: dict[str, Any]) -> arm.Resou
         token=request.type,
         name=request.name,
         inputs=unwrap(inputs),
-        secrets=frozenset(_list_secret_paths(inputs, "")),
+        secrets=frozenset(_list_secret_paths(marked, "")),
         id=id_,
         outputs=outputs,
         secret_outputs=tuple(request.additionalSecretOutputs),

@@ -5,7 +5,7 @@ A program may have several.
 
 import dataclasses
 from collections.abc import Mapping, Sequence
-from typing import Annotated, NotRequired
+from typing import Annotated, Any, NotRequired
 
 import pulumi
 
@@ -49,11 +49,17 @@ class ClusterInputs(swarm_cluster.SwarmInputs, compose_stack.ServiceInputs):
     variables: NotRequired[
         Mapping[
             Annotated[str, validators.variable_name],
-            Annotated[str | int, validators.variable_value],
+            Annotated[str | int | pulumi.Output[Any], validators.variable_value],
         ]
     ]
     """The values of variables in the compose files, such as DOMAIN, which override those
-    in a `.env` file; default none.
+    in a `.env` file; default none. A value may be a secret or another output.
+    """
+    secrets: NotRequired[
+        Mapping[str, Annotated[pulumi.Input[str], validators.secret_value]]
+    ]
+    """The values of the compose files' secrets, in place of their files: `token` for all
+    applications, or `shop_token` for one; default none.
     """
     require_digests: NotRequired[bool]
     """Whether each image that is not built here must be given with its digest; default no."""
@@ -177,6 +183,7 @@ class Cluster:
             self._host_options,
             allow_outside=args.get("allow_outside", False),
             variables=args.get("variables"),
+            secrets=args.get("secrets"),
             site_options=self._site_options,
             disk_name=self._disk_name,
         )

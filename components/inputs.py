@@ -137,6 +137,10 @@ class Checks:
             kind, *rules = arguments
             if not self._check_value(field, kind, value):
                 return False
+            members: list[Any] = [*map(typing.get_origin, typing.get_args(kind))]
+            if isinstance(value, pulumi.Output) and pulumi.Output in members:
+                # Only a deployment knows this value.
+                return True
             return all(self.require(field, value, rule(value)) for rule in rules)
 
         if origin in _LISTS:

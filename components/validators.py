@@ -26,10 +26,6 @@ LONGEST_HOST_NAME = 42
 LONGEST_RETENTION = 730
 # SSH, swarm management, overlay networks, swarm gossip and the readiness responder.
 HOST_PORTS = (22, 2377, 4789, 7946, boot.READINESS_PORT)
-NOT_SECRET = (
-    "without secrets, since previews and the swarm show variables "
-    "(a password belongs under secrets in the compose file)"
-)
 _HIGHEST_PORT = 65_535
 _GOSSIP_PORT = 7946
 _NETWORK = re.compile(r"[0-9.]+/[0-9]+")
@@ -279,6 +275,11 @@ def variable_value(value: object) -> str | None:
     if isinstance(value, str | int) and not str(value).endswith(" 00:00:00 +0000 UTC"):
         return None
     return "a string, a whole number, true or false (put '1.10' or a date in quotes)"
+
+
+def secret_value(value: object) -> str | None:
+    """Require a value that a swarm accepts for a secret."""
+    return "a text that is not empty" if value == "" else None
 
 
 def alertmanager_config(text: str) -> str | None:

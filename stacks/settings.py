@@ -5,19 +5,22 @@ has type, meaning and default.
 """
 
 import dataclasses
+import pathlib
 import typing
-from collections.abc import Iterable, Iterator
+from collections.abc import Iterable, Iterator, Mapping
 from typing import Annotated, Any, NotRequired
 
 import pulumi
+import yaml
 
 from azure_swarm.components import cluster_settings, inputs, validators
 from azure_swarm.components.azure import budget, key_vault, logs
+from azure_swarm.compose import scalars
 
 # Every valid value is shorter. Aliases make a value of gigabytes from a file of a few lines.
 _LONGEST_VALUE = 65_536
 # Messages do not show the values of these settings.
-_HIDDEN = ("registry_accounts", "alertmanager_config")
+_HIDDEN = ("registry_accounts", "alertmanager_config", "secrets")
 MONITORING = "monitoring"
 """The application that runs if the setting of this name is on."""
 
@@ -165,9 +168,6 @@ def _read_value(
         shown = _hide(field, text[:_LONGEST_VALUE])
         checks.require(field, shown, f"at most {_LONGEST_VALUE} characters")
         return None
-    if field == "variables" and pulumi.runtime.is_config_secret(config.full_key(key)):
-        checks.require(field, inputs.Hidden(text), validators.NOT_SECRET)
-        return None
 
     kind = hint
     while typing.get_origin(kind) in (Annotated, NotRequired):
@@ -188,7 +188,36 @@ def _read_value(
         checks.require(field, value, inputs.describe(kind))
     elif isinstance(value, list):
         value = tuple(value)
+    elif field == "variables" and pulumi.runtime.is_config_secret(config.full_key(key)):
+        return _hide_encrypted(value)
     return _hide(field, value)
+
+
+def _hide_encrypted(variables: Any) -> Any:
+    """Hide each variable that the stack's file does not show.
+
+    Pulumi only says that some entry of a setting is encrypted.
+    """
+    if not isinstance(variables, dict):
+        return inputs.Hidden(variables)
+    shown = _read_written_variables()
+    hidden = {}
+    for name, value in variables.items():
+        text = scalars.format_scalar(value)
+        hidden[name] = value if shown.get(name) == text else inputs.Hidden(text)
+    return hidden
+
+
+def _read_written_variables() -> Mapping[str, object]:
+    """Return the variables as the stack's file has them; none if they are elsewhere."""
+    file = pathlib.Path(f"Pulumi.{pulumi.get_stack()}.yaml")
+    try:
+        config = yaml.load(file.read_bytes(), yaml.BaseLoader)["config"]
+        return dict(
+            config.get("variables") or config[f"{pulumi.get_project()}:variables"]
+        )
+    except (OSError, yaml.YAMLError, LookupError, TypeError, ValueError):
+        return {}
 
 
 def _hide(field: str, value: Any) -> Any:

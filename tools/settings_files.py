@@ -49,8 +49,8 @@ _SECTIONS = (
     "environment",
     "secretsprovider",
 )
-# The setting whose values must be encrypted.
-_SECRET = "registryAccounts"
+# The settings whose values must be encrypted, with the words for a value and its key.
+_ENCRYPTED = {"registryAccounts": ("account", "SERVER"), "secrets": ("value", "NAME")}
 # What Pulumi accepts for these types, and what to say about anything else.
 _SCALARS = {
     "integer": (re.compile(r"[+-]?\d+(\.0)?"), "a whole number"),
@@ -140,11 +140,12 @@ def read(stack: str, folder: pathlib.Path = ROOT) -> dict[str, Any]:
     require_declared(where, own, folder)
     _require_types(where, own, folder)
     _require_variables(f"{where}variables", settings.get("variables"))
-    if not _is_encrypted(settings.get(_SECRET, {})):
-        raise tools.ToolError(
-            f"{where}{_SECRET} must be encrypted; set each account with "
-            f"pulumi config set --secret --path '{_SECRET}[\"SERVER\"]'."
-        )
+    for key, (what, name) in _ENCRYPTED.items():
+        if not _is_encrypted(settings.get(key, {})):
+            raise tools.ToolError(
+                f"{where}{key} must be encrypted; set each {what} with "
+                f"pulumi config set --secret --path '{key}[\"{name}\"]'."
+            )
     return settings
 
 
@@ -170,7 +171,7 @@ def replace(file: pathlib.Path, settings: Mapping[str, Any]) -> str:
 
 
 def decrypt(value: Any) -> Any:
-    """Return a setting with a sample in place of each encrypted account.
+    """Return a setting with a sample in place of each encrypted value.
 
     Only Pulumi can really decrypt them.
     """
@@ -257,10 +258,8 @@ def _require_variables(where: str, variables: Any) -> None:
     """Refuse variables that the program refuses, and 3.0, which it would get as 3."""
     if not isinstance(variables, dict):
         return
-    if decrypt(variables) != variables:
-        raise tools.ToolError(f"{where} must be {validators.NOT_SECRET}.")
     for name, value in variables.items():
-        if expected := validators.variable_value(value):
+        if expected := validators.variable_value(decrypt(value)):
             found = errors.show(value)
             raise tools.ToolError(f"{where}[{name!r}] must be {expected}; got {found}.")
 

@@ -5,7 +5,8 @@ reads it. A file passes through the modules in this order:
 
 `load`, which `loader` leads
     documents        parses the YAML, with `characters` and `scalars`
-    interpolation    replaces variables; `env_files` reads them from files
+    interpolation    replaces variables; `env_files` reads them from files, and
+                     `secret_texts` follows those that may be passwords
     schema           reads each key, with `readers` and `short_syntax`
     sections         resolves paths and external objects
     merging          merges several files, `include` and `extends`

@@ -8,7 +8,14 @@ import json
 from typing import Any
 
 from azure_swarm import user_files
-from azure_swarm.compose import errors, model, readers, sections, short_syntax
+from azure_swarm.compose import (
+    errors,
+    model,
+    readers,
+    secret_texts,
+    sections,
+    short_syntax,
+)
 
 _READABLE_BY_ALL = 0o444
 _MOUNT_OPTIONS = {
@@ -42,10 +49,11 @@ def make_container(project: model.Project, name: str) -> dict[str, Any]:
     added = _normalize_capabilities(service.get("cap_add", []))
     secrets = _make_references(project, name, "secrets", "Secret")
     configs = _make_references(project, name, "configs", "Config")
-    variables = [
-        variable if value is None else f"{variable}={value}"
-        for variable, value in service.get("environment", {}).items()
-    ]
+
+    variables = []
+    for variable, value in service.get("environment", {}).items():
+        entry = variable if value is None else f"{variable}={value}"
+        variables.append(secret_texts.inherit(entry, value))
 
     hosts = []
     for entry in service.get("extra_hosts", []):

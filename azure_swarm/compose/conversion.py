@@ -11,6 +11,7 @@ from azure_swarm.compose import (
     errors,
     labels,
     model,
+    secret_texts,
     service_specs,
     short_syntax,
     versions,
@@ -86,6 +87,8 @@ class StackSpec:
     """Why a file with version 3 is read as Docker Compose reads it; otherwise empty."""
     needs: list[versions.Need] = dataclasses.field(default_factory=list)
     """The keys that need a newer engine than the oldest supported one."""
+    outputs: dict[str, Any] = dataclasses.field(default_factory=dict, repr=False)
+    """By name, what a deployment puts in place of each placeholder."""
 
     def list_too_new(self, engine: int) -> list[versions.Need]:
         """List the keys that need a newer engine than `engine`, a major version."""
@@ -155,6 +158,7 @@ def convert(project: model.Project, engine: int | None = None) -> StackSpec:
         warnings=_list_warnings(project),
         reading=project.reading,
         needs=needs,
+        outputs=project.outputs,
     )
     for error in list_invalid_names(project):
         raise error
@@ -238,7 +242,10 @@ def _make_build(project: model.Project, name: str) -> Build:
         if value is not None:
             args[key] = value
         elif key in project.options.environment:
-            args[key] = project.options.environment[key]
+            args[key] = str(project.options.environment[key])
+        for variable in secret_texts.list_placeholders(args.get(key, "")):
+            text = secret_texts.describe_misplaced(variable)
+            raise project.refuse((*path, "args"), text)
 
     ulimits = sorted(build.get("ulimits", {}).items())
     options = {
@@ -380,7 +387,10 @@ def _read_data(project: model.Project, section: str, key: str) -> bytes:
         variable = declaration["environment"]
         if variable not in project.options.environment:
             shown = errors.show(variable)
-            text = f"names the environment variable {shown}, which is not set."
+            text = (
+                f"names the environment variable {shown}, which is not set; a deployment "
+                "takes it from the setting variables or from .env, never from the shell."
+            )
             raise project.refuse((section, key, "environment"), text)
         data = project.options.environment[variable].encode()
     else:

@@ -11,7 +11,7 @@ as compose-go reads them:
 `docker stack deploy` takes each line literally. In both, a line with a name alone takes
 the caller's value, or is left out.
 
-Values may be passwords, so no message shows a part of one.
+Values may be passwords, so each is a `SecretText`, and no message shows a part of one.
 """
 
 import pathlib
@@ -20,7 +20,7 @@ from collections.abc import Mapping, MutableMapping
 from typing import Any
 
 from azure_swarm import user_files
-from azure_swarm.compose import characters, errors, interpolation, model
+from azure_swarm.compose import characters, errors, interpolation, model, secret_texts
 
 _BLANK = r"\t\v\f\r \x85\xa0"
 _BETWEEN = re.compile(r"(?:\s|#[^\n]*)*")
@@ -108,7 +108,7 @@ def _read_literal(
         if not name or any(character.isspace() for character in name):
             raise errors.FileError(file, f"{_explain_name(name)}.", number)
         if separator:
-            variables[name] = value
+            variables[name] = secret_texts.SecretText(value)
         elif name in environment:
             variables[name] = environment[name]
 
@@ -165,9 +165,10 @@ def read_dotenv(
             raise errors.FileError(file, "a quote must be closed.", line)
         position = match.end()
         try:
-            variables[name], reasons = _read_value(match, known)
+            value, reasons = _read_value(match, known)
         except errors.Refusal as refusal:
             raise errors.FileError(file, f"{name} {refusal.text}", line) from refusal
+        variables[name] = secret_texts.SecretText(value)
         for reason in reasons:
             notices.append(model.Notice(str(file), line, "", name, reason))
 

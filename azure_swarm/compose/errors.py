@@ -16,6 +16,8 @@ import contextlib
 import pathlib
 from collections.abc import Iterable, Iterator
 
+from azure_swarm.compose import secret_texts
+
 Path = tuple[str | int, ...]
 """The keys and list indexes that lead to a value."""
 
@@ -95,6 +97,8 @@ def show(value: object) -> str:
         return "a mapping"
     if isinstance(value, list):
         return "a list"
+    if secret_texts.is_secret(value):
+        return "a hidden value"
     text = repr(str(value)) if isinstance(value, str) else str(value)
     if len(text) > 80:
         return text[:77] + "..."

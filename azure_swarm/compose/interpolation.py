@@ -14,7 +14,7 @@ import re
 from collections.abc import Callable, Mapping
 from typing import Any
 
-from azure_swarm.compose import errors
+from azure_swarm.compose import errors, secret_texts
 
 _NAME = "[_a-zA-Z][_a-zA-Z0-9]*"
 _START = re.compile(rf"\$(?:(?P<escaped>\$)|(?P<name>{_NAME})|(?P<brace>\{{))")
@@ -40,6 +40,8 @@ class Variables(collections.UserDict[str, str]):
     def __init__(self, values: Mapping[str, str] | None = None) -> None:
         super().__init__(values)
         self.used: set[str] = set()
+        self.outputs: dict[str, Any] = {}
+        """By name, what a deployment puts in place of each placeholder."""
 
     def __getitem__(self, name: str) -> str:
         self.used.add(name)
@@ -153,7 +155,7 @@ def replace_variables(
         parts.append(value)
 
     parts.append(text[position:])
-    return "".join(parts)
+    return secret_texts.inherit("".join(parts), *parts)
 
 
 def _evaluate(
@@ -174,7 +176,7 @@ def _evaluate(
     if operator.endswith("+"):
         return (argument, True) if is_set else ("", False)
     if is_set:
-        return str(value), False
+        return value or "", False
     if operator.endswith("?"):
         message = f": {argument}" if argument else ""
         raise errors.Refusal(f"needs the variable {name}, which is not set{message}.")

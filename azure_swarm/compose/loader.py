@@ -24,12 +24,14 @@ from azure_swarm.compose import (
     normalization,
     readers,
     schema,
+    secret_texts,
     sections,
 )
 
 _Sections = dict[str, model.Section]
 _Chain = tuple[tuple[str, str], ...]
 _LONGEST_CHAIN = 100
+_PROFILES = "COMPOSE_PROFILES"
 # Entries of lists and mappings that services may inherit, all together.
 _MAXIMUM_INHERITED = 200_000
 # The names of the files to which Docker Compose adds an override file by itself.
@@ -70,6 +72,8 @@ def load(
         dialect, reading = choose_dialect(read)
     project = load_documents(read, stack, options, dialect)
     project.reading = reading
+    if isinstance(environment, interpolation.Variables):
+        project.outputs.update(environment.outputs)
     return project
 
 
@@ -207,6 +211,10 @@ class _Loader:
             built_in = {"COMPOSE_PROJECT_NAME": self._stack}
             environment = interpolation.chain(built_in, environment)
         self._options = dataclasses.replace(self._options, environment=environment)
+
+        if names := secret_texts.list_placeholders(environment.get(_PROFILES, "")):
+            text = secret_texts.describe_misplaced(names[0])
+            raise errors.FileError(files[0].file, f"{_PROFILES} {text}")
 
         merged = self._load_files(files, self._root, environment, ())
         project = model.Project(
@@ -367,12 +375,13 @@ class _Loader:
                 self._warn(document, path, interpolation.describe_unset(name))
 
             try:
-                return interpolation.replace_variables(
+                replaced = interpolation.replace_variables(
                     text,
                     environment,
                     on_unset,
                     literal=is_stack,
                 )
+                return _keep_secret(path, text, replaced)
             except errors.Refusal as refusal:
                 line = document.line_of(path)
                 raise errors.KeyRefused(
@@ -539,6 +548,22 @@ class _Loader:
             return sections.locate(source, file, self._options)
         except errors.Refusal as refusal:
             raise source.refuse(path, refusal.text) from refusal
+
+
+def _keep_secret(path: errors.Path, written: str, text: str) -> str:
+    """Return the value of a key: a secret text only where it may be a password.
+
+    Raise a `Refusal` for a placeholder in a value that a preview must know.
+    """
+    if not isinstance(text, secret_texts.SecretText):
+        return text
+    names = secret_texts.list_placeholders(text)
+    if names and not secret_texts.takes_placeholders(path, text):
+        raise errors.Refusal(secret_texts.describe_misplaced(names[0]))
+    if not names and not secret_texts.holds_passwords(path):
+        return str(text)
+    text.written = written
+    return text
 
 
 def _remove(value: Any, path: errors.Path) -> Any:

@@ -145,6 +145,12 @@ class Project:
         init=False,
     )
     """For each service, the services that it waits for, with the condition."""
+    outputs: dict[str, Any] = dataclasses.field(
+        default_factory=dict,
+        init=False,
+        repr=False,
+    )
+    """By name, what a deployment puts in place of each placeholder."""
 
     def object_name(self, section: str, key: str) -> str:
         """Return the name on the swarm of the object that is declared under `key`."""

@@ -15,7 +15,7 @@ import re
 from collections.abc import Callable, Iterator, Mapping, Sequence
 from typing import Any
 
-from azure_swarm.compose import errors, scalars, short_syntax
+from azure_swarm.compose import errors, scalars, secret_texts, short_syntax
 
 Reader = Callable[[Any], Any]
 
@@ -252,7 +252,7 @@ def drop_repeated(items: list[Any]) -> list[Any]:
 
 def text(value: Any) -> str:
     """Accept a string. Numbers and dates must be quoted."""
-    if type(value) is str:
+    if type(value) is str or isinstance(value, secret_texts.SecretText):
         return value
     raise errors.expected("a string", value)
 
@@ -321,7 +321,7 @@ def scalar(value: Any) -> str:
     """Accept a string, a boolean or a finite number, and return it as Go prints it."""
     is_finite = isinstance(value, float) and math.isfinite(value)
     if is_finite or isinstance(value, str | int):
-        return scalars.format_scalar(value)
+        return secret_texts.inherit(scalars.format_scalar(value), value)
     raise errors.expected("a string or a number", value)
 
 
@@ -387,7 +387,7 @@ def variables(value: Any) -> dict[str, str | None]:
         pairs = {}
         for entry in texts(value):
             key, separator, item = entry.partition("=")
-            pairs[key] = item if separator else None
+            pairs[key] = secret_texts.inherit(item, entry) if separator else None
         return pairs
 
     if not isinstance(value, dict):

@@ -7,7 +7,7 @@ import ipaddress
 import re
 from typing import Any
 
-from azure_swarm.compose import errors
+from azure_swarm.compose import errors, secret_texts
 
 _PROTOCOLS = ("tcp", "udp", "sctp")
 _LONGEST_NUMBER = 20
@@ -271,4 +271,4 @@ def split_command(text: str, comments: bool) -> list[str]:
 
     if word is not None:
         words.append(word)
-    return words
+    return secret_texts.inherit_words(words, text)

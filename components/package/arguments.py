@@ -14,6 +14,8 @@ from azure_swarm.compose import scalars
 
 # The components keep these secret themselves, and no message shows them.
 _SECRET_FIELDS = ("registry_accounts", "secrets")
+# Each of its values stays as secret as it came.
+_VARIABLES = "variables"
 _NO_SECRET = "a value that is no secret, since previews and the state show it"
 
 
@@ -52,7 +54,9 @@ def _make_arguments(
             if key not in given:
                 is_required = field.default is dataclasses.MISSING
                 checks.require(field.name, None, "given" if is_required else None)
-            elif field.name not in _SECRET_FIELDS and _has_secret(given[key]):
+            elif field.name not in (*_SECRET_FIELDS, _VARIABLES) and _has_secret(
+                given[key]
+            ):
                 checks.require(field.name, given[key], _NO_SECRET)
             else:
                 found[field.owner][field.name] = _convert(field, given[key])
@@ -80,12 +84,14 @@ def _convert(field: component.Field, value: object) -> object:
     if value is values.UNKNOWN:
         return pulumi.Output.from_input(pulumi.UNKNOWN)
 
+    is_hidden = field.name in _SECRET_FIELDS
     if isinstance(value, values.Secret):
+        is_hidden = True
         value = value.value
     # YAML programs send `zones: [1, 2]` as numbers, whatever the schema says.
     if isinstance(value, int) and _find_item_type(field.hint) is str:
         value = scalars.format_scalar(value)
-    return inputs.Hidden(value) if field.name in _SECRET_FIELDS else value
+    return inputs.Hidden(value) if is_hidden else value
 
 
 def _find_item_type(hint: Any) -> Any:

@@ -2,7 +2,7 @@
 
 import dataclasses
 from collections.abc import Mapping
-from typing import Annotated, TypedDict
+from typing import Annotated, Any, TypedDict
 
 import pulumi
 
@@ -14,7 +14,7 @@ from azure_swarm.components.swarm import applications, compose_stack, swarm_clus
 
 _Variables = dict[
     Annotated[str, validators.variable_name],
-    Annotated[str | int, validators.variable_value],
+    Annotated[str | int | pulumi.Output[Any], validators.variable_value],
 ]
 _Accounts = dict[Annotated[str, validators.registry], pulumi.Input[str]]
 
@@ -92,7 +92,7 @@ class ApplicationArgs(inputs.Options):
     registry: infrastructure.Registry | None = None
     """The registry for the images that it builds."""
     variables: _Variables = dataclasses.field(default_factory=dict)
-    """The values of variables in the files. Previews show them, so they cannot be secret."""
+    """The values of variables in the files. A value may be a secret or an output."""
     secrets: dict[str, pulumi.Input[str]] = dataclasses.field(default_factory=dict)
     """The values of its secrets by name, in place of their files."""
     registry_accounts: _Accounts = dataclasses.field(default_factory=dict)
@@ -127,7 +127,7 @@ class Application(component.Component):
         files = compose_stack.read_compose_files(
             name,
             args.compose_files,
-            applications.make_environment(args.variables),
+            args.variables,
             allow_outside=args.compose_allow_outside,
             engine=args.swarm.find_engine(),
         )

@@ -14,14 +14,16 @@ from azure_swarm.components.swarm import (
     compose_stack,
     placement,
     schedules,
+    secret_values,
     storage,
     volume_disk,
 )
 from azure_swarm.components.swarm.sites import built_in
-from azure_swarm.compose import interpolation, scalars
 
 _READY_LABEL = "azure-swarm.ready"
 _LABEL_ONE_HOST = 'give exactly one HostPlan the labels {"storage": "true"}'
+
+make_environment = secret_values.make_environment
 
 
 @dataclasses.dataclass(frozen=True)
@@ -104,7 +106,8 @@ def read(
     hosts: options.HostOptions,
     *,
     allow_outside: bool,
-    variables: Mapping[str, str | int] | None = None,
+    variables: secret_values.Variables | None = None,
+    secrets: Mapping[str, pulumi.Input[str]] | None = None,
     site_options: built_in.SiteOptions | None = None,
     disk_name: str = "volumes",
 ) -> Applications:
@@ -120,6 +123,7 @@ def read(
             allow_outside=allow_outside,
         )
         projects.append(project)
+    _give_secrets(projects, secrets or {})
 
     routes = None
     files = {}
@@ -151,6 +155,20 @@ def read(
     return Applications(files, models, plan, on_disk, ports, routes, missing_disk)
 
 
+def _give_secrets(
+    projects: Sequence[compose.Project],
+    secrets: Mapping[str, pulumi.Input[str]],
+) -> None:
+    used = set()
+    for project in projects:
+        used |= secret_values.give_secrets(project, secrets)
+    for name in sorted(secrets.keys() - used):
+        pulumi.warn(
+            f"secrets.{name} has no effect: no compose file declares such a secret of "
+            f"its own. If it is a variable, set variables.{name} in its place."
+        )
+
+
 def _join_proxies(
     models: Mapping[str, compose.StackSpec],
     routes: sites.Routes,
@@ -166,12 +184,6 @@ def _join_proxies(
             targets = [network["Target"] for network in networks]
             if spec["Name"] in routes.services and attachment["Target"] not in targets:
                 networks.append(dict(attachment))
-
-
-def make_environment(variables: Mapping[str, str | int]) -> interpolation.Variables:
-    """Return the values as text: `pulumi config set` makes numbers and booleans of some."""
-    texts = {name: scalars.format_scalar(value) for name, value in variables.items()}
-    return interpolation.Variables(texts)
 
 
 def list_published_ports(models: Mapping[str, compose.StackSpec]) -> list[int]:

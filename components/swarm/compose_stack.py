@@ -1,6 +1,5 @@
 """A compose file on a swarm: its images, networks, configs, secrets and services."""
 
-import base64
 import dataclasses
 import fnmatch
 import graphlib
@@ -15,7 +14,7 @@ from azure_swarm import compose, failures
 from azure_swarm.components import inputs, validators
 from azure_swarm.components.azure import names
 from azure_swarm.components.registry import container_image, copied_image
-from azure_swarm.components.swarm import storage, swarm_cluster
+from azure_swarm.components.swarm import secret_values, storage, swarm_cluster
 from azure_swarm.engine_api import comparison, disk
 from azure_swarm.engine_api import names as engine_names
 from azure_swarm.providers.swarm import sdk
@@ -94,7 +93,7 @@ class ComposeStackArgs(ServiceInputs, ImageInputs):
 def read_compose_files(
     name: str,
     files: Sequence[str],
-    environment: Mapping[str, str] | None = None,
+    environment: secret_values.Variables | None = None,
     *,
     allow_outside: bool = False,
     engine: int | None = None,
@@ -102,8 +101,8 @@ def read_compose_files(
     """Read compose files, merged as `docker stack deploy -c` merges them.
 
     `${NAME}` stands for the value in `environment`, by default nothing: a preview must
-    not depend on who runs it. Paths start in the folder of the first file, and stay
-    there unless `allow_outside`.
+    not depend on who runs it. A value may be a Pulumi secret or another output. Paths
+    start in the folder of the first file, and stay there unless `allow_outside`.
 
     With the major version of the hosts' engine, keys that it would ignore are left out,
     with a warning. Raise a `ComponentError` that names file and key.
@@ -111,7 +110,8 @@ def read_compose_files(
     Services with swarm-cronjob's labels stay as they are written: only the applications
     of a `Cluster` are started by its managers.
     """
-    project = load_project(name, files, environment, allow_outside=allow_outside)
+    variables = secret_values.make_environment(environment or {})
+    project = load_project(name, files, variables, allow_outside=allow_outside)
     project.has_cronjob = True
     return convert_project(project, engine)
 
@@ -325,13 +325,14 @@ class ComposeStack(pulumi.ComponentResource):
                 "name": spec["Name"],
                 "spec": _without_name(spec),
             }
-            network = sdk.Network(self._make_name(key), network_args, on_managers)
+            hidden, options = self._hide_secrets(network_args, on_managers)
+            network = sdk.Network(self._make_name(key), hidden, options)
             self.ids[f"net:{spec['Name']}"] = network.network_id
 
         for key, spec in model.configs.items():
             config_args: sdk.ConfigArgs = {
                 "name": spec["Name"],
-                "data": spec["Data"],
+                "data": secret_values.fill_data(spec["Data"], model.outputs),
                 "labels": dict(spec["Labels"]),
                 "templating": spec.get("Templating"),
             }
@@ -342,10 +343,9 @@ class ComposeStack(pulumi.ComponentResource):
         for key, spec in model.secrets.items():
             value = args.get("secrets", {}).get(key)
             if value is None:
-                data = spec["Data"]
+                data = secret_values.fill_data(spec["Data"], model.outputs)
             else:
-                text: pulumi.Output[str] = pulumi.Output.from_input(value)
-                data = text.apply(lambda text: base64.b64encode(text.encode()).decode())
+                data = secret_values.encode(value)
             secret_args: sdk.SecretArgs = {
                 "name": spec["Name"],
                 "data": data,
@@ -353,7 +353,8 @@ class ComposeStack(pulumi.ComponentResource):
                 "templating": spec.get("Templating"),
                 "driver": spec.get("Driver"),
             }
-            secret = sdk.Secret(self._make_name(key), secret_args, on_managers)
+            hidden, options = self._hide_secrets(secret_args, on_managers)
+            secret = sdk.Secret(self._make_name(key), hidden, options)
             self.ids[f"secret:{spec['Name']}"] = secret.secret_id
             self.object_names[f"secret:{spec['Name']}"] = secret.object_name
 
@@ -385,6 +386,20 @@ class ComposeStack(pulumi.ComponentResource):
             depends_on=depends_on,
             deleted_with=self._cluster.deleted_with,
         )
+
+    def _hide_secrets(
+        self,
+        args: Mapping[str, Any],
+        options: pulumi.ResourceOptions,
+    ) -> tuple[Any, pulumi.ResourceOptions]:
+        """Return the inputs and options of a resource that keep its secret texts secret."""
+        keys = secret_values.list_secret_inputs(args)
+        if not keys:
+            return args, options
+        # If a value only becomes secret, there is no update, and so no new output.
+        secret = pulumi.ResourceOptions(additional_secret_outputs=keys)
+        hidden = secret_values.hide(args, self._args["model"].outputs)
+        return hidden, options.merge(secret)
 
     def _create_images(self) -> dict[str, _Image]:
         """Copy the images that another cluster has built, and build the others."""
@@ -501,7 +516,8 @@ class ComposeStack(pulumi.ComponentResource):
         nodes = self._cluster.list_needed(spec)
         parts = pulumi.Output.all(nodes, needed, failures.list_succeeded(earlier))
         depends_on = parts.apply(lambda lists: [*itertools.chain(*lists)])
-        self.services[service] = sdk.Service(name, args, self._make_options(depends_on))
+        hidden, options = self._hide_secrets(args, self._make_options(depends_on))
+        self.services[service] = sdk.Service(name, hidden, options)
 
     def _mirror_image(self, name: str, image: str) -> copied_image.CopiedImage | None:
         """Copy an image of another registry into the private one, if a pattern asks for it."""

@@ -24,6 +24,7 @@ from azure_swarm.providers.kit.resource import (
     ResourceType,
     check_table,
 )
+from azure_swarm.providers.kit.secrecy import Secrecy
 from azure_swarm.values import (
     UNKNOWN,
     Change,
@@ -211,7 +212,7 @@ class Provider(experimental.Provider):
     async def configure(self, request: Any) -> Any:
         self._plugin.configure(wire.to_plain_map(request.args))
         return experimental.ConfigureResponse(
-            accept_secrets=False,
+            accept_secrets=True,
             supports_preview=True,
             accept_resources=False,
             accept_outputs=False,
@@ -234,7 +235,7 @@ class Provider(experimental.Provider):
             for failure in checked.failures
         ]
         return experimental.CheckResponse(
-            inputs=wire.to_wire_map(checked.inputs),
+            inputs=wire.to_wire_map(Secrecy(request.new_inputs).mark(checked.inputs)),
             failures=failures,
         )
 
@@ -249,7 +250,7 @@ class Provider(experimental.Provider):
                 self._plugin.remember(state)
             self._is_compared = True
             changes = changed_paths(state, self._wanted_config or inputs)
-            return _make_diff(changes, request.ignore_changes, deletes_first=False)
+            return _make_diff(changes, request, deletes_first=False)
 
         type_ = self._find_type(request)
         # An output may have the name of an input, and another value. Compare with the
@@ -267,11 +268,7 @@ class Provider(experimental.Provider):
         if any(change.replace for change in drift.values()):
             # A resource that is gone need not be deleted first.
             deletes_first = False
-        answer = _make_diff(
-            changes | drift,
-            request.ignore_changes,
-            deletes_first=deletes_first,
-        )
+        answer = _make_diff(changes | drift, request, deletes_first=deletes_first)
         # A refresh also compares resources that the program no longer declares.
         if request.urn in self._declared and not answer.replaces:
             self._claim(request, request.resource_id)
@@ -280,22 +277,26 @@ class Provider(experimental.Provider):
     async def create(self, request: Any) -> Any:
         type_ = self._find_type(request)
         inputs = wire.to_plain_map(request.properties)
+        secrecy = Secrecy(request.properties)
+        context = dataclasses.replace(
+            self._make_context(request, request.timeout),
+            secrets=secrecy.texts,
+        )
         resource_id = ""
         if request.preview:
-            outputs = await type_.preview_create(self._make_context(request), inputs)
+            outputs = await type_.preview_create(context, inputs)
         else:
-            context = self._make_context(request, request.timeout)
             try:
                 created = await type_.create(context, inputs)
             except InitializationFailed as error:
                 self._claim(request, error.resource_id)
-                raise _add_state(error, type_, inputs) from error
+                raise _add_state(error, type_, inputs, secrecy) from error
             self._claim(request, created.id)
             resource_id = created.id
             outputs = created.outputs
         return experimental.CreateResponse(
             resource_id=resource_id,
-            properties=_wire_state(type_, inputs | outputs),
+            properties=_wire_state(type_, secrecy.mark(inputs | outputs)),
         )
 
     async def read(self, request: Any) -> Any:
@@ -305,25 +306,36 @@ class Provider(experimental.Provider):
             self._make_context(request),
             inputs=wire.to_plain_map(request.inputs),
         )
+        of_inputs = Secrecy(request.inputs)
+        of_state = Secrecy(request.properties)
         try:
             observed = await _read(type_, context, request.resource_id, state)
         except InitializationFailed as error:
-            raise _add_state(error, type_, error.inputs or {}) from error
+            found = error.inputs or {}
+            failure = _add_state(error, type_, found, of_state)
+            failure.inputs = of_inputs.mark(found)
+            raise failure from error
         if observed is None:
             return experimental.ReadResponse(resource_id="")
+
+        inputs = of_inputs.mark(observed.inputs)
         return experimental.ReadResponse(
             resource_id=observed.id,
-            properties=_wire_state(type_, observed.inputs | observed.state),
-            inputs=wire.to_wire_map(observed.inputs, _list_secrets(type_.inputs)),
+            properties=_wire_state(
+                type_, of_state.mark(observed.inputs | observed.state)
+            ),
+            inputs=wire.to_wire_map(inputs, _list_secrets(type_.inputs)),
         )
 
     async def update(self, request: Any) -> Any:
         type_ = self._find_type(request)
         state = wire.to_plain_map(request.olds)
         inputs = wire.to_plain_map(request.news)
+        secrecy = Secrecy(request.news)
         context = dataclasses.replace(
             self._make_context(request, request.timeout),
             inputs=wire.get_old_inputs(request.olds),
+            secrets=secrecy.texts,
         )
         if request.preview:
             outputs = await type_.preview_update(context, state, inputs)
@@ -336,8 +348,8 @@ class Provider(experimental.Provider):
                     inputs,
                 )
             except InitializationFailed as error:
-                raise _add_state(error, type_, inputs) from error
-        properties = _wire_state(type_, inputs | outputs)
+                raise _add_state(error, type_, inputs, secrecy) from error
+        properties = _wire_state(type_, secrecy.mark(inputs | outputs))
         return experimental.UpdateResponse(properties=properties)
 
     async def delete(self, request: Any) -> None:
@@ -401,23 +413,27 @@ def _add_state(
     error: InitializationFailed,
     type_: ResourceType,
     inputs: Plain,
+    secrecy: Secrecy,
 ) -> InitializationFailed:
     """Return the error with the whole state, which the engine keeps."""
     return InitializationFailed(
         str(error),
         resource_id=error.resource_id,
-        outputs=inputs | error.outputs,
-        inputs=inputs,
+        outputs=secrecy.mark(inputs | error.outputs),
+        inputs=secrecy.mark(inputs),
         secret_keys=_list_secrets(type_.inputs, type_.outputs),
     )
 
 
 def _make_diff(
     changes: Mapping[str, Change],
-    ignored: Sequence[str],
+    request: Any,
     *,
     deletes_first: bool,
 ) -> Any:
+    ignored = request.ignore_changes
+    # Of an output that is secret as a whole, the old input shows the public parts.
+    hidden = {key for key, value in request.old_state.items() if value.is_secret}
     below_ignored = tuple(f"{path}{mark}" for path in ignored for mark in ".[")
     details = {}
     top_keys = set()
@@ -426,8 +442,9 @@ def _make_diff(
         if path in ignored or path.startswith(below_ignored):
             continue
         kind = _KINDS[change.kind, change.replace]
-        details[path] = experimental.PropertyDiff(kind=kind, input_diff=False)
-        top_keys.add(re.split(r"[.\[]", path)[0])
+        top_key = re.split(r"[.\[]", path)[0]
+        details[path] = experimental.PropertyDiff(kind, input_diff=top_key in hidden)
+        top_keys.add(top_key)
         if change.replace:
             replaces.append(path)
 

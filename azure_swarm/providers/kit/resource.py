@@ -13,7 +13,7 @@ KitError
 
 import abc
 import dataclasses
-from collections.abc import Callable, Mapping, Sequence
+from collections.abc import Callable, Collection, Mapping, Sequence
 from typing import Any, ClassVar, Final
 
 from azure_swarm.values import UNKNOWN, Change, changed_paths
@@ -140,6 +140,7 @@ class Context:
       with that id must not be deleted.
     - `former_configs` are the configurations of the providers that resources move here
       from.
+    - `secrets` are the strings in the inputs that are secret by themselves.
     """
 
     name: str
@@ -151,6 +152,7 @@ class Context:
     inputs: Plain = dataclasses.field(default_factory=dict, repr=False)
     is_claimed: Callable[[str], bool] = lambda _resource_id: False
     former_configs: Sequence[Plain] = ()
+    secrets: Collection[str] = dataclasses.field(default=(), repr=False)
 
 
 class ResourceType(abc.ABC):

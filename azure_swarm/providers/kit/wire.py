@@ -2,8 +2,6 @@
 
 As of pulumi 3.272, unknown values arrive as one of seven UUID strings
 (sdk/go/common/resource/plugin/rpc.go), never as `Computed`. Numbers are always floats.
-A provider that does not accept secrets gets them unwrapped, and the engine marks the
-outputs of the same names as secret.
 """
 
 from collections.abc import Iterable, Mapping
@@ -97,6 +95,8 @@ def to_wire(value: Any) -> Any:
     """Return a plain value as a `PropertyValue`."""
     if value is UNKNOWN:
         return PropertyValue(UNKNOWN_STRING)
+    if isinstance(value, Secret):
+        return to_wire(value.value).with_secret(True)
     if value is None or isinstance(value, (bool, str)):
         return PropertyValue(value)
     if isinstance(value, (int, float)):

@@ -494,7 +494,7 @@ class ConfigArgs(TypedDict):
     name: pulumi.Input[str]
     """The name without the hash of the content. A change replaces the resource."""
     data: pulumi.Input[str]
-    """The content in base64. A change replaces the resource."""
+    """The content in base64. Any file may hold a password. Always a secret. A change replaces the resource."""
     labels: NotRequired[pulumi.Input[Mapping[str, Any] | None]]
     """The labels; default none."""
     templating: NotRequired[pulumi.Input[Mapping[str, Any] | None]]
@@ -505,6 +505,7 @@ class Config(base.Resource):
     """A config of the swarm. Its name has a hash of the content and is known in previews."""
 
     token = "swarm:index:Config"
+    secret_inputs = ["data"]
 
     config_id: pulumi.Output[str]
     """The config's id."""

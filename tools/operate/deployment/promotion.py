@@ -141,18 +141,21 @@ def list_built(stack: str) -> list[str]:
     variables = settings["variables"]
     if isinstance(variables, str):
         variables = json.loads(variables)
-    environment = applications.make_environment(variables or {})
+    environment = applications.make_environment(settings_files.decrypt(variables or {}))
     files = settings_files.list_applications(stack, settings_files.ROOT)
 
     built = []
     for name, file in files.items():
-        application = compose_stack.read_compose_files(
+        # Not converted, since the files of secrets need not be here.
+        project = compose_stack.load_project(
             name,
             [file],
             environment,
             allow_outside=allow_outside,
         )
-        built += [f"{name}_{service}" for service in application.model.builds]
+        for service, keys in sorted(project.services.items()):
+            if "build" in keys:
+                built.append(f"{name}_{service}")
     return built
 
 

@@ -1,6 +1,6 @@
 """What an update changes in the spec of a live service, and how to tell people."""
 
-from collections.abc import Mapping, Sequence
+from collections.abc import Collection, Mapping, Sequence
 from typing import Any
 
 from azure_swarm.engine_api import automation, comparison, disk
@@ -95,6 +95,20 @@ def _show(path: str, value: Any) -> str:
     shown = comparison.hide(path, value)
     text = repr(shown) if shown is value else str(shown)
     return text if len(text) <= _LONGEST_VALUE else f"{text[:_LONGEST_VALUE]}..."
+
+
+def list_secret_variables(
+    wanted: Mapping[str, Any],
+    old: Mapping[str, Any],
+    secrets: Collection[str],
+) -> list[str]:
+    """List the names of the secret variables that get a value, which a diff hides too."""
+    entries = wanted[_TEMPLATE].get("ContainerSpec", {}).get("Env")
+    if not isinstance(entries, list):
+        return []
+    present = set(old[_TEMPLATE].get("ContainerSpec", {}).get("Env") or ())
+    changed = [entry for entry in entries if entry in secrets and entry not in present]
+    return [entry.partition("=")[0] for entry in changed]
 
 
 def list_kept_volumes(wanted: Mapping[str, Any], live: Mapping[str, Any]) -> list[str]:

@@ -5,7 +5,7 @@ A limit is for a standstill: the settings of a service decide how long it needs.
 
 import json
 import math
-from collections.abc import Awaitable, Callable, Iterable, Mapping, Sequence
+from collections.abc import Awaitable, Callable, Collection, Iterable, Mapping, Sequence
 
 from azure_swarm.engine_api import ApiObject, automation, platforms
 from azure_swarm.providers import kit
@@ -80,6 +80,7 @@ async def wait_until_complete(
     limit: float = math.inf,
     progress: Callable[[str], None],
     on_tasks: Callable[[Sequence[ApiObject]], Awaitable[None]] | None = None,
+    secrets: Collection[str] = (),
 ) -> None:
     """Wait until every task runs the wanted spec and stays up.
 
@@ -150,7 +151,8 @@ async def wait_until_complete(
         await waiting.wait_for(f"service '{name}' to converge", probe, seconds=limit)
     except (_Failure, waiting.DeadlineReached) as error:
         reason = error if isinstance(error, _Failure) else f"did not converge. {error}"
-        explanation = await explanations.explain(client, failed)
+        quote = await explanations.explain(client, failed)
+        explanation = explanations.hide_secrets(quote, secrets)
         await room.give_back()
         raise kit.ResourceError(f"Service '{name}' {reason}{explanation}") from error
     await room.give_back()

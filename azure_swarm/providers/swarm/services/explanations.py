@@ -4,7 +4,7 @@ import asyncio
 import json
 import re
 import shlex
-from collections.abc import Sequence
+from collections.abc import Collection, Sequence
 
 from azure_swarm.engine_api import ApiObject
 from azure_swarm.providers import kit
@@ -14,7 +14,10 @@ from azure_swarm.providers.swarm.transport.swarm_client import SwarmClient
 _LOG_LINES = 20
 _LONGEST_LINE = 500
 _FRAME_HEADER = 8
+# A shorter value, such as 1 or true, is in many lines by chance.
+_SHORTEST_SECRET = 5
 _EXPLAIN_SECONDS = 20
+_URL_PASSWORD = re.compile(r"://[^/:@]*:([^@]+)@")
 # What a registry says about an image that it does not have.
 _NO_SUCH_IMAGE = re.compile("manifest unknown|not found|no matching manifest")
 # What runc writes into the log in place of a program, since 1.1 and before.
@@ -46,6 +49,23 @@ async def explain(client: SwarmClient, tasks: Sequence[ApiObject]) -> str:
     states = {task["Status"]["State"] for task in tasks}
     advice = _RUNS_ONCE if states == {"complete"} else ""
     return pull_error + (health_check or advice) + log
+
+
+def hide_secrets(quote: str, secrets: Collection[str]) -> str:
+    """Return what a task has printed without the secret texts of its spec.
+
+    Such a text may have the form `NAME=value`, or be several of these with commas.
+    """
+    values = set(secrets)
+    for secret in secrets:
+        for part in (secret, *secret.split(",")):
+            values.add(part.partition("=")[2])
+        values.update(_URL_PASSWORD.findall(secret))
+
+    for value in sorted(values, key=len, reverse=True):
+        if len(value) >= _SHORTEST_SECRET:
+            quote = quote.replace(value, "[secret]")
+    return quote
 
 
 async def is_image_unknown(client: SwarmClient, tasks: Sequence[ApiObject]) -> bool:

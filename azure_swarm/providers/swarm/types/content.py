@@ -45,9 +45,10 @@ class _Content(kit.ResourceType, abc.ABC):
         ),
         "data": kit.Property(
             "string",
-            "The content in base64.",
+            "The content in base64. Any file may hold a password.",
             required=True,
             replaces=True,
+            secret=True,
         ),
         "labels": kit.Property("object", "The labels; default none.", default={}),
         "templating": kit.Property(

@@ -308,6 +308,7 @@ class Service(kit.ResourceType):
                     )
 
         if _has_known_fields(inputs["spec"]):
+            _name_secret_changes(context, state, inputs)
             await self._client.try_read(read)
         return self.predict_update(state, inputs)
 
@@ -463,6 +464,7 @@ class Service(kit.ResourceType):
                 limit=context.timeout or math.inf,
                 progress=context.progress,
                 on_tasks=lambda tasks: ports.free_node(client, moves, tasks),
+                secrets=context.secrets,
             )
         except (kit.ResourceError, asyncio.CancelledError) as error:
             # The swarm has the spec already, so the next `up` must change the service
@@ -656,6 +658,14 @@ def _find_bound(wanted: Plain, live: Plain) -> int | None:
     if allowed is None or replicas is None or allowed.clamp(replicas) == replicas:
         return None
     return allowed.clamp(replicas)
+
+
+def _name_secret_changes(context: kit.Context, state: Plain, inputs: Plain) -> None:
+    spec = inputs["spec"]
+    if changed := changes.list_secret_variables(spec, state["spec"], context.secrets):
+        context.info(
+            f"Service '{inputs['name']}' gets a new secret value for {', '.join(changed)}."
+        )
 
 
 def _warn_of_kept_volumes(

@@ -1,0 +1,111 @@
+"""Pulumi's secrets and outputs in compose files, and what the files keep from previews."""
+
+import base64
+from collections.abc import Callable, Mapping
+from typing import Any
+
+import pulumi
+
+from azure_swarm import compose
+from azure_swarm.components import inputs
+from azure_swarm.compose import interpolation, scalars, secret_texts
+
+Variables = Mapping[str, str | int | pulumi.Output[Any]]
+"""The values of variables by name."""
+
+_Outputs = Mapping[str, pulumi.Input[Any]]
+_SOURCES = ("file", "content", "environment")
+# Swarm reads the texts under these fields as Go templates.
+_TEMPLATES = ("Env", "Mounts")
+
+
+def make_environment(variables: Variables) -> interpolation.Variables:
+    """Return the values as text, with placeholders for secrets and outputs.
+
+    `pulumi config set` makes numbers and booleans of some.
+    """
+    if isinstance(variables, interpolation.Variables):
+        return variables
+    environment = interpolation.Variables()
+    for name, value in variables.items():
+        is_hidden = isinstance(value, inputs.Hidden) and value != ""
+        if is_hidden or isinstance(value, pulumi.Output):
+            environment.outputs[name] = value
+            environment[name] = secret_texts.make_placeholder(name)
+        else:
+            environment[name] = scalars.format_scalar(value)
+    return environment
+
+
+def give_secrets(project: compose.Project, secrets: _Outputs) -> set[str]:
+    """Give a project's secrets values in place of their files. Return the names used.
+
+    `shop_token` is for one application, and `token` for all that have no other.
+    """
+    used = set()
+    for key, declaration in project.secrets.items():
+        names = [name for name in (f"{project.stack}_{key}", key) if name in secrets]
+        if not names or declaration.get("external") or declaration.get("driver"):
+            continue
+        used.add(names[0])
+        # No variable has a dot in its name.
+        name = f"secrets.{key}"
+        project.outputs[name] = secrets[names[0]]
+        kept = {field: declaration[field] for field in declaration.keys() - _SOURCES}
+        project.secrets[key] = {**kept, "content": secret_texts.make_placeholder(name)}
+    return used
+
+
+def hide(value: Any, outputs: _Outputs, quote: Callable[[str], str] = str) -> Any:
+    """Return a spec in which each secret text is a Pulumi secret, without placeholders."""
+    if isinstance(value, dict):
+        return {
+            key: hide(item, outputs, _quote_template if key in _TEMPLATES else quote)
+            for key, item in value.items()
+        }
+    if isinstance(value, list):
+        return [hide(item, outputs, quote) for item in value]
+    if not secret_texts.is_secret(value):
+        return value
+
+    def fill(values: Mapping[str, Any]) -> str:
+        texts = {name: quote(scalars.format_scalar(values[name])) for name in values}
+        return secret_texts.replace_placeholders(str(value), texts.get)
+
+    names = secret_texts.list_placeholders(value)
+    needed = {name: outputs[name] for name in names if name in outputs}
+    known: pulumi.Output[Mapping[str, Any]] = pulumi.Output.from_input(needed)
+    return pulumi.Output.secret(known.apply(fill))
+
+
+def fill_data(data: pulumi.Input[str], outputs: _Outputs) -> pulumi.Input[str]:
+    """Return the data of a config or secret, which is base64, without placeholders."""
+    if not outputs or not isinstance(data, str):
+        return data
+    text = base64.b64decode(data).decode(errors="replace")
+    if outputs.keys().isdisjoint(secret_texts.list_placeholders(text)):
+        return data
+    return encode(hide(text, outputs))
+
+
+def encode(text: pulumi.Input[str]) -> pulumi.Output[str]:
+    """Return a text as the data of a config or secret."""
+    known: pulumi.Output[str] = pulumi.Output.from_input(text)
+    return known.apply(lambda text: base64.b64encode(text.encode()).decode())
+
+
+def list_secret_inputs(args: Mapping[str, Any]) -> list[str]:
+    """List the inputs of a resource that have a secret text."""
+    return [key for key, value in args.items() if _has_secret(value)]
+
+
+def _has_secret(value: object) -> bool:
+    if isinstance(value, dict):
+        return any(map(_has_secret, value.values()))
+    if isinstance(value, list):
+        return any(map(_has_secret, value))
+    return secret_texts.is_secret(value)
+
+
+def _quote_template(text: str) -> str:
+    return text.replace("{{", '{{"{{"}}')
