@@ -5,6 +5,7 @@ Some lists have no order, and absent fields have defaults.
 
 import copy
 import hashlib
+import json
 import re
 from collections.abc import Callable, Iterator, Mapping
 from typing import Any
@@ -97,7 +98,8 @@ KEYED: Mapping[str, Callable[[Any], str]] = {
     "CapabilityDrop": str,
     "Aliases": str,
     "Hosts": str,
-    "GenericResources": repr,
+    # Pulumi hands over the keys of a map in any order.
+    "GenericResources": lambda item: json.dumps(item, sort_keys=True),
 }
 """The lists whose order is irrelevant, and what identifies an item in each."""
 

@@ -56,6 +56,10 @@ UPDATE = ChangeKind.UPDATE
             {"GenericResources": [{"a": 1}, {"b": 2}]},
             {"GenericResources": [{"b": 2}, {"a": 1}]},
         ),
+        (
+            {"GenericResources": [{"a": {"Kind": "gpu", "Value": 1}}]},
+            {"GenericResources": [{"a": {"Value": 1, "Kind": "gpu"}}]},
+        ),
         ({"CapabilityAdd": ["A", "B"]}, {"CapabilityAdd": ["B", "A"]}),
     ],
 )
