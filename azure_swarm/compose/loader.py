@@ -206,7 +206,9 @@ class _Loader:
     def load_project(self, files: list[documents.Document]) -> model.Project:
         """Load the files that the caller has named."""
         is_spec = self._dialect is model.Dialect.SPEC
-        environment = self._add_variables([self._root / ".env"], self._given)
+        given = self._options
+        dotenvs = [self._root / ".env"] if given.dotenv else []
+        environment = self._add_variables(dotenvs, self._given)
         if is_spec:
             built_in = {"COMPOSE_PROJECT_NAME": self._stack}
             environment = interpolation.chain(built_in, environment)
@@ -225,6 +227,7 @@ class _Loader:
             [*self._documents, *files],
             **merged,
         )
+        project.given = given
         if unread := _find_unread(project, files[0].file):
             project.add(unread)
         normalization.apply_profiles(project)

@@ -112,6 +112,8 @@ class Options:
     strict: bool = False
     allow_outside: bool = False
     profiles: frozenset[str] = frozenset()
+    dotenv: bool = True
+    """Whether the `.env` beside the first file is read."""
 
 
 @dataclasses.dataclass
@@ -131,6 +133,8 @@ class Project:
     volumes: Section = dataclasses.field(default_factory=dict)
     secrets: Section = dataclasses.field(default_factory=dict)
     configs: Section = dataclasses.field(default_factory=dict)
+    given: Options = dataclasses.field(init=False, repr=False, compare=False)
+    """The caller's options, without the variables of `.env`."""
     notices: list[Notice] = dataclasses.field(default_factory=list, init=False)
     profiles: set[str] = dataclasses.field(default_factory=set, init=False)
     """The profiles that services have, active or not."""
