@@ -14,7 +14,7 @@ from azure_swarm import compose, failures
 from azure_swarm.components import inputs, validators
 from azure_swarm.components.azure import names
 from azure_swarm.components.registry import container_image, copied_image
-from azure_swarm.components.swarm import secret_values, storage, swarm_cluster
+from azure_swarm.components.swarm import secret_values, storage, swarm_cluster, upgrades
 from azure_swarm.engine_api import comparison, disk
 from azure_swarm.engine_api import names as engine_names
 from azure_swarm.providers.swarm import sdk
@@ -151,6 +151,7 @@ def convert_project(project: compose.Project, engine: int | None) -> ComposeFile
             checks.require(field, port.published, expected)
     order_services(name, model)
     storage.name_volumes(model)
+    model.warnings.extend(upgrades.explain(project, model))
     if engine is not None:
         model.warnings.extend(model.list_too_new(engine))
     examples = {
@@ -370,7 +371,8 @@ class ComposeStack(pulumi.ComponentResource):
             earlier = [self.services[key] for key in others if service in entries]
             self._add_service(service, built_image, needed, earlier)
         self.ports = list_ports(model)
-        self.register_outputs({"services": sorted(self.services)})
+        readings = upgrades.count_readings(model, self.services)
+        self.register_outputs({"services": sorted(self.services), "readings": readings})
 
     def _make_name(self, key: str) -> str:
         """Return a name like those on the swarm.
