@@ -139,7 +139,12 @@ class Project:
             for event in events
             if "resourcePreEvent" in event
         ]
-        return Result("" if done.returncode == 0 else done.stdout + done.stderr, steps)
+        diagnostics = [event.get("diagnosticEvent", {}) for event in events]
+        warnings = [
+            said["message"] for said in diagnostics if said.get("severity") == "warning"
+        ]
+        error = "" if done.returncode == 0 else done.stdout + done.stderr
+        return Result(error, steps, warnings)
 
     def type(self, command: str) -> None:
         """Run a command that a document or a message has."""
@@ -185,6 +190,8 @@ class Result:
     """The output if it failed."""
     steps: Sequence[Mapping[str, Any]]
     """What it did with each resource, as Pulumi's event log has it."""
+    warnings: Sequence[str] = ()
+    """The warnings that it has printed."""
 
     @property
     def changes(self) -> list[str]:

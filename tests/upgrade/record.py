@@ -47,23 +47,25 @@ def main() -> int:
         prog="python -m tests.upgrade.record", description=__doc__
     )
     parser.add_argument("commit", metavar="COMMIT", help="the release")
+    parser.add_argument(
+        "--compose",
+        action="store_true",
+        help="record only what it makes of compose files",
+    )
     parser.add_argument("--here", type=pathlib.Path, help=argparse.SUPPRESS)
     arguments = parser.parse_args()
     if arguments.here:
         _record_environments(arguments.here)
     else:
-        _record_release(arguments.commit)
+        _record_release(arguments.commit, arguments.compose)
     return 0
 
 
-def _record_release(commit: str) -> None:
+def _record_release(commit: str, only_compose: bool) -> None:
     """Run this module in a checkout of the commit, whose own doubles fit its program."""
     name = _run("git", "rev-parse", "--short=7", commit).decode().strip()
     folder = releases.FOLDER / name
     folder.mkdir(parents=True, exist_ok=True)
-    (folder / "files.tar.xz").write_bytes(
-        lzma.compress(_run("git", "archive", name, *_FILES), preset=9)
-    )
     with tempfile.TemporaryDirectory(prefix="release-") as temporary:
         checkout = pathlib.Path(temporary)
         subprocess.run(
@@ -77,14 +79,16 @@ def _record_release(commit: str) -> None:
             checkout / "tests/upgrade",
             dirs_exist_ok=True,
         )
-        command = [
-            str(checkout / ".venv/bin/python"),
-            "-m",
-            "tests.upgrade.record",
-            name,
-            "--here",
-            str(folder),
-        ]
+        python = [str(checkout / ".venv/bin/python"), "-m"]
+        command = [*python, "tests.upgrade.compose_cases", str(folder)]
+        subprocess.run(command, cwd=checkout, check=True)
+        if only_compose:
+            return
+
+        (folder / "files.tar.xz").write_bytes(
+            lzma.compress(_run("git", "archive", name, *_FILES), preset=9)
+        )
+        command = [*python, "tests.upgrade.record", name, "--here", str(folder)]
         subprocess.run(command, cwd=checkout, check=True)
 
 
