@@ -30,6 +30,7 @@ from azure_swarm.compose import (
 
 _Sections = dict[str, model.Section]
 _Chain = tuple[tuple[str, str], ...]
+_Reader = Callable[[pathlib.Path], list[documents.Document]]
 _LONGEST_CHAIN = 100
 _PROFILES = "COMPOSE_PROFILES"
 # Entries of lists and mappings that services may inherit, all together.
@@ -93,14 +94,15 @@ def load_documents(
     stack: str,
     options: model.Options,
     dialect: model.Dialect,
+    read_file: _Reader = documents.read_file,
 ) -> model.Project:
-    """Load files that were already read."""
+    """Load files that were already read. `read_file` reads those that they name."""
     if dialect is model.Dialect.STACK:
         # Docker reads the first document of each file alone.
         files = [file for file in files if file.index == 0]
 
     directory = _find_directory(files[0].file)
-    return _Loader(stack, dialect, directory, options).load_project(files)
+    return _Loader(stack, dialect, directory, options, read_file).load_project(files)
 
 
 def _find_directory(file: pathlib.Path) -> pathlib.Path:
@@ -186,7 +188,9 @@ class _Loader:
         dialect: model.Dialect,
         root: pathlib.Path,
         options: model.Options,
+        read_file: _Reader,
     ) -> None:
+        self._read_file = read_file
         self._options = options
         self._given = options.environment
         # The variables of each `.env`, and the warnings about them.
@@ -526,7 +530,7 @@ class _Loader:
         located = self._locate_file(source, path, file)
         known = [document for document in self._documents if document.file == located]
         if not known:
-            known = documents.read_file(located)
+            known = self._read_file(located)
             self._documents = [*known, *self._documents]
         return known
 
