@@ -21,7 +21,8 @@ reads it. A file passes through the modules in this order:
     versions         finds the keys that need a newer engine
 
 `refusals` and `differences` serve the commands `check` and `diff` of `__main__`, and
-`reference` writes the table of keys in the docs.
+`reference` writes the table of keys in the docs. `readings` lists what earlier releases
+have read differently.
 """
 
 from azure_swarm.compose.conversion import Build, PublishedPort, StackSpec, convert

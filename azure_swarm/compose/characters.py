@@ -49,6 +49,17 @@ def find_pasted(value: str) -> str | None:
     return match[0][-1] if match else None
 
 
+def explain_line(text: str, failed: int) -> str:
+    """Name a suspect character in or before the line that is not YAML; empty if none."""
+    lines = dict(enumerate(text.splitlines(), 1))
+    # The parser often notices a mistake only in the next line.
+    for number in (failed, failed - 1):
+        code, _, _ = lines.get(number, "").partition("#")
+        if suspect := find_suspect(code):
+            return f"; line {number} has {describe(suspect)}"
+    return ""
+
+
 def describe(character: str) -> str:
     """Return the name of a character, for messages."""
     if character in _NAMES:

@@ -5,12 +5,15 @@ An order that does not matter is no difference, nor is a default of the engine.
 
 import dataclasses
 import hashlib
+import posixpath
 from typing import Any
 
 from azure_swarm.compose import conversion, service_specs
 from azure_swarm.engine_api import comparison
 
 _SECTIONS = ("services", "networks", "configs", "secrets", "volumes")
+# Where a container has the files whose targets are relative.
+_FOLDERS = {"Secrets": "/run/secrets", "Configs": "/"}
 
 
 @dataclasses.dataclass(frozen=True)
@@ -71,6 +74,7 @@ def _flatten(section: str, path: str, spec: dict[str, Any]) -> dict[str, Any]:
         labels = dict(spec["Labels"])
         labels.pop(service_specs.IMAGE_LABEL, None)
         spec = comparison.fill_defaults({**spec, "Labels": labels})
+        _shorten_targets(spec["TaskTemplate"]["ContainerSpec"])
     if "Data" in spec:
         digest = hashlib.sha256(spec["Data"].encode()).hexdigest()[:10]
         data = _Hidden(digest) if section == "secrets" else f"sha256:{digest}"
@@ -85,6 +89,16 @@ def _flatten(section: str, path: str, spec: dict[str, Any]) -> dict[str, Any]:
         elif not comparison.is_empty(value):
             values[key] = value
     return values
+
+
+def _shorten_targets(container: dict[str, Any]) -> None:
+    """Give each file of a secret or config one spelling."""
+    for field, folder in _FOLDERS.items():
+        for reference in container.get(field, ()):
+            if file := reference.get("File"):
+                path = posixpath.normpath(posixpath.join(folder, file["Name"]))
+                parent, name = posixpath.split(path)
+                file["Name"] = name if parent == folder else path
 
 
 def _show(value: Any) -> str:

@@ -214,13 +214,7 @@ def _explain(
         found = characters.describe(line[mark.column])
         problem = f"a value that starts with {found} must be in quotes"
     else:
-        # The parser often notices a mistake only in the next line.
-        for number in (failed, failed - 1):
-            code, _, _ = lines.get(number, "").partition("#")
-            if suspect := characters.find_suspect(code):
-                found = characters.describe(suspect)
-                problem = f"{problem}; line {number} has {found}"
-                break
+        problem = f"{problem}{characters.explain_line(text, failed)}"
     return errors.FileError(file, f"not YAML: {problem}.", failed)
 
 

@@ -196,7 +196,8 @@ def _check_container(service: dict[str, Any]) -> Refusals:
         if not template or "{{" not in template:
             continue
         if fault := _find_fault(template):
-            yield path, f"is a template of the swarm, and {fault}."
+            advice = 'for the braces themselves, write {{"{{"}}'
+            yield path, f"is a template of the swarm, and {fault}; {advice}."
 
 
 def _find_fault(template: str) -> str:

@@ -146,6 +146,9 @@ def _count_devices(
         if request.get("device_ids"):
             # A swarm cannot choose devices by their ids, so only their number counts.
             count = len(request["device_ids"])
+            if "count" in request:
+                reason = f"the number of device_ids counts, which is {count}"
+                project.ignore((*path, index, "count"), reason)
         if count == "all" or count < 0:
             text = (
                 "must be a number, since a swarm cannot assign all devices of a node."

@@ -15,7 +15,7 @@ import re
 from collections.abc import Callable, Iterator, Mapping, Sequence
 from typing import Any
 
-from azure_swarm.compose import errors, scalars, secret_texts, short_syntax
+from azure_swarm.compose import characters, errors, scalars, secret_texts, short_syntax
 
 Reader = Callable[[Any], Any]
 
@@ -108,10 +108,15 @@ class Table:
         return self.finish(fields)
 
     def _suggest(self, name: str) -> str:
-        """Return a hint at the most similar key.
+        """Return a hint at a pasted character, or else at the most similar key.
 
         Keys one level deeper count too, since the file may have one a level too high.
         """
+        if suspect := characters.find_suspect(name):
+            return (
+                f", since it has {characters.describe(suspect)}; type the line again."
+            )
+
         # Imported here because only a refusal needs it.
         import difflib
 

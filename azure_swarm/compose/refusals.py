@@ -77,6 +77,8 @@ class _Search:
     ) -> None:
         self.warnings: list[model.Notice] = []
         self._files = [_PrunedFile(document) for document in files]
+        # `_files` also gets those that are included or extended.
+        self._named = [file.document for file in self._files]
         self._stack = stack
         self._options = options
         self._dialect = dialect
@@ -91,12 +93,12 @@ class _Search:
         refusals: dict[str, errors.ComposeError] = {}
         for _ in range(_MAXIMUM_REFUSALS):
             try:
-                files = [file.document for file in self._files]
                 project = loader.load_documents(
-                    files,
+                    self._named,
                     self._stack,
                     self._options,
                     self._dialect,
+                    self._read_file,
                 )
                 local_files.attach(project)
                 self.warnings = conversion.convert(project).warnings
@@ -116,6 +118,12 @@ class _Search:
                 if not self._remove(file, error.path):
                     break
         return list(refusals.values())
+
+    def _read_file(self, path: pathlib.Path) -> list[documents.Document]:
+        """Return the documents of a file that another names, without what was refused."""
+        if all(file.document.file != path for file in self._files):
+            self._files += map(_PrunedFile, documents.read_file(path))
+        return [file.document for file in self._files if file.document.file == path]
 
     def _remove(self, file: "_PrunedFile", path: errors.Path) -> bool:
         """Remove what was refused; return whether there was anything to remove."""

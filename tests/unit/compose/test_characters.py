@@ -99,7 +99,14 @@ def test_another_encoding_is_refused_with_the_line(tmp_path):
         (
             "image",
             "image\u200b",
-            "3: services.a.'image\\u200b' is not a key of a service; did you mean image?",
+            "3: services.a.'image\\u200b' is not a key of a service, "
+            f"since it has {_NO_WIDTH}; type the line again.",
+        ),
+        (
+            "      B",
+            "\xa0\xa0 B",
+            "6: '\\xa0\\xa0 B' is not a key of a compose file, "
+            f"since it has {_SPACE}; type the line again.",
         ),
         (
             "A:",

@@ -329,6 +329,23 @@ def test_diff_hides_the_data_of_secrets(files):
     ]
 
 
+@pytest.mark.parametrize(
+    ("section", "old", "new", "status"),
+    [
+        ("secrets", "key", "/run/secrets/key", 0),
+        ("configs", "etc/key", "/etc/key", 0),
+        ("secrets", "key", "/key", 1),
+    ],
+)
+def test_diff_compares_targets_by_their_file(files, section, old, new, status):
+    for name, target in (("old.yaml", old), ("new.yaml", new)):
+        service = {"image": "x", section: [{"source": "key", "target": target}]}
+        document = {"services": {"a": service}, section: {"key": {"external": True}}}
+        (files / name).write_text(json.dumps(document))
+
+    assert _run(files, "diff", "old.yaml", "new.yaml").returncode == status
+
+
 def test_diff_refuses_with_status_2(files):
     assert _run(files, "diff", "a.yaml", "bad.yaml").returncode == 2
 

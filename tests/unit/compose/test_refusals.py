@@ -150,3 +150,41 @@ def test_references_to_a_refused_name_are_not_refused(tmp_path, texts, key):
     refused = refusals.find_refusals(files, "st", model.Options({}), None)
 
     assert [refusal.path for refusal in refused] == [(key, "a.b")]
+
+
+@pytest.mark.parametrize(
+    "text",
+    [
+        "include: [{path: [a.yaml, b.yaml]}]",
+        "include: [a.yaml, b.yaml]",
+        "services: {c: {extends: {file: a.yaml, service: a}}, "
+        "d: {extends: {file: b.yaml, service: b}}}",
+    ],
+)
+def test_all_refusals_in_other_files_are_listed(tmp_path, text):
+    (tmp_path / "a.yaml").write_text("services: {a: {image: x, user: 1, tty: 2}}")
+    (tmp_path / "b.yaml").write_text("services: {b: {image: x, init: 3}}")
+
+    assert [refusal.partition(" must")[0] for refusal in _find(tmp_path, text)] == [
+        "a.yaml:1: services.a.user",
+        "a.yaml:1: services.a.tty",
+        "b.yaml:1: services.b.init",
+    ]
+
+
+def test_the_advice_for_braces_is_accepted(tmp_path):
+    text = "services: {a: {image: x, environment: {A: 'rows.%s .Suffix }}'}}}"
+
+    [refusal] = _find(tmp_path, text % "{{")
+    advice = refusal.rpartition("write ")[2].removesuffix(".")
+
+    assert _find(tmp_path, text % advice) == []
+
+
+def test_a_count_beside_device_ids_has_no_effect(tmp_path):
+    text = "services: {a: {image: x, gpus: [{count: 3, device_ids: ['0']}]}}"
+
+    assert _find(tmp_path, text, strict=True) == [
+        "0.yaml:1: services.a.gpus[0].count has no effect: "
+        "the number of device_ids counts, which is 1."
+    ]
