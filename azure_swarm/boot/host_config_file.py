@@ -17,6 +17,7 @@ import yaml
 
 from azure_swarm import user_files
 from azure_swarm.boot import automation, cloud_config, host_config, software
+from azure_swarm.compose import characters
 
 MOST_BYTES = 32_000
 """The user's share of Azure's 65,535. It is fixed, so that no other setting shrinks it."""
@@ -145,6 +146,9 @@ def _load(file: pathlib.Path) -> Any:
     except yaml.MarkedYAMLError as error:
         line = error.problem_mark.line + 1 if error.problem_mark else 1
         found = f"a mistake in line {line} or before it"
+        found += characters.explain_line(text, line)
+        if error.problem_mark and text.startswith("\t", error.problem_mark.index):
+            found = f"a tab in line {line}, where YAML needs spaces"
         raise _refuse("the file", "one YAML document", found) from error
     except (yaml.YAMLError, ValueError, RecursionError) as error:
         raise _refuse("the file", "YAML in UTF-8", "other data") from error
@@ -161,6 +165,12 @@ def _read_document(document: Any, is_debian: bool) -> host_config.HostConfig:
         if document.get(key) in (None, []):
             document.pop(key, None)
         _require_type(key, document.get(key, []), list)
+    for key in ("bootcmd", "runcmd"):
+        for index, command in enumerate(document.get(key, ())):
+            # Newer versions of cloud-init skip an empty entry.
+            if not isinstance(command, str | list | None):
+                expected = "a string or a list, so put the command in quotes"
+                raise _refuse(f"{key}[{index}]", expected, _name_type(command))
     users = document.get("users", ["default"])
     if not isinstance(users, list) or "default" not in users:
         expected = "a list with 'default', the user that we log in as"
@@ -216,7 +226,7 @@ def _check_key(key: str, is_debian: bool) -> None:
     elif key not in KEYS.split():
         similar = difflib.get_close_matches(key, KEYS.split(), n=1) or ["runcmd"]
         expected = f"one of cloud-init's, such as {similar[0]}"
-        raise _refuse("each key", expected, repr(key))
+        raise _refuse("each key", expected, _show_key(key))
 
 
 def _read_package(place: str, package: Any) -> str:
@@ -249,7 +259,7 @@ def _read_entry(place: str, entry: Any) -> dict[str, Any]:
     for key, value in file.items():
         if key not in _FILE_TYPES:
             expected = f"one of {', '.join(_FILE_TYPES)}"
-            raise _refuse(f"each key of {place}", expected, repr(key))
+            raise _refuse(f"each key of {place}", expected, _show_key(key))
         _require_type(f"{place}.{key}", value, _FILE_TYPES[key])
     file["path"] = _read_path(f"{place}.path", file["path"])
 
@@ -329,8 +339,17 @@ def _read_daemon(place: str, file: dict[str, Any]) -> dict[str, Any]:
 
 def _require_type(place: str, value: object, kind: type) -> None:
     if not isinstance(value, kind):
-        found = _TYPE_NAMES.get(type(value), "an unquoted number")
-        raise _refuse(place, _TYPE_NAMES[kind], found)
+        raise _refuse(place, _TYPE_NAMES[kind], _name_type(value))
+
+
+def _name_type(value: object) -> str:
+    return _TYPE_NAMES.get(type(value), "an unquoted number")
+
+
+def _show_key(key: object) -> str:
+    """Return an unknown key for a message, or the pasted character that it has."""
+    suspect = characters.find_suspect(str(key))
+    return f"one with {characters.describe(suspect)}" if suspect else repr(key)
 
 
 def _refuse(place: str, expected: str, found: str) -> FileError:
