@@ -1,6 +1,6 @@
 """Decides who starts the services with a schedule: the managers, or swarm-cronjob."""
 
-from collections.abc import Mapping, Sequence
+from collections.abc import Iterator, Mapping, Sequence
 
 import pulumi
 
@@ -9,6 +9,7 @@ from azure_swarm.components import inputs, last_update
 from azure_swarm.engine_api import ApiObject, automation
 
 _SERVICE = "swarm:index:Service"
+_SOFTWARE = "swarm:index:HostSoftware"
 
 
 def has_cronjob(projects: Sequence[compose.Project]) -> bool:
@@ -54,6 +55,31 @@ def explain_cronjob(
             "to swarm-cronjob so far. To hand them over, remove swarm-cronjob if it "
             "runs, and write 'mode: replicated-job' and 'replicas: 0' under deploy."
         )
+
+
+def list_unstarted(
+    project: compose.Project,
+    model: compose.StackSpec,
+) -> Iterator[compose.Notice]:
+    """List the warnings about labels that nobody follows outside a `Cluster`."""
+    cronjob = compose.runs_cronjob(project)
+    managers = False
+    for kind, state in last_update.read_resources():
+        cronjob |= kind == _SERVICE and automation.runs_cronjob(state.get("spec", {}))
+        managers |= kind == _SOFTWARE and bool(state.get("automation"))
+
+    advice = "deploy it as an application of an Environment or a Cluster"
+    for name, spec in model.services.items():
+        if automation.needs_managers(spec) and not managers:
+            is_job = automation.awaits_schedule(spec)
+            never = "runs by its schedule" if is_job else "scales by its cpu-target"
+            reason = f"never {never} unless the managers have automation; {advice}"
+        elif _is_left_to_cronjob(spec) and not cronjob:
+            reason = f"never runs by its schedule unless swarm-cronjob runs; {advice}"
+        else:
+            continue
+        path = ("services", name)
+        yield compose.Notice.at(*project.locate(path), path, reason)
 
 
 def refuse_on_flatcar(models: Mapping[str, compose.StackSpec]) -> None:

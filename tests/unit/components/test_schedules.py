@@ -80,3 +80,48 @@ def test_only_what_never_has_two_tasks_is_on_the_disk(tmp_path, labels, on_disk)
     file = _write(tmp_path, {"labels": labels}, volumes=["data:/data"])
 
     assert _read(file).on_disk == on_disk
+
+
+_JOB = {"mode": "replicated-job", "replicas": 0, "labels": _NIGHTLY}
+_SCALED = {
+    "labels": _RANGE | {"azure-swarm.cpu-target": "50%"},
+    "resources": {"limits": {"cpus": "1"}},
+}
+_CRONJOB = {"TaskTemplate": {"ContainerSpec": {"Image": "crazymax/swarm-cronjob"}}}
+
+
+@pytest.mark.parametrize(
+    ("deploy", "never", "starter"),
+    [
+        (
+            {"labels": _NIGHTLY},
+            "runs by its schedule unless swarm-cronjob runs",
+            ("swarm:index:Service", {"spec": _CRONJOB}),
+        ),
+        (
+            _JOB,
+            "runs by its schedule unless the managers have automation",
+            ("swarm:index:HostSoftware", {"automation": True}),
+        ),
+        (
+            _SCALED,
+            "scales by its cpu-target unless the managers have automation",
+            ("swarm:index:HostSoftware", {"automation": True}),
+        ),
+    ],
+)
+def test_without_a_cluster_labels_that_nobody_follows_get_a_warning(
+    tmp_path, monkeypatch, deploy, never, starter
+):
+    file = _write(tmp_path, deploy)
+
+    alone = compose_stack.read_compose_files("app", [file]).model
+    in_cluster = _read(file).models["app"]
+    monkeypatch.setattr(last_update, "read_resources", lambda: [starter])
+    started = compose_stack.read_compose_files("app", [file]).model
+
+    assert str(alone.warnings[-1]) == (
+        f"{file}:1: services.it never {never}; "
+        "deploy it as an application of an Environment or a Cluster."
+    )
+    assert in_cluster.warnings == started.warnings == alone.warnings[:-1]
