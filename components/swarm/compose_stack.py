@@ -14,7 +14,13 @@ from azure_swarm import compose, failures
 from azure_swarm.components import inputs, validators
 from azure_swarm.components.azure import names
 from azure_swarm.components.registry import container_image, copied_image
-from azure_swarm.components.swarm import secret_values, storage, swarm_cluster, upgrades
+from azure_swarm.components.swarm import (
+    schedules,
+    secret_values,
+    storage,
+    swarm_cluster,
+    upgrades,
+)
 from azure_swarm.engine_api import comparison, disk
 from azure_swarm.engine_api import names as engine_names
 from azure_swarm.providers.swarm import sdk
@@ -113,7 +119,9 @@ def read_compose_files(
     variables = secret_values.make_environment(environment or {})
     project = load_project(name, files, variables, allow_outside=allow_outside)
     project.has_cronjob = True
-    return convert_project(project, engine)
+    read = convert_project(project, engine)
+    read.model.warnings.extend(schedules.list_unstarted(project, read.model))
+    return read
 
 
 def load_project(
@@ -264,7 +272,10 @@ class ComposeStack(pulumi.ComponentResource):
     images: dict[str, pulumi.Output[str]]
     """The image of every service, with its digest if it was built here."""
     built_images: dict[str, pulumi.Output[str]]
-    """Those that were built, here or for another cluster, by service such as `shop_web`."""
+    """Those that were built, here or for another cluster, by service such as `shop_web`.
+
+    In a component with another name, each is also under that: `prod-shop_web`.
+    """
     ports: list[tuple[str, int]]
     """The published TCP ports, each with the name of its service on the swarm."""
     ids: dict[str, pulumi.Output[str]]
@@ -310,6 +321,8 @@ class ComposeStack(pulumi.ComponentResource):
             model.services[service]["Name"]: image.reference
             for service, image in images.items()
         }
+        for service, image in images.items():
+            self.built_images[self._make_name(service)] = image.reference
 
         networks = args.get("networks", {})
         self.ids = {f"net:{key}": network_id for key, network_id in networks.items()}

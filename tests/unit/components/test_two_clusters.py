@@ -1,5 +1,6 @@
 """Two clusters in one program: their logs, and images that go from one to the other."""
 
+import pulumi
 import pytest
 
 from azure_swarm import testing
@@ -50,6 +51,19 @@ def test_a_diagnostic_setting_that_exists_keeps_its_name(monkeypatch):
         "east-logs-registry-diagnostics",
         "registry-diagnostics",
     ]
+
+
+def test_built_images_name_a_service_with_and_without_the_cluster(create):
+    def program():
+        images = create("prod").applications["shop"].built_images
+        pulumi.export("all", images)
+        pulumi.export("one", images["prod-shop_web"])
+
+    outputs = testing.deploy(program).outputs
+
+    assert outputs["all"] == dict.fromkeys(
+        ["shop_web", "prod-shop_web"], outputs["one"]
+    )
 
 
 def test_one_runs_the_images_of_the_other(create):
