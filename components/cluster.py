@@ -25,7 +25,9 @@ from azure_swarm.components.registry import (
 from azure_swarm.components.swarm import (
     applications,
     compose_stack,
+    exposure,
     forwarding,
+    port_lists,
     schedules,
     swarm_cluster,
     volume_disk,
@@ -35,6 +37,7 @@ from azure_swarm.engine_api import ApiObject, disk, homes
 
 _URLS = {80: "http://{address}", 443: "https://{address}"}
 _LONGEST_NAME = 20
+_SITE_PORTS = (80, 443)
 
 
 class ClusterInputs(swarm_cluster.SwarmInputs, compose_stack.ServiceInputs):
@@ -60,6 +63,10 @@ class ClusterInputs(swarm_cluster.SwarmInputs, compose_stack.ServiceInputs):
     ]
     """The values of the compose files' secrets, in place of their files: `token` for all
     applications, or `shop_token` for one; default none.
+    """
+    public_ports: NotRequired[Sequence[Annotated[str | int, port_lists.check_entry]]]
+    """The published ports that face the internet, such as 80, 53/udp or 40000-40099; all
+    others stay closed. Default auto: those without an address such as 127.0.0.1.
     """
     require_digests: NotRequired[bool]
     """Whether each image that is not built here must be given with its digest; default no."""
@@ -127,7 +134,10 @@ class Cluster:
     network: networks.ClusterNetwork
     """Resource group, virtual network and access."""
     ingress: load_balancers.Ingress | None
-    """The load balancer; None if no application has a port for the internet."""
+    """The load balancer; None if no application has a port for the internet.
+
+    It stays, with its address, if `public_ports` closes the last port.
+    """
     hosts: dict[str, container_host.ContainerHost]
     """The hosts, by their names in the plan."""
     registry: container_image.Registry
@@ -156,6 +166,9 @@ class Cluster:
             self._site_options = args.get("site_options", built_in.SiteOptions())
             given = list(args.get("applications", ()))
             checks.require("applications", given, self._site_options.check_names(given))
+            self._public_ports = args.get("public_ports", [port_lists.AUTO])
+            expected = self._check_site_ports()
+            checks.require("public_ports", list(self._public_ports), expected)
 
         self._prefix = f"{name}-" if name else ""
         self._disk_name = f"{self._prefix}volumes"
@@ -251,24 +264,35 @@ class Cluster:
             self._applications.on_disk or present.find_disk_gib(self._disk_name)
         )
 
+    def _check_site_ports(self) -> str | None:
+        """Return what `public_ports` must be, if it closes a port that the sites need."""
+        if not self._site_options.sites or port_lists.AUTO in self._public_ports:
+            return None
+        named = port_lists.read_list(self._public_ports)
+        if named >= port_lists.read_list(_SITE_PORTS):
+            return None
+        return "a list with 80 and 443, which sites and their certificates need"
+
     def _plan_forwarding(self) -> forwarding.Forwarding:
         """Decide what the load balancer forwards, and tell what the files do not show."""
-        hosts = volume_disk.label_host(self._plan)
-        name = f"{self._prefix}edge"
-        kept = load_balancers.list_open_tcp_ports(name, self._applications.ports)
-        planned = forwarding.make_forwarding(self._applications.models, hosts, kept)
-        for note in planned.notes:
-            pulumi.info(note)
-        for warning in planned.warnings:
-            pulumi.warn(warning)
+        models = self._applications.models
+        before = present.list_forwarded_ports(f"{self._prefix}edge-lb")
+        entries = list(self._public_ports)
+        if self._site_options.sites:
+            entries += _SITE_PORTS
+        planned = forwarding.make_forwarding(
+            models,
+            volume_disk.label_host(self._plan),
+            [number for protocol, number in before if protocol == "tcp"],
+            entries,
+            present.list_held_udp_ports(f"{self._prefix}net", self.specs, before),
+        )
 
-        for service, ports in planned.udp_ports.items():
-            if new := load_balancers.list_new_udp_ports(name, ports):
-                pulumi.warn(
-                    f"This update opens UDP {forwarding.name_ports(new)} of {service} "
-                    "to the whole internet. A port stays closed if it has an address, "
-                    "as in '127.0.0.1:514:514/udp'."
-                )
+        exposed = exposure.Exposure(models, planned, entries, before)
+        for note in (*planned.notes, *exposed.list_notes()):
+            pulumi.info(note)
+        for warning in (*planned.warnings, *exposed.list_warnings()):
+            pulumi.warn(warning)
         return planned
 
     def _plan_automation(self) -> bool:
@@ -326,6 +350,7 @@ class Cluster:
             "host_options": self._host_options,
             "open_ports": ports,
             "open_udp_ports": udp_ports,
+            "held_udp_ports": self._forwarding.held_udp_ports,
             "inside_ports": inside_ports,
             "protect": self._protect,
         }
@@ -334,7 +359,11 @@ class Cluster:
         return networks.ClusterNetwork(f"{self._prefix}net", args, self._opts)
 
     def _create_ingress(self) -> load_balancers.Ingress | None:
-        if not self._forwarding.tcp_ports and not self.network.open_udp_ports:
+        name = f"{self._prefix}edge"
+        is_idle = not self._forwarding.tcp_ports and not self.network.open_udp_ports
+        # Closing ports must not cost the address, which DNS has and `protect` guards.
+        is_listed = port_lists.AUTO not in self._public_ports
+        if is_idle and not (is_listed and present.has_balancer(f"{name}-lb")):
             return None
         args: load_balancers.IngressArgs = {
             "network": self.network,
@@ -343,9 +372,10 @@ class Cluster:
             "udp_probes": self._forwarding.udp_probes,
             "zones": self._args.get("zones", ()),
             "ready_paths": self._applications.ready_paths,
+            "idle": is_idle,
             "protect": self._protect,
         }
-        return load_balancers.Ingress(f"{self._prefix}edge", args, self._opts)
+        return load_balancers.Ingress(name, args, self._opts)
 
     def _create_hosts(self) -> dict[str, container_host.ContainerHost]:
         # To spread the hosts over racks, each role has an availability set.

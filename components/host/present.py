@@ -6,7 +6,8 @@ What a host boots with differs between releases. Running hosts get it in place (
 """
 
 import dataclasses
-from collections.abc import Iterator, Mapping
+import re
+from collections.abc import Collection, Iterable, Iterator, Mapping
 from typing import Any
 
 from azure_swarm.boot import host_names
@@ -15,9 +16,12 @@ from azure_swarm.components import last_update
 _BALANCER = "azure-native:network:LoadBalancer"
 _DISK = "azure-native:compute:Disk"
 _MACHINE = "azure-native:compute:VirtualMachine"
+_NETWORK = "azure-swarm:components:ClusterNetwork"
 _READY = "swarm:index:HostReady"
+_SECURITY_GROUP = "azure-native:network:NetworkSecurityGroup"
 _SERVICE = "swarm:index:Service"
 _SOFTWARE = "swarm:index:HostSoftware"
+_OUR_RULE = re.compile(r"(tcp|udp)-([0-9]+)")
 
 
 @dataclasses.dataclass(frozen=True)
@@ -78,3 +82,38 @@ def list_balancing_rules(name: str) -> list[str]:
     for balancer in last_update.find_states(_BALANCER, name):
         return [rule["name"] for rule in balancer.get("loadBalancingRules") or ()]
     return []
+
+
+def has_balancer(name: str) -> bool:
+    """True if a load balancer exists."""
+    return bool(last_update.find_states(_BALANCER, name))
+
+
+def list_forwarded_ports(name: str) -> list[tuple[str, int]]:
+    """List protocol and number of the ports that a load balancer forwards by our rules."""
+    matches = map(_OUR_RULE.fullmatch, list_balancing_rules(name))
+    return [(match[1], int(match[2])) for match in matches if match]
+
+
+def list_held_udp_ports(
+    network: str,
+    specs: Iterable[Mapping[str, Any]],
+    forwarded: Collection[tuple[str, int]],
+) -> set[int]:
+    """List the UDP ports that have been closed since a release which opened none.
+
+    The network keeps this list. If it is older than that, they are the ports that these
+    services publish already, and that are not forwarded.
+    """
+    for state in last_update.find_states(_NETWORK, network):
+        return set(map(int, state["heldUdpPorts"]))
+    if not last_update.find_states(_SECURITY_GROUP, f"{network}-nsg"):
+        return set()
+
+    published = set()
+    for spec in specs:
+        for running in list_specs(spec["Name"]):
+            for port in (running.get("EndpointSpec") or {}).get("Ports") or ():
+                if port.get("Protocol") == "udp":
+                    published.add(int(port.get("PublishedPort", 0)))
+    return {number for number in published if ("udp", number) not in forwarded}

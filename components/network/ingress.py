@@ -50,6 +50,8 @@ class IngressArgs(TypedDict):
     """The zones of the public address, fixed when it is created; default none."""
     private_address: NotRequired[str]
     """A free address in the hosts' subnet, for clients in the network; default a public address."""
+    idle: NotRequired[bool]
+    """Whether it may have no port at all, and only keep its address; default no."""
     protect: NotRequired[bool]
     """Whether the public address is protected from deletion, since nobody gets the same
     one again; default no.
@@ -170,9 +172,9 @@ def list_new_udp_ports(name: str, ports: Sequence[int]) -> list[int]:
 def _check_ports(checks: inputs.Checks, args: IngressArgs) -> None:
     """Require at least one port, and that the network lets all of them in."""
     udp_ports = args.get("udp_ports", ())
-    if not udp_ports:
+    if not udp_ports and not args.get("idle"):
         checks.require("ports", args["ports"], validators.not_empty(args["ports"]))
-    elif "private_address" in args:
+    if udp_ports and "private_address" in args:
         checks.require("udp_ports", udp_ports, "absent if there is a private_address")
 
     tcp_kind = "inside_ports" if "private_address" in args else "open_ports"

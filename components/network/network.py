@@ -36,6 +36,8 @@ class ClusterNetworkArgs(TypedDict):
     """TCP ports that clients on the internet may reach through the load balancer; default none."""
     open_udp_ports: NotRequired[Sequence[Annotated[int, validators.published_port]]]
     """UDP ports that clients on the internet may reach through the load balancer; default none."""
+    held_udp_ports: NotRequired[Sequence[int]]
+    """Published UDP ports that the next update is to leave closed, too; default none."""
     inside_ports: NotRequired[Sequence[Annotated[int, validators.published_port]]]
     """TCP ports that hosts may reach on each other, beside those of the swarm; default none."""
     refusal: NotRequired[inputs.InputError]
@@ -147,6 +149,8 @@ class ClusterNetwork(pulumi.ComponentResource):
                 "resourceGroupName": self._group.name,
                 "jumpHost": self.access.jump_host or "",
                 "wrong": wrong,
+                "name": name,
+                "heldUdpPorts": list(args.get("held_udp_ports", ())),
                 **fixed_facts,
             }
         )

@@ -1,17 +1,16 @@
 """Which hosts and ports get the load balancer's traffic, and what it cannot reach. Pure."""
 
 import dataclasses
-import ipaddress
 from collections.abc import Collection, Iterator, Mapping, Sequence
 
 from azure_swarm import compose
+from azure_swarm.components import inputs
 from azure_swarm.components.host import plans
-from azure_swarm.components.swarm import placement
+from azure_swarm.components.swarm import placement, port_lists
+from azure_swarm.compose.conversion import name_ports
 
 # Each port takes one rule, and Azure allows no more for a network interface.
 _MOST_RULES = 300
-_MOST_NUMBERS = 8
-_EVERY_ADDRESS = ("", "0.0.0.0", "::")
 
 
 @dataclasses.dataclass(frozen=True)
@@ -30,6 +29,8 @@ class Forwarding:
     """Why hosts receive traffic although their role does not."""
     warnings: Sequence[str]
     """The published ports that clients may not reach, or reach against the file's will."""
+    held_udp_ports: Sequence[int] = ()
+    """The UDP ports that are closed only because they always were."""
 
 
 @dataclasses.dataclass(frozen=True)
@@ -59,14 +60,34 @@ def make_forwarding(
     models: Mapping[str, compose.StackSpec],
     hosts: Sequence[plans.HostPlan],
     open_ports: Collection[int] = (),
+    public_ports: Sequence[str | int] = (port_lists.AUTO,),
+    closed_udp_ports: Collection[int] = (),
 ) -> Forwarding:
     """Return what the load balancer needs to reach the services on these hosts.
 
-    `open_ports` are the TCP ports that it forwards already. They may have clients, so
-    they stay open whatever their address.
+    It forwards what `public_ports` names. With `auto` there, the files decide about the
+    other ports, with two exceptions. `open_ports` are the TCP ports that it forwards
+    already: they may have clients, so they stay open whatever their address. And
+    `closed_udp_ports` stay closed.
+
+    Raise a `ComponentError` if Azure cannot forward so many TCP ports.
     """
-    publishers = _list_publishers(models, hosts)
-    publishers = [_drop_local_ports(one, open_ports) for one in publishers]
+    named = port_lists.read_list(public_ports)
+    kept = {("tcp", number) for number in open_ports}
+    publishers = []
+    held = set()
+    for publisher in _list_publishers(models, hosts):
+        ports = []
+        for port in publisher.ports:
+            is_wanted = not port.is_local or port.key in kept
+            is_automatic = is_wanted and port_lists.AUTO in public_ports
+            is_held = port.protocol == "udp" and port.published in closed_udp_ports
+            if port.key in named or (is_automatic and not is_held):
+                ports.append(port)
+            elif is_automatic:
+                held.add(port.published)
+        publishers.append(dataclasses.replace(publisher, ports=ports))
+    _refuse_too_many(publishers, open_ports)
     publishers, warnings = _drop_closed_ports(publishers)
 
     role = plans.find_balanced_role(hosts)
@@ -92,13 +113,13 @@ def make_forwarding(
     udp_probes = {}
     for publisher in publishers:
         warnings += _list_unreached(publisher, pool)
-        limited = [port.published for port in publisher.ports if _has_address(port)]
+        unnamed = [port for port in publisher.ports if port.key not in named]
+        limited = [port.published for port in unnamed if port.has_address]
         if limited:
             warnings.append(
                 f"The whole internet reaches TCP {name_ports(limited)} of "
                 f"{publisher.name}, despite the address in the file. To close a port, "
-                "remove it from 'ports' and deploy; it stays closed if you then add it "
-                "with the address 127.0.0.1."
+                "list only the others in the setting publicPorts."
             )
 
         tcp_ports += publisher.list_ports("tcp")
@@ -115,15 +136,8 @@ def make_forwarding(
         udp_probes=udp_probes,
         notes=notes,
         warnings=warnings,
+        held_udp_ports=sorted(held),
     )
-
-
-def name_ports(numbers: Sequence[int]) -> str:
-    """Return ports for a message, such as `port 53` or `ports 80, 443`."""
-    shown = ", ".join(map(str, numbers[:_MOST_NUMBERS]))
-    if len(numbers) > _MOST_NUMBERS:
-        shown += f" and {len(numbers) - _MOST_NUMBERS} more"
-    return f"port {shown}" if len(numbers) == 1 else f"ports {shown}"
 
 
 def _list_publishers(
@@ -142,29 +156,20 @@ def _list_publishers(
     return publishers
 
 
-def _drop_local_ports(publisher: _Publisher, open_ports: Collection[int]) -> _Publisher:
-    """Return a service without the ports that its file keeps from the internet."""
-    ports = []
-    for port in publisher.ports:
-        if port.protocol == "tcp":
-            is_local = _is_loopback(port.host_ip) and port.published not in open_ports
-        else:
-            is_local = _has_address(port)
-        if not is_local:
-            ports.append(port)
-    return dataclasses.replace(publisher, ports=ports)
-
-
-def _has_address(port: compose.PublishedPort) -> bool:
-    return port.host_ip not in _EVERY_ADDRESS
-
-
-def _is_loopback(address: str) -> bool:
-    try:
-        return ipaddress.ip_address(address.strip("[]")).is_loopback
-    except ValueError:
-        # The long form of a port takes any text.
-        return address == "localhost"
+def _refuse_too_many(
+    publishers: Sequence[_Publisher],
+    open_ports: Collection[int],
+) -> None:
+    """Refuse more TCP ports than Azure forwards, unless as many are open already."""
+    counts = {one.name: len(one.list_ports("tcp")) for one in publishers}
+    total = sum(counts.values())
+    if total > max(_MOST_RULES, len(open_ports)):
+        widest = max(counts, key=lambda name: counts[name])
+        raise inputs.ComponentError(
+            f"At most {_MOST_RULES} TCP ports may face the internet, since Azure's load "
+            f"balancer forwards no more; got {total}, {counts[widest]} of them of "
+            f"{widest}. Publish fewer, or name fewer in the setting publicPorts."
+        )
 
 
 def _drop_closed_ports(

@@ -30,7 +30,10 @@ def test_up_shows_nodes_services_and_an_address_that_answers(dev, first_up):
     assert f"http://{dev.address}" in first_up
     assert re.search(r"^created +manager-0-", first_up, re.MULTILINE)
     assert re.search(r"^Took \d+ s\.$", first_up, re.MULTILINE)
-    assert "warning" not in first_up
+    warnings = set(re.findall(r"warning: ([^.]*)", first_up))
+    assert warnings == {
+        "This update opens TCP port 80 of shop_edge to the whole internet"
+    }
     assert "Outputs:" not in first_up
     assert dev.make("url").strip() == f"http://{dev.address}"
 

@@ -10,6 +10,7 @@ from tools.policy import machines, network, services
 from tools.policy.rule import Breach, Rule, StackRule
 
 __all__ = [
+    "ADVISORY_RULES",
     "ADVISORY_STACKS",
     "RULES",
     "STACK_RULES",
@@ -21,6 +22,8 @@ __all__ = [
 
 # In these stacks a breach is reported but does not fail.
 ADVISORY_STACKS = ("dev",)
+# So is a breach of these rules, in any stack: its owner may want the port open.
+ADVISORY_RULES = (network.no_databases_on_the_internet.name,)
 _MODULES = (network, machines, services)
 _MEMBERS = [member for module in _MODULES for member in vars(module).values()]
 RULES = [member for member in _MEMBERS if isinstance(member, Rule)]

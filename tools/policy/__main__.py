@@ -2,8 +2,8 @@
 
 It needs the package pulumi-policy.
 
-Its rules are mandatory, except in the advisory stacks; a `--policy-pack-config`
-changes that.
+Its rules are mandatory, except the advisory ones and in the advisory stacks; a
+`--policy-pack-config` changes that.
 """
 
 import os
@@ -44,7 +44,13 @@ def _make_stack_policy(rule: policy.StackRule) -> pulumi_policy.StackValidationP
         for sentence in rule.find(resources):
             report(sentence)
 
-    return pulumi_policy.StackValidationPolicy(rule.name, rule.description, validate)
+    level = _LEVELS.ADVISORY if rule.name in policy.ADVISORY_RULES else None
+    return pulumi_policy.StackValidationPolicy(
+        rule.name,
+        rule.description,
+        validate,
+        enforcement_level=level,
+    )
 
 
 _LEVELS = pulumi_policy.EnforcementLevel

@@ -9,6 +9,7 @@ from collections.abc import Iterator, Sequence
 from typing import Any
 
 from azure_swarm import arm
+from azure_swarm.engine_api import databases
 from tools.policy import rule
 
 _NETWORK = "azure-native:network:"
@@ -16,6 +17,7 @@ _SECURITY_GROUP = f"{_NETWORK}NetworkSecurityGroup"
 _INTERFACE = f"{_NETWORK}NetworkInterface"
 _SUBNET = f"{_NETWORK}Subnet"
 _LOAD_BALANCER = f"{_NETWORK}LoadBalancer"
+_SERVICE = "swarm:index:Service"
 # Next to a resource that lists the same parts inline, each update of one deletes the
 # parts of the other.
 _STANDALONE = {
@@ -132,6 +134,24 @@ def no_ip_forwarding(inputs: rule.Inputs) -> Iterator[str]:
     """Interfaces do not forward (CKV_AZURE_118)."""
     if inputs.get("enableIPForwarding"):
         yield "Turn enableIPForwarding off: no Docker network needs it."
+
+
+@rule.for_stack
+def no_databases_on_the_internet(resources: Sequence[arm.Resource]) -> Iterator[str]:
+    """No port of a well-known database or broker is open to the internet."""
+    groups = [one.inputs for one in resources if one.token == _SECURITY_GROUP]
+    services = [one.inputs for one in resources if one.token == _SERVICE]
+    for service in services:
+        for port in rule.list_of(service, "spec.EndpointSpec.Ports"):
+            number = int(port.get("PublishedPort", 0))
+            target = int(port.get("TargetPort", 0))
+            kind = databases.find_kind(service["spec"], number, target)
+            is_open = any(any(_list_public(one, "Tcp", number)) for one in groups)
+            if kind and is_open and port.get("Protocol", "tcp") == "tcp":
+                yield (
+                    f"Close port {number} of service '{service['name']}', which looks "
+                    f"like {kind}: list only the other ports in the setting publicPorts."
+                )
 
 
 @rule.for_stack

@@ -271,8 +271,7 @@ def test_a_tcp_port_on_another_address_is_open_with_a_warning(plan):
     assert planned.tcp_ports == [80, 5432]
     assert planned.warnings == [
         "The whole internet reaches TCP port 5432 of app_db, despite the address in the "
-        "file. To close a port, remove it from 'ports' and deploy; it stays closed if "
-        "you then add it with the address 127.0.0.1."
+        "file. To close a port, list only the others in the setting publicPorts."
     ]
 
 

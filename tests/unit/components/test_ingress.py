@@ -125,8 +125,8 @@ def test_a_probe_ends_before_a_slow_service_counts_as_not_ready():
         ({"zones": ["4"]}, "zones[0] must be one of 1, 2, 3; got '4'."),
         (
             {"hosts": []},
-            "every input must be one of network, ports, private_address, protect, "
-            "ready_paths, udp_ports, udp_probes, zones; got 'hosts'.",
+            "every input must be one of idle, network, ports, private_address, "
+            "protect, ready_paths, udp_ports, udp_probes, zones; got 'hosts'.",
         ),
     ],
 )

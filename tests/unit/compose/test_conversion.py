@@ -120,6 +120,28 @@ def test_published_ports_are_listed_by_service(tmp_path):
     ]
 
 
+def test_the_local_ports_of_a_service_share_one_notice(tmp_path):
+    ports = "['127.0.0.1:80-89:90-99', '127.0.0.1:514:514/udp']"
+    text = f"services: {{a: {{image: nginx, ports: {ports}}}}}\n"
+
+    (notice,) = compose.convert(_load(tmp_path, text)).warnings
+
+    assert "86, 87 and 3 more closed to the internet" in notice.reason
+    assert notice.reason.endswith("'make forward SERVICE=a PORT=8080:90'")
+
+
+def test_an_image_from_a_variable_that_is_not_set_names_it(tmp_path):
+    project = _load(tmp_path, "services: {a: {image: '${APP_IMAGE}'}}\n")
+
+    with pytest.raises(compose.KeyRefused) as raised:
+        compose.convert(project)
+
+    assert str(raised.value).endswith(
+        "services.a.image must name an image; got nothing, "
+        "since the variable APP_IMAGE is not set."
+    )
+
+
 def test_dependencies_are_listed_with_their_condition(tmp_path):
     text = (
         "services: {a: {image: nginx, depends_on: {b: {condition: service_healthy}}}, "

@@ -59,6 +59,6 @@ def test_every_rule_has_its_own_name_and_a_sentence():
         len({rule.name for rule in rules})
         == len({rule.description for rule in rules})
         == len(rules)
-        == 33
+        == 34
     )
     assert all(rule.description.endswith(".") for rule in rules)

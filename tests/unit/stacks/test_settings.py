@@ -28,7 +28,9 @@ def test_the_schema_declares_every_setting():
 def test_every_setting_has_a_type_a_description_and_a_default(key):
     entry = environments.read_schema()[key]
 
-    assert entry["type"] in ("string", "integer", "boolean", "array", "object")
+    # Pulumi has no type for a list of numbers and strings.
+    types = ("string", "integer", "boolean", "array", "object")
+    assert entry.get("type") in ([None] if key == "publicPorts" else types)
     assert entry["description"].endswith(".")
     assert "default" in entry
 

@@ -2,6 +2,7 @@
 
 import json
 
+from tools.operate import messages, terminal
 from tools.operate.cloud import Cloud
 from tools.operate.commands import JSON, Command
 from tools.operate.health import deployed
@@ -19,6 +20,13 @@ def run(pulumi: pulumi_cli.Pulumi, cloud: Cloud, as_json: bool = False) -> int:
             name_and_path = site.url.partition("://")[2]
             urls[name_and_path] = site.url
 
+    if not urls:
+        make = messages.MakeCommands(pulumi.stack, cloud)
+        forward = make.make("forward", SERVICE="NAME", PORT="NUMBER")
+        terminal.log(
+            f"The outputs of stack {pulumi.stack} have no address. If its ports are "
+            f"closed to the internet, reach one with: {forward}"
+        )
     if as_json:
         print(json.dumps(urls, indent=2))
     else:

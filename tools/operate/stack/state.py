@@ -54,6 +54,7 @@ _PROVIDER = "pulumi:providers:swarm"
 _SWARM = "swarm:index:Swarm"
 _DISK = "swarm:index:AttachedDisk"
 _BALANCER = "azure-native:network:LoadBalancer"
+_NETWORK = "azure-swarm:components:ClusterNetwork"
 _INTERFACE = "azure-native:network:NetworkInterface"
 # In a URN, "$" separates the type of a resource from that of its parent.
 _OUR_MACHINES = (
@@ -75,7 +76,8 @@ class DesiredSwarm:
     `nodes` has the inputs of its nodes by host, `services` the specs of its services by
     name, and `disk` the inputs of the `AttachedDisk`. `pool` has the hosts whose
     interfaces are in a load balancer's pool, and `forwarded` the TCP ports that load
-    balancers send to hosts.
+    balancers send to hosts. `open_ports` are those that our security groups let in from
+    the internet; None without such a group.
     """
 
     nodes: Mapping[str, _Inputs] = dataclasses.field(default_factory=dict)
@@ -85,6 +87,7 @@ class DesiredSwarm:
     pool: Sequence[str] = ()
     forwarded: Sequence[int] = ()
     allow_data_loss: Sequence[str] = ()
+    open_ports: Sequence[int] | None = None
 
     @property
     def managers(self) -> list[str]:
@@ -115,7 +118,9 @@ class DesiredSwarm:
             for port in endpoint.get("Ports") or []:
                 if port.get("Protocol", "tcp") == "tcp" and port.get("PublishedPort"):
                     published.add(int(port["PublishedPort"]))
-        if self.pool and self.forwarded:
+        if self.open_ports is not None:
+            published.intersection_update([*self.open_ports, *self.forwarded])
+        elif self.pool and self.forwarded:
             published.intersection_update(self.forwarded)
         return sorted(published)
 
@@ -145,6 +150,11 @@ def read_swarm(export: _Export | None) -> DesiredSwarm:
             if rule.get("protocol") == "Tcp" and "backendPort" in rule:
                 forwarded.append(int(rule["backendPort"]))
 
+    open_ports = None
+    for network in _list_inputs(export, _NETWORK):
+        if "openPorts" in network:
+            open_ports = [*(open_ports or ()), *map(int, network["openPorts"])]
+
     allow_data_loss: list[str] = []
     for config in _list_inputs(export, _PROVIDER):
         allow_data_loss += config.get("allowDataLoss") or []
@@ -157,6 +167,7 @@ def read_swarm(export: _Export | None) -> DesiredSwarm:
         pool=[host for host in pool if host in nodes],
         forwarded=forwarded,
         allow_data_loss=allow_data_loss,
+        open_ports=open_ports,
     )
 
 

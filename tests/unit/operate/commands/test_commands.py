@@ -331,6 +331,12 @@ def test_an_unfinished_up_is_explained(show):
         show(make_pulumi(make_export(MACHINE), outputs={}))
 
 
+def test_url_says_how_to_reach_a_stack_without_open_ports(capsys):
+    assert url.run(make_pulumi(), Cloud.SANDBOX) == 0
+
+    assert "make forward SERVICE=NAME PORT=NUMBER" in capsys.readouterr().err
+
+
 def test_status_fails_without_a_manager(machines, capsys):
     assert status.run(make_deployed(), Cloud.SANDBOX, connect=connect_to(machines)) == 0
     machines.kill("manager-0")

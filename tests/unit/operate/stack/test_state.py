@@ -339,6 +339,18 @@ def test_the_interfaces_say_which_hosts_get_requests(pooled, targets):
     assert swarm.targets == targets
 
 
+@pytest.mark.parametrize("open_ports", [[], [80]])
+def test_hosts_are_asked_only_about_the_ports_that_the_network_opens(open_ports):
+    ports = [{"PublishedPort": 80}, {"PublishedPort": 5432}]
+    spec = {"TaskTemplate": {}, "EndpointSpec": {"Ports": ports}}
+    export = make_export(
+        make_service("shop_web", spec=spec),
+        make_resource("azure-swarm:components:ClusterNetwork", openPorts=open_ports),
+    )
+
+    assert state.read_swarm(export).published_ports == open_ports
+
+
 def test_hosts_are_not_asked_about_a_port_that_stays_closed():
     ports = [{"PublishedPort": 80}, {"PublishedPort": 5432}]
     spec = {"TaskTemplate": {}, "EndpointSpec": {"Ports": ports}}

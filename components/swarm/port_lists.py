@@ -1,0 +1,57 @@
+"""Lists of ports as the setting `publicPorts` has them: [80, "53/udp", "9000-9099"]. Pure."""
+
+import json
+import re
+from collections.abc import Iterable
+
+AUTO = "auto"
+"""The entry that stands for the ports which the compose files do not keep closed."""
+
+Port = tuple[str, int]
+"""A protocol and a number."""
+
+_ENTRY = re.compile(r"([0-9]{1,5})(?:-([0-9]{1,5}))?(?:/(tcp|udp))?")
+_HIGHEST = 65_535
+
+
+def check_entry(entry: object) -> str | None:
+    """Require a port, a range of ports, or `auto`."""
+    if entry == AUTO or read_entry(entry):
+        return None
+    return (
+        f"a published port from 1 to {_HIGHEST} such as 80 or '53/udp', "
+        f"a range such as '40000-40099', or '{AUTO}'"
+    )
+
+
+def read_entry(entry: object) -> set[Port]:
+    """Return the ports that an entry names; none if it is no port or range."""
+    match = _ENTRY.fullmatch(str(entry))
+    if match is None:
+        return set()
+    first = int(match[1])
+    last = int(match[2] or first)
+    if first < 1 or last > _HIGHEST:
+        return set()
+    return {(match[3] or "tcp", number) for number in range(first, last + 1)}
+
+
+def read_list(entries: Iterable[object]) -> set[Port]:
+    """Return the ports that a list names."""
+    return set().union(*map(read_entry, entries))
+
+
+def format_list(ports: Iterable[Port]) -> str:
+    """Return the list that names exactly these ports, valid in YAML and in Python."""
+    ranges: list[tuple[str, int, int]] = []
+    for protocol, number in sorted(set(ports)):
+        first = number
+        if ranges and ranges[-1][0] == protocol and ranges[-1][2] == number - 1:
+            _, first, _ = ranges.pop()
+        ranges.append((protocol, first, number))
+
+    entries: list[int | str] = []
+    for protocol, first, last in ranges:
+        numbers = first if first == last else f"{first}-{last}"
+        entries.append(numbers if protocol == "tcp" else f"{numbers}/{protocol}")
+    return json.dumps(entries)
