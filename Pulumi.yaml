@@ -303,6 +303,12 @@ config:
       The values of the compose files' secrets, in place of their files: `token` for all applications, or `shop_token`
       for one. They must be encrypted, with `pulumi config set --secret --path secrets.token`.
     default: {}
+  publicPorts:
+    # Without a type, since Pulumi has none for a list of numbers and strings.
+    description: >-
+      The published ports that face the internet, such as [80, 443, 53/udp, 40000-40099]; all others stay closed. The
+      entry auto stands for those without an address such as 127.0.0.1.
+    default: [auto]
   sites:
     type: boolean
     description: >-

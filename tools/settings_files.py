@@ -242,7 +242,7 @@ def _require_types(
     """
     declared = read_schema(folder)
     for key, value in settings.items():
-        kind = declared[key]["type"]
+        kind = declared[key].get("type")
         # An encrypted value is a map, and None means the default.
         if kind not in _SCALARS or isinstance(value, dict | None):
             continue

@@ -38,7 +38,8 @@ Fields = Mapping[str, bool]
 def read_settings(text: str) -> dict[str, str]:
     """Return the types of the settings in a Pulumi.yaml."""
     return {
-        key: setting["type"] for key, setting in yaml.safe_load(text)["config"].items()
+        key: setting.get("type")
+        for key, setting in yaml.safe_load(text)["config"].items()
     }
 
 

@@ -88,7 +88,8 @@ def print_breaches(options: argparse.Namespace, resources: _Resources) -> int:
         file=sys.stderr,
     )
     is_advisory = options.stack in policy.ADVISORY_STACKS
-    return 1 if breaches and not is_advisory else 0
+    broken = {breach.rule for breach in breaches}.difference(policy.ADVISORY_RULES)
+    return 1 if broken and not is_advisory else 0
 
 
 def main(arguments: Sequence[str]) -> int:
