@@ -197,5 +197,5 @@ def test_a_breach_fails_except_in_dev(stack, code, monkeypatch, capsys):
     assert record.main(["policy", "--stack", stack, "applications=[]"]) == code
     assert capsys.readouterr() == (
         "[odd-managers] swarm: The number of managers must be 1, 3, 5 or 7; there are 2.\n",
-        f"Rules: 33; breaches in {stack}: 1.\n",
+        f"Rules: 34; breaches in {stack}: 1.\n",
     )
