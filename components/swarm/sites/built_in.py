@@ -1,6 +1,9 @@
 """The application that serves sites: Traefik on every host, and one Caddy for certificates."""
 
+import contextlib
+import copy
 import dataclasses
+import ipaddress
 import json
 import os
 import pathlib
@@ -24,6 +27,23 @@ _DIRECTORY = validators.matches(
     r"https://[\w.:-]{1,100}/[\w./~-]{0,100}",
     "the URL of an ACME directory, such as 'https://ca.example.org/acme/directory'",
 )
+# The routes use options that Traefik has since 3.7.
+_VERSION = validators.matches(
+    r"3\.([7-9]|[1-9][0-9])\.[0-9]+",
+    "a version of Traefik 3 from 3.7.0 on, such as '3.7.20'",
+)
+_DAY = 86_400
+
+
+def _check_proxy_network(prefix: str) -> str | None:
+    """Require a network of IPv4 or IPv6. With all addresses, any client could claim any other."""
+    with contextlib.suppress(ValueError):
+        is_cidr = re.fullmatch(r"[0-9a-fA-F.:]+/[1-9][0-9]*", prefix)
+        if is_cidr and ipaddress.ip_network(prefix):
+            return None
+    return (
+        "a network such as '198.51.100.0/24' or '2001:db8::/32', not the whole internet"
+    )
 
 
 @dataclasses.dataclass(frozen=True, kw_only=True)
@@ -42,6 +62,21 @@ class SiteOptions(inputs.Options):
     """In PEM form, who has signed that directory's own certificate; empty if it is public."""
     dns_zone: Annotated[str, dns.check_zone] = ""
     """The id of an Azure DNS zone that gets a record for each name in it; empty for none."""
+    sites_timeout_seconds: Annotated[int, validators.between(0, _DAY)] = 60
+    """How long a client may take to send a request with its body; 0 for no limit."""
+    trusted_proxies: tuple[Annotated[str, _check_proxy_network], ...] = ()
+    """The networks of a CDN or another proxy in front, whose X-Forwarded headers count."""
+    traefik_version: Annotated[str, _VERSION] = "3.7.20"
+    """The version of Traefik's official image."""
+
+    def list_unused(self) -> list[str]:
+        """List the fields that are set although `sites` is off."""
+        if self.sites:
+            return []
+        fields = dataclasses.fields(self)
+        return [
+            each.name for each in fields if getattr(self, each.name) != each.default
+        ]
 
     def check_names(self, applications: Collection[str]) -> str | None:
         """Return what the names of the user's applications must be, if they are not."""
@@ -58,7 +93,7 @@ def read(routes: sites.Routes, options: SiteOptions) -> compose_stack.ComposeFil
         directory = os.environ[_SANDBOX_DIRECTORY]
         authority = pathlib.Path(os.environ[_SANDBOX_AUTHORITY]).read_text()
 
-    # Each authority has a folder, so that no certificate of the previous one is served.
+    # Each authority has a folder, so that a new one is asked for every name at once.
     folder = "/certificates/" + re.sub(r"\W+", "-", directory.removeprefix("https://"))
     caddy: dict[str, Any] = yaml.safe_load((_FILES / "caddy.yml").read_text())
     caddy["storage"] = {"module": "file_system", "root": folder}
@@ -72,13 +107,16 @@ def read(routes: sites.Routes, options: SiteOptions) -> compose_stack.ComposeFil
         issuer["trusted_roots_pem_files"] = ["/etc/sites/authority.pem"]
 
     answer = {
-        "http": routes.http,
+        "http": _guard_identities(routes.http),
         "names": routes.names,
         "folder": f"{folder}/certificates",
     }
     variables = {
         "READY_PATH": sites.READY_PATH,
         "VERSION": routes.version,
+        "TRAEFIK_VERSION": options.traefik_version,
+        "IN_SANDBOX": "yes" if _SANDBOX_DIRECTORY in os.environ else "",
+        "TRAEFIK": _make_traefik_file(options),
         "CADDY": json.dumps(caddy),
         "SITES": json.dumps(answer),
         # A swarm has no empty configs and secrets.
@@ -86,4 +124,40 @@ def read(routes: sites.Routes, options: SiteOptions) -> compose_stack.ComposeFil
         "GIVEN": "later",
     }
     file = str(_FILES / "compose.yaml")
-    return compose_stack.read_compose_files(sites.APPLICATION, [file], variables)
+    files = compose_stack.read_compose_files(sites.APPLICATION, [file], variables)
+
+    # With an alias, the name `proxy` could hide an application's own service from its site.
+    for network in files.model.services["proxy"]["TaskTemplate"]["Networks"]:
+        network.pop("Aliases")
+    return files
+
+
+def _make_traefik_file(options: SiteOptions) -> str:
+    """Return Traefik's static configuration. A change of it restarts the proxies."""
+    traefik = yaml.safe_load((_FILES / "traefik.yml").read_text())
+    timeouts = {"readTimeout": f"{options.sites_timeout_seconds}s"}
+    trusted = sorted(options.trusted_proxies)
+    for name in ("web", "websecure"):
+        entry_point = traefik["entryPoints"][name]
+        entry_point["transport"]["respondingTimeouts"] = timeouts
+        if trusted:
+            entry_point["forwardedHeaders"] = {"trustedIPs": trusted}
+    return yaml.safe_dump(traefik)
+
+
+def _guard_identities(http: dict[str, Any]) -> dict[str, Any]:
+    """Return routes whose forward auth also removes other spellings of its headers.
+
+    PHP and WSGI take a client's `X_User` for the `X-User` of the authentication.
+    """
+    guarded = copy.deepcopy(http)
+    for middleware in guarded["middlewares"].values():
+        auth = middleware.get("forwardAuth", {})
+        names = auth.get("authResponseHeaders", [])
+        spellings = [re.sub("[^A-Za-z0-9]", "[^a-z0-9]", name) for name in names]
+        patterns = [f"(?i:^{spelling}$)" for spelling in spellings]
+        if own := auth.get("authResponseHeadersRegex"):
+            patterns.append(own)
+        if names:
+            auth["authResponseHeadersRegex"] = "|".join(patterns)
+    return guarded

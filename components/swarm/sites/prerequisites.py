@@ -1,17 +1,27 @@
 """What the proxies need beside their application: networks, keys and DNS records."""
 
-from collections.abc import Sequence
+import collections
+import re
+from collections.abc import Collection, Sequence
 from typing import TypedDict
 
 import pulumi
 
 from azure_swarm import compose, sites
-from azure_swarm.components import inputs
+from azure_swarm.components import inputs, last_update
 from azure_swarm.components.azure import dns
 from azure_swarm.components.swarm import swarm_cluster
 from azure_swarm.components.swarm.sites import built_in
 from azure_swarm.providers.swarm import sdk
 from azure_swarm.sites import rules
+
+_TYPE = "azure-swarm:components:Sites"
+_LETS_ENCRYPT = built_in.SiteOptions.acme_directory
+# https://letsencrypt.org/docs/rate-limits/
+_MOST_NEW_NAMES = 50
+# The domain that somebody has registered, such as example.org or example.co.uk. Only the Public
+# Suffix List knows all endings.
+_DOMAIN = re.compile(r"[^.]+\.((ac|co|com|edu|gov|net|org)\.[a-z]{2}|[^.]+)$")
 
 
 class SitesArgs(TypedDict):
@@ -51,7 +61,11 @@ class Sites(pulumi.ComponentResource):
         self.routes = args["routes"]
         hosts = {site.name for site in self.routes.sites}
         names = sorted(filter(rules.can_certify, hosts))
-        super().__init__("azure-swarm:components:Sites", name, {"names": names}, opts)
+        super().__init__(_TYPE, name, {"names": names}, opts)
+
+        directory = args["site_options"].acme_directory
+        if directory == _LETS_ENCRYPT:
+            self._warn_of_rate_limit(set(self.routes.names) - _read_known_names())
 
         cluster = args["cluster"]
         on_swarm = pulumi.ResourceOptions(
@@ -102,7 +116,29 @@ class Sites(pulumi.ComponentResource):
             known: pulumi.Output[str | None]
             known = pulumi.Output.from_input(args["address"].future())
             known.apply(lambda to: pulumi.info(_describe_records(others, to), self))
-        self.register_outputs({"names": names})
+        self.register_outputs({"names": names, "acmeDirectory": directory})
+
+    def _warn_of_rate_limit(self, new_names: Collection[str]) -> None:
+        domains = filter(None, map(_DOMAIN.search, sorted(new_names)))
+        counts = collections.Counter(domain[0] for domain in domains)
+        for domain, count in counts.items():
+            if count > _MOST_NEW_NAMES:
+                pulumi.warn(
+                    f"{count} new names in {domain} need a certificate, but Let's Encrypt "
+                    f"gives a domain {_MOST_NEW_NAMES} at once, and then one every 202 "
+                    "minutes: add the most important names first, or set another "
+                    "acmeDirectory.",
+                    self,
+                )
+
+
+def _read_known_names() -> set[str]:
+    """Return the names that Let's Encrypt was asked for before this update."""
+    names = set()
+    for kind, state in last_update.read_resources():
+        if kind == _TYPE and state.get("acmeDirectory", _LETS_ENCRYPT) == _LETS_ENCRYPT:
+            names.update(state.get("names", ()))
+    return names
 
 
 def _describe_records(names: Sequence[str], address: str | None) -> str:

@@ -26,7 +26,8 @@ _DAY = 86_400
 # Caddy renews a certificate when a third of its lifetime is left.
 _OVERDUE_SHARE = 1 / 6
 _LONGEST_QUOTE = 500
-_MOST_QUOTES = 5
+# RFC 8555, 6.7.
+_RATE_LIMITED = "urn:ietf:params:acme:error:rateLimited"
 
 
 def list_missing(survey: Survey) -> list[str]:
@@ -189,17 +190,13 @@ def check_routes(observation: Observation) -> list[Finding]:
     if _has_routes(survey):
         return []
 
-    for name, error in list(_read_refusals(observation).items())[:_MOST_QUOTES]:
-        lines.append(_quote(f"{CERTIFICATES}: {name}: {error}"))
     why = (
         "Proxies keep their old routes if Traefik refuses the new ones: then fix the "
-        f"label that its error names. They also keep them while {CERTIFICATES} is away, "
-        "or lacks a certificate that they still have, as after the loss of its volume: "
-        "then a restart asks the authority again at once."
+        "label that its error names. They also keep them while they cannot reach "
+        f"{CERTIFICATES}, which needs the storageHost."
     )
     what = "A proxy does not have the routes of the last up."
-    command = commands.make("restart", SERVICE=CERTIFICATES)
-    return [Finding(what, why, command, tuple(lines))]
+    return [Finding(what, why, commands.make("status"), tuple(lines))]
 
 
 def check_names(observation: Observation) -> list[Finding]:
@@ -232,9 +229,19 @@ def check_names(observation: Observation) -> list[Finding]:
             )
             command = observation.commands.make("doctor")
             if trouble:
-                why += f" {trouble} Once DNS is right, a restart asks for one at once."
+                why += (
+                    f" {trouble} Once DNS is right, a restart asks for one at once. "
+                    "If you have given up the name, remove it from its label."
+                )
                 command = restart
             findings.append(Finding(what, why, command, lines))
+        elif trouble and _RATE_LIMITED in refusals.get(name, ""):
+            why = (
+                "The authority limits how many certificates it gives, so a restart does "
+                f"not help. {CERTIFICATES} asks again by itself; other names do not wait."
+            )
+            command = observation.commands.make("doctor")
+            findings.append(Finding(trouble, why, command, lines))
         elif trouble:
             why = (
                 "The authority must reach the name on port 80. The first certificate "

@@ -48,18 +48,26 @@ apps:
               mode: require_and_verify
               ca: {provider: file, pem_files: [/run/secrets/proxy_authority]}
         routes:
-          # The names for which the proxies have a certificate. Only healthy proxies are in the
-          # swarm's DNS, and those have the last answer.
-          - match: [{path: [/held]}]
+          # For answer.txt: the copy that a proxy holds, or nothing. Only healthy proxies are in
+          # the swarm's DNS.
+          - match: [{path: [/held/*]}]
             handle:
               - handler: reverse_proxy
-                dynamic_upstreams: {source: a, name: tasks.sites_proxy., port: "8082", refresh: 1s}
+                dynamic_upstreams:
+                  source: a
+                  name: "{http.request.uri.query.proxy}"
+                  port: "8082"
+                  refresh: 1s
                 transport: {protocol: http, dial_timeout: 1s, keep_alive: {enabled: false}}
                 handle_response:
-                  - routes:
+                  # The status of Traefik's service `noop`.
+                  - match: {status_code: [418]}
+                    routes:
                       - handle:
                           - handler: static_response
                             body: "{http.reverse_proxy.header.Held}"
+                  - routes:
+                      - handle: [{handler: static_response, status_code: 200}]
           - handle:
               - {handler: rewrite, uri: /etc/sites/answer.txt}
               - {handler: templates, file_root: /}
@@ -67,5 +75,5 @@ apps:
         errors:
           routes:
             # No proxy is healthy, so none has a certificate.
-            - match: [{path: [/held], vars: {"{http.error.status_code}": ["503"]}}]
+            - match: [{path: [/held/*], vars: {"{http.error.status_code}": ["503"]}}]
               handle: [{handler: static_response, status_code: 200}]

@@ -17,7 +17,12 @@ services:
   proxy:
     <<: *service
     image: sites/proxy
-    build: {context: ., target: proxy}
+    build:
+      context: .
+      target: proxy
+      args:
+        TRAEFIK_VERSION: ${TRAEFIK_VERSION}
+        IN_SANDBOX: ${IN_SANDBOX}
     command: [--configFile=/etc/sites/traefik.yml]
     depends_on: [certificates]
     ports:
@@ -25,6 +30,12 @@ services:
       - {target: 8080, published: 80, mode: host}
       - {target: 8443, published: 443, mode: host}
     networks: [public, keys]
+    # Each request has its own connection to a service. Its port is then free again after one
+    # second, not sixty.
+    sysctls: {net.ipv4.tcp_tw_reuse: 1}
+    # `buffering` puts large bodies here. In a tmpfs, they would count as memory. The volume has no
+    # name, so it goes with its task.
+    volumes: [/tmp]
     configs:
       - {source: traefik, target: /etc/sites/traefik.yml}
     secrets: [proxy_key, certificates_authority]
@@ -93,7 +104,7 @@ volumes:
   certificates:
 
 configs:
-  traefik: {file: traefik.yml}
+  traefik: {environment: TRAEFIK}
   answer: {file: answer.txt}
   caddy: {environment: CADDY}
   sites: {environment: SITES}

@@ -1,4 +1,5 @@
 # A proxy knows only where to ask. Routes and certificates change without a restart.
+# ../built_in.py adds the time for a request, and the trusted proxies.
 providers:
   http:
     endpoint: https://certificates:8443/
@@ -23,7 +24,7 @@ entryPoints:
   websecure:
     address: :8443
     transport: *transport
-  # Not published. Here `certificates` asks for which names the proxies have a certificate.
+  # Not published. Here `certificates` gets back the certificates that its volume lacks.
   held:
     address: :8082
 
