@@ -335,6 +335,22 @@ config:
       The id of an existing Azure DNS zone. Each name of a site in that zone gets a record with the load balancer's
       address. If empty, the preview lists the records for you to set.
     default: ""
+  sitesTimeoutSeconds:
+    type: integer
+    description: How long a client of a site may take to send a request with its body, such as an upload; 0 for no limit.
+    default: 60
+  trustedProxies:
+    type: array
+    items:
+      type: string
+    description: >-
+      The networks of a CDN or another proxy in front of the sites, such as 198.51.100.0/24. Only their X-Forwarded-For
+      and similar headers are believed.
+    default: []
+  traefikVersion:
+    type: string
+    description: The version of Traefik's official image that serves the sites, 3.7.0 or a later one of Traefik 3.
+    default: 3.7.20
   composeAllowOutside:
     type: boolean
     description: Whether paths in a compose file may lead out of its folder.

@@ -85,8 +85,11 @@ class ClusterSettings(inputs.Options):
         wants_bastion = self.access.access == options.AccessKind.BASTION
         if wants_bastion and self.access.proxy_command:
             yield "access has no effect with proxyCommand: there is no Azure Bastion."
-        if self.sites.dns_zone and not self.sites.sites:
-            yield "dnsZone has no effect while sites is off: the zone gets no records."
+        for field in self.sites.list_unused():
+            result = (
+                "the zone gets no records" if field == "dns_zone" else "no proxy runs"
+            )
+            yield f"{make_key(field)} has no effect while sites is off: {result}."
 
     def list_conflicts(self) -> Iterator[inputs.Conflict]:
         """List what conflicts between groups."""
