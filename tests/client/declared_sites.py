@@ -137,6 +137,8 @@ class Sites(contextlib.ExitStack):
         self.gateway = network["IPAM"]["Config"][0]["Gateway"]
 
         server = http.server.ThreadingHTTPServer((self.gateway, 0), Backend)
+        # Some tests end a request early.
+        server.handle_error = lambda *_: None
         self.enter_context(server)
         threading.Thread(target=server.serve_forever, args=[0.01]).start()
         self.callback(server.shutdown)
@@ -220,6 +222,7 @@ class Sites(contextlib.ExitStack):
         """Return a new proxy once it is healthy. Only the first is in the swarm's DNS."""
         config = yaml.safe_load(self._read_config("traefik"))
         config["providers"]["http"]["pollInterval"] = "200ms"
+        config["providers"]["http"]["pollTimeout"] = "500ms"
         config["providers"]["providersThrottleDuration"] = "1ms"
         options = [*options, f"--add-host=shop_web:{self.gateway}"]
         if not any("-proxy-" in name for name in self._names):

@@ -8,7 +8,17 @@ import subprocess
 import pytest
 
 from tests.e2e import environment, with_sites
-from tests.e2e.with_sites import CHAT, SHOP
+from tests.e2e.with_sites import CHAT, CHAT_FILE, SHOP
+
+# Traefik buffers one MiB in memory.
+LARGE = 3_000_000
+ENABLE = "        - traefik.enable=true\n"
+BUFFERING = """\
+        - traefik.http.routers.large.rule=Host(`chat.${DOMAIN}`) && Path(`/large`)
+        - traefik.http.routers.large.entrypoints=websecure
+        - traefik.http.routers.large.middlewares=limit
+        - traefik.http.middlewares.limit.buffering.maxRequestBodyBytes=50000000
+"""
 
 
 @pytest.fixture(scope="module")
@@ -16,6 +26,9 @@ def env(tmp_path_factory):
     folder = tmp_path_factory.mktemp("sites")
     settings = {"workers": 0, "sites": True}
     with with_sites.create(folder, f"azsw-sites-{os.getpid()}", settings) as created:
+        created.edit(CHAT_FILE, lambda text: text.replace(ENABLE, ENABLE + BUFFERING))
+        large = f"RUN truncate -s {LARGE} /site/large\n"
+        created.edit("examples/chat/Dockerfile", lambda text: text + large)
         yield created
 
 
@@ -56,10 +69,43 @@ def test_a_websocket_passes(env):
         assert say("hello") == "hello"
 
 
+def test_a_large_body_passes_through_the_buffer(env):
+    connection = with_sites.Connection(env, env.address, CHAT)
+
+    connection.request("GET", "/large")
+
+    assert len(connection.getresponse().read()) == LARGE
+    connection.close()
+
+
 def inspect_task(host, service):
     docker = ["exec", host, "docker"]
     task = environment.docker(*docker, "ps", "--quiet", f"--filter=name={service}")
     return json.loads(environment.docker(*docker, "inspect", task.strip()))[0]
+
+
+def run_in_task(env, service, *command):
+    host = env.find("manager-0")
+    task = inspect_task(host, service)["Id"]
+    return environment.docker("exec", host, "docker", "exec", task, *command).strip()
+
+
+def test_a_proxy_reuses_its_ports(env):
+    file = "/proc/sys/net/ipv4/tcp_tw_reuse"
+
+    assert run_in_task(env, "sites_proxy", "cat", file) == "1"
+
+
+def test_a_site_does_not_know_the_proxies_as_proxy(env):
+    look_up = ["env", "RES_OPTIONS=timeout:1 attempts:1", "getent", "ahostsv4"]
+
+    assert run_in_task(env, "chat_web.1", *look_up, "sites_proxy.")
+    with pytest.raises(environment.CommandFailed):
+        run_in_task(env, "chat_web.1", *look_up, "proxy.")
+
+
+def test_the_doctor_finds_nothing_wrong_with_the_proxies(env):
+    assert "sites_" not in env.make("doctor")
 
 
 def test_only_a_proxy_gets_the_private_keys(env):

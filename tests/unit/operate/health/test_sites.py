@@ -328,10 +328,30 @@ def test_doctor_quotes_why_a_proxy_has_old_routes(proxy):
     (finding,) = examine(make_pulumi(proxy))
 
     assert finding.what == STALE
-    assert finding.lines[0] == (
-        "sites_proxy: cannot decode configuration data: field not found, node: rulee"
+    assert finding.lines == (
+        "sites_proxy: cannot decode configuration data: field not found, node: rulee",
     )
-    assert finding.lines[1].startswith(f"sites_certificates: {BLOG}: HTTP 400 ")
+    assert finding.command == "make status"
+
+
+def test_doctor_advises_no_restart_against_a_rate_limit(proxy):
+    error = "HTTP 429 urn:ietf:params:acme:error:rateLimited - too many certificates"
+    log = [json.dumps({"ts": 1.0, "identifier": SHOP, "error": error})]
+
+    (finding,) = examine(make_pulumi(proxy), logs={"sites_certificates": log})
+
+    assert "a restart does not help" in finding.why
+    assert (finding.command, finding.lines) == ("make doctor", (error,))
+
+
+def test_doctor_advises_to_remove_a_name_that_was_given_up(proxy, dns):
+    proxy.certify(SHOP, days_left=-20.5)
+    dns[SHOP] = ["192.0.2.7"]
+
+    (finding,) = examine(make_pulumi(proxy))
+
+    assert "expired 20 days ago" in finding.why
+    assert finding.why.endswith("remove it from its label.")
 
 
 def test_silent_proxies_are_one_finding(proxy):
