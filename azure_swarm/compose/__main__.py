@@ -22,6 +22,7 @@ from azure_swarm.compose import (
     local_files,
     model,
     readers,
+    secret_texts,
     versions,
 )
 
@@ -146,7 +147,7 @@ def _add_command(
         "--variables",
         type=pathlib.Path,
         metavar="SETTINGS",
-        help="take the setting variables from a file such as Pulumi.prod.yaml",
+        help="take the settings variables and secrets from a file such as Pulumi.prod.yaml",
     )
     command.add_argument(
         "--engine",
@@ -223,8 +224,10 @@ def _make_options(
 ) -> tuple[model.Options, list[model.Notice]]:
     """Return the options for loading, and the warnings about `--env-file`."""
     given = {} if options.as_deployed else dict(os.environ)
+    secrets = {}
     if options.variables:
-        given |= _read_setting(options.variables)
+        given |= _read_setting(options.variables, "variables")
+        secrets = _read_setting(options.variables, "secrets")
 
     variables: dict[str, str] = {}
     notices = []
@@ -235,12 +238,13 @@ def _make_options(
         strict=options.strict,
         allow_outside=options.allow_outside,
         profiles=frozenset(options.profile),
+        secrets=secrets,
     )
     return loading, notices
 
 
-def _read_setting(file: pathlib.Path) -> dict[str, str]:
-    """Return the setting `variables` in the file of a Pulumi stack."""
+def _read_setting(file: pathlib.Path, setting: str) -> dict[str, str]:
+    """Return a map in the file of a Pulumi stack, with placeholders for encrypted values."""
     settings = documents.read_file(file)[0]
     config = settings.value.get("config")
     if not isinstance(config, dict):
@@ -248,10 +252,15 @@ def _read_setting(file: pathlib.Path) -> dict[str, str]:
         raise errors.FileError(file, sentence)
 
     # The project's name may stand before a key.
-    key = next((key for key in config if key.rpartition(":")[2] == "variables"), "")
+    key = next((key for key in config if key.rpartition(":")[2] == setting), "")
+    entries = config.get(key) or {}
+    if isinstance(entries, dict):
+        for name, value in entries.items():
+            if isinstance(value, dict) and "secure" in value:
+                entries[name] = secret_texts.make_placeholder(name)
     try:
         with errors.under("config", key):
-            variables = readers.Named(readers.scalar)(config.get(key) or {})
+            variables = readers.Named(readers.scalar)(entries)
     except errors.Refusal as refusal:
         line = settings.line_of(refusal.path)
         raise errors.KeyRefused(file, refusal.text, line, refusal.path) from refusal

@@ -253,8 +253,8 @@ def _make_build(project: model.Project, name: str) -> Build:
                 f"{errors.show(source)} is not."
             )
             raise project.refuse((*path, "secrets", index), text)
-        if "file" in project.secrets[source]:
-            file = project.secrets[source]["file"]
+        declaration = project.secrets[source]
+        if file := declaration.get("file") or declaration.get("build_file"):
             target = secret.get("target") or source
             secrets.append({"id": target, "src": file})
         else:
@@ -423,6 +423,8 @@ def _read_data(project: model.Project, section: str, key: str) -> bytes:
         except (OSError, ValueError) as error:
             reason = getattr(error, "strerror", error)
             text = f"must be a readable file; got {declaration['file']}: {reason}."
+            if section == "secrets" and isinstance(error, FileNotFoundError):
+                text += f" Or give it a value with the encrypted setting secrets.{key}."
             raise project.refuse((section, key, "file"), text) from error
 
     limit = MAXIMUM_DATA[section]

@@ -32,7 +32,6 @@ _Sections = dict[str, model.Section]
 _Chain = tuple[tuple[str, str], ...]
 _Reader = Callable[[pathlib.Path], list[documents.Document]]
 _LONGEST_CHAIN = 100
-_PROFILES = "COMPOSE_PROFILES"
 # Entries of lists and mappings that services may inherit, all together.
 _MAXIMUM_INHERITED = 200_000
 # The names of the files to which Docker Compose adds an override file by itself.
@@ -54,6 +53,7 @@ def load(
     strict: bool = False,
     allow_outside: bool = False,
     profiles: Iterable[str] = (),
+    secrets: Mapping[str, Any] | None = None,
 ) -> model.Project:
     """Load compose files, later ones merged over earlier ones.
 
@@ -63,10 +63,12 @@ def load(
     Without a `dialect`, the files decide. With `strict`, a key without effect is an
     error. With `allow_outside`, paths may leave the project's directory. `profiles`
     lists the active ones; without any, the variable `COMPOSE_PROFILES` does.
+    `secrets` is as in `Options`.
 
     Raise a `ComposeError` if a file is refused.
     """
-    options = model.Options(environment, strict, allow_outside, frozenset(profiles))
+    active = frozenset(profiles)
+    options = model.Options(environment, strict, allow_outside, active, secrets or {})
     read = read_files(files)
     reading = ""
     if dialect is None:
@@ -218,10 +220,6 @@ class _Loader:
             environment = interpolation.chain(built_in, environment)
         self._options = dataclasses.replace(self._options, environment=environment)
 
-        if names := secret_texts.list_placeholders(environment.get(_PROFILES, "")):
-            text = secret_texts.describe_misplaced(names[0])
-            raise errors.FileError(files[0].file, f"{_PROFILES} {text}")
-
         merged = self._load_files(files, self._root, environment, ())
         project = model.Project(
             self._stack,
@@ -234,6 +232,7 @@ class _Loader:
         project.given = given
         if unread := _find_unread(project, files[0].file):
             project.add(unread)
+        normalization.give_secrets(project)
         normalization.apply_profiles(project)
         active = {"", *project.services}
         for notice in self._notices:

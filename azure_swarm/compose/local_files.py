@@ -143,7 +143,7 @@ def _replace_mount(
     if keys := list(filter(_has_private_key, files)):
         reason = (
             f"has a private key in {local_folders.join_names(keys, project.directory)}, which "
-            "travels as a config, readable in the state and by every user of the "
+            "travels as a config, readable on every manager and by every user of the "
             "container; list it under secrets, with target, uid and mode: 0400"
         )
         project.warn(path, reason)

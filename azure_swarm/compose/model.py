@@ -112,6 +112,8 @@ class Options:
     strict: bool = False
     allow_outside: bool = False
     profiles: frozenset[str] = frozenset()
+    secrets: Mapping[str, Any] = dataclasses.field(default_factory=dict, repr=False)
+    """What secrets have in place of their sources: `token`, or `shop_token` in one stack."""
     dotenv: bool = True
     """Whether the `.env` beside the first file is read."""
 

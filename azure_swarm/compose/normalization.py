@@ -7,7 +7,7 @@ import graphlib
 import posixpath
 from typing import Any
 
-from azure_swarm.compose import errors, model, short_syntax
+from azure_swarm.compose import errors, model, secret_texts, short_syntax
 
 _DEPLOY_KEYS = {
     "cpus": ("resources", "limits", "cpus"),
@@ -24,6 +24,22 @@ _JOB_MODES = {"": "replicated-job", "global": "global-job"}
 _PULL_POLICIES = frozenset(("always", "missing", "if_not_present"))
 
 
+def give_secrets(project: model.Project) -> None:
+    """Put a placeholder in place of the source of each secret that the options have."""
+    given = project.options.secrets
+    for key, declaration in project.secrets.items():
+        names = [name for name in (f"{project.stack}_{key}", key) if name in given]
+        if not names or declaration.get("external") or declaration.get("driver"):
+            continue
+        # No variable has a dot in its name.
+        output = f"secrets.{names[0]}"
+        project.outputs[output] = given[names[0]]
+        # The builder reads secrets from files alone.
+        declaration["build_file"] = declaration.pop("file", None)
+        declaration.pop("environment", None)
+        declaration["content"] = secret_texts.make_placeholder(output)
+
+
 def apply_profiles(project: model.Project) -> None:
     """Drop the services that have profiles, but no active one."""
     for service in project.services.values():
@@ -33,6 +49,10 @@ def apply_profiles(project: model.Project) -> None:
     # A lookup counts as a use of the variable, so a file without profiles makes none.
     if project.profiles and not active:
         listed = project.options.environment.get("COMPOSE_PROFILES", "")
+        if names := secret_texts.list_placeholders(listed):
+            raise project.refuse(
+                ("services",), secret_texts.describe_misplaced(names[0])
+            )
         active = frozenset(profile.strip() for profile in listed.split(","))
 
     for name, service in list(project.services.items()):

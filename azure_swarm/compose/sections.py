@@ -165,6 +165,9 @@ def locate_device(
     Like Compose, make it absolute for the driver `local`.
     """
     mount = volume.get("driver_opts", {})
+    if not {"bind", "rbind"}.isdisjoint(mount.get("o", "").split(",")):
+        # A folder has no password, and warnings and backups must name it.
+        mount.update({key: str(value) for key, value in mount.items()})
     device = mount.get("device", "")
     driver = volume.get("driver")
     is_relative = device and not device.startswith("/")

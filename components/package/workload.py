@@ -130,6 +130,7 @@ class Application(component.Component):
             args.variables,
             allow_outside=args.compose_allow_outside,
             engine=args.swarm.find_engine(),
+            secrets=args.secrets,
         )
 
         models = {name: files.model}

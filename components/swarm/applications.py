@@ -121,9 +121,10 @@ def read(
             [path],
             environment,
             allow_outside=allow_outside,
+            secrets=secrets,
         )
         projects.append(project)
-    _give_secrets(projects, secrets or {})
+    _warn_of_unused(secrets or {}, projects)
 
     routes = None
     files = {}
@@ -155,18 +156,17 @@ def read(
     return Applications(files, models, plan, on_disk, ports, routes, missing_disk)
 
 
-def _give_secrets(
-    projects: Sequence[compose.Project],
+def _warn_of_unused(
     secrets: Mapping[str, pulumi.Input[str]],
+    projects: Sequence[compose.Project],
 ) -> None:
-    used = set()
-    for project in projects:
-        used |= secret_values.give_secrets(project, secrets)
-    for name in sorted(secrets.keys() - used):
-        pulumi.warn(
-            f"secrets.{name} has no effect: no compose file declares such a secret of "
-            f"its own. If it is a variable, set variables.{name} in its place."
-        )
+    used = {name for project in projects for name in project.outputs}
+    for name in sorted(secrets):
+        if f"secrets.{name}" not in used:
+            pulumi.warn(
+                f"secrets.{name} has no effect: no compose file declares such a secret "
+                f"of its own. If it is a variable, set variables.{name} in its place."
+            )
 
 
 def _join_proxies(

@@ -103,12 +103,14 @@ def read_compose_files(
     *,
     allow_outside: bool = False,
     engine: int | None = None,
+    secrets: Mapping[str, pulumi.Input[str]] | None = None,
 ) -> ComposeFiles:
     """Read compose files, merged as `docker stack deploy -c` merges them.
 
     `${NAME}` stands for the value in `environment`, by default nothing: a preview must
     not depend on who runs it. A value may be a Pulumi secret or another output. Paths
     start in the folder of the first file, and stay there unless `allow_outside`.
+    `secrets` has values in place of the files of secrets.
 
     With the major version of the hosts' engine, keys that it would ignore are left out,
     with a warning. Raise a `ComponentError` that names file and key.
@@ -117,7 +119,9 @@ def read_compose_files(
     of a `Cluster` are started by its managers.
     """
     variables = secret_values.make_environment(environment or {})
-    project = load_project(name, files, variables, allow_outside=allow_outside)
+    project = load_project(
+        name, files, variables, allow_outside=allow_outside, secrets=secrets
+    )
     project.has_cronjob = True
     read = convert_project(project, engine)
     read.model.warnings.extend(schedules.list_unstarted(project, read.model))
@@ -130,6 +134,7 @@ def load_project(
     environment: Mapping[str, str] | None,
     *,
     allow_outside: bool,
+    secrets: Mapping[str, pulumi.Input[str]] | None = None,
 ) -> compose.Project:
     """Do the first half of `read_compose_files`, after which a project can be changed."""
     try:
@@ -138,6 +143,7 @@ def load_project(
             name,
             environment=environment or {},
             allow_outside=allow_outside,
+            secrets=secrets,
         )
     except compose.ComposeError as error:
         raise inputs.ComponentError(f"ComposeStack '{name}': {error}") from error

@@ -6,7 +6,6 @@ from typing import Any
 
 import pulumi
 
-from azure_swarm import compose
 from azure_swarm.components import inputs
 from azure_swarm.compose import interpolation, scalars, secret_texts
 
@@ -14,7 +13,6 @@ Variables = Mapping[str, str | int | pulumi.Output[Any]]
 """The values of variables by name."""
 
 _Outputs = Mapping[str, pulumi.Input[Any]]
-_SOURCES = ("file", "content", "environment")
 # Swarm reads the texts under these fields as Go templates.
 _TEMPLATES = ("Env", "Mounts")
 
@@ -35,25 +33,6 @@ def make_environment(variables: Variables) -> interpolation.Variables:
         else:
             environment[name] = scalars.format_scalar(value)
     return environment
-
-
-def give_secrets(project: compose.Project, secrets: _Outputs) -> set[str]:
-    """Give a project's secrets values in place of their files. Return the names used.
-
-    `shop_token` is for one application, and `token` for all that have no other.
-    """
-    used = set()
-    for key, declaration in project.secrets.items():
-        names = [name for name in (f"{project.stack}_{key}", key) if name in secrets]
-        if not names or declaration.get("external") or declaration.get("driver"):
-            continue
-        used.add(names[0])
-        # No variable has a dot in its name.
-        name = f"secrets.{key}"
-        project.outputs[name] = secrets[names[0]]
-        kept = {field: declaration[field] for field in declaration.keys() - _SOURCES}
-        project.secrets[key] = {**kept, "content": secret_texts.make_placeholder(name)}
-    return used
 
 
 def hide(value: Any, outputs: _Outputs, quote: Callable[[str], str] = str) -> Any:

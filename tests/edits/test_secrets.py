@@ -38,9 +38,16 @@ secrets:
 configs:
   inline: {content: "key: ${INLINE} and ${SET_WORD}"}
 """
-_IN_DOTENV = (
-    ["COMMAND", "URL_PASSWORD", "PASSED_ON", "CHECK", "LOG_TOKEN", "SHARE_KEY", "TOKEN", "INLINE"]
-)
+_IN_DOTENV = [
+    "COMMAND",
+    "URL_PASSWORD",
+    "PASSED_ON",
+    "CHECK",
+    "LOG_TOKEN",
+    "SHARE_KEY",
+    "TOKEN",
+    "INLINE",
+]
 _ENCRYPTED = {
     "variables.DB_PASSWORD": "MARKER a'b\"c $d {{.e",
     "variables.SET_WORD": "MARKER of two words",

@@ -70,14 +70,19 @@ def test_an_account_in_clear_text_is_refused(accounts, tmp_path):
 
 
 @pytest.mark.parametrize(
-    ("variables", "sentence"),
+    ("setting", "sentence"),
     [
-        ("{PASSWORD: {secure: v1:abc}}", "variables must be without secrets, since"),
-        ("{TAG: 3.0}", "variables['TAG'] must be a string, a whole number, true or"),
+        ("secrets: {token: hush}", "secrets must be encrypted; set each value with"),
+        (
+            "variables: {PASSWORD: {secure: v1:abc}, TAG: 3.0}",
+            "variables['TAG'] must be a string, a whole number, true or",
+        ),
     ],
 )
-def test_a_secret_or_a_decimal_as_a_variable_is_refused(variables, sentence, tmp_path):
-    found = refusal(tmp_path, f"config:\n  azure-swarm:variables: {variables}\n")
+def test_a_plain_secret_or_a_decimal_as_a_variable_is_refused(
+    setting, sentence, tmp_path
+):
+    found = refusal(tmp_path, f"config:\n  azure-swarm:{setting}\n")
 
     assert found.startswith(f"Pulumi.dev.yaml: azure-swarm:{sentence}")
 

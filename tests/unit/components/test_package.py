@@ -110,8 +110,8 @@ def test_a_description_names_inputs_as_programs_do_and_keeps_examples(schema):
             "subnetId must be a string; got an output, which a preview does not know.",
         ),
         (
-            {"variables": {"KEY": values.Secret("hush")}},
-            "variables must be a value that is no secret, since previews and the state "
+            {"tags": {"KEY": values.Secret("hush")}},
+            "tags must be a value that is no secret, since previews and the state "
             "show it; got {'KEY': a secret}.",
         ),
         (
@@ -124,6 +124,35 @@ def test_a_wrong_input_is_refused_by_its_name(given, sentence):
     text = refusal(lambda: declare("Environment", "shop", **_ACCESS, **given))
 
     assert text == f"Environment 'shop': {sentence}"
+
+
+@pytest.mark.parametrize("kind", ["Environment", "Application"])
+def test_variables_and_secrets_may_be_secret_or_unknown(kind, compose_file):
+    compose_file.write_text(
+        "services: {a: {image: 'x:$TAG', environment: [KEY, LATER], secrets: [one, two]}}\n"
+        "secrets: {one: {file: absent}, two: {file: absent}}"
+    )
+    given = {
+        "variables": {"KEY": values.Secret("hush"), "LATER": values.UNKNOWN, "TAG": 1},
+        "secrets": {"one": values.Secret("hush"), "two": values.UNKNOWN},
+    }
+
+    def program():
+        if kind == "Application":
+            declare_parts(application=given)
+        else:
+            files = {"web": "compose.yaml"}
+            declare(kind, "shop", **_ACCESS, applications=files, **given)
+
+    deployed = testing.deploy(program, preview=True)
+
+    service = deployed.one("swarm:index:Service")
+    container = service.inputs["spec"]["TaskTemplate"]["ContainerSpec"]
+    data = [secret.inputs.get("data") for secret in deployed.all("swarm:index:Secret")]
+    assert (container["Image"], container["Env"][0]) == ("x:1", "KEY=hush")
+    assert "spec.TaskTemplate.ContainerSpec.Env[0]" in service.secrets
+    assert "LATER" not in str(container)
+    assert data[0] == "aHVzaA=="
 
 
 def test_whole_numbers_and_booleans_are_text_where_text_is_expected():

@@ -139,6 +139,26 @@ def test_as_deployed_has_the_variables_of_dotenv_and_of_the_settings(files):
     assert '"nginx:7"' in of_settings.stdout
 
 
+def test_check_needs_no_key_for_the_encrypted_settings(files):
+    (files / "c.yaml").write_text(
+        "services: {a: {image: 'x:${TAG:-1}', environment: ['A=${A:?}'], secrets: [s]}}\n"
+        "secrets: {s: {file: absent.txt}}"
+    )
+    settings = "config: {x:secrets: {s: {secure: v1}}, x:variables: {%s: {secure: v1}}}"
+    (files / "good").write_text(settings % "A")
+    (files / "bad").write_text(settings % "A: a, TAG")
+
+    good = _run(files, "check", "c.yaml", "--variables", "good")
+    bad = _run(files, "check", "c.yaml", "--variables", "bad")
+
+    assert (good.returncode, good.stdout) == (0, "")
+    assert bad.stdout == (
+        "c.yaml:1: services.a.image must not use the variable TAG, which is a secret or an "
+        "output, since a preview must know and show this value; give the variable a plain "
+        "value.\n"
+    )
+
+
 @pytest.mark.parametrize(
     ("option", "text", "message"),
     [
@@ -151,7 +171,7 @@ def test_as_deployed_has_the_variables_of_dotenv_and_of_the_settings(files):
         ),
         (
             "--variables",
-            "config:\n  variables: {A: {secure: v1}}",
+            "config:\n  variables: {A: {B: c}}",
             "x:2: config.variables.A must be a string or a number; got a mapping.",
         ),
     ],

@@ -1,10 +1,7 @@
 """The setting `variables`, from a stack's file to the services."""
 
-import pulumi
 import pytest
 
-from stacks import settings
-from tests.unit.components import samples
 from tests.unit.stacks import environments
 
 _VALUE = "a string, a whole number, true or false (put '1.10' or a date in quotes)"
@@ -66,19 +63,4 @@ def test_what_would_not_arrive_as_it_was_typed_is_refused(variables, refusal):
 
     assert environments.refusal_of_settings("dev", config) == (
         f"Pulumi.dev.yaml: azure-swarm:variables{refusal}"
-    )
-
-
-def test_a_secret_is_refused_and_not_shown():
-    config = environments.make_config("dev", variables={"PASSWORD": "s3cret"})
-
-    def load():
-        key = pulumi.Config().full_key("variables")
-        pulumi.runtime.set_all_config(pulumi.runtime.config.CONFIG.get(), [key])
-        settings.load()
-
-    assert samples.refusal_of(load, settings=config) == (
-        "Pulumi.dev.yaml: azure-swarm:variables must be without secrets, since previews "
-        "and the swarm show variables (a password belongs under secrets in the compose "
-        "file); got a hidden value."
     )
