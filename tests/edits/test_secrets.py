@@ -55,6 +55,20 @@ _ENCRYPTED = {
     "variables.SET_TOKEN": "MARKER-set-token",
     "secrets.app_given": "MARKER-given",
 }
+_PROGRAM = """
+from azure_swarm.components import cluster, options
+from azure_swarm.components.host import plans
+from azure_swarm.providers.swarm import sdk
+
+password = sdk.RandomToken("database", {}).value
+cluster.Cluster("shop", {
+    "access_options": options.AccessOptions(operator_networks=("203.0.113.0/24",)),
+    "hosts": plans.make_plan(workers=0),
+    "applications": {"app": "compose.yaml"},
+    "variables": {"PASSWORD": password},
+    "secrets": {"given": password},
+})
+"""
 # The base64 of a text depends on its position.
 _TRACES = ["MARKER", "TUFSS0VS", "1BUktFU", "NQVJLRV"]
 
@@ -181,3 +195,30 @@ def test_a_value_that_becomes_secret_leaves_the_state_and_restarts_nothing(
     assert watched.project.list_tasks() == tasks
     assert "MARKER" not in export + changed
     assert '"TZ=UTC" => "TZ=CET"' in changed
+
+
+@pytest.mark.long
+def test_the_password_of_a_new_resource_reaches_its_service_in_one_up(tmp_path):
+    example = tmp_path / "files/examples/shop"
+    example.mkdir(parents=True)
+    (example / "__main__.py").write_text(_PROGRAM)
+    (example / "Pulumi.yaml").write_text("name: shop\nruntime: python\n")
+    (example / "compose.yaml").write_text(
+        "services: {a: {image: 'postgres:17', environment: [PASSWORD], secrets: [given]}}\n"
+        "secrets: {given: {file: absent}}"
+    )
+
+    with SmallStack(tmp_path, tmp_path / "files", "shop").open() as stack:
+        watched = Watched(stack, tmp_path)
+        first = watched.run("preview", "--diff") + watched.up()
+        password = watched.read_data("Secret")["app_given"]
+        variables = watched.get_container()["Env"]
+        urn = "urn:pulumi:shop::shop::swarm:index:RandomToken::database"
+        replaced = watched.run("preview", "--diff", "--replace", urn)
+        again = stack.project.preview()
+
+    assert "error" not in first + replaced
+    assert variables == [f"PASSWORD={password}"]
+    assert password not in "".join(watched.printed)
+    assert "swarm:index:Service: (update)" in replaced
+    assert (again.error, again.changes) == ("", [])

@@ -10,9 +10,3 @@
 - environment: 6c9ab74/*
   resource: azure-native:authorization:ManagementLockByScope worker-0-*
   reason: The disk has the data now, and is locked in place of its host.
-- environment: f74b921/*
-  resource: swarm:index:Service sites_*
-  reason: The proxies get a Traefik with security fixes and room for buffered bodies, and no name holds up another.
-- environment: f74b921/*
-  resource: swarm:index:Config sites_*
-  reason: The same; a config cannot change in place.

@@ -66,6 +66,12 @@ class Sites(pulumi.ComponentResource):
         directory = args["site_options"].acme_directory
         if directory == _LETS_ENCRYPT:
             self._warn_of_rate_limit(set(self.routes.names) - _read_known_names())
+        if _has_first_proxies():
+            pulumi.warn(
+                "With this version of azure-swarm, the proxies restart for a Traefik with "
+                "security fixes. A cluster with one host does not answer meanwhile.",
+                self,
+            )
 
         cluster = args["cluster"]
         on_swarm = pulumi.ResourceOptions(
@@ -130,6 +136,14 @@ class Sites(pulumi.ComponentResource):
                     "acmeDirectory.",
                     self,
                 )
+
+
+def _has_first_proxies() -> bool:
+    """True if a release without the setting traefikVersion has deployed the proxies."""
+    return any(
+        kind == _TYPE and "names" in state and "acmeDirectory" not in state
+        for kind, state in last_update.read_resources()
+    )
 
 
 def _read_known_names() -> set[str]:
