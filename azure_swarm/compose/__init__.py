@@ -13,6 +13,7 @@ reads it. A file passes through the modules in this order:
     normalization    applies profiles, and finishes the `model.Project`
 `attach_local_files`
     data_folders     turns folders for data into volumes; `local_folders` looks into them
+    dockerignore     names the private files that a build would get
     local_files      turns mounts of local files into configs
 `convert`, which `conversion` leads
     labels           makes scheduled jobs, and checks ranges of replicas

@@ -199,6 +199,7 @@ class _Loader:
         self._dotenvs: list[tuple[interpolation.Variables, list[model.Notice]]] = []
         # The warnings about files with variables.
         self._env_notices: list[model.Notice] = []
+        self._env_files: set[pathlib.Path] = set()
         self._documents: list[documents.Document] = []
         self._notices: list[model.Notice] = []
         self._stack = stack
@@ -255,6 +256,7 @@ class _Loader:
             self._env_notices += [notice for notice in notices if notice.key in keys]
         for notice in self._env_notices:
             project.add(notice)
+        project.env_files = self._env_files
         return project
 
     def _add_variables(
@@ -265,6 +267,7 @@ class _Loader:
         """Return the variables of the files that exist, overridden by `environment`."""
         variables = interpolation.Variables()
         for file in filter(user_files.is_file, files):
+            self._env_files.add(file)
             try:
                 notices = env_files.read_dotenv(file, variables, environment)
             except errors.FileError as error:
@@ -285,6 +288,8 @@ class _Loader:
         """Give services the variables of their `env_file`."""
         environment = self._options.environment
         for name, service in services.items():
+            for entry in service.get("env_file", []):
+                self._env_files.add(pathlib.Path(entry["path"]))
             try:
                 self._env_notices += env_files.resolve(
                     service, environment, self._dialect

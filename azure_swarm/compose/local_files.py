@@ -22,6 +22,7 @@ from azure_swarm import user_files
 from azure_swarm.compose import (
     conversion,
     data_folders,
+    dockerignore,
     errors,
     local_folders,
     model,
@@ -39,7 +40,7 @@ def attach(project: model.Project) -> None:
     """Replace the mounts of local files by configs, and of folders for data by volumes.
 
     Refuse files that cannot travel as configs, and builds whose files are missing.
-    Warn of folders that the nodes must have.
+    Warn of folders that the nodes must have, and of private files that builds get.
     """
     data_folders.warn_of_host_folders(project)
     data = data_folders.declare_volumes(project)
@@ -70,6 +71,7 @@ def attach(project: model.Project) -> None:
             except errors.Refusal as refusal:
                 raise project.refuse(path, refusal.text) from refusal
         service["volumes"] = volumes
+    dockerignore.warn_of_private_files(project)
 
     for key, volume in project.volumes.items():
         device = volume.get("driver_opts", {}).get("device")

@@ -141,6 +141,30 @@ def test_another_checkout_uses_the_folder_that_is_chosen_for_it(machine):
     assert inside["SANDBOX_PROJECT"] == str(machine.other)
 
 
+def test_another_project_has_a_sandbox_of_its_own_outside_its_folder(machine, tmp_path):
+    projects = [tmp_path / "a/shop", tmp_path / "b/shop"]
+    for project in projects:
+        project.mkdir(parents=True)
+
+    first, second, again = (
+        machine.read("sandbox/run", "env", "-0", SANDBOX_PROJECT=str(project))
+        for project in (*projects, projects[0])
+    )
+
+    assert first["SANDBOX_HOME"] == again["SANDBOX_HOME"] != second["SANDBOX_HOME"]
+    assert list(projects[0].iterdir()) == []
+
+
+def test_a_sandbox_that_another_project_has_stays_but_not_in_git(machine, tmp_path):
+    (tmp_path / ".sandbox").mkdir()
+    subprocess.run(["git", "init", "-q"], cwd=tmp_path, check=True)
+
+    inside = machine.read("sandbox/run", "env", "-0", SANDBOX_PROJECT=str(tmp_path))
+
+    assert inside["SANDBOX_HOME"] == str(tmp_path / ".sandbox")
+    assert subprocess.check_output(["git", "status", "--short"], cwd=tmp_path) == b""
+
+
 def test_a_sandbox_may_be_in_a_folder_of_any_name(machine):
     folder = machine.folder / "C# a%20b?"
 
