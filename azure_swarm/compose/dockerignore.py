@@ -10,9 +10,10 @@ from azure_swarm.compose import errors, model
 _WILDCARDS = {"**": "(.*/)?", "**/": "(.*/)?", "*": "[^/]*", "?": "[^/]"}
 # Wildcards, a set of characters, an escaped character, or any other one.
 _TOKEN = re.compile(r"\*\*/?|\[[^]]*\]|\\?.")
+_PASSWORDS = "any passwords in it"
 # What is private at the top of a context, or one folder below it.
 _PRIVATE = {
-    ".env": "variables that may be passwords",
+    ".env": _PASSWORDS,
     ".git": "git's history, which gives each clone another image",
     ".sandbox": "the sandbox's keys and state, which change with each update",
 }
@@ -135,11 +136,8 @@ def _list_private(project: model.Project, context: pathlib.Path) -> dict[str, st
     for name, content in _PRIVATE.items():
         for file in (context / name, *context.glob(f"*/{name}")):
             files[file] = content
-    for file in project.env_files:
-        files[file] = _PRIVATE[".env"]
-    for key, secret in project.secrets.items():
-        if "file" in secret and not secret["file"].endswith(".example"):
-            files[pathlib.Path(secret["file"])] = f"the secret {key}"
+    for file in sorted(project.private_files):
+        files[file] = _PASSWORDS
 
     root = os.path.realpath(context)
     inside = {}

@@ -142,8 +142,11 @@ class Project:
     """The profiles that services have, active or not."""
     kept_networks: set[str] = dataclasses.field(default_factory=set, init=False)
     """The networks of services that were removed after loading. Others may use them."""
-    env_files: set[pathlib.Path] = dataclasses.field(default_factory=set, init=False)
-    """The files that variables were read from."""
+    private_files: set[pathlib.Path] = dataclasses.field(
+        default_factory=set,
+        init=False,
+    )
+    """The files of variables and secrets, even if their values come from elsewhere."""
     reading: str = dataclasses.field(default="", init=False)
     """Why a file with version 3 is read as Docker Compose reads it; otherwise empty."""
     has_cronjob: bool = dataclasses.field(default=False, init=False)

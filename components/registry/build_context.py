@@ -17,23 +17,17 @@ _HASH_DIGITS = 12
 _BLOCK = 2**20
 
 
-class Ignored(dockerignore.Ignored):
-    """The paths that a .dockerignore file excludes. A mistake in it is a `ComponentError`."""
-
-    def __init__(self, file: pathlib.Path) -> None:
-        try:
-            super().__init__(file)
-        except errors.FileError as error:
-            raise inputs.ComponentError(str(error)) from error
-
-
 def hash_context(
     context: pathlib.Path,
     extra: Sequence[str] = (),
     dockerfile: pathlib.Path | None = None,
 ) -> str:
     """Return a hash of `extra` and of a context's names, contents and executable bits."""
-    ignored = Ignored(dockerignore.find_file(context, dockerfile))
+    try:
+        ignored = dockerignore.Ignored(dockerignore.find_file(context, dockerfile))
+    except errors.FileError as error:
+        raise inputs.ComponentError(str(error)) from error
+
     digest = hashlib.sha256("\0".join(extra).encode())
     try:
         for name, entry in _list_entries(context, ignored):
@@ -58,7 +52,7 @@ def hash_context(
 
 def _list_entries(
     folder: str | pathlib.Path,
-    ignored: Ignored,
+    ignored: dockerignore.Ignored,
     prefix: str = "",
 ) -> Iterator[tuple[str, Entry]]:
     """List what is in a folder, without what editors, systems and programs leave there."""

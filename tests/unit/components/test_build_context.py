@@ -8,6 +8,7 @@ import pytest
 
 from azure_swarm.components import inputs
 from azure_swarm.components.registry import build_context
+from azure_swarm.compose import dockerignore
 
 
 @pytest.fixture
@@ -79,7 +80,7 @@ def test_timestamps_and_leftovers_do_not_change_the_hash(context):
 def test_paths_are_ignored_as_docker_ignores_them(patterns, path, ignored, tmp_path):
     (tmp_path / ".dockerignore").write_text(patterns)
 
-    assert (path in build_context.Ignored(tmp_path / ".dockerignore")) is ignored
+    assert (path in dockerignore.Ignored(tmp_path / ".dockerignore")) is ignored
 
 
 def test_ignored_files_do_not_change_the_hash_but_exceptions_do(context):

@@ -2,9 +2,11 @@
 
 import re
 
+import pulumi
 import pytest
 
-from azure_swarm import compose
+from azure_swarm import compose, testing
+from azure_swarm.components import cluster, options
 from azure_swarm.compose import __main__ as command_line
 
 _SECRET = "secrets: {key: {file: '%s'}}\n"
@@ -79,6 +81,23 @@ def test_check_names_the_file_of_a_secret(tmp_path, capsys, monkeypatch):
 
     assert code == 0
     assert capsys.readouterr().out.endswith(
-        "services.web.build can copy password.secret into the image, with the secret "
-        f"key; add the line 'password.secret' to {tmp_path}/.dockerignore.\n"
+        "services.web.build can copy password.secret into the image, with any "
+        "passwords in it; add the line 'password.secret' to "
+        f"{tmp_path}/.dockerignore.\n"
     )
+
+
+@pytest.mark.parametrize("secrets", [{}, {"key": "from a setting"}])
+def test_a_preview_names_the_file_of_a_secret(tmp_path, monkeypatch, secrets):
+    write(tmp_path, _WEB + _SECRET % "password.secret", "password.secret")
+    warnings = []
+    monkeypatch.setattr(pulumi, "warn", lambda text, *_: warnings.append(text))
+    args = {
+        "access_options": options.AccessOptions(operator_networks=("10.0.0.0/8",)),
+        "applications": {"app": str(tmp_path / "compose.yaml")},
+        "secrets": secrets,
+    }
+
+    testing.deploy(lambda: cluster.Cluster("", args), preview=True)
+
+    assert "add the line 'password.secret' to" in "\n".join(warnings)
