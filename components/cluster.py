@@ -37,7 +37,6 @@ from azure_swarm.engine_api import ApiObject, disk, homes
 
 _URLS = {80: "http://{address}", 443: "https://{address}"}
 _LONGEST_NAME = 20
-_SITE_PORTS = (80, 443)
 
 
 class ClusterInputs(swarm_cluster.SwarmInputs, compose_stack.ServiceInputs):
@@ -167,8 +166,9 @@ class Cluster:
             given = list(args.get("applications", ()))
             checks.require("applications", given, self._site_options.check_names(given))
             self._public_ports = args.get("public_ports", [port_lists.AUTO])
-            expected = self._check_site_ports()
-            checks.require("public_ports", list(self._public_ports), expected)
+            if self._site_options.sites:
+                expected = port_lists.check_for_sites(self._public_ports)
+                checks.require("public_ports", list(self._public_ports), expected)
 
         self._prefix = f"{name}-" if name else ""
         self._disk_name = f"{self._prefix}volumes"
@@ -264,22 +264,13 @@ class Cluster:
             self._applications.on_disk or present.find_disk_gib(self._disk_name)
         )
 
-    def _check_site_ports(self) -> str | None:
-        """Return what `public_ports` must be, if it closes a port that the sites need."""
-        if not self._site_options.sites or port_lists.AUTO in self._public_ports:
-            return None
-        named = port_lists.read_list(self._public_ports)
-        if named >= port_lists.read_list(_SITE_PORTS):
-            return None
-        return "a list with 80 and 443, which sites and their certificates need"
-
     def _plan_forwarding(self) -> forwarding.Forwarding:
         """Decide what the load balancer forwards, and tell what the files do not show."""
         models = self._applications.models
         before = present.list_forwarded_ports(f"{self._prefix}edge-lb")
         entries = list(self._public_ports)
         if self._site_options.sites:
-            entries += _SITE_PORTS
+            entries += port_lists.OF_SITES
         planned = forwarding.make_forwarding(
             models,
             volume_disk.label_host(self._plan),

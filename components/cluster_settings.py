@@ -16,6 +16,7 @@ from azure_swarm.components import cluster, inputs, options, validators
 from azure_swarm.components.azure import dns
 from azure_swarm.components.host import plan_options
 from azure_swarm.components.registry import existing_registry, private_registry
+from azure_swarm.components.swarm import port_lists
 from azure_swarm.components.swarm.sites import built_in
 from azure_swarm.engine_api import names
 from azure_swarm.providers import base
@@ -107,6 +108,9 @@ class ClusterSettings(inputs.Options):
         applications = list(self.stack.compose_files)
         if expected := self.sites.check_names(applications):
             yield inputs.Conflict("applications", expected, applications)
+        ports = list(self.cluster.get("public_ports", [port_lists.AUTO]))
+        if self.sites.sites and (expected := port_lists.check_for_sites(ports)):
+            yield inputs.Conflict("public_ports", expected, ports)
 
         sizes = {}
         if self.registry.has_host:

@@ -467,9 +467,9 @@ def _warn_of_addresses(project: model.Project, name: str) -> None:
     closed = [port for port in ports if port.is_local and port.published]
     if closed:
         reason = (
-            f"has {_name_ports(closed)} closed to the internet on Azure, unless the "
-            "setting publicPorts says otherwise, but open on every address of the nodes, "
-            "since a swarm cannot choose one"
+            f"has {_name_ports(closed)} closed to the internet on Azure, unless open "
+            "already or in the setting publicPorts, but open on every address of the "
+            "nodes, since a swarm cannot choose one"
         )
         if tcp := [port for port in closed if port.protocol == "tcp"]:
             reason += f"; to connect, run '{tcp[0].make_forward_command(name)}'"

@@ -9,7 +9,6 @@ import pulumi_azure_native.network as azure_network
 from azure_swarm import boot
 from azure_swarm.components import inputs, validators
 from azure_swarm.components.azure import resources
-from azure_swarm.components.host import present
 from azure_swarm.components.network import network, public_address, security_rules
 
 PROBE_SECONDS = 5
@@ -155,18 +154,6 @@ class Ingress(pulumi.ComponentResource):
         self.balancer_id = balancer.id
         self.pool_id = pulumi.Output.concat(balancer.id, "/backendAddressPools/hosts")
         self.register_outputs({"address": self.address})
-
-
-def list_open_tcp_ports(name: str, ports: Sequence[int]) -> list[int]:
-    """List those of the TCP ports that the ingress with this name forwards already."""
-    rules = present.list_balancing_rules(f"{name}-lb")
-    return [port for port in ports if f"tcp-{port}" in rules]
-
-
-def list_new_udp_ports(name: str, ports: Sequence[int]) -> list[int]:
-    """List those of the UDP ports that the ingress with this name does not forward yet."""
-    rules = present.list_balancing_rules(f"{name}-lb")
-    return [port for port in ports if f"udp-{port}" not in rules]
 
 
 def _check_ports(checks: inputs.Checks, args: IngressArgs) -> None:

@@ -38,6 +38,10 @@ class Exposure:
                 if kind and port.protocol == "tcp":
                     self._databases[port.key] = kind
 
+        self._new = self._open - self._before - self._named
+        # No advice leaves a new database open, so it does not matter which one is followed.
+        self._safe = self._open - (self._new & self._databases.keys())
+
     def list_warnings(self) -> Iterator[str]:
         """List the ports that open or close, and entries of the setting without effect."""
         published = set()
@@ -45,20 +49,19 @@ class Exposure:
             keys = {port.key for port in ports}
             if protocol != "sctp":
                 published |= keys
-            yield from self._list_opened(service, keys)
+            yield from self._list_opened(service, keys & self._new)
             if closed := keys & (self._before - self._open):
                 yield f"This update closes {_name(closed)} of {service} to the internet."
             if held := keys & self._held:
                 yield (
                     f"The internet does not reach {_name(held)} of {service}, as before "
-                    f"the upgrade of azure-swarm. To open that, {_set(self._open | held)}. "
-                    f"To keep it closed without this warning, {_set(self._open)}."
+                    f"the upgrade of azure-swarm. To open that, {_set(self._safe | held)}. "
+                    f"To keep it closed without this warning, {_set(self._safe)}."
                 )
 
         for entry in self._entries:
-            if entry != port_lists.AUTO and not published & port_lists.read_entry(
-                entry
-            ):
+            named = port_lists.read_entry(entry)
+            if named and named.isdisjoint(published):
                 yield (
                     f"The entry {entry} of publicPorts has no effect: no service publishes "
                     f"it. The published ports are {port_lists.format_list(published)}."
@@ -76,22 +79,19 @@ class Exposure:
                     f"To connect, run: {closed[0].make_forward_command(service)}"
                 )
 
-    def _list_opened(self, service: str, keys: set[port_lists.Port]) -> Iterator[str]:
-        """List the ports of a service that open although the setting does not name them."""
-        new = self._open - self._before - self._named
-        # No advice leaves a new database open, so it does not matter which one is followed.
-        safe = self._open - (new & self._databases.keys())
-        if risky := (keys & new) - safe:
+    def _list_opened(self, service: str, new: set[port_lists.Port]) -> Iterator[str]:
+        """Warn of the ports of a service that open although the setting does not name them."""
+        if risky := new - self._safe:
             kind = self._databases[min(risky)]
             yield (
                 f"DANGER: This update opens {_name(risky)} of {service}, which looks like "
                 f"{kind}, to the whole internet. Anybody can try passwords there, and other "
-                f"services do not need the port. To keep it closed, {_set(safe)}."
+                f"services do not need the port. To keep it closed, {_set(self._safe)}."
             )
-        if others := keys & new & safe:
+        if others := new & self._safe:
             yield (
                 f"This update opens {_name(others)} of {service} to the whole internet. "
-                f"If that is not meant, {_set(safe - others)}."
+                f"If that is not meant, {_set(self._safe - others)}."
             )
 
 

@@ -2,10 +2,13 @@
 
 import json
 import re
-from collections.abc import Iterable
+from collections.abc import Collection, Iterable
 
 AUTO = "auto"
 """The entry that stands for the ports which the compose files do not keep closed."""
+
+OF_SITES = (80, 443)
+"""The ports that sites and their certificates need."""
 
 Port = tuple[str, int]
 """A protocol and a number."""
@@ -22,6 +25,13 @@ def check_entry(entry: object) -> str | None:
         f"a published port from 1 to {_HIGHEST} such as 80 or '53/udp', "
         f"a range such as '40000-40099', or '{AUTO}'"
     )
+
+
+def check_for_sites(entries: Collection[object]) -> str | None:
+    """Require a list that leaves the ports of sites open."""
+    if AUTO in entries or read_list(entries) >= read_list(OF_SITES):
+        return None
+    return "a list with 80 and 443, which sites and their certificates need"
 
 
 def read_entry(entry: object) -> set[Port]:

@@ -6,6 +6,7 @@ import re
 import pytest
 
 from tests.edits.small_stack import SmallStack
+from tools.operate.stack import state
 
 _COMPOSE = "services: {{dns: {{image: 'dns:1', ports: [{ports}]}}}}"
 _BALANCER = "azure-native:network:LoadBalancer"
@@ -75,6 +76,7 @@ def test_a_udp_port_that_the_first_release_left_closed_stays_so(stack, publish):
 
     publish("80:80, 53:53/udp, 123:123/udp")
     assert list_opened(up(stack)) == ["UDP port 123 of app_dns"]
+    stack.project._run("refresh", "--yes", "--skip-preview")
     assert "does not reach UDP port 53 of app_dns" in up(stack)
     assert list_rules(stack) == ["tcp-80", "udp-123"]
 
@@ -88,10 +90,13 @@ def test_the_last_port_closes_and_opens_again_at_a_protected_address(stack, publ
     before = stack.project.save().outputs["ingress"]
     tasks = stack.project.list_tasks()
 
-    publish("80:80, 53:53/udp", protect=True, publicPorts=[])
+    # The line is as a warning prints it, without the project's name.
+    publish("80:80, 53:53/udp", protect=True)
+    stack._settings.write_text(f"{stack._settings.read_text()}  publicPorts: []\n")
     assert "This update closes TCP port 80 of app_dns" in up(stack)
     assert list_rules(stack) == []
     assert stack.project.save().outputs["ingress"] == {}
+    assert state.read_swarm(stack.project.export()).published_ports == []
 
     stack.project._run("config", "rm", "publicPorts")
     assert len(list_opened(up(stack))) == 2

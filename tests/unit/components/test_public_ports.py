@@ -202,6 +202,29 @@ def test_sites_need_their_two_ports(make_program):
     )
 
 
+def test_a_setting_that_closes_a_port_of_sites_is_refused_with_its_file():
+    config = environments.make_config("dev", sites=True, publicPorts=[443])
+
+    assert environments.refusal_of_settings("dev", config) == (
+        "Pulumi.dev.yaml: azure-swarm:publicPorts must be a list with 80 and 443, which "
+        "sites and their certificates need; got [443]."
+    )
+
+
+def test_the_advice_for_a_held_port_names_no_new_database(
+    make_program, said, monkeypatch
+):
+    monkeypatch.setattr(present, "list_held_udp_ports", lambda *_: {53})
+
+    testing.deploy(make_program())
+
+    (warning,) = [line for line in said if "does not reach UDP port 53" in line]
+    assert re.findall(r"'publicPorts: (.*?)'", warning) == [
+        '[80, "40000-40002", "53/udp"]',
+        '[80, "40000-40002"]',
+    ]
+
+
 def test_the_advice_keeps_the_ports_of_sites_open(make_program, said):
     sites = built_in.SiteOptions(sites=True)
 
@@ -223,6 +246,14 @@ def test_more_tcp_ports_than_azure_forwards_are_refused(make_program):
         "fewer in the setting publicPorts."
     )
     assert len(list_rules(fewer)) == 300
+
+
+def test_too_many_ports_are_not_refused_if_they_are_open(make_program, monkeypatch):
+    rules = [f"tcp-{port}" for port in range(40000, 40301)]
+    monkeypatch.setattr(present, "list_balancing_rules", lambda _: rules)
+    services = {"ftp": {"image": "a", "ports": ["40000-40300:40000-40300"]}}
+
+    assert list_rules(testing.deploy(make_program(services))) == rules
 
 
 @pytest.mark.parametrize("seed", range(20))
