@@ -248,6 +248,7 @@ def siblings(tmp_path, monkeypatch):
     (app / "more.yaml").write_text("services: {c: {build: .}}\n")
     (app / "Dockerfile").write_text("FROM scratch\n")
     (app / "a.env").write_text("B=2\n")
+    (app / ".dockerignore").write_text("*.env\n")
     (app / ".env").write_text("A=1\n")
     (tmp_path / "infra/deep").mkdir(parents=True)
     (tmp_path / "infra/to-app").symlink_to(app)
