@@ -10,10 +10,9 @@ from azure_swarm.compose import errors, model
 _WILDCARDS = {"**": "(.*/)?", "**/": "(.*/)?", "*": "[^/]*", "?": "[^/]"}
 # Wildcards, a set of characters, an escaped character, or any other one.
 _TOKEN = re.compile(r"\*\*/?|\[[^]]*\]|\\?.")
-_PASSWORDS = "any passwords in it"
 # What is private at the top of a context, or one folder below it.
 _PRIVATE = {
-    ".env": _PASSWORDS,
+    ".env": "variables that may be passwords",
     ".git": "git's history, which gives each clone another image",
     ".sandbox": "the sandbox's keys and state, which change with each update",
 }
@@ -136,8 +135,13 @@ def _list_private(project: model.Project, context: pathlib.Path) -> dict[str, st
     for name, content in _PRIVATE.items():
         for file in (context / name, *context.glob(f"*/{name}")):
             files[file] = content
-    for file in sorted(project.private_files):
-        files[file] = _PASSWORDS
+    for file in sorted(project.env_files):
+        files[file] = _PRIVATE[".env"]
+    for key, secret in project.secrets.items():
+        # A file counts even if a setting gives the value.
+        source = secret.get("file") or secret.get("build_file")
+        if source and not source.endswith(".example"):
+            files[pathlib.Path(source)] = f"the secret {key}"
 
     root = os.path.realpath(context)
     inside = {}

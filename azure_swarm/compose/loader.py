@@ -199,7 +199,7 @@ class _Loader:
         self._dotenvs: list[tuple[interpolation.Variables, list[model.Notice]]] = []
         # The warnings about files with variables.
         self._env_notices: list[model.Notice] = []
-        self._private_files: set[pathlib.Path] = set()
+        self._env_files: set[pathlib.Path] = set()
         self._documents: list[documents.Document] = []
         self._notices: list[model.Notice] = []
         self._stack = stack
@@ -256,10 +256,7 @@ class _Loader:
             self._env_notices += [notice for notice in notices if notice.key in keys]
         for notice in self._env_notices:
             project.add(notice)
-        for secret in project.secrets.values():
-            if "file" in secret and not secret["file"].endswith(".example"):
-                self._private_files.add(pathlib.Path(secret["file"]))
-        project.private_files = self._private_files
+        project.env_files = self._env_files
         return project
 
     def _add_variables(
@@ -270,7 +267,7 @@ class _Loader:
         """Return the variables of the files that exist, overridden by `environment`."""
         variables = interpolation.Variables()
         for file in filter(user_files.is_file, files):
-            self._private_files.add(file)
+            self._env_files.add(file)
             try:
                 notices = env_files.read_dotenv(file, variables, environment)
             except errors.FileError as error:
@@ -292,7 +289,7 @@ class _Loader:
         environment = self._options.environment
         for name, service in services.items():
             for entry in service.get("env_file", []):
-                self._private_files.add(pathlib.Path(entry["path"]))
+                self._env_files.add(pathlib.Path(entry["path"]))
             try:
                 self._env_notices += env_files.resolve(
                     service, environment, self._dialect

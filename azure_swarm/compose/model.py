@@ -142,11 +142,8 @@ class Project:
     """The profiles that services have, active or not."""
     kept_networks: set[str] = dataclasses.field(default_factory=set, init=False)
     """The networks of services that were removed after loading. Others may use them."""
-    private_files: set[pathlib.Path] = dataclasses.field(
-        default_factory=set,
-        init=False,
-    )
-    """The files of variables and secrets, even if their values come from elsewhere."""
+    env_files: set[pathlib.Path] = dataclasses.field(default_factory=set, init=False)
+    """The files that variables were read from."""
     reading: str = dataclasses.field(default="", init=False)
     """Why a file with version 3 is read as Docker Compose reads it; otherwise empty."""
     has_cronjob: bool = dataclasses.field(default=False, init=False)

@@ -81,9 +81,8 @@ def test_check_names_the_file_of_a_secret(tmp_path, capsys, monkeypatch):
 
     assert code == 0
     assert capsys.readouterr().out.endswith(
-        "services.web.build can copy password.secret into the image, with any "
-        "passwords in it; add the line 'password.secret' to "
-        f"{tmp_path}/.dockerignore.\n"
+        "services.web.build can copy password.secret into the image, with the secret "
+        f"key; add the line 'password.secret' to {tmp_path}/.dockerignore.\n"
     )
 
 
