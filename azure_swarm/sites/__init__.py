@@ -9,6 +9,7 @@ options      holds each label to the table of Traefik's options
 rules        checks a router's rule, and finds its host names and paths
 routers      gives each router its ports, its middlewares and its service
 backends     resolves services and middlewares, down to the swarm's services
+protection   finds the routers that would be less protected than in Traefik
 routes       leads, and adds the routes that every cluster needs
 """
 

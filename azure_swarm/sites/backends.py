@@ -24,6 +24,11 @@ _REQUIRED = {
     "redirectScheme": "scheme",
     "retry": "attempts",
 }
+_GUARD = re.compile(
+    r"\w+auth|ip\w+list|ratelimit|inflightreq|encodedchar|plugin|buffering\.max"
+    r"|headers\.allowedhosts",
+    re.IGNORECASE,
+)
 
 
 class Backends:
@@ -36,6 +41,8 @@ class Backends:
     ) -> None:
         self.services: dict[str, dict[str, Any]] = {}
         self.middlewares: dict[str, dict[str, Any]] = {}
+        self.with_secrets: dict[str, labels.Definition] = {}
+        """Those middlewares that have placeholders."""
         self.reached: set[str] = set()
         """The names on the swarm of the services that the proxies send requests to."""
         self._running = [service for service in services if not service.is_left_out]
@@ -64,6 +71,27 @@ class Backends:
         found = self.list_named("middlewares", name)
         written = [option for each in found for option in each.labels]
         return any(option.lower().startswith("redirect") for option in written)
+
+    def list_guards(
+        self,
+        user: labels.Definition,
+        seen: Sequence[str] = (),
+    ) -> set[str]:
+        """List the middlewares of a router, service or chain that may refuse a request."""
+        written = user.get_text("middlewares") or user.get_text("chain.middlewares")
+        guards = set()
+        for name in re.findall(r"[^,\s]+", written):
+            guards |= self.find_guards(_qualify(name, user), seen)
+        return guards
+
+    def find_guards(self, name: str, seen: Sequence[str] = ()) -> set[str]:
+        """Return a middleware if it may refuse a request, or such members of a chain."""
+        found = self.list_named("middlewares", name)
+        if not found or name in seen:
+            return {name}
+        if any(map(_GUARD.match, found[0].labels)):
+            return {found[0].name}
+        return self.list_guards(found[0], [*seen, name])
 
     def list_named(self, section: str, name: str) -> list[labels.Definition]:
         """List the definitions that a name may mean."""
@@ -129,6 +157,8 @@ class Backends:
                 self._chain.append(definition.name)
                 self.middlewares[name] = self._make_middleware(definition)
                 self._chain.pop()
+                if definition.list_variables():
+                    self.with_secrets[name] = definition
             added.append(name)
         return added
 

@@ -4,11 +4,11 @@ import contextlib
 import dataclasses
 import functools
 import re
-from collections.abc import Iterator
+from collections.abc import Iterator, Mapping
 from typing import Any
 
 from azure_swarm import compose
-from azure_swarm.compose import errors
+from azure_swarm.compose import errors, secret_texts
 from azure_swarm.sites import options
 
 OWN_PREFIX = "azure-swarm-"
@@ -98,6 +98,10 @@ class Label:
     place: tuple[str, int] | None = None
     """Its file and line, unless `path` is in the compose files."""
 
+    def show(self, part: str) -> str:
+        """Return a text that comes from its value, as a message may have it."""
+        return errors.show(self.value) if secret_texts.is_secret(self.value) else part
+
     def refuse(self, text: str) -> compose.KeyRefused:
         """Return the error that refuses it."""
         if self.place is None:
@@ -152,6 +156,26 @@ class Definition:
             if name == wanted:
                 texts.append(label.value)
         return ",".join(texts)
+
+    def list_variables(self) -> list[str]:
+        """List the secret variables whose placeholders its labels have."""
+        values = [label.value for label in self.labels.values()]
+        return secret_texts.list_placeholders(" ".join(values))
+
+    def fill(self, values: Mapping[str, str]) -> "Definition":
+        """Return it with these values of secret variables. No refusal shows one."""
+        filled = {}
+        for option, label in self.labels.items():
+            value = secret_texts.replace_placeholders(label.value, values.get)
+            try:
+                options.read(self.section, option, value)
+            except errors.Refusal:
+                names = " and ".join(secret_texts.list_placeholders(label.value))
+                forms = "users as name:hash, ranges as 10.0.0.0/8, or printable text"
+                text = f"must get {forms}; correct the variable {names}."
+                raise label.refuse(text) from None
+            filled[option] = dataclasses.replace(label, value=value)
+        return dataclasses.replace(self, labels=filled)
 
     def read(self) -> dict[str, Any]:
         """Return its options, nested and typed as in Traefik's configuration."""

@@ -11,7 +11,7 @@ import re
 import warnings
 from typing import Any
 
-from azure_swarm.compose import errors
+from azure_swarm.compose import errors, secret_texts
 
 LARGEST_NUMBER = 10**15 - 1
 
@@ -109,6 +109,8 @@ _REFUSED = {
     "plugin.": "the proxies have no plugins",
     "ratelimit.redis.": "each proxy counts requests by itself",
 }
+# The options that may have a secret variable, since nothing in a preview depends on them.
+_UNREAD = re.compile(r".*\.(users|sourceRange|custom\w+Headers\.[^.]+)")
 _LISTS = {
     "encodings": "encoding",
     "list": "text",
@@ -175,6 +177,10 @@ def read(section: str, option: str, text: str) -> tuple[list[str], Any]:
 
     spelling, kind = entry
     _, *keys = spelling.replace("*", name).split(".")
+    if variables := secret_texts.list_placeholders(text):
+        if not _UNREAD.fullmatch(spelling):
+            raise errors.Refusal(secret_texts.describe_misplaced(variables[0]))
+        return keys, [text] if kind in _LISTS else text
     if kind not in _LISTS:
         return keys, read_value(kind, text)
     items = [text] if is_item else [item.strip() for item in text.split(",")]

@@ -14,6 +14,7 @@ _IMAGE = re.compile(r"(.*/)?traefik([:@][^/]*)?")
 def leave_out(services: Iterable[labels.Service]) -> proxy_flags.Flags:
     """Remove the proxies from their projects, and return what they say about routers."""
     flags = proxy_flags.Flags()
+    has_traefik = False
     for service in services:
         is_marked = _is_marked(service)
         if _is_traefik(service) and (is_marked or _list_web_ports(service)):
@@ -21,12 +22,25 @@ def leave_out(services: Iterable[labels.Service]) -> proxy_flags.Flags:
             if unread := ", ".join(flags.learn(service)):
                 reason += (
                     f"; any protection in {unread} is gone, "
-                    "since only files of the project without templates are read"
+                    "since only files of the project without templates and secrets are read"
                 )
+            if unread and not is_marked:
+                loss = (
+                    f"without any protection in {unread}, which a preview cannot read; "
+                    f'if there is none, give this Traefik the label {_MARK}: "true" '
+                    "under deploy, or else move it into the project's files"
+                )
+                flags.lost.append((labels.Label(service, service.path, "", ""), loss))
             _remove(service)
             service.warn(reason)
+            has_traefik = True
         elif is_marked:
             _remove(service)
+        elif _is_traefik(service) and proxy_flags.may_read_labels(service):
+            # It stays, and has no entry point on the ports of sites.
+            has_traefik = True
+    if not has_traefik:
+        flags.publish_usual()
     return flags
 
 

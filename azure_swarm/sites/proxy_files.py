@@ -9,7 +9,14 @@ from collections.abc import Iterator
 from typing import Any
 
 from azure_swarm import user_files
-from azure_swarm.compose import characters, documents, errors, model, sections
+from azure_swarm.compose import (
+    characters,
+    documents,
+    errors,
+    model,
+    secret_texts,
+    sections,
+)
 from azure_swarm.sites import labels
 
 # In the order in which Traefik tries them.
@@ -49,7 +56,8 @@ class Files:
         """List the values of a file of the file provider, which may be a template."""
         file, data = self._load(name)
         if data is None or b"{{" in data:
-            self.unread.append(name)
+            is_secret = secret_texts.is_secret(name)
+            self.unread.append(errors.show(name) if is_secret else name)
             return []
         return self._parse(name, file, data)
 
@@ -120,8 +128,10 @@ class Files:
             tree, *_ = documents.read_values(data, file, _keep_text) or [{}]
 
         document = documents.Document(file, text, tree)
+        source = self._find_source(self._resolve(name))
         found = []
-        for path, value in _flatten(tree, ()):
+        for path, written in _flatten(tree, ()):
+            value = secret_texts.inherit(written, source and source.content)
             place = (str(file), 0 if is_toml else document.line_of(path))
             key = errors.dotted(path)
             found.append(labels.Label(self._proxy, path, key, value, place))
@@ -142,7 +152,8 @@ def _find_mounts(
         for reference in proxy.keys.get(section, []):
             key = reference.get("source", "")
             declared = getattr(proxy.project, section).get(key, {})
-            if declared.get("external") or declared.get("template_driver"):
+            is_secret = secret_texts.list_placeholders(declared.get("content", ""))
+            if is_secret or declared.get("external") or declared.get("template_driver"):
                 declared = {}
             file = pathlib.Path(declared["file"]) if "file" in declared else None
             source = _Source((section, key), file, declared.get("content"))

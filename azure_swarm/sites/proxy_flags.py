@@ -2,9 +2,11 @@
 
 import dataclasses
 import itertools
+import math
 import re
+from collections.abc import Collection
 
-from azure_swarm.compose import errors
+from azure_swarm.compose import errors, secret_texts
 from azure_swarm.sites import labels, proxy_files
 
 HTTP = "web"
@@ -28,13 +30,33 @@ _ENTRY_OPTION = re.compile(r"entrypoints\.([^.]+)\.(.+)")
 _CONSTRAINTS = ("providers.docker.constraints", "providers.swarm.constraints")
 _CONDITION = re.compile(r'(!?)Label\(\s*[`"]([^`"]*)[`"]\s*,\s*[`"]([^`"]*)[`"]\s*\)')
 _ROUTER = re.compile(r"(http|tcp|udp)\.routers\.", re.IGNORECASE)
-_MIDDLEWARE = re.compile(r"http\.middlewares\.([^.]+)\.(.+)", re.IGNORECASE)
+_DEFINITION = re.compile(r"http\.(middlewares|routers)\.([^.]+)\.(.+)", re.IGNORECASE)
 _TLS_OPTION = re.compile(r"tls\.options\.([^.]+)\.(.+)", re.IGNORECASE)
 _TOLERATED_TLS = re.compile(
     r"minversion=versiontls1[012]"
     r"|(ciphersuites|curvepreferences|preferserverciphersuites|snistrict)\b.*"
 )
 _OUR_TLS = "sites take TLS 1.2 and 1.3 from any client, with Traefik's default ciphers"
+
+# The options that sites follow, and those that refuse no request that sites pass.
+_HARMLESS = re.compile(
+    r"api|ping|log|accesslog|metrics|tracing|certificatesresolvers|configfile"
+    r"|global\.(check|send)|providers\.(file|(docker|swarm)(?!\.defaultrule))"
+    r"|entrypoints\.[^.]+\.(address|asdefault|observability|forwardedheaders\.trustedips"
+    r"|transport\.(lifecycle|respondingtimeouts\.readtimeout)|http\.(middlewares|tls"
+    r"|redirections|sanitizepath|encodequerysemicolons|encodedcharacters.*=true))"
+)
+_SECONDS = {"h": 3600, "m": 60, "s": 1, "": 1}
+
+
+@dataclasses.dataclass(frozen=True)
+class _EntryPoint:
+    """An entry point of Traefik that serves routers on the published port 80 or 443."""
+
+    name: str
+    port: int
+    is_default: bool = True
+    has_tls: bool = False
 
 
 class Flags:
@@ -51,6 +73,12 @@ class Flags:
         """Whether only services with `traefik.enable` count."""
         self.middlewares: list[labels.Definition] = []
         """Those that files define."""
+        self.routers: list[labels.Definition] = []
+        """Those that files define. None is served."""
+        self.lost: list[tuple[labels.Label, str]] = []
+        """What may refuse any request and sites lack, each with a way on."""
+        self._published: list[_EntryPoint] = []
+        self._flags: list[labels.Label] = []
         self._constraints: list[labels.Label] = []
         self._tls_options: dict[str, dict[str, labels.Label]] = {}
 
@@ -58,17 +86,59 @@ class Flags:
         """Add what a Traefik says, and return those of its files that cannot be read."""
         files = proxy_files.Files(proxy)
         flags = _read_static(proxy, files)
+        self._flags += flags
         for flag in flags:
-            is_off = flag.value.lower() in ("false", "f", "0")
-            if flag.key.endswith(".exposedbydefault") and is_off:
+            if flag.key.endswith(".exposedbydefault") and _is_off(flag):
                 self.needs_switch = True
             if flag.key in _CONSTRAINTS and flag.value:
                 self._constraints.append(flag)
+            if re.match(r"entrypoints\.[^.]+\.http\.", flag.key) and _is_unknown(flag):
+                option = errors.show(flag.key)
+                self.lost.append((flag, f"without {option}; remove that option"))
 
         self._learn_dynamic(files, {flag.key: flag.value for flag in flags})
         self._learn_entry_points(proxy, flags)
+        self._learn_published(proxy, flags)
         _check_tls(self._tls_options.pop("default", {}))
         return files.unread
+
+    def publish_usual(self) -> None:
+        """Take the usual entry points for those of a Traefik that does not show its own."""
+        for name, ours in _USUAL_NAMES.items():
+            self._published.append(_EntryPoint(name, 80 if ours == HTTP else 443))
+
+    def list_ways(self, router: labels.Definition) -> list[tuple[int, bool]]:
+        """List the published ports where Traefik serves a router, and whether under TLS."""
+        tree = router.read()
+        names = [name.lower() for name in tree.get("entryPoints", [])]
+        return [
+            (each.port, each.has_tls or tree.get("tls") is not None)
+            for each in self._published
+            if each.name in names or (each.is_default and not names)
+        ]
+
+    def warn_of_options(self, timeout_seconds: int, trusted: Collection[str]) -> None:
+        """Name the options that sites do not follow, with the settings in their place."""
+        networks = {}
+        for flag in self._flags:
+            if flag.key.endswith(".respondingtimeouts.readtimeout"):
+                parts = re.findall(r"([0-9]{1,9}(?:\.[0-9]+)?)([a-z]*)", flag.value)
+                seconds = sum(float(n) * _SECONDS.get(unit, 0.001) for n, unit in parts)
+                if math.ceil(seconds) != timeout_seconds:
+                    value = flag.show(str(math.ceil(seconds)))
+                    _warn_of(flag, f"; set sitesTimeoutSeconds to {value}")
+            elif ".forwardedheaders.trustedips" in flag.key:
+                for network in re.findall(r"[^,\s]+", flag.value):
+                    bits = "/128" if ":" in network else "/32"
+                    networks[network if "/" in network else network + bits] = flag
+            elif _is_unknown(flag):
+                _warn_of(flag, "")
+
+        missing = {key: flag for key, flag in networks.items() if key not in trusted}
+        if missing:
+            listed = ", ".join(flag.show(key) for key, flag in missing.items())
+            first, *_ = missing.values()
+            _warn_of(first, f"; add {listed} to trustedProxies")
 
     def admits(self, service: labels.Service) -> bool:
         """True if a service meets the constraints of the providers."""
@@ -88,25 +158,30 @@ class Flags:
         """Add the middlewares and the options of TLS that the file provider has."""
         names = []
         if folder := values.get("providers.file.directory"):
-            names = files.list_folder(folder)
+            found = files.list_folder(folder)
+            names = [secret_texts.inherit(name, folder) for name in found]
         elif file := values.get("providers.file.filename"):
             names = [file]
 
-        routers = []
+        unserved = []
         for file in names:
-            defined: dict[str, labels.Definition] = {}
+            defined: dict[tuple[str, str], labels.Definition] = {}
             for label in files.read_dynamic(file):
-                if match := _MIDDLEWARE.fullmatch(label.key):
-                    name = match[1].lower() + labels.IN_FILE
-                    new = labels.Definition(label.service, "middlewares", name, label)
-                    defined.setdefault(match[1], new).labels[match[2]] = label
+                if match := _DEFINITION.fullmatch(label.key):
+                    section = match[1].lower()
+                    name = match[2].lower() + labels.IN_FILE
+                    new = labels.Definition(label.service, section, name, label)
+                    definition = defined.setdefault((section, match[2]), new)
+                    definition.labels[match[3]] = label
                 elif match := _TLS_OPTION.fullmatch(label.key):
                     self._tls_options.setdefault(match[1].lower(), {})[match[2]] = label
-                elif _ROUTER.match(label.key):
-                    routers.append(label)
-            self.middlewares += defined.values()
-        if routers:
-            routers[0].ignore("no router of a file is served, or protects any path")
+                if _ROUTER.match(label.key):
+                    unserved.append(label)
+            for each in defined.values():
+                kept = self.routers if each.section == "routers" else self.middlewares
+                kept.append(each)
+        if unserved:
+            unserved[0].ignore("no router of a file is served, or protects any path")
 
     def _learn_entry_points(
         self,
@@ -119,7 +194,8 @@ class Flags:
         entry_options = []
         for flag in flags:
             if match := _ENTRY_OPTION.fullmatch(flag.key):
-                entry_options.append((match[1], match[2], flag))
+                name = secret_texts.inherit(match[1], flag.key)
+                entry_options.append((name, match[2], flag))
 
         for name, option, flag in entry_options:
             address = re.search(r":([0-9]{1,5})(/tcp)?$", flag.value)
@@ -140,6 +216,49 @@ class Flags:
             elif option == "http.tls.options":
                 self.check_tls(flag)
 
+    def _learn_published(
+        self,
+        proxy: labels.Service,
+        flags: list[labels.Label],
+    ) -> None:
+        """Add those entry points of a Traefik that serve routers to everybody."""
+        ports = proxy.list_tcp_ports()
+        targets = {each.get("published"): each["target"] for each in ports}
+        if "host" in proxy.list_networks():
+            targets = {port: port for port in PORTS}
+        values = {flag.key: flag.value for flag in flags if not _is_off(flag)}
+        if not any(re.fullmatch(r"entrypoints\..*\.address", key) for key in values):
+            self.publish_usual()
+        has_default = any(key.endswith(".asdefault") for key in values)
+
+        for name, port in itertools.product(self.entry_points, PORTS):
+            start = f"entrypoints.{name}"
+            public = rf"(0\.0\.0\.0|\[::\])?:{targets.get(port)}(/tcp)?"
+            is_public = re.fullmatch(public, values.get(f"{start}.address", ""))
+            if is_public and not values.get(f"{start}.http.redirections.entrypoint.to"):
+                is_default = not has_default or f"{start}.asdefault" in values
+                has_tls = any(key.startswith(f"{start}.http.tls") for key in values)
+                self._published.append(_EntryPoint(name, port, is_default, has_tls))
+
+
+def _is_unknown(flag: labels.Label) -> bool:
+    return not _HARMLESS.match(f"{flag.key}={flag.value.lower()}")
+
+
+def _warn_of(flag: labels.Label, advice: str) -> None:
+    flag.warn(f"sets {errors.show(flag.key)}, which sites do not follow{advice}")
+
+
+def _is_off(flag: labels.Label) -> bool:
+    return flag.value.lower() in ("false", "f", "0")
+
+
+def may_read_labels(proxy: labels.Service) -> bool:
+    """True unless the flags of a Traefik name providers, and none that reads labels."""
+    keys = [flag.key for flag in _list_flags(proxy)]
+    keys = [key for key in keys if key.startswith("providers.")]
+    return not keys or any(re.match(r"providers\.(docker|swarm)", key) for key in keys)
+
 
 def has_entry_points(service: labels.Service) -> bool:
     """True if a service is given flags for Traefik's entry points."""
@@ -156,10 +275,15 @@ def _list_flags(service: labels.Service) -> list[labels.Label]:
             flags.append(labels.Label(service, path, key, value or ""))
     for part in ("entrypoint", "command"):
         # The flags may also be inside a line for a shell.
-        line = " ".join(service.keys.get(part) or [])
-        for key, value in _FLAG.findall(line):
-            path = (*service.path, part)
-            flags.append(labels.Label(service, path, key.lower(), value.strip("'\"")))
+        words = service.keys.get(part) or []
+        for match in _FLAG.finditer(" ".join(words)):
+            sources = [word for word in words if word in match[0] or match[0] in word]
+            key = match[1].lower()
+            # What .env gives to a word may also look like a key.
+            if not any(match[1] in getattr(each, "written", "") for each in sources):
+                key = secret_texts.inherit(key, *sources)
+            value = secret_texts.inherit((match[2] or "").strip("'\""), *sources)
+            flags.append(labels.Label(service, (*service.path, part), key, value))
     return flags
 
 
@@ -180,7 +304,12 @@ def _read_static(proxy: labels.Service, files: proxy_files.Files) -> list[labels
     has_provider = any(flag.key.startswith("providers.") for flag in flags)
     if named or is_built or is_mounted or not has_provider:
         files.unread.append("its static file")
-    return flags
+
+    words = [*(proxy.keys.get("entrypoint") or []), *(proxy.keys.get("command") or [])]
+    words += [flag.value for flag in flags]
+    for name in sorted(set(secret_texts.list_placeholders(" ".join(words)))):
+        files.unread.append(f"the variable {name}")
+    return [each for each in flags if not secret_texts.list_placeholders(each.value)]
 
 
 def _meets(constraints: labels.Label, present: dict[str, str]) -> bool:
@@ -194,6 +323,9 @@ def _meets(constraints: labels.Label, present: dict[str, str]) -> bool:
                 form = "Label(`key`, `value`) with !, && and || alone"
                 raise constraints.refuse(f"must have constraints of {form}.")
             negation, key, value = match.groups()
+            for name in secret_texts.list_placeholders(present.get(key, "")):
+                text = secret_texts.describe_misplaced(name)
+                raise constraints.refuse(f"has a constraint on a label that {text}")
             has_label = present.get(key, "") == value
             conditions.append(not has_label if negation else has_label)
         alternatives.append(all(conditions))

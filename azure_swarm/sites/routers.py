@@ -4,7 +4,7 @@ import dataclasses
 from collections.abc import Sequence
 from typing import Any
 
-from azure_swarm.compose import errors
+from azure_swarm.compose import errors, secret_texts
 from azure_swarm.sites import backends, labels, proxy_flags, rules
 
 NO_SERVICE = "noop@internal"
@@ -19,8 +19,8 @@ class Router:
     name: str
     options: dict[str, Any] = dataclasses.field(repr=False)
     """As in Traefik's configuration."""
-    label: labels.Label
-    """The label with its rule."""
+    definition: labels.Definition
+    rule: rules.Rule = dataclasses.field(repr=False)
     places: list[tuple[str, str]]
     """The host names and paths that it serves; none if it only leads to HTTPS."""
     service: labels.Service
@@ -30,6 +30,21 @@ class Router:
     def is_secure(self) -> bool:
         """True if it is served under TLS."""
         return "tls" in self.options
+
+    @property
+    def port(self) -> int:
+        """The port that serves it."""
+        return 443 if self.is_secure else 80
+
+    @property
+    def rank(self) -> tuple[int, str]:
+        """Its priority and its rule."""
+        return self.options["priority"], self.options["rule"]
+
+    @property
+    def label(self) -> labels.Label:
+        """The label with its rule."""
+        return self.definition.get_label("rule")
 
 
 def make_routers(
@@ -108,7 +123,8 @@ class _Draft:
     def _make_on(self, entry_point: str) -> Router:
         middlewares = []
         for flag in self._flags.guards[entry_point]:
-            middlewares += self._known.add_middlewares(flag.value.split(","), flag)
+            names = secret_texts.inherit_words(flag.value.split(","), flag.value)
+            middlewares += self._known.add_middlewares(names, flag)
         middlewares += self._add_own()
 
         if entry_point == proxy_flags.HTTP:
@@ -148,7 +164,8 @@ class _Draft:
         return Router(
             name=self._definition.name,
             options=backends.prune(options),
-            label=self._definition.get_label("rule"),
+            definition=self._definition,
+            rule=self._rule,
             places=self._rule.places,
             service=self._definition.service,
         )
@@ -217,7 +234,10 @@ def _list_entry_points(
     found = set()
     for name in tree.get("entryPoints", []):
         if name.lower() not in flags.entry_points:
-            known = ", ".join(flags.entry_points)
+            names = flags.entry_points
+            known = ", ".join(
+                each for each in names if not secret_texts.is_secret(each)
+            )
             text = f"must be among {known} (ports 80 and 443); got {errors.show(name)}."
             raise router.get_label("entrypoints").refuse(text)
         found.add(flags.entry_points[name.lower()])
@@ -256,10 +276,9 @@ def _get_target(
 
 def _check_rules_differ(routers: Sequence[Router]) -> None:
     """Refuse two routers between which Traefik would choose by chance."""
-    by_rule: dict[tuple[bool, str, int], Router] = {}
+    by_rule: dict[tuple[int, tuple[int, str]], Router] = {}
     for router in routers:
-        key = (router.is_secure, router.options["rule"], router.options["priority"])
-        twin = by_rule.setdefault(key, router)
+        twin = by_rule.setdefault((router.port, router.rank), router)
         if twin.options != router.options and (twin.places or router.places):
             raise router.label.refuse(
                 "must differ from the rules of other routers on its port; "

@@ -4,7 +4,7 @@ import dataclasses
 import hashlib
 import json
 import re
-from collections.abc import Sequence
+from collections.abc import Collection, Mapping, Sequence
 from typing import Any
 
 from azure_swarm import compose
@@ -13,6 +13,7 @@ from azure_swarm.sites import (
     labels,
     options,
     own_proxies,
+    protection,
     proxy_flags,
     routers,
     rules,
@@ -57,24 +58,44 @@ class Routes:
     """The names on the swarm of the services that the proxies must reach."""
     networks: list[str]
     """The external networks that labelled files need, and no application declares."""
+    exposed: list[str]
+    """The running host names that lack some protection; "" for all without a certificate."""
+    with_secrets: dict[str, labels.Definition] = dataclasses.field(repr=False)
+    """The middlewares that have placeholders in `http`."""
+
+    def fill(self, values: Mapping[str, str]) -> dict[str, Any]:
+        """Return `http` with the values of secret variables, or raise a `ComposeError`."""
+        middlewares = dict(self.http["middlewares"])
+        for name, definition in self.with_secrets.items():
+            middlewares[name] = backends.prune(definition.fill(values).read())
+        return self.http | {"middlewares": middlewares}
 
 
-def make_routes(projects: Sequence[compose.Project]) -> Routes:
+def make_routes(
+    projects: Sequence[compose.Project],
+    *,
+    tolerated: Collection[str] = (),
+    timeout_seconds: int = 60,
+    trusted_proxies: Collection[str] = (),
+) -> Routes:
     """Read the labels of all applications, which are loaded but not yet converted.
 
     Remove their own proxies from the projects, and add notices to them. Raise a
-    `ComposeError` if a label cannot be followed.
+    `ComposeError` if a label cannot be followed, or a router would lose protection. That
+    is only a notice if its host names are `tolerated`, since they already run so.
     """
     services = []
     for project in sorted(projects, key=lambda project: project.stack):
         services += labels.list_services(project)
     flags = own_proxies.leave_out(services)
+    flags.warn_of_options(timeout_seconds, trusted_proxies)
 
     definitions = list(flags.middlewares)
     for service in services:
         definitions += _list_definitions(service, flags)
     known = backends.Backends(services, definitions)
     found = routers.make_routers(definitions, known, flags)
+    exposed = protection.check(found, known, flags, tolerated, trusted_proxies)
     routed = {each.service for each in definitions if each.section == "routers"}
     for service in services:
         has_site = service in routed and service.name in known.reached
@@ -101,6 +122,8 @@ def make_routes(projects: Sequence[compose.Project]) -> Routes:
         sites=sites,
         services=sorted(known.reached),
         networks=_list_missing_networks(projects),
+        exposed=exposed,
+        with_secrets=known.with_secrets,
     )
 
 

@@ -129,10 +129,7 @@ def read(
     routes = None
     files = {}
     if site_options and site_options.sites:
-        try:
-            routes = sites.make_routes(projects)
-        except compose.ComposeError as error:
-            raise inputs.ComponentError(f"Sites: {error}") from error
+        routes = built_in.make_routes(projects, site_options)
         files[sites.APPLICATION] = built_in.read(routes, site_options)
     else:
         sites.warn_of_missing_proxy(projects)

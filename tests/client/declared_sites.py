@@ -165,10 +165,11 @@ class Sites(contextlib.ExitStack):
     def declare(self, labels, acme_directory=AUTHORITY, **options):
         """Choose what the next containers get. The labels are those of `cases`."""
         labels = {"services.shop.loadbalancer.server.port": self.port, **labels}
-        self.routes = sites.make_routes(cases.load({"labels": labels}, self.folder))
         chosen = built_in.SiteOptions(
             sites=True, acme_directory=acme_directory, **options
         )
+        projects = cases.load({"labels": labels}, self.folder)
+        self.routes = built_in.make_routes(projects, chosen)
         self.model = built_in.read(self.routes, chosen).model
         caddy = json.loads(self._read_config("caddy"))
         self.storage = self.volume / os.path.basename(caddy["storage"]["root"])

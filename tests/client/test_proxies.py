@@ -24,6 +24,7 @@ WITH_PASSWORD = {
     "middlewares.closed.basicauth.users": "me:hash",
 }
 PORTS = 20
+CDN = ("198.51.100.0/24",)
 # By name, a middleware of a router that is on both ports.
 MIDDLEWARES = {
     "plain": {"headers.framedeny": "true"},
@@ -66,8 +67,8 @@ def running(tmp_path_factory):
 
 @pytest.fixture(scope="module")
 def small(running):
-    """Return a proxy with few ports, little memory and little patience, which trusts nobody."""
-    running.declare(running.labels, sites_timeout_seconds=1)
+    """Return a proxy with few ports, little memory and little patience, which does not trust us."""
+    running.declare(running.labels, sites_timeout_seconds=1, trusted_proxies=CDN)
     return running.start_proxy(
         f"--sysctl=net.ipv4.ip_local_port_range=40000 {40000 + PORTS - 1}"
     )
@@ -231,7 +232,7 @@ def begin_upload(connection):
 
 
 def test_an_upload_gets_the_time_that_is_set(running, small):
-    running.declare(running.labels, sites_timeout_seconds=0)
+    running.declare(running.labels, sites_timeout_seconds=0, trusted_proxies=CDN)
     patient = running.start_proxy()
     began = time.monotonic()
 

@@ -1,21 +1,17 @@
 """The routes of sites, as Traefik itself reads them through its http provider."""
 
 import http.client
-import http.server
 import json
-import socket
-import subprocess
-import threading
 import types
 
 import pytest
 
 from azure_swarm import sites
 from azure_swarm.sites import options
-from tests import checkout, waiting
+from tests import waiting
+from tests.client import real_traefik
 from tests.unit.sites import cases
 
-IMAGE = "traefik:v3.7.1"
 ACCEPTED = cases.read("accepted.yaml")
 
 # A value for each type, and for the options that take only some values of their type.
@@ -71,19 +67,6 @@ COMPANIONS = {
 }
 
 
-class Provider(http.server.BaseHTTPRequestHandler):
-    """Answers Traefik's polls, and stands in for every service."""
-
-    def do_GET(self):
-        self.send_response(200)
-        self.end_headers()
-        is_poll = self.path == "/config"
-        self.wfile.write(self.server.config if is_poll else self.path.encode())
-
-    def log_message(self, *arguments):
-        pass
-
-
 def ask(port, path, host="127.0.0.1"):
     connection = http.client.HTTPConnection("127.0.0.1", port, timeout=20)
     try:
@@ -110,38 +93,9 @@ def has_version(traefik, version):
 
 @pytest.fixture(scope="module")
 def traefik():
-    subprocess.run([checkout.ROOT / "sandbox/images/sites/build"], check=True)
-    provider = http.server.ThreadingHTTPServer(("127.0.0.1", 0), Provider)
-    provider.config = b"{}"
-    threading.Thread(target=provider.serve_forever, daemon=True).start()
-
-    listeners = {
-        name: socket.create_server(("127.0.0.1", 0))
-        for name in ("web", "websecure", "traefik")
-    }
-    ports = {name: listener.getsockname()[1] for name, listener in listeners.items()}
-    for listener in listeners.values():
-        listener.close()
-    command = [
-        *("docker", "run", "--detach", "--network=host", "--entrypoint=traefik", IMAGE),
-        *(
-            f"--entrypoints.{name}.address=127.0.0.1:{port}"
-            for name, port in ports.items()
-        ),
-        f"--providers.http.endpoint=http://127.0.0.1:{provider.server_port}/config",
-        "--providers.http.pollInterval=20ms",
-        "--providers.providersThrottleDuration=1ms",
-        "--ping.manualRouting",
-        "--api.insecure",
-        "--global.checkNewVersion=false",
-    ]
-    container = subprocess.check_output(command, text=True).strip()
-    yield types.SimpleNamespace(provider=provider, **ports)
-    # Pytest shows this with a failure.
-    subprocess.run(["docker", "logs", "--tail=20", container], check=False)
-    subprocess.run(["docker", "rm", "--force", container], check=True)
-    provider.shutdown()
-    provider.server_close()
+    real_traefik.build_image()
+    with real_traefik.serve() as provider, real_traefik.run_proxy(provider) as ports:
+        yield types.SimpleNamespace(provider=provider, **ports)
 
 
 def serve(traefik, routes):
@@ -151,7 +105,7 @@ def serve(traefik, routes):
         text = text.replace(
             f"{service}:8080", f"127.0.0.1:{traefik.provider.server_port}"
         )
-    traefik.provider.config = text.encode()
+    traefik.provider.answers["config"] = text
     waiting.wait_for(
         lambda: has_version(traefik, routes.version),
         20,
@@ -201,7 +155,8 @@ def make_labels_of_all_options():
 
 def test_traefik_takes_every_option_of_the_table(traefik, tmp_path):
     case = {"labels": make_labels_of_all_options()}
-    routes = sites.make_routes(cases.load(case, tmp_path))
+    projects = cases.load(case, tmp_path)
+    routes = sites.make_routes(projects, trusted_proxies=["192.0.2.0/24"])
 
     assert serve(traefik, routes) == {}
 

@@ -8,16 +8,19 @@ import json
 import os
 import pathlib
 import re
-from collections.abc import Collection
+from collections.abc import Collection, Mapping
 from typing import Annotated, Any
 
+import pulumi
 import yaml
 
-from azure_swarm import sites
-from azure_swarm.components import inputs, validators
+from azure_swarm import compose, sites
+from azure_swarm.components import inputs, last_update, validators
 from azure_swarm.components.azure import dns
-from azure_swarm.components.swarm import compose_stack
+from azure_swarm.components.swarm import compose_stack, secret_values
+from azure_swarm.compose import scalars
 
+TYPE = "azure-swarm:components:Sites"
 VOLUME = f"{sites.APPLICATION}_certificates"
 _FILES = pathlib.Path(__file__).resolve().with_name("files")
 # The sandbox names its test authority in these, whatever the settings say.
@@ -85,6 +88,24 @@ class SiteOptions(inputs.Options):
         return None
 
 
+def make_routes(projects: list[compose.Project], options: SiteOptions) -> sites.Routes:
+    """Read the labels of the applications. What already runs is not refused as too open."""
+    tolerated = []
+    for kind, state in last_update.read_resources():
+        if kind == TYPE and "names" in state:
+            # Earlier versions have checked no site.
+            tolerated += state.get("exposed", [*state["names"], ""])
+    try:
+        return sites.make_routes(
+            projects,
+            tolerated=tolerated,
+            timeout_seconds=options.sites_timeout_seconds,
+            trusted_proxies=options.trusted_proxies,
+        )
+    except compose.ComposeError as error:
+        raise inputs.ComponentError(f"Sites: {error}") from error
+
+
 def read(routes: sites.Routes, options: SiteOptions) -> compose_stack.ComposeFiles:
     """Return the application for these routes. Its secrets are those of `Sites`."""
     directory = options.acme_directory
@@ -106,19 +127,14 @@ def read(routes: sites.Routes, options: SiteOptions) -> compose_stack.ComposeFil
     if authority:
         issuer["trusted_roots_pem_files"] = ["/etc/sites/authority.pem"]
 
-    answer = {
-        "http": _guard_identities(routes.http),
-        "names": routes.names,
-        "folder": f"{folder}/certificates",
-    }
-    variables = {
+    variables: secret_values.Variables = {
         "READY_PATH": sites.READY_PATH,
         "VERSION": routes.version,
         "TRAEFIK_VERSION": options.traefik_version,
         "IN_SANDBOX": "yes" if _SANDBOX_DIRECTORY in os.environ else "",
         "TRAEFIK": _make_traefik_file(options),
         "CADDY": json.dumps(caddy),
-        "SITES": json.dumps(answer),
+        "SITES": _make_sites_file(routes, f"{folder}/certificates"),
         # A swarm has no empty configs and secrets.
         "AUTHORITY": authority or "none",
         "GIVEN": "later",
@@ -130,6 +146,24 @@ def read(routes: sites.Routes, options: SiteOptions) -> compose_stack.ComposeFil
     for network in files.model.services["proxy"]["TaskTemplate"]["Networks"]:
         network.pop("Aliases")
     return files
+
+
+def _make_sites_file(routes: sites.Routes, folder: str) -> str | pulumi.Output[str]:
+    """Return what Caddy makes its answer of, as a secret if labels have secret variables."""
+
+    def write(values: Mapping[str, Any]) -> str:
+        texts = {name: scalars.format_scalar(value) for name, value in values.items()}
+        try:
+            http = _guard_identities(routes.fill(texts))
+        except compose.ComposeError as error:
+            raise inputs.ComponentError(f"Sites: {error}") from error
+        return json.dumps({"http": http, "names": routes.names, "folder": folder})
+
+    needed: dict[str, Any] = {}
+    for definition in routes.with_secrets.values():
+        outputs = definition.service.project.outputs
+        needed |= {name: outputs.get(name, "") for name in definition.list_variables()}
+    return pulumi.Output.secret(needed).apply(write) if needed else write({})
 
 
 def _make_traefik_file(options: SiteOptions) -> str:

@@ -15,7 +15,6 @@ from azure_swarm.components.swarm.sites import built_in
 from azure_swarm.providers.swarm import sdk
 from azure_swarm.sites import rules
 
-_TYPE = "azure-swarm:components:Sites"
 _LETS_ENCRYPT = built_in.SiteOptions.acme_directory
 # https://letsencrypt.org/docs/rate-limits/
 _MOST_NEW_NAMES = 50
@@ -61,7 +60,7 @@ class Sites(pulumi.ComponentResource):
         self.routes = args["routes"]
         hosts = {site.name for site in self.routes.sites}
         names = sorted(filter(rules.can_certify, hosts))
-        super().__init__(_TYPE, name, {"names": names}, opts)
+        super().__init__(built_in.TYPE, name, {"names": names}, opts)
 
         directory = args["site_options"].acme_directory
         if directory == _LETS_ENCRYPT:
@@ -122,7 +121,8 @@ class Sites(pulumi.ComponentResource):
             known: pulumi.Output[str | None]
             known = pulumi.Output.from_input(args["address"].future())
             known.apply(lambda to: pulumi.info(_describe_records(others, to), self))
-        self.register_outputs({"names": names, "acmeDirectory": directory})
+        facts = {"names": names, "acmeDirectory": directory}
+        self.register_outputs({**facts, "exposed": self.routes.exposed})
 
     def _warn_of_rate_limit(self, new_names: Collection[str]) -> None:
         domains = filter(None, map(_DOMAIN.search, sorted(new_names)))
@@ -141,7 +141,7 @@ class Sites(pulumi.ComponentResource):
 def _has_first_proxies() -> bool:
     """True if a release without the setting traefikVersion has deployed the proxies."""
     return any(
-        kind == _TYPE and "names" in state and "acmeDirectory" not in state
+        kind == built_in.TYPE and "names" in state and "acmeDirectory" not in state
         for kind, state in last_update.read_resources()
     )
 
@@ -150,7 +150,8 @@ def _read_known_names() -> set[str]:
     """Return the names that Let's Encrypt was asked for before this update."""
     names = set()
     for kind, state in last_update.read_resources():
-        if kind == _TYPE and state.get("acmeDirectory", _LETS_ENCRYPT) == _LETS_ENCRYPT:
+        directory = state.get("acmeDirectory", _LETS_ENCRYPT)
+        if kind == built_in.TYPE and directory == _LETS_ENCRYPT:
             names.update(state.get("names", ()))
     return names
 

@@ -307,6 +307,7 @@ external networks are created unless an application declares them:
   routes: {networks: [proxy]}
 
 a network that only the proxy joined stays with its application:
+  marked: true
   proxy: {networks: [public]}
   file: {networks: {public: {name: public}}}
   blog: {services: {web: {image: blog, networks: [public]}}, networks: {public: {external: true}}}
@@ -314,6 +315,7 @@ a network that only the proxy joined stays with its application:
   notices: [&left-out "services.traefik is left out"]
 
 the redirect of a proxy stays, and its dashboard goes:
+  marked: true
   proxy:
     labels:
       routers.all.rule: hostregexp(`{host:.+}`)
@@ -341,6 +343,7 @@ the redirect of a proxy stays, and its dashboard goes:
   notices: [*left-out, api.rule has no effect, port.rule has no effect]
 
 entry points come from flags, variables and published ports:
+  marked: true
   labels:
     routers.shop.entrypoints: Front
     routers.plain.rule: Host(`plain.acme.com`)
@@ -354,6 +357,7 @@ entry points come from flags, variables and published ports:
   notices: [*left-out]
 
 the middlewares and the redirect of entry points apply:
+  marked: true
   labels: {routers.shop.entrypoints: "web,websecure"}
   proxy:
     command:
@@ -411,7 +415,7 @@ a static file takes the place of the flags:
     routers.shop.middlewares: [office, azure-swarm-retry]
     routers.azure-swarm-plain-shop.middlewares: [azure-swarm-redirect, azure-swarm-retry]
   sites: {"https://shop.acme.com": shop_web}
-  notices: [&all-read "services.traefik is left out, since the setting sites runs the proxy.", db gets no site]
+  notices: [&all-read "services.traefik is left out, since the setting sites runs the proxy.", db gets no site, "sets 'providers.swarm.defaultrule', which sites do not follow."]
 
 files may be TOML, and in a mounted folder:
   proxy: {volumes: ["./edge:/etc/traefik:ro"]}
@@ -463,36 +467,44 @@ the routers of files share one notice:
   notices: [*all-read, "dynamic.yml:4: http.routers.a.rule has no effect: no router of a file"]
 
 a static file on the hosts is not read:
+  marked: true
   proxy: {command: [--providers.swarm], volumes: [/srv/traefik:/etc/traefik]}
   notices: [&no-static "any protection in its static file is gone"]
 
 a static file in an image is not read:
+  marked: true
   proxy: {image: acme/traefik, command: [--providers.swarm]}
   notices: [*no-static]
 
 a static file that a script writes is not read:
+  marked: true
   proxy: {entrypoint: [/start.sh]}
   notices: [*no-static]
 
 a missing static file is not read:
+  marked: true
   proxy: {command: [--providers.swarm], volumes: [./missing.yml:/etc/traefik/traefik.yml]}
   notices: [*no-static]
 
 an external static file is not read:
+  marked: true
   proxy: {command: [--configfile=/static.yml, --providers.swarm], configs: [static.yml]}
   file: {configs: {static.yml: {external: true}}}
   notices: [*no-static]
 
 a static file that the swarm fills in is not read:
+  marked: true
   proxy: {configs: [traefik.yml]}
   file: {configs: {traefik.yml: {content: "a: b", template_driver: golang}}}
   notices: [*no-static]
 
 a folder of the provider on the hosts is not read:
+  marked: true
   proxy: {command: [--providers.file.directory=/rules], volumes: [/srv/rules:/rules]}
   notices: [any protection in /rules is gone]
 
 a file with a template is not read, unlike those beside it:
+  marked: true
   labels: {routers.shop.middlewares: zip@file}
   proxy:
     command: [--providers.file.directory=/rules]
@@ -530,6 +542,7 @@ constraints keep other services private:
   notices: [*all-read, "admin gets no site, since the constraints", "db gets no site, since the constraints"]
 
 a dashboard and its redirect go, whatever they have:
+  marked: true
   proxy:
     labels:
       routers.api.rule: Host(``)
@@ -584,6 +597,7 @@ a Traefik under another name is known by its dashboard:
   services:
     gateway:
       image: gateway
+      deploy: {labels: {azure-swarm.proxy: "true"}}
       ports: ["80:80"]
       labels:
         traefik.http.routers.board.rule: Host(`board.acme.com`)
@@ -595,3 +609,41 @@ a router without a rule may have redirects, which protect nothing:
   labels: {routers.shpo.middlewares: up, middlewares.up.redirectscheme.scheme: https}
   http: {routers.shpo: null}
   notices: ["has no effect: there is no label traefik.http.routers.shpo.rule"]
+
+the guard of port 80 goes along if the router has it too:
+  labels: {routers.shop.middlewares: auth, middlewares.auth.basicauth.users: "me:hash"}
+  proxy:
+    command: [--providers.swarm, "--entrypoints.web.address=:80", --entrypoints.web.http.middlewares=auth@swarm]
+  http: {routers.shop.middlewares: [auth, azure-swarm-retry]}
+  notices: [*all-read]
+
+a guarded path on the ports of its name loses nothing:
+  labels:
+    routers.shop.entrypoints: web,websecure
+    routers.admin.rule: Host(`shop.acme.com`) && PathPrefix(`/admin`)
+    routers.admin.entrypoints: web,websecure
+    routers.admin.middlewares: auth
+    middlewares.auth.basicauth.users: "me:hash"
+  routes: {exposed: []}
+
+a guarded router of a file for another name loses nothing:
+  dynamic:
+    http:
+      routers: {nas: {rule: Host(`nas.shop.acme.com`), middlewares: [auth]}}
+      middlewares: {auth: {basicAuth: {users: ["me:hash"]}}}
+  notices: [*all-read, no router of a file is served]
+
+options that sites do not follow are named with their settings:
+  proxy:
+    command:
+      - --providers.swarm
+      - --log.level=debug
+      - --entrypoints.web.transport.respondingTimeouts.readTimeout=10m
+      - --entrypoints.websecure.transport.respondingTimeouts.readTimeout=60s
+      - --entrypoints.web.forwardedHeaders.trustedIPs=198.51.100.0/24,192.0.2.1
+      - --entrypoints.web.proxyProtocol.insecure
+  notices:
+    - *all-read
+    - readtimeout', which sites do not follow; set sitesTimeoutSeconds to 600.
+    - trustedips', which sites do not follow; add 198.51.100.0/24, 192.0.2.1/32 to trustedProxies.
+    - command sets 'entrypoints.web.proxyprotocol.insecure', which sites do not follow.

@@ -87,6 +87,7 @@ def test_a_rule_of_many_parentheses_is_refused(tmp_path):
 def test_a_proxy_takes_along_what_only_it_used_but_its_networks(tmp_path):
     case = {
         "web": {"depends_on": ["traefik"], "volumes": ["logs:/logs"]},
+        "marked": True,
         "proxy": {
             "container_name": "traefik",
             "networks": ["socket"],
