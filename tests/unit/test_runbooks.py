@@ -19,6 +19,7 @@ NOT_RUN: Mapping[str, str] = {
     "Stop an environment for a while": "needs Azure",
     "Working hours": "needs GitHub and Azure; test_power.py runs its command with a stand-in",
     "Values that differ by environment": "needs an application with variables, which unit tests have",
+    "Secrets of applications": "asks for the values; tests/edits/test_secrets.py gives them",
     "make up STACK=staging CLOUD=azure": "needs Azure",
     "pulumi stack init prod --secrets-provider=…": "needs Pulumi Cloud or a key in Azure",
     "make restart SERVICE=sites_certificates": "helps only after an authority has refused a name",

@@ -135,7 +135,9 @@ def read_swarm(export: _Export | None) -> DesiredSwarm:
         inputs["name"]: inputs["spec"] for inputs in _list_inputs(export, _SERVICE)
     }
     # A spec that is secret as a whole cannot be compared.
-    specs = {name: spec for name, spec in services.items() if "TaskTemplate" in spec}
+    specs = {
+        name: reveal(spec) for name, spec in services.items() if "TaskTemplate" in spec
+    }
 
     pool = []
     for interface in _list_inputs(export, _INTERFACE):
@@ -486,11 +488,11 @@ def make_secret(value: dict[str, Any]) -> dict[str, str]:
 
 
 def reveal(value: Any) -> Any:
-    """Return a value with its secrets in plain text."""
+    """Return a value with its secrets in plain text, if the export shows them."""
     if isinstance(value, list):
         return [reveal(item) for item in value]
     if not isinstance(value, dict):
         return value
-    if value.get(_KIND) == _SECRET:
+    if value.get(_KIND) == _SECRET and "plaintext" in value:
         return reveal(json.loads(value["plaintext"]))
     return {key: reveal(item) for key, item in value.items()}

@@ -83,6 +83,18 @@ def test_services_that_are_being_deleted_or_are_secret_are_ignored(change):
 
 
 @pytest.mark.parametrize(
+    ("stored", "read"),
+    [(make_secret("A=b"), "A=b"), ({**SECRET, "ciphertext": "v1:x"},) * 2],
+)
+def test_a_secret_variable_is_read_if_the_export_shows_it(stored, read):
+    spec = {"TaskTemplate": {"ContainerSpec": {"Env": [stored]}}}
+
+    services = state.read_swarm(make_export(make_service("web", spec=spec))).services
+
+    assert services["web"]["TaskTemplate"]["ContainerSpec"]["Env"] == [read]
+
+
+@pytest.mark.parametrize(
     "export",
     [None, {}, {"deployment": {}}, make_export(make_resource("pulumi:pulumi:Stack"))],
 )
