@@ -2,8 +2,6 @@
 
 from collections.abc import Iterator, Mapping
 
-from pulumi.runtime import rpc
-
 from azure_swarm import compose, failures
 from azure_swarm.components import last_update
 from azure_swarm.components.host import present
@@ -61,7 +59,7 @@ def _map_references() -> dict[str, str]:
     for kind, state in last_update.read_resources():
         if kind in _OBJECTS:
             field, prefix = _OBJECTS[kind]
-            data = rpc.unwrap_rpc_secret(state.get("data", ""))
+            data = state.get("data", "")
             references[state.get(field, "")] = f"{prefix}:{state.get('name')}{data}"
     return references
 
