@@ -19,6 +19,7 @@ reads it. A file passes through the modules in this order:
     labels           makes scheduled jobs, and checks ranges of replicas
     engine_rules     refuses what a swarm would refuse
     service_specs    makes the spec of each service, with `container_specs`
+    published_ports  lists the ports, and warns of their addresses
     versions         finds the keys that need a newer engine
 
 `refusals` and `differences` serve the commands `check` and `diff` of `__main__`, and
@@ -26,12 +27,13 @@ reads it. A file passes through the modules in this order:
 have read differently.
 """
 
-from azure_swarm.compose.conversion import Build, PublishedPort, StackSpec, convert
+from azure_swarm.compose.conversion import Build, StackSpec, convert
 from azure_swarm.compose.errors import ComposeError, FileError, KeyRefused, StrictError
 from azure_swarm.compose.labels import runs_cronjob
 from azure_swarm.compose.loader import load
 from azure_swarm.compose.local_files import attach as attach_local_files
 from azure_swarm.compose.model import STACK_NAME, Dialect, Notice, Project
+from azure_swarm.compose.published_ports import PublishedPort
 
 __all__ = [
     "STACK_NAME",

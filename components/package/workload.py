@@ -154,7 +154,7 @@ class Application(component.Component):
                     self,
                 )
 
-        examples = files.example_secrets - args.secrets.keys()
+        examples = files.example_secrets
         random = compose_stack.create_random_secrets(name, examples, self._child)
         stack_args: compose_stack.ComposeStackArgs = {
             **args.service_inputs,  # type: ignore[typeddict-item]

@@ -4,7 +4,7 @@ from collections.abc import Collection, Iterator, Mapping, Sequence
 
 from azure_swarm import compose
 from azure_swarm.components.swarm import forwarding, port_lists
-from azure_swarm.compose import conversion
+from azure_swarm.compose import published_ports
 from azure_swarm.engine_api import databases
 
 
@@ -99,7 +99,7 @@ def _name(ports: Collection[port_lists.Port]) -> str:
     """Return ports of one protocol for a message, such as `UDP port 53`."""
     protocol, _ = min(ports)
     numbers = sorted(number for _, number in ports)
-    return f"{protocol.upper()} {conversion.name_ports(numbers)}"
+    return f"{protocol.upper()} {published_ports.name_ports(numbers)}"
 
 
 def _set(ports: Collection[port_lists.Port]) -> str:

@@ -7,7 +7,7 @@ from azure_swarm import compose
 from azure_swarm.components import inputs
 from azure_swarm.components.host import plans
 from azure_swarm.components.swarm import placement, port_lists
-from azure_swarm.compose.conversion import name_ports
+from azure_swarm.compose.published_ports import name_ports
 
 # Each port takes one rule, and Azure allows no more for a network interface.
 _MOST_RULES = 300
