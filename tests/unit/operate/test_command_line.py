@@ -57,7 +57,8 @@ def test_an_error_is_json_if_json_was_requested(monkeypatch, capsys):
 @pytest.mark.parametrize(("command", "log"), [("preview", "azure: dev\n"), ("url", "")])
 def test_commands_that_change_a_stack_name_it_first(command, log, monkeypatch, capsys):
     monkeypatch.setenv("PULUMI_BACKEND_URL", "azblob://team")
-    monkeypatch.setattr(pulumi_cli, "Cli", lambda _stack: make_pulumi())
+    outputs = {"nodes": [], "ingress": {"shop_edge:80": "http://a"}}
+    monkeypatch.setattr(pulumi_cli, "Cli", lambda _stack: make_pulumi(outputs=outputs))
 
     assert command_line.main([command, "--stack", "dev", "--cloud", "azure"]) == 0
     assert capsys.readouterr().err == log
