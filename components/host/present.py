@@ -106,7 +106,8 @@ def list_held_udp_ports(
     services publish already, and that are not forwarded.
     """
     for state in last_update.find_states(_NETWORK, network):
-        return set(map(int, state["heldUdpPorts"]))
+        if "heldUdpPorts" in state:
+            return set(map(int, state["heldUdpPorts"]))
     if not last_update.find_states(_SECURITY_GROUP, f"{network}-nsg"):
         return set()
 

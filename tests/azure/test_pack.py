@@ -87,14 +87,18 @@ def _analyze_stack(analyzer, resources):
     return [diagnostic.policyName for diagnostic in response.diagnostics]
 
 
-def test_the_pack_lists_every_rule_as_mandatory(analyzer):
+def test_the_pack_lists_every_rule_as_mandatory_but_that_about_databases(analyzer):
     policies = analyzer.GetAnalyzerInfo(empty_pb2.Empty()).policies
 
     names = {rule.name for rule in policy.RULES} | {
         rule.name for rule in policy.STACK_RULES
     }
     assert {listed.name for listed in policies} == names
-    assert {listed.enforcementLevel for listed in policies} == {analyzer_pb2.MANDATORY}
+    assert {
+        listed.name: listed.enforcementLevel
+        for listed in policies
+        if listed.enforcementLevel != analyzer_pb2.MANDATORY
+    } == {"no-databases-on-the-internet": analyzer_pb2.ADVISORY}
 
 
 def test_every_rule_is_advisory_in_dev():
