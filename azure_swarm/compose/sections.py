@@ -19,6 +19,7 @@ from azure_swarm.compose import (
     schema,
     short_syntax,
 )
+from azure_swarm.engine_api import homes
 
 UNLESS_ALLOWED = (
     "unless the setting composeAllowOutside or the option --allow-outside is on"
@@ -165,7 +166,7 @@ def locate_device(
     Like Compose, make it absolute for the driver `local`.
     """
     mount = volume.get("driver_opts", {})
-    if not {"bind", "rbind"}.isdisjoint(mount.get("o", "").split(",")):
+    if homes.binds_folder(mount):
         # A folder has no password, and warnings and backups must name it.
         mount.update({key: str(value) for key, value in mount.items()})
     device = mount.get("device", "")

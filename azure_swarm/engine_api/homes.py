@@ -216,10 +216,15 @@ def find_folder(mount: ApiObject) -> str:
     if mount.get("Type") == "bind":
         return posixpath.normpath(mount.get("Source") or "")
     driver, options = disk.get_driver(mount)
-    flags = str(options.get("o", "")).split(",")
-    if driver != "local" or {"bind", "rbind"}.isdisjoint(flags):
+    if driver != "local" or not binds_folder(options):
         return ""
     return posixpath.normpath(str(options.get("device", "")))
+
+
+def binds_folder(options: ApiObject) -> bool:
+    """True if the options of a volume's driver name a folder of the host."""
+    flags = str(options.get("o", "")).split(",")
+    return "bind" in flags or "rbind" in flags
 
 
 def is_of_every_host(path: str) -> bool:
