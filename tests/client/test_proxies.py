@@ -276,3 +276,12 @@ def test_an_image_with_another_traefik_than_its_tag_is_only_for_the_sandbox():
     assert docker(
         *declared_sites.list_build_arguments("proxy", TRAEFIK_VERSION="3.7.1")
     )
+
+
+def test_each_proxy_counts_a_rate_limit_by_itself(running, small):
+    def is_limited():
+        return running.proxies[0].ask("rate.acme.com").status == 429
+
+    waiting.wait_for(is_limited, SECONDS, "the first proxy limits this client")
+
+    assert small.ask("rate.acme.com").status == 200
