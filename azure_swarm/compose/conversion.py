@@ -123,8 +123,7 @@ def convert(project: model.Project, engine: int | None = None) -> StackSpec:
 
     published = []
     for name, service in services.items():
-        ports = published_ports.list_ports(name, service)
-        published += [port for port in ports if port.published]
+        published += published_ports.list_ports(name, service, "published")
 
     spec = StackSpec(
         services={name: service_specs.make_service(project, name) for name in services},

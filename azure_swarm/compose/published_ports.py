@@ -52,8 +52,11 @@ class PublishedPort:
         return f"make forward SERVICE={service} PORT={ports}"
 
 
-def list_ports(name: str, service: dict[str, Any]) -> list[PublishedPort]:
-    """List the ports of a service; `published` is 0 if the swarm chooses the number."""
+def list_ports(name: str, service: dict[str, Any], key: str) -> list[PublishedPort]:
+    """List the ports of a service that have a key, such as `host_ip`.
+
+    `published` is 0 if the swarm chooses the number.
+    """
     return [
         PublishedPort(
             service=name,
@@ -64,14 +67,19 @@ def list_ports(name: str, service: dict[str, Any]) -> list[PublishedPort]:
             host_ip=port.get("host_ip") or "",
         )
         for port in service.get("ports", [])
+        if port.get(key)
     ]
 
 
 def warn_of_addresses(project: model.Project, name: str) -> None:
     """Say what becomes of the ports of a service that have an address."""
     path = ("services", name, "ports")
-    ports = [port for port in list_ports(name, project.services[name]) if port.host_ip]
-    closed = [port for port in ports if port.is_local and port.published]
+    closed: list[PublishedPort] = []
+    others: list[PublishedPort] = []
+    for port in list_ports(name, project.services[name], "host_ip"):
+        group = closed if port.is_local and port.published else others
+        group.append(port)
+
     if closed:
         reason = (
             f"has {_name_ports(closed)} closed to the internet on Azure, unless open "
@@ -81,7 +89,7 @@ def warn_of_addresses(project: model.Project, name: str) -> None:
         if tcp := [port for port in closed if port.protocol == "tcp"]:
             reason += f"; to connect, run '{tcp[0].make_forward_command(name)}'"
         project.warn(path, reason)
-    if others := [port for port in ports if port not in closed]:
+    if others:
         addresses = ", ".join(dict.fromkeys(port.host_ip for port in others))
         reason = (
             f"has {_name_ports(others)} on every address of the nodes, not only on "

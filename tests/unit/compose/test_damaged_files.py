@@ -47,6 +47,7 @@ _BOMBS = {
     + "'}}",
     "keys": "x-a: {" + ",".join(f"k{i}: v" for i in range(10_000)) + "}",
     "port": "services: {a: {image: x, ports: ['0-65535']}}",
+    "ports with an address": "services: {a: {image: x, ports: ['127.0.0.1:1-8000:1-8000']}}",
     "ports of one list": "services: {a: {image: x, ports: ["
     + ",".join(f"'0-65535:{i}'" for i in range(6000))
     + "]}}",
