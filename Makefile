@@ -21,11 +21,11 @@ ifeq ($(filter test-suites,$(MAKECMDGOALS)),)
 endif
 
 # Each file in this folder is a command; its __init__.py says how to write one.
-command_folder := tools/operate/commands
+command_folder := azure_swarm/cli/commands
 command_files := $(filter-out %/__init__.py,$(sort $(wildcard $(command_folder)/*.py)))
 full_setup_files := $(shell grep -l needs_full_setup=True $(command_files))
 internal_files := $(shell grep -l is_internal=True $(command_files))
-# $(call targets_of,tools/operate/commands/context_rm.py) is context-rm.
+# $(call targets_of,azure_swarm/cli/commands/context_rm.py) is context-rm.
 targets_of = $(subst _,-,$(basename $(notdir $(1))))
 
 # The help begins with what a newcomer needs first.
@@ -62,7 +62,7 @@ $(if $(and $(filter azure,$(CLOUD)),$(SANDBOX_PULUMI)),$(error This shell works 
 flag = $(if $(filter-out 0 no No NO false False FALSE,$($(1))),$(2))
 
 python := .venv/bin/python
-packages := $(wildcard __main__.py azure_swarm stacks sandbox tools plugin)
+packages := $(wildcard __main__.py azure_swarm sandbox tools plugin)
 
 # On Azure the commands run plain `pulumi` with your own backend and login. Docker still builds the images here.
 setup_sandbox := tools/setup/run
@@ -133,7 +133,7 @@ test-ci: test ## Run `test` and the other test suites, without the long proofs (
 	@$(MAKE) --no-print-directory -j 2 test-edits test-suites marked='not long'
 
 test-long: setup ## Run the long proofs, which CONTRIBUTING.md lists (over an hour)
-	@sandbox/images/build blobs
+	@azure_swarm/sandbox/images/build blobs
 	@tools/setup/judge registry >/dev/null
 	@$(MAKE) --no-print-directory -j 2 test-edits test-suites marked=long
 	@$(MAKE) --no-print-directory test-kernel

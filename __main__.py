@@ -5,7 +5,7 @@ from azure_swarm import failures, speed
 # First, since it also shortens the imports below.
 speed.tune()
 
-from stacks import platform, settings  # noqa: E402
+from azure_swarm.stacks import platform, settings  # noqa: E402
 
 failures.print_alone()
 failures.prevent_deletes()

@@ -1,1 +1,7 @@
-"""The local stand-in for Azure: azure-native types whose machines are containers."""
+"""`python -m sandbox.sweep` in a checkout. The sandbox is `azure_swarm.sandbox`."""
+
+import sys
+
+from azure_swarm import sandbox
+
+sys.modules[__name__] = sandbox

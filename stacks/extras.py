@@ -12,7 +12,7 @@ from azure_swarm.components.azure import budget, key_vault, lock, logs
 from azure_swarm.components.registry import blob_registry
 from azure_swarm.components.swarm import compose_stack
 from azure_swarm.engine_api import automation
-from stacks.settings import MONITORING, Settings
+from azure_swarm.stacks.settings import MONITORING, Settings
 
 _MONITORING_FOLDER = "stacks/monitoring"
 

@@ -8,7 +8,7 @@ from azure_swarm import sites
 from azure_swarm.components import cluster
 from azure_swarm.components.registry import blob_registry, copied_image
 from azure_swarm.providers.swarm import sdk
-from stacks.settings import MONITORING
+from azure_swarm.stacks.settings import MONITORING
 
 INGRESS = "ingress"
 SITES = "sites"

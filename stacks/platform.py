@@ -5,8 +5,8 @@ import pulumi
 from azure_swarm import transformations
 from azure_swarm.components import cluster, cluster_settings, options, validators
 from azure_swarm.components.azure import lock
-from stacks import extras, outputs
-from stacks.settings import Settings
+from azure_swarm.stacks import extras, outputs
+from azure_swarm.stacks.settings import Settings
 
 
 def deploy(settings: Settings) -> None:

@@ -2,9 +2,9 @@
 
 import random
 
-from stacks import settings
+from azure_swarm.operate import settings_files
+from azure_swarm.stacks import settings
 from tests.unit.compose import case_files
-from tools import settings_files
 
 _PIECES = (
     *(

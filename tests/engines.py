@@ -8,7 +8,7 @@ import os
 import subprocess
 import sys
 
-from sandbox.images import names
+from azure_swarm.sandbox.images import names
 
 
 @dataclasses.dataclass(frozen=True)

@@ -13,10 +13,10 @@ from collections.abc import Iterator, Sequence
 
 from azure_swarm import arm
 from azure_swarm.arm import catalogue, template
+from azure_swarm.operate import environments
 from azure_swarm.providers.kit import sdk_source
 from azure_swarm.providers.swarm import plugin
 from tests import components_page
-from tools.record import environments
 
 __all__ = ["PAGE", "ROLE", "SNAPSHOTS", "TEMPLATES", "list_goldens", "main"]
 

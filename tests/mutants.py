@@ -14,7 +14,7 @@ import sys
 import tempfile
 from collections.abc import Sequence
 
-import tools
+from azure_swarm import operate
 
 __all__ = ["judge", "main"]
 
@@ -48,7 +48,7 @@ def judge(counts: dict[str, int]) -> str:
         f"{killed} of {counts['total']} mutants of the planner died ({share:.1%})"
     )
     if share < _NEEDED:
-        raise tools.ToolError(f"{sentence}; at least {_NEEDED:.0%} must.")
+        raise operate.ToolError(f"{sentence}; at least {_NEEDED:.0%} must.")
     return f"{sentence}."
 
 
@@ -69,7 +69,7 @@ def main(arguments: Sequence[str]) -> int:
                     json.loads((folder / "mutants/mutmut-cicd-stats.json").read_text())
                 )
             )
-        except tools.ToolError as error:
+        except operate.ToolError as error:
             print(f"azure-swarm: {error}", file=sys.stderr)
             return 1
     return 0
@@ -102,7 +102,7 @@ def _mutmut(folder: pathlib.Path, command: str) -> str:
         words = (
             done.stdout.rpartition("\r")[2].strip() or f"exit code {done.returncode}"
         )
-        raise tools.ToolError(f"'mutmut {command}' failed: {words}")
+        raise operate.ToolError(f"'mutmut {command}' failed: {words}")
     return done.stdout
 
 

@@ -27,12 +27,11 @@ from typing import Any
 
 import yaml
 
-import tools
+from azure_swarm import operate
 from azure_swarm.arm import images, offers, sizes
+from azure_swarm.operate import messages, settings_files
 from tests import load
 from tests.e2e import environment
-from tools import settings_files
-from tools.operate import messages
 
 RECORD = environment.CHECKOUT / "docs/azure-smoke.md"
 _COMPOSE = "examples/shop/compose.yaml"
@@ -248,7 +247,7 @@ def list_problems(settings: Mapping[str, Any]) -> list[str]:
     subscription = settings.get("azure-native:subscriptionId") or os.environ.get(
         "ARM_SUBSCRIPTION_ID", ""
     )
-    found = tools.run(offers.ask(settings["location"], subscription))
+    found = operate.run(offers.ask(settings["location"], subscription))
     return list(found.list_problems(list_machines(settings))) if found else []
 
 
@@ -284,7 +283,7 @@ def read_price(env: environment.Environment) -> Price:
     ]
     done = subprocess.run(command, cwd=env.folder, capture_output=True, text=True)
     if done.returncode != 0:
-        raise tools.ToolError(done.stderr.strip().rpartition("azure-swarm: ")[2])
+        raise operate.ToolError(done.stderr.strip().rpartition("azure-swarm: ")[2])
     found = json.loads(done.stdout)
     return Price(
         found["month"],
@@ -344,7 +343,7 @@ def run(env: environment.Environment) -> bool:
             f"costs at most {limit}."
         )
         if not messages.confirm(question):
-            raise tools.ToolError("Nothing was deployed.")
+            raise operate.ToolError("Nothing was deployed.")
     smoke = Smoke(env)
     errors = list[Exception]()
     for work in (smoke.change, smoke.destroy):
@@ -387,7 +386,7 @@ def main(arguments: Sequence[str]) -> int:
     try:
         settings_files.require_operator(options.stack, options.cloud)
         succeeded = run(prepare(folder, options.stack, options.cloud))
-    except tools.ToolError as error:
+    except operate.ToolError as error:
         # They are raised before anything is deployed.
         shutil.rmtree(folder)
         print(f"azure-swarm: {error}", file=sys.stderr)

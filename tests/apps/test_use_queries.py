@@ -5,8 +5,8 @@ import subprocess
 
 import yaml
 
+from azure_swarm.operate.fit import measurement
 from tests import checkout
-from tools.operate.fit import measurement
 
 CPUS = "azure_swarm_task_cpus"
 MEMORY = "azure_swarm_task_memory_bytes"

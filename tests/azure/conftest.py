@@ -2,7 +2,7 @@
 
 import pytest
 
-from tools.record import environments
+from azure_swarm.operate import environments
 
 
 @pytest.fixture(autouse=True)

@@ -12,9 +12,9 @@ import pytest
 import yaml
 
 from azure_swarm.arm import template
+from azure_swarm.operate import environments as stacks
 from tests import judges
 from tests.unit.stacks import environments
-from tools.record import environments as stacks
 
 _SKIPS: list[dict[str, Any]] = yaml.safe_load(
     (stacks.ROOT / "tools/policy/skips.yaml").read_text(encoding="utf-8")

@@ -10,10 +10,9 @@ import pytest
 from google.protobuf import empty_pb2, struct_pb2
 from pulumi.runtime.proto import analyzer_pb2, analyzer_pb2_grpc
 
-from azure_swarm import arm
+from azure_swarm import arm, policy
+from azure_swarm.operate import environments
 from tests import judges
-from tools import policy
-from tools.record import environments
 
 _UNKNOWN = "04da6b54-80e4-46f7-96ec-b56ff0331ba9"
 

@@ -11,8 +11,8 @@ from collections.abc import Iterator
 import asyncssh
 
 from azure_swarm import boot
-from sandbox import home, machines
-from sandbox.images import names
+from azure_swarm.sandbox import home, machines
+from azure_swarm.sandbox.images import names
 from tests.bench import commands
 from tests.doubles import host_keys
 from tests.e2e import environment

@@ -53,7 +53,7 @@ on() {
 }
 
 start_machine() {
-    # These are the options of the sandbox; sandbox/machines.py explains them.
+    # These are the options of the sandbox; azure_swarm/sandbox/machines.py explains them.
     set -- "$1" --hostname "$1" --network "$HAND_PREFIX" --label "$label" --cgroupns private \
         --security-opt seccomp=unconfined --security-opt apparmor=unconfined --security-opt systempaths=unconfined \
         --tmpfs /run:exec --tmpfs /run/lock --tmpfs /tmp:exec --sysctl net.ipv4.conf.all.route_localnet=1 \

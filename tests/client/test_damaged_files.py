@@ -6,10 +6,10 @@ import json
 
 from azure_swarm import compose, testing
 from azure_swarm.components import inputs
-from stacks import settings
+from azure_swarm.operate import ToolError, settings_files
+from azure_swarm.stacks import settings
 from tests import damage, limits
 from tests.client import conftest
-from tools import ToolError, settings_files
 
 _SEEDS = range(conftest.SEED, conftest.SEED + conftest.CASES)
 

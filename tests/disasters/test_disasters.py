@@ -4,8 +4,8 @@ Each is met as that page says.
 """
 
 from azure_swarm.engine_api import disk
-from sandbox import store, topology
-from sandbox.types import disks
+from azure_swarm.sandbox import store, topology
+from azure_swarm.sandbox.types import disks
 from tests import waiting
 from tests.day_two import runbooks
 from tests.e2e import environment, mishaps

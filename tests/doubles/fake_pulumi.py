@@ -2,7 +2,7 @@
 
 import itertools
 
-from tools.operate.stack import pulumi_cli
+from azure_swarm.operate.stack import pulumi_cli
 
 
 class FakePulumi:

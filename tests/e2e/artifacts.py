@@ -13,7 +13,7 @@ import subprocess
 import tempfile
 
 from azure_swarm.providers.swarm.transport import image_registry
-from sandbox.images import names
+from azure_swarm.sandbox.images import names
 from tests import checkout, waiting
 from tests.doubles import ssh_server
 
@@ -47,7 +47,9 @@ def serve(version):
     """Yield an empty registry: its address, and the command that frees its space."""
     image, program, arguments = SERVERS[version]
     if not subprocess.check_output(["docker", "images", "--quiet", image]):
-        subprocess.run([checkout.ROOT / "sandbox/images/build", *arguments], check=True)
+        subprocess.run(
+            [checkout.ROOT / "azure_swarm/sandbox/images/build", *arguments], check=True
+        )
     port = ssh_server.find_port()
     config = {
         "version": "0.1",

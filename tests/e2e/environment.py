@@ -16,7 +16,7 @@ import urllib.request
 from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence
 from typing import Any
 
-from sandbox import home
+from azure_swarm.sandbox import home
 from tests import certificates, checkout, engines, load, waiting
 
 CHECKOUT = checkout.ROOT

@@ -3,7 +3,7 @@
 import contextlib
 from collections.abc import Iterator
 
-from sandbox import store, topology
+from azure_swarm.sandbox import store, topology
 from tests.e2e import environment
 
 _COMPOSE = "examples/shop/compose.yaml"

@@ -12,7 +12,7 @@ import signal
 import subprocess
 from collections.abc import Generator, Iterator, Sequence
 
-from sandbox import home
+from azure_swarm.sandbox import home
 from tests.e2e import environment
 
 NAME = "plain"

@@ -11,7 +11,7 @@ import subprocess
 
 import pytest
 
-from sandbox import certificates, home
+from azure_swarm.sandbox import certificates, home
 from tests.e2e import environment
 
 AZ = f"""
@@ -71,7 +71,7 @@ def test_the_guide_works_word_for_word(newcomer, tmp_path):
     programs = {
         "az": AZ,
         "curl": "echo 20.1.2.3",
-        "pulumi-resource-azure-native": f'exec {newcomer.folder}/sandbox/bin/pulumi-resource-azure-native "$@"',
+        "pulumi-resource-azure-native": f'exec {newcomer.folder}/azure_swarm/sandbox/bin/pulumi-resource-azure-native "$@"',
     }
     for name, body in programs.items():
         (tmp_path / name).write_text(f"#!/bin/sh\n{body}\n")

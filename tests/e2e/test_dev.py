@@ -10,10 +10,10 @@ import urllib.request
 
 import pytest
 
-from sandbox import store, topology
+from azure_swarm.operate import audit
+from azure_swarm.sandbox import store, topology
 from tests import waiting
 from tests.e2e import environment, mishaps
-from tools.operate import audit
 
 LOST = "requests were lost"
 

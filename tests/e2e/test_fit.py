@@ -16,9 +16,9 @@ import yaml
 
 from azure_swarm.arm import sizes
 from azure_swarm.engine_api import constraints
+from azure_swarm.operate.fit import needs, scheduler
 from tests import waiting
 from tests.e2e import environment
-from tools.operate.fit import needs, scheduler
 
 pytestmark = pytest.mark.long
 

@@ -9,8 +9,8 @@ import pathlib
 
 import pytest
 
-from sandbox import certificates, home
-from sandbox.images import names
+from azure_swarm.sandbox import certificates, home
+from azure_swarm.sandbox.images import names
 from tests import waiting
 from tests.e2e import environment
 

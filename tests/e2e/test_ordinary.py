@@ -9,7 +9,7 @@ import urllib.request
 import pytest
 
 from azure_swarm.components.network import ingress
-from sandbox import home
+from azure_swarm.sandbox import home
 from tests import load, waiting
 from tests.e2e import environment
 

@@ -25,14 +25,14 @@ from pulumi.runtime.proto import language_pb2, language_pb2_grpc, provider_pb2_g
 
 from azure_swarm import ssh
 from azure_swarm.components.swarm import compose_stack, swarm_cluster
+from azure_swarm.operate.cloud import Cloud
+from azure_swarm.operate.deployment import repairs
+from azure_swarm.operate.stack import pulumi_cli
 from azure_swarm.providers.swarm import plugin
 from azure_swarm.providers.swarm.transport import ssh_hosts
 from tests.doubles import memory_swarm, provider_process, virtual_time
 from tests.edits import checks, plans
 from tests.sandbox import pulumi_project
-from tools.operate.cloud import Cloud
-from tools.operate.deployment import repairs
-from tools.operate.stack import pulumi_cli
 
 _STATE = "state/.pulumi/stacks/test/test.json"
 # The engine takes real time between two requests, in which others must not reach their deadline.

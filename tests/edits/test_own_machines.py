@@ -3,9 +3,9 @@
 import pytest
 
 from azure_swarm.boot import host_names
+from azure_swarm.operate.stack import state
 from tests.edits.small_stack import SmallStack
 from tests.upgrade import releases
-from tools.operate.stack import state
 
 _PROGRAM = """
 import pulumi

@@ -6,8 +6,8 @@ import re
 
 import pytest
 
+from azure_swarm.operate.stack import state
 from tests.edits.small_stack import SmallStack
-from tools.operate.stack import state
 
 _COMPOSE = """
 services:

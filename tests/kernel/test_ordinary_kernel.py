@@ -6,7 +6,7 @@
 import pytest
 
 from azure_swarm import boot
-from sandbox.images import names
+from azure_swarm.sandbox.images import names
 from tests import engines
 from tests.doubles import host_keys
 from tests.sandbox import docker

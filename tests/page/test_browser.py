@@ -5,12 +5,12 @@ from typing import Any
 
 import pytest
 
+from azure_swarm.operate.health import endpoints, site_probes
+from azure_swarm.operate.page import server, view
 from tests import browser
 from tests.unit.operate import samples
 from tests.unit.operate.health import test_jobs, test_room
 from tests.unit.operate.stack import test_state
-from tools.operate.health import endpoints, site_probes
-from tools.operate.page import server, view
 
 NOW = int(samples.NOW)
 UP = {

@@ -24,11 +24,11 @@ from pulumi.runtime.proto import provider_pb2
 
 from azure_swarm.providers import kit
 from azure_swarm.providers.swarm.types import registry_password
-from sandbox import certificates, home
-from sandbox.driver import NullDriver
-from sandbox.images import names
-from sandbox.store import Store
-from sandbox.types import make_types
+from azure_swarm.sandbox import certificates, home
+from azure_swarm.sandbox.driver import NullDriver
+from azure_swarm.sandbox.images import names
+from azure_swarm.sandbox.store import Store
+from azure_swarm.sandbox.types import make_types
 from tests.doubles import plugin_client, virtual_time
 from tests.sandbox import docker
 from tests.waiting import wait_for
@@ -388,7 +388,7 @@ def run_sandbox(name: str, folder: pathlib.Path) -> Iterator[Azure]:
     with _lock(named["SANDBOX_PREFIX"]):
         sweep(environment)
         try:
-            plugin = CHECKOUT / "sandbox/bin/pulumi-resource-azure-native"
+            plugin = CHECKOUT / "azure_swarm/sandbox/bin/pulumi-resource-azure-native"
             with plugin_client.run_command([str(plugin), ""], environment) as client:
                 client.configure({})
                 yield Azure(home.find_home(environment, CHECKOUT), client)

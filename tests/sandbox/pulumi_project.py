@@ -9,7 +9,7 @@ import sys
 from typing import Any
 
 from azure_swarm.providers.swarm.transport import tags
-from sandbox import certificates, home
+from azure_swarm.sandbox import certificates, home
 
 _ROOT = pathlib.Path(__file__).parents[2]
 _TOOLS = subprocess.run(
@@ -57,7 +57,7 @@ class Project:
         # seconds to download azure-native.
         paths = {
             "swarm": f"{_ROOT}/azure_swarm/providers/swarm/bin",
-            "azure-native": f"{_ROOT}/sandbox/bin",
+            "azure-native": f"{_ROOT}/azure_swarm/sandbox/bin",
         }
         plugins = {
             "providers": [{"name": name, "path": path} for name, path in paths.items()]
@@ -122,7 +122,7 @@ def make_on_paper(folder: pathlib.Path, program: str) -> Project:
     certificates.ensure_bundle(place.folder / "ca")
     environment = {
         **place.make_environment(sandbox),
-        "PATH": f"{PATH}:{_ROOT}/sandbox/bin",
+        "PATH": f"{PATH}:{_ROOT}/azure_swarm/sandbox/bin",
     }
     return Project(folder, program, environment)
 

@@ -5,13 +5,13 @@ import contextlib
 import pytest
 
 from azure_swarm.components.network import ingress
-from sandbox import balancers
-from sandbox.home import CLIENT_ADDRESS
+from azure_swarm.operate.health import endpoints
+from azure_swarm.sandbox import balancers
+from azure_swarm.sandbox.home import CLIENT_ADDRESS
 from tests.doubles import virtual_time
 from tests.sandbox import docker, web
 from tests.sandbox.azure import make_balancing_rule, make_rule
 from tests.waiting import wait_for
-from tools.operate.health import endpoints
 
 WEB = 80
 READY = 9180

@@ -8,7 +8,7 @@ import sys
 import asyncssh
 import pytest
 
-from sandbox.images import names
+from azure_swarm.sandbox.images import names
 from tests import checkout
 from tests.sandbox import behind_jump_host, pulumi_project
 from tests.sandbox.azure import USER

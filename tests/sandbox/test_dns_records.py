@@ -5,9 +5,9 @@ import json
 
 import pytest
 
-import tools
+from azure_swarm import operate
 from azure_swarm.arm import catalogue
-from sandbox import store
+from azure_swarm.sandbox import store
 from tests.sandbox import pulumi_project, test_takeovers
 from tests.unit.components.test_dns import ZONE
 
@@ -91,7 +91,7 @@ def test_up_leaves_a_record_of_somebody_else_out_of_the_state(project):
     project.run("state", "delete", urn, "--yes")
     _give_away(project)
 
-    with pytest.raises(tools.ToolError, match="from the stack that has it"):
+    with pytest.raises(operate.ToolError, match="from the stack that has it"):
         test_takeovers.make_up()
 
     assert "dns-www.example.org" not in project.outputs()

@@ -6,9 +6,13 @@ import pathlib
 
 import pytest
 
-from sandbox import home
-from sandbox.images import names
-from sandbox.local_engine import ContainerEnded, LocalEngine, LocalEngineError
+from azure_swarm.sandbox import home
+from azure_swarm.sandbox.images import names
+from azure_swarm.sandbox.local_engine import (
+    ContainerEnded,
+    LocalEngine,
+    LocalEngineError,
+)
 from tests.doubles import virtual_time
 from tests.sandbox import docker
 from tests.waiting import wait_for

@@ -10,7 +10,7 @@ from cryptography.hazmat.primitives import serialization
 
 from azure_swarm.providers.swarm.transport import image_registry
 from azure_swarm.providers.swarm.types import image_copy
-from sandbox.images import names
+from azure_swarm.sandbox.images import names
 from tests.doubles import memory_registry, ssh_server, token_server, virtual_time
 from tests.sandbox import docker, web
 from tests.unit.sandbox import azure

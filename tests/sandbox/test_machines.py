@@ -9,8 +9,8 @@ import pytest
 
 from azure_swarm import boot
 from azure_swarm.providers.swarm.types import host_ready
-from sandbox.home import CLIENT_ADDRESS
-from sandbox.packet_filter import PROBE_ADDRESS
+from azure_swarm.sandbox.home import CLIENT_ADDRESS
+from azure_swarm.sandbox.packet_filter import PROBE_ADDRESS
 from tests.doubles import host_keys, virtual_time
 from tests.sandbox import docker, web
 from tests.sandbox.azure import USER, make_rule

@@ -1,9 +1,9 @@
 """A refresh finds what Azure added since, and the next preview shows no change."""
 
+from azure_swarm.cli.commands import refresh
+from azure_swarm.operate.cloud import Cloud
+from azure_swarm.operate.stack import pulumi_cli
 from tests.sandbox import pulumi_project
-from tools.operate.cloud import Cloud
-from tools.operate.commands import refresh
-from tools.operate.stack import pulumi_cli
 
 
 def test_the_first_preview_after_a_refresh_is_clean(tmp_path, monkeypatch):

@@ -2,7 +2,7 @@
 
 import pytest
 
-from sandbox import arm, store
+from azure_swarm.sandbox import arm, store
 from tests.sandbox import pulumi_project
 
 AZURE = "azure-native:"

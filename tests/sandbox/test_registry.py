@@ -10,9 +10,9 @@ import tarfile
 import pytest
 
 from azure_swarm.providers.swarm.transport import image_registry
-from sandbox import certificates
-from sandbox.home import CLIENT_ADDRESS
-from sandbox.images import names
+from azure_swarm.sandbox import certificates
+from azure_swarm.sandbox.home import CLIENT_ADDRESS
+from azure_swarm.sandbox.images import names
 from tests.sandbox import docker, web
 from tests.waiting import wait_for
 

@@ -2,8 +2,8 @@
 
 import pytest
 
-from sandbox import balancers, certificates, registries
-from sandbox.images import names
+from azure_swarm.sandbox import balancers, certificates, registries
+from azure_swarm.sandbox.images import names
 from tests import waiting
 from tests.sandbox import docker
 

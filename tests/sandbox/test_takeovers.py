@@ -7,13 +7,13 @@ import sys
 
 import pytest
 
-import tools
-from sandbox import store
+from azure_swarm import operate
+from azure_swarm.cli.commands import up
+from azure_swarm.operate.cloud import Cloud
+from azure_swarm.operate.deployment import repairs
+from azure_swarm.operate.stack import pulumi_cli, takeover
+from azure_swarm.sandbox import store
 from tests.sandbox import pulumi_project
-from tools.operate.cloud import Cloud
-from tools.operate.commands import up
-from tools.operate.deployment import repairs
-from tools.operate.stack import pulumi_cli, takeover
 
 
 @pytest.fixture
@@ -109,7 +109,7 @@ def test_what_has_moved_into_a_component_stays_until_it_has_an_alias(project):
     )
     project.run("config", "set", "wrapped", "true")
 
-    with pytest.raises(tools.ToolError) as refused:
+    with pytest.raises(operate.ToolError) as refused:
         make_up()
 
     assert str(refused.value) == (
@@ -129,7 +129,7 @@ def test_the_environment_of_a_colleague_with_the_same_stack_stays(project):
     project.run("stack", "rm", "--force", "--yes", "--preserve-config")
     project.run("stack", "init", "test")
 
-    with pytest.raises(tools.ToolError) as refused:
+    with pytest.raises(operate.ToolError) as refused:
         make_up()
     project.run("destroy", "--yes", "--skip-preview")
 

@@ -4,8 +4,8 @@ import grpc
 import pytest
 from pulumi.runtime.proto import provider_pb2
 
-from sandbox import home
-from sandbox.images import names
+from azure_swarm.sandbox import home
+from azure_swarm.sandbox.images import names
 from tests.sandbox import docker, web
 from tests.sandbox.azure import (
     Resource,

@@ -9,10 +9,10 @@ import pytest
 
 from azure_swarm import boot
 from azure_swarm.boot import upkeep
+from azure_swarm.operate.hosts import host_script
 from tests.doubles import host_keys
 from tests.sandbox.azure import USER
 from tests.waiting import wait_for
-from tools.operate.hosts import host_script
 
 ON = boot.Software(unattended_upgrades=True)
 OFF = boot.Software()

@@ -15,8 +15,8 @@ import uuid
 
 import pytest
 
-from sandbox import disks, machines
-from sandbox.images import names
+from azure_swarm.sandbox import disks, machines
+from azure_swarm.sandbox.images import names
 
 pytestmark = pytest.mark.long
 

@@ -4,10 +4,10 @@ import subprocess
 
 import pytest
 
-import tools
+from azure_swarm import operate
+from azure_swarm.operate import settings_files
 from tests.sandbox import pulumi_project
 from tests.unit.test_settings_files import write
-from tools import settings_files
 
 
 def test_pulumis_defaults_are_no_settings(tmp_path, monkeypatch):
@@ -20,6 +20,6 @@ def test_pulumis_defaults_are_no_settings(tmp_path, monkeypatch):
     (tmp_path / "Pulumi.dev.yaml").unlink()
 
     with pytest.raises(
-        tools.ToolError, match="unless Pulumi Cloud has the settings; it has none"
+        operate.ToolError, match="unless Pulumi Cloud has the settings; it has none"
     ):
         settings_files.read("dev", tmp_path)

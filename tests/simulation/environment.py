@@ -13,16 +13,16 @@ from collections.abc import Callable, Iterator
 from typing import Any
 from unittest import mock
 
-import tools
+from azure_swarm import operate
+from azure_swarm.cli.commands import down, refresh, up, wake
+from azure_swarm.operate.cloud import Cloud
+from azure_swarm.operate.deployment import repairs, runs
+from azure_swarm.operate.health import deployed
+from azure_swarm.operate.hosts import power
 from azure_swarm.providers import kit
 from azure_swarm.providers.swarm.transport import ssh_hosts
 from tests.doubles import virtual_time
 from tests.simulation import model, program, world
-from tools.operate.cloud import Cloud
-from tools.operate.commands import down, refresh, up, wake
-from tools.operate.deployment import repairs, runs
-from tools.operate.health import deployed
-from tools.operate.hosts import power
 
 _TRACED = {
     module.__file__
@@ -108,7 +108,7 @@ class Environment:
                         else contextlib.nullcontext()
                     ):
                         code = command(self.pulumi, Cloud.SANDBOX)
-                except (tools.ToolError, kit.KitError) as error:
+                except (operate.ToolError, kit.KitError) as error:
                     print(error)
                     code = 1
                 except asyncio.CancelledError:
@@ -132,7 +132,7 @@ def _replace_outside(pulumi: model.Model) -> Iterator[None]:
     with (
         mock.patch.object(ssh_hosts, "SshHosts", return_value=machines),
         mock.patch.object(power, "choose_switch", return_value=world.Switch(machines)),
-        mock.patch.object(tools, "run", virtual_time.run),
+        mock.patch.object(operate, "run", virtual_time.run),
         mock.patch.dict(os.environ, variables, clear=True),
     ):
         yield

@@ -24,6 +24,7 @@ from unittest import mock
 
 import pulumi.provider.experimental.provider as experimental
 
+from azure_swarm.operate.stack import pulumi_cli
 from azure_swarm.providers import kit
 from azure_swarm.providers.kit import server, wire
 from azure_swarm.providers.swarm import plugin
@@ -31,7 +32,6 @@ from azure_swarm.providers.swarm.transport import tags
 from tests.doubles import virtual_time
 from tests.simulation import program, recording, world
 from tests.simulation.recording import Registration
-from tools.operate.stack import pulumi_cli
 
 Entry = dict[str, Any]
 # Their outputs are the mocks', since the inputs of other resources contain them.

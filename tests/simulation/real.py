@@ -19,13 +19,13 @@ import grpc
 from pulumi.runtime.proto import language_pb2_grpc, provider_pb2_grpc
 
 from azure_swarm import failures
+from azure_swarm.operate.stack import pulumi_cli
 from azure_swarm.providers.kit import provider, server
 from azure_swarm.providers.swarm import plugin
 from tests.doubles import virtual_time
 from tests.edits import memory_project
 from tests.sandbox import pulumi_project
 from tests.simulation import program, recording, world
-from tools.operate.stack import pulumi_cli
 
 # The engine takes real time between two requests, in which others must not reach their deadline.
 _PACE = 0.001

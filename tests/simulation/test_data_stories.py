@@ -9,7 +9,7 @@ import dataclasses
 import pytest
 
 from azure_swarm.engine_api import constraints, disk
-from sandbox.types import disks
+from azure_swarm.sandbox.types import disks
 from tests.doubles import virtual_time
 from tests.simulation import scenarios
 from tests.simulation.data import environment, judge

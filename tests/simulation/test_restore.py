@@ -5,16 +5,16 @@ import contextlib
 
 import pytest
 
+from azure_swarm.cli.commands import restore
+from azure_swarm.operate.cloud import Cloud
 from azure_swarm.providers import kit
 from azure_swarm.providers.swarm.transport import resource_manager
 from azure_swarm.providers.swarm.volumes import snapshots
 from azure_swarm.providers.swarm.volumes.managed_disk import ManagedDisk
-from sandbox import topology
+from azure_swarm.sandbox import topology
 from tests.doubles import memory_volumes, virtual_time
 from tests.simulation.data import world
 from tests.simulation.test_data_stories import Story
-from tools.operate.cloud import Cloud
-from tools.operate.commands import restore
 
 _MONDAY = "dev-20260105-010000"
 _TUESDAY = "dev-20260106-010000"

@@ -8,10 +8,10 @@ import zlib
 from collections.abc import Iterable, Iterator, Sequence
 from typing import Any
 
-import tools
+from azure_swarm import operate
 from azure_swarm.providers import kit
 from azure_swarm.providers.kit import provider
-from sandbox import driver, home, store, types
+from azure_swarm.sandbox import driver, home, store, types
 from tests.doubles import memory_swarm, virtual_time
 
 MACHINE = "azure-native:compute:VirtualMachine"
@@ -304,7 +304,7 @@ class Switch:
                 self._machines.asleep.remove(name)
                 self._machines.after(_BOOT_SECONDS, "return_machine", name)
         if refused:
-            raise tools.ToolError(
+            raise operate.ToolError(
                 f"'az vm start' failed: no capacity for {', '.join(refused)}"
             )
 

@@ -2,7 +2,7 @@
 
 import pytest
 
-import tools
+from azure_swarm import operate
 from tests import mutants
 
 
@@ -16,7 +16,7 @@ def test_enough_dead_mutants_are_a_sentence():
 def test_too_few_dead_mutants_are_an_error(total, share):
     counts = {"total": total, "killed": min(total, 35), "timeout": 0}
 
-    with pytest.raises(tools.ToolError) as caught:
+    with pytest.raises(operate.ToolError) as caught:
         mutants.judge(counts)
 
     assert str(caught.value).endswith(

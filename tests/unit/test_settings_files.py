@@ -2,8 +2,8 @@
 
 import pytest
 
-import tools
-from tools import settings_files
+from azure_swarm import operate
+from azure_swarm.operate import settings_files
 
 SECTIONS = "config, encryptedkey, encryptionsalt, environment or secretsprovider"
 NAMESPACES = "azure-swarm, azure-native, docker, pulumi or swarm"
@@ -18,7 +18,7 @@ def write(folder, text):
 
 
 def refusal(folder, text):
-    with pytest.raises(tools.ToolError) as caught:
+    with pytest.raises(operate.ToolError) as caught:
         settings_files.read("dev", write(folder, text))
     return str(caught.value)
 
@@ -26,7 +26,7 @@ def refusal(folder, text):
 def find_operator_refusal(cloud, folder):
     try:
         settings_files.require_operator("dev", cloud, folder)
-    except tools.ToolError as error:
+    except operate.ToolError as error:
         return str(error)
     return ""
 
@@ -225,7 +225,7 @@ def test_an_environment_that_cannot_be_opened_is_refused(pulumi, tmp_path):
 def test_a_missing_file_is_named(pulumi, tmp_path):
     answer(pulumi, "echo \"error: no stack named 'qa' found\" >&2; exit 6")
 
-    with pytest.raises(tools.ToolError) as caught:
+    with pytest.raises(operate.ToolError) as caught:
         settings_files.read("qa", write(tmp_path, ""))
 
     assert str(caught.value) == (

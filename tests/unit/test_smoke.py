@@ -9,10 +9,10 @@ import tempfile
 
 import pytest
 
+from azure_swarm.operate import settings_files
 from tests import smoke
 from tests.doubles import azure_cli
 from tests.e2e import environment
-from tools import settings_files
 
 GROUP = "/subscriptions/sub/resourceGroups/rg-smoke"
 

@@ -11,8 +11,8 @@ import pytest
 
 from azure_swarm import arm, testing, transformations
 from azure_swarm.arm import catalogue
+from azure_swarm.operate import environments as stacks
 from tests.unit.stacks import environments
-from tools.record import environments as stacks
 
 _VERSION_ALIAS = pulumi.Alias(type_="azure-native:compute/v20240301:VirtualMachine")
 _NAME_ALIAS = pulumi.Alias(name="before")

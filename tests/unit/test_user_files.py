@@ -10,10 +10,9 @@ import sys
 
 import pytest
 
-import tools
-from azure_swarm import compose, user_files
+from azure_swarm import compose, operate, user_files
+from azure_swarm.operate import settings_files
 from tests import limits
-from tools import settings_files
 
 ROOT = settings_files.ROOT
 
@@ -66,7 +65,7 @@ def test_settings_in_a_pipe_are_refused(tmp_path):
     os.mkfifo(tmp_path / "Pulumi.dev.yaml")
 
     with pytest.raises(
-        tools.ToolError, match=r"^Pulumi\.dev\.yaml: .* is a pipe or a device\.$"
+        operate.ToolError, match=r"^Pulumi\.dev\.yaml: .* is a pipe or a device\.$"
     ):
         settings_files.read("dev", tmp_path)
 

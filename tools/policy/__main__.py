@@ -16,8 +16,7 @@ import pulumi_policy
 # Pulumi runs this folder alone, but the rules import the components' validators.
 sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[2]))
 
-from azure_swarm import arm
-from tools import policy
+from azure_swarm import arm, policy
 
 _Report = Callable[[str], None]
 

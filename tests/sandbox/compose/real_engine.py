@@ -15,7 +15,7 @@ import urllib.request
 from collections.abc import Iterator, Mapping
 from typing import Any
 
-from sandbox.images import names
+from azure_swarm.sandbox.images import names
 from tests import engines, waiting
 
 CLIENT = shutil.which("docker")

@@ -6,13 +6,13 @@ import shlex
 import pytest
 
 from azure_swarm.boot import automation
+from azure_swarm.cli.commands import restart
+from azure_swarm.operate.cloud import Cloud
+from azure_swarm.operate.health import inspection, status, swarm_checks
 from azure_swarm.providers import kit
 from tests import waiting
 from tests.sandbox.compose import real_engine, real_hosts, real_stack
 from tests.unit.operate.health import test_inspection, test_jobs
-from tools.operate.cloud import Cloud
-from tools.operate.commands import restart
-from tools.operate.health import inspection, status, swarm_checks
 
 _IMAGE = real_engine.find_image()
 pytestmark = pytest.mark.skipif(

@@ -12,9 +12,9 @@ from unittest import mock
 
 from azure_swarm.boot import host_names
 from azure_swarm.components import inputs, last_update
+from azure_swarm.operate.stack import pulumi_cli
 from tests.simulation import environment, model, recording
 from tests.simulation.data import program, world
-from tools.operate.stack import pulumi_cli
 
 _SETTING = re.compile(r"allowDataLoss\[\d+\]' ([^\s\"]+)")
 _VOLUME = re.compile(r"Volume '([^']+)'.* allowDataLoss")

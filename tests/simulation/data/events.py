@@ -5,7 +5,7 @@ import random
 from collections.abc import Callable, Mapping, Sequence
 from typing import Any
 
-from sandbox.types import disks
+from azure_swarm.sandbox.types import disks
 from tests.simulation import events
 from tests.simulation.data import program
 from tests.simulation.data.environment import Environment

@@ -9,8 +9,8 @@ from typing import Any
 from unittest import mock
 
 from azure_swarm.providers.swarm.transport import resource_manager
-from sandbox import endpoint, store, topology
-from sandbox.types import disks
+from azure_swarm.sandbox import endpoint, store, topology
+from azure_swarm.sandbox.types import disks
 from tests.simulation import world
 from tests.simulation.data import rows
 

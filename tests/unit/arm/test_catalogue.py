@@ -12,8 +12,8 @@ import pulumi_azure_native as azure_native
 import pytest
 
 from azure_swarm.arm import catalogue, images
+from azure_swarm.operate import environments
 from tests import goldens
-from tools.record import environments
 
 _GROUP = catalogue.make_group_id("g")
 _SHARED = catalogue.make_group_id("shared")

@@ -6,9 +6,9 @@ import pytest
 
 from azure_swarm import arm
 from azure_swarm.arm import catalogue, costs, sizes
+from azure_swarm.operate import environments as stacks
+from azure_swarm.operate import settings_files
 from tests.unit.stacks import environments
-from tools import settings_files
-from tools.record import environments as stacks
 
 _PRICES: dict[str, Any] = {
     "hoursPerMonth": 100,

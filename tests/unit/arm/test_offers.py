@@ -6,12 +6,12 @@ import collections
 import pytest
 
 from azure_swarm.arm import catalogue, offers, sizes
-from sandbox.types import compute
+from azure_swarm.operate import environments as stacks
+from azure_swarm.operate import settings_files
+from azure_swarm.sandbox.types import compute
 from tests import smoke
 from tests.doubles import azure_cli
 from tests.unit.stacks import environments
-from tools import settings_files
-from tools.record import environments as stacks
 
 _MANAGER = offers.Machine("manager-0", "Standard_B2als_v2", "1")
 _WORKER = offers.Machine("worker-0", "Standard_B2als_v2", "2")

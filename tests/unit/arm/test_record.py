@@ -6,12 +6,11 @@ import shutil
 import pytest
 import yaml
 
-import tools
+from azure_swarm import operate, policy
 from azure_swarm.arm import catalogue, template
+from azure_swarm.cli import record as record
+from azure_swarm.operate import environments, settings_files
 from tests.unit.stacks import environments as deployed
-from tools import policy, settings_files
-from tools.record import __main__ as record
-from tools.record import environments
 
 _EVERY_COMMAND = pytest.mark.parametrize(
     "command", ["list", "template", "cost", "policy"]
@@ -111,7 +110,7 @@ def test_settings_of_azure_native_keep_their_namespace(monkeypatch):
 
 def test_a_broken_file_is_refused_in_one_sentence(capsys, monkeypatch):
     def refuse(*_):
-        raise tools.ToolError("Pulumi.dev.yaml: it is broken.")
+        raise operate.ToolError("Pulumi.dev.yaml: it is broken.")
 
     monkeypatch.setattr(settings_files, "read", refuse)
 

@@ -10,9 +10,9 @@ import yaml
 
 from azure_swarm import arm, testing
 from azure_swarm.arm import catalogue
+from azure_swarm.operate import environments as stacks
 from tests import goldens
 from tests.unit.stacks import environments
-from tools.record import environments as stacks
 
 _GROUP_ID = catalogue.make_group_id("g")
 

@@ -10,10 +10,10 @@ import yaml
 
 from azure_swarm import arm, boot
 from azure_swarm.arm import catalogue, expressions, template
+from azure_swarm.operate import environments as stacks
 from tests import goldens
 from tests.unit.arm import evaluator
 from tests.unit.stacks import environments
-from tools.record import environments as stacks
 
 _PARAMETERS: dict[str, Any] = {
     template.OPERATOR_KEY: "ssh-ed25519 OPERATOR",

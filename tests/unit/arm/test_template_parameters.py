@@ -8,9 +8,9 @@ from typing import Any
 import pytest
 
 from azure_swarm.arm import template
+from azure_swarm.operate import environments as stacks
 from tests.unit.arm import evaluator
 from tests.unit.stacks import environments
-from tools.record import environments as stacks
 
 _PARAMETERS: dict[str, Any] = {
     template.OPERATOR_KEY: "ssh-ed25519 OPERATOR",

@@ -8,7 +8,7 @@ import pytest
 
 from azure_swarm import testing
 from azure_swarm.components.registry import private_registry
-from sandbox.images import names
+from azure_swarm.sandbox.images import names
 from tests.unit.components import samples
 from tests.unit.stacks import environments
 

@@ -8,14 +8,14 @@ import pytest
 import yaml
 
 from azure_swarm import testing
+from azure_swarm.cli import record as record
 from azure_swarm.components import cluster, options
 from azure_swarm.components.host import present
 from azure_swarm.components.swarm import port_lists
 from azure_swarm.components.swarm.sites import built_in
+from azure_swarm.policy import network
 from tests.unit.components import samples
 from tests.unit.stacks import environments
-from tools.policy import network
-from tools.record import __main__ as record
 
 _BALANCER = "azure-native:network:LoadBalancer"
 _GROUP = "azure-native:network:NetworkSecurityGroup"

@@ -5,11 +5,12 @@ import json
 from typing import Any
 
 from azure_swarm import boot
-from tools.operate import audit, messages
-from tools.operate.health import endpoints
-from tools.operate.health.observations import Host, HostReport, Observation, Swarm
-from tools.operate.hosts import host_script
-from tools.operate.stack import state
+from azure_swarm.hints import Hints
+from azure_swarm.operate import audit
+from azure_swarm.operate.health import endpoints
+from azure_swarm.operate.health.observations import Host, HostReport, Observation, Swarm
+from azure_swarm.operate.hosts import host_script
+from azure_swarm.operate.stack import state
 
 NOW = 1_764_000_000.0
 _SOCKETS = ("/var/run/docker.sock", "/run/containerd/containerd.sock")
@@ -112,7 +113,7 @@ def make_observation(**changes: Any) -> Observation:
         {"shop_web": make_spec()},
     )
     healthy: dict[str, Any] = {
-        "commands": messages.MakeCommands("dev", "sandbox"),
+        "commands": Hints("dev", "sandbox"),
         "desired": desired,
         "hosts": [make_host("manager-0"), make_host("worker-0")],
         "swarm": make_swarm(),

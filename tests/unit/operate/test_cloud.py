@@ -2,9 +2,9 @@
 
 import pytest
 
-from tools.operate import __main__ as command_line
-from tools.operate import commands
-from tools.operate.cloud import Cloud
+from azure_swarm.cli import commands
+from azure_swarm.cli import main as command_line
+from azure_swarm.operate.cloud import Cloud
 
 # A new command counts as one that changes the stack, until it is listed here.
 LOOKING = {

@@ -8,15 +8,15 @@ import sys
 
 import pytest
 
-import tools
+from azure_swarm import operate
+from azure_swarm.cli import commands
+from azure_swarm.cli import main as command_line
+from azure_swarm.operate import settings_files
+from azure_swarm.operate.stack import pulumi_cli
 from azure_swarm.providers.swarm.transport import absence
 from tests.doubles.fake_pulumi import FakePulumi
 from tests.unit.operate.commands.test_commands import make_pulumi
 from tests.unit.operate.hosts import test_power
-from tools import settings_files
-from tools.operate import __main__ as command_line
-from tools.operate import commands
-from tools.operate.stack import pulumi_cli
 
 pytestmark = pytest.mark.usefixtures("sandbox_shell")
 
@@ -35,7 +35,7 @@ def test_up_in_the_sandbox_needs_the_network_of_its_operator(monkeypatch, capsys
 
 def test_broken_settings_do_not_prevent_down_and_url(monkeypatch):
     def refuse(*_):
-        raise tools.ToolError("Broken.")
+        raise operate.ToolError("Broken.")
 
     monkeypatch.setattr(settings_files, "read", refuse)
     monkeypatch.setattr(pulumi_cli, "Cli", lambda _stack: make_pulumi())

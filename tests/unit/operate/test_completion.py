@@ -7,7 +7,7 @@ import subprocess
 
 import pytest
 
-from tools import settings_files
+from azure_swarm.operate import settings_files
 
 MAKE = """
 make() {

@@ -4,7 +4,7 @@ import base64
 
 import pytest
 
-from tools.policy import machines
+from azure_swarm.policy import machines
 
 _TRUSTED = {
     "securityType": "TrustedLaunch",

@@ -6,7 +6,7 @@ A security rule means the same in any spelling that Azure accepts.
 import pytest
 
 from azure_swarm import arm
-from tools.policy import network
+from azure_swarm.policy import network
 
 _SSH_RULE = {
     "name": "in",

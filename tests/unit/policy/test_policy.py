@@ -2,8 +2,8 @@
 
 import pytest
 
+from azure_swarm import policy
 from tests.unit.stacks import environments
-from tools import policy
 
 
 @pytest.mark.parametrize("stack", ["test", "prod"])

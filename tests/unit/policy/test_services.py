@@ -2,7 +2,7 @@
 
 import pytest
 
-from tools.policy import services
+from azure_swarm.policy import services
 
 _ROLE = {
     "principalType": "ServicePrincipal",

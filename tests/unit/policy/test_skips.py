@@ -8,11 +8,10 @@ import re
 import pytest
 import yaml
 
+from azure_swarm import policy
 from azure_swarm.arm import catalogue
+from azure_swarm.operate import audit, environments
 from tests.unit.operate import samples
-from tools import policy
-from tools.operate import audit
-from tools.record import environments
 
 _TABLE = yaml.safe_load(
     pathlib.Path(__file__).with_name("thirty-rules.yaml").read_text(encoding="utf-8")

@@ -8,10 +8,10 @@ from typing import Any
 import pytest
 
 from azure_swarm.providers import kit
-from sandbox import arm, home
-from sandbox.driver import Driver, NullDriver
-from sandbox.store import Store
-from sandbox.types import make_types
+from azure_swarm.sandbox import arm, home
+from azure_swarm.sandbox.driver import Driver, NullDriver
+from azure_swarm.sandbox.store import Store
+from azure_swarm.sandbox.types import make_types
 from tests.doubles import virtual_time
 
 GROUP = {"resourceGroupName": "rg", "location": "westeurope"}

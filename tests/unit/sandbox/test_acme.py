@@ -3,7 +3,7 @@
 import pytest
 
 from azure_swarm.providers import kit
-from sandbox import acme, home
+from azure_swarm.sandbox import acme, home
 
 
 @pytest.mark.parametrize(

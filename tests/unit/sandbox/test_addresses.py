@@ -7,9 +7,9 @@ import tracemalloc
 import pytest
 
 from azure_swarm.providers import kit
-from sandbox import addresses, topology
-from sandbox.driver import NullDriver
-from sandbox.store import Record
+from azure_swarm.sandbox import addresses, topology
+from azure_swarm.sandbox.driver import NullDriver
+from azure_swarm.sandbox.store import Record
 from tests.unit.sandbox.azure import ADDRESS, CONTEXT, INTERFACE, SUBNET, Azure
 
 

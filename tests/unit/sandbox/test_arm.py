@@ -5,8 +5,8 @@ import asyncio
 import pytest
 
 from azure_swarm.providers import kit
-from sandbox import arm
-from sandbox.driver import NullDriver
+from azure_swarm.sandbox import arm
+from azure_swarm.sandbox.driver import NullDriver
 from tests.unit.sandbox.azure import (
     ADDRESS,
     ARM_GROUP,

@@ -8,8 +8,8 @@ import pytest
 from azure_swarm.engine_api.disk import MOST_GROWN_GIB
 from azure_swarm.providers.swarm.transport import resource_manager
 from azure_swarm.providers.swarm.volumes import managed_disk
-from sandbox import arm, disks, driver, endpoint, store, topology
-from sandbox.types.disks import Fault, set_fault
+from azure_swarm.sandbox import arm, disks, driver, endpoint, store, topology
+from azure_swarm.sandbox.types.disks import Fault, set_fault
 from tests.doubles import virtual_time
 from tests.unit.sandbox import azure
 from tests.unit.sandbox.test_backups import ask

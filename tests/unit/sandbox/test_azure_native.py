@@ -12,7 +12,7 @@ import pytest
 from pulumi import _types
 
 from azure_swarm.providers import kit
-from sandbox import arm
+from azure_swarm.sandbox import arm
 from tests.unit.sandbox.azure import (
     ADDRESS,
     GROUP,

@@ -8,21 +8,21 @@ import json
 
 import pytest
 
-import tools
+from azure_swarm import operate
+from azure_swarm.cli.commands import backup, backups
+from azure_swarm.operate.azure import azure_requests
+from azure_swarm.operate.cloud import Cloud
+from azure_swarm.operate.health import last_backup
+from azure_swarm.operate.stack import state
 from azure_swarm.providers import kit
 from azure_swarm.providers.swarm.transport import resource_manager
 from azure_swarm.providers.swarm.volumes import snapshots
 from azure_swarm.providers.swarm.volumes.managed_disk import ManagedDisk
-from sandbox import arm, home
+from azure_swarm.sandbox import arm, home
 from tests.unit.operate.commands.test_clean_registry import make_stack
 from tests.unit.operate.stack import test_state as states
 from tests.unit.sandbox import azure
 from tests.unit.sandbox.test_rights import take_right
-from tools.operate.azure import azure_requests
-from tools.operate.cloud import Cloud
-from tools.operate.commands import backup, backups
-from tools.operate.health import last_backup
-from tools.operate.stack import state
 
 _PLACED = {"resourceGroupName": "azure-swarm-prod-net", "location": "westeurope"}
 _GROUP = f"/subscriptions/{home.SUBSCRIPTION}/resourceGroups/azure-swarm-prod-net"
@@ -74,7 +74,7 @@ def ask(request):
         async with azure_requests.open_manager("sandbox") as manager:
             return await request(manager)
 
-    return tools.run(main())
+    return operate.run(main())
 
 
 def add_snapshots(sandbox, group, *names):
@@ -156,7 +156,7 @@ def test_backups_are_found_after_the_loss_of_environment_and_state(
 
 
 def test_a_stack_without_a_disk_takes_no_backup():
-    with pytest.raises(tools.ToolError, match="is not deployed"):
+    with pytest.raises(operate.ToolError, match="is not deployed"):
         backup.run(make_stack(), Cloud.SANDBOX, "", True)
 
 
@@ -272,6 +272,6 @@ def test_all_pages_of_a_list_are_read(monkeypatch):
         lambda _self, _method, url: (200, {}, pages[url]),
     )
 
-    assert tools.run(
+    assert operate.run(
         resource_manager.ResourceManager().list_all("/list", version="1")
     ) == [1, 2]

@@ -5,8 +5,8 @@ import re
 
 import pytest
 
-from sandbox import balancers
-from tools.operate.health import endpoints
+from azure_swarm.operate.health import endpoints
+from azure_swarm.sandbox import balancers
 
 PROBE = balancers.Probe(9180, "/ready/80", 5, 2)
 HOSTS = [("worker-0-nic", "10.80.1.5"), ("worker-1-nic", "10.80.1.6")]

@@ -3,7 +3,7 @@
 import contextlib
 import ssl
 
-from sandbox import certificates
+from azure_swarm.sandbox import certificates
 
 
 def test_clients_trust_a_server_even_if_they_check_strictly(tmp_path):

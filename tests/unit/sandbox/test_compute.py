@@ -4,7 +4,7 @@ import base64
 
 import pytest
 
-from sandbox import arm, home
+from azure_swarm.sandbox import arm, home
 from tests.unit.sandbox.azure import (
     ARM_GROUP,
     GROUP,

@@ -2,7 +2,7 @@
 
 import pytest
 
-from sandbox import arm
+from azure_swarm.sandbox import arm
 from tests.unit.sandbox.azure import code_of
 
 RECORD = {

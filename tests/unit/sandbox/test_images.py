@@ -8,7 +8,7 @@ import subprocess
 
 import pytest
 
-from sandbox.images import names
+from azure_swarm.sandbox.images import names
 
 IMAGES = pathlib.Path(names.__file__).parent
 

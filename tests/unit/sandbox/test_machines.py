@@ -6,7 +6,7 @@ import pytest
 
 from azure_swarm import boot
 from azure_swarm.providers import kit
-from sandbox import arm, machines
+from azure_swarm.sandbox import arm, machines
 from tests.doubles import host_keys
 
 CONTAINER = machines.Container(

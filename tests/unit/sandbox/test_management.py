@@ -5,7 +5,7 @@ from typing import Any
 
 import pytest
 
-from sandbox import arm
+from azure_swarm.sandbox import arm
 from tests.unit.sandbox.azure import (
     ADDRESS,
     ARM_GROUP,

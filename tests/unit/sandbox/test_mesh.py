@@ -2,7 +2,7 @@
 
 import pytest
 
-from sandbox.images.node import mesh
+from azure_swarm.sandbox.images.node import mesh
 
 APP = "app-id"
 INGRESS = "ingress-id"

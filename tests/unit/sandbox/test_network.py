@@ -3,7 +3,7 @@
 import pytest
 
 from azure_swarm.providers import kit
-from sandbox import arm
+from azure_swarm.sandbox import arm
 from tests.unit.sandbox.azure import (
     GROUP,
     INTERFACE,

@@ -3,7 +3,7 @@
 import pytest
 
 from azure_swarm.providers import kit
-from sandbox import packet_filter
+from azure_swarm.sandbox import packet_filter
 
 ROUTES = packet_filter.Routes(
     "10.80.1.0/24", "10.80.1.1", outbound=True, registries={"127.70.1.6": 21006}

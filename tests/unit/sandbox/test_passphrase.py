@@ -2,7 +2,7 @@
 
 import pytest
 
-from sandbox import passphrase
+from azure_swarm.sandbox import passphrase
 
 # Written by pulumi 3.258.0 for the passphrase `for-azure`.
 SALT = "v1:ZRSpazywuRA=:v1:NT6rD3K1+1cLbMcD:jQnJoOGexfHlmwV+bjlu3Xi/F7ozgg=="

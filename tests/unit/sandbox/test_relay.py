@@ -6,7 +6,7 @@ import socket
 
 import pytest
 
-from sandbox.images.services import relay
+from azure_swarm.sandbox.images.services import relay
 from tests.waiting import wait_for
 
 SOURCE = "127.0.0.2"

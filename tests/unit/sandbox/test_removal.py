@@ -4,7 +4,7 @@ import asyncio
 
 import pytest
 
-from sandbox import docker_driver, home, local_engine, store
+from azure_swarm.sandbox import docker_driver, home, local_engine, store
 
 
 class Removing(local_engine.LocalEngine):

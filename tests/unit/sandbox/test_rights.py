@@ -5,7 +5,7 @@ import json
 import pytest
 
 from azure_swarm.providers import kit
-from sandbox import arm, rights
+from azure_swarm.sandbox import arm, rights
 from tests.unit.sandbox.azure import (
     ADDRESS,
     ARM_GROUP,

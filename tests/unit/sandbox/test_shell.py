@@ -29,7 +29,7 @@ def test_the_users_own_settings_keep_neither_path_nor_prompt(
     }
 
     shell = subprocess.run(
-        ["bash", "--rcfile", "sandbox/shell.bash", "-i"],
+        ["bash", "--rcfile", "azure_swarm/sandbox/shell.bash", "-i"],
         input='echo "$PATH"; echo "$PS1"; hello\n',
         capture_output=True,
         text=True,
@@ -68,4 +68,4 @@ def test_a_shell_reads_the_users_files_before_the_sandboxs(tmp_path, command):
         text=True,
     )
 
-    assert done.stdout == "--rcfile sandbox/shell.bash\n"
+    assert done.stdout == "--rcfile azure_swarm/sandbox/shell.bash\n"

@@ -4,8 +4,8 @@ from typing import Any
 
 import pytest
 
-from sandbox import arm
-from sandbox.types import storage
+from azure_swarm.sandbox import arm
+from azure_swarm.sandbox.types import storage
 from tests.doubles import virtual_time
 from tests.unit.sandbox.azure import ARM_GROUP, GROUP, code_of
 

@@ -2,8 +2,8 @@
 
 import pytest
 
-from sandbox import addresses, topology
-from sandbox.store import Record
+from azure_swarm.sandbox import addresses, topology
+from azure_swarm.sandbox.store import Record
 
 NETWORK = "/subscriptions/s/resourceGroups/g/providers/Microsoft.Network"
 SUBNET = f"{NETWORK}/virtualNetworks/net/subnets/hosts"

@@ -9,8 +9,8 @@ import subprocess
 
 import pytest
 
+from azure_swarm.operate.stack import pulumi_cli
 from tests import checkout
-from tools.operate.stack import pulumi_cli
 
 # Logins, and what chooses a state, a stack, a passphrase or an engine elsewhere. The
 # sandbox has none of them.
@@ -104,7 +104,12 @@ def test_the_users_shell_files_change_nothing_in_the_sandbox(machine, sandbox):
     (machine.folder / ".bashrc").write_text("".join(foreign) + "export EDITOR=mine\n")
 
     inside = machine.read(
-        "sandbox/run", "bash", "--rcfile", "sandbox/shell.bash", "-ic", "env -0"
+        "sandbox/run",
+        "bash",
+        "--rcfile",
+        "azure_swarm/sandbox/shell.bash",
+        "-ic",
+        "env -0",
     )
 
     assert {name: inside.get(name) for name in sandbox} == sandbox

@@ -10,7 +10,7 @@ import subprocess
 import pytest
 import yaml
 
-_WRAPPER = pathlib.Path(__file__).parents[3] / "sandbox/bin/pulumi"
+_WRAPPER = pathlib.Path(__file__).parents[3] / "azure_swarm/sandbox/bin/pulumi"
 
 
 @pytest.fixture(autouse=True)
@@ -267,14 +267,17 @@ PROJECT = "name: p\nplugins:\n  providers:\n    - name: swarm\n      path: bin\n
 
 def test_the_project_file_names_the_sandboxs_plugins(wrapper, tmp_path):
     (tmp_path / "checkout/Pulumi.yaml").write_text(PROJECT)
-    (tmp_path / "checkout/sandbox/bin").mkdir(parents=True)
-    (tmp_path / "checkout/sandbox/bin/pulumi-resource-azure-native").touch()
+    (tmp_path / "checkout/azure_swarm/sandbox/bin").mkdir(parents=True)
+    (tmp_path / "checkout/azure_swarm/sandbox/bin/pulumi-resource-azure-native").touch()
     write_pulumi(f"cat Pulumi.yaml >{tmp_path}/seen", tmp_path)
 
     wrapper.main()
 
     assert yaml.safe_load((tmp_path / "seen").read_text())["plugins"]["providers"] == [
-        {"name": "azure-native", "path": f"{tmp_path}/checkout/sandbox/bin"},
+        {
+            "name": "azure-native",
+            "path": f"{tmp_path}/checkout/azure_swarm/sandbox/bin",
+        },
         {"name": "swarm", "path": "bin"},
     ]
 

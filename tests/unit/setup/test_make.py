@@ -13,9 +13,9 @@ import sys
 
 import pytest
 
+from azure_swarm.cli import commands
+from azure_swarm.cli import main as command_line
 from tests.upgrade import offers
-from tools.operate import __main__ as command_line
-from tools.operate import commands
 
 ROOT = pathlib.Path(__file__).parents[3]
 # Variables of the make that runs these tests.
@@ -40,7 +40,7 @@ class Checkout:
         shutil.copy(ROOT / "tools/setup/misspelt.py", folder / "tools/setup")
         shutil.copy(ROOT / "tools/help.awk", folder / "tools")
         shutil.copytree(
-            ROOT / "tools/operate/commands", folder / "tools/operate/commands"
+            ROOT / "azure_swarm/cli/commands", folder / "azure_swarm/cli/commands"
         )
         for stack in ("dev", "prod"):
             (folder / f"Pulumi.{stack}.yaml").touch()
@@ -146,7 +146,7 @@ def test_make_alone_lists_every_target():
 
 
 def test_a_new_file_is_a_command_with_help_and_variables(checkout):
-    file = checkout.folder / "tools/operate/commands/drain_host.py"
+    file = checkout.folder / "azure_swarm/cli/commands/drain_host.py"
     file.write_text('"""Move all tasks away (GRACE=10: wait so long)."""\n')
 
     shown = offers.read_help(checkout.folder)

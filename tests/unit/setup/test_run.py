@@ -17,7 +17,7 @@ SECONDS = 60
 PART = """#!/bin/sh
 set -eu
 root=$(cd "$(dirname "$0")/../.." && pwd)
-. "$root/tools/setup/lib.sh"
+. "$root/azure_swarm/setup/lib.sh"
 cd "$root"
 work() {{
     {body}

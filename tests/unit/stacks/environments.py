@@ -7,10 +7,9 @@ from collections.abc import Callable, Mapping
 from typing import Any
 
 from azure_swarm import testing
-from stacks import platform, settings
+from azure_swarm.operate import environments, settings_files
+from azure_swarm.stacks import platform, settings
 from tests.unit.components import samples
-from tools import settings_files
-from tools.record import environments
 
 ROOT = environments.ROOT
 

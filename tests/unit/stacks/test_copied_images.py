@@ -6,7 +6,7 @@ import pytest
 
 from azure_swarm import testing
 from azure_swarm.components import inputs
-from stacks import outputs, platform, settings
+from azure_swarm.stacks import outputs, platform, settings
 from tests.unit.stacks import environments
 
 _COPY = "swarm:index:ImageCopy"

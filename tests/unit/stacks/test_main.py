@@ -5,7 +5,7 @@ import runpy
 import pytest
 
 from azure_swarm import testing
-from stacks import settings
+from azure_swarm.stacks import settings
 from tests.unit.stacks import environments
 
 

@@ -4,8 +4,8 @@ import pytest
 
 from azure_swarm import compose, testing
 from azure_swarm.components.swarm import applications
-from sandbox import certificates
-from stacks import outputs
+from azure_swarm.sandbox import certificates
+from azure_swarm.stacks import outputs
 from tests.unit.components import samples
 from tests.unit.stacks import environments
 

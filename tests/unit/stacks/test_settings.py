@@ -4,7 +4,7 @@ import pulumi
 import pytest
 
 from azure_swarm import testing
-from stacks import settings
+from azure_swarm.stacks import settings
 from tests.unit.stacks import environments
 
 _SIZE = "an Azure size such as 'Standard_B2als_v2'"

@@ -10,13 +10,12 @@ import pulumi
 import pytest
 import yaml
 
-from azure_swarm import testing
+from azure_swarm import policy, testing
 from azure_swarm.components import cluster, options
 from azure_swarm.components.host import plans
 from azure_swarm.components.swarm.sites import built_in
 from tests.unit.components import samples
 from tests.unit.stacks import environments
-from tools import policy
 
 SERVICE = "swarm:index:Service"
 CHAT = "chat=tests/e2e/chat/compose.yaml"

@@ -5,8 +5,8 @@ from typing import Any
 
 import pytest
 
+from azure_swarm.operate import audit
 from tests.unit.operate import samples
-from tools.operate import audit
 
 _CONTAINER = "containers>0"
 _SETTINGS = f"{_CONTAINER}>HostConfig"
@@ -204,7 +204,7 @@ def test_the_text_counts_results_and_names_the_failing_hosts():
         in text
     )
     assert (
-        "tools/operate/audit/accepted.yaml accepts rules that no longer fail: 2.16, 5.1.\n"
+        "azure_swarm/operate/audit/accepted.yaml accepts rules that no longer fail: 2.16, 5.1.\n"
         in text
     )
     assert text.splitlines()[-1].startswith("103 rules on 2 hosts: ")

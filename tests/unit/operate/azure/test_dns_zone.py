@@ -2,17 +2,17 @@
 
 import pytest
 
-import tools
+from azure_swarm import operate
 from azure_swarm.arm import catalogue
+from azure_swarm.cli.commands import up
+from azure_swarm.operate import settings_files
+from azure_swarm.operate.azure import dns_zone, operator_role
+from azure_swarm.operate.cloud import Cloud
+from azure_swarm.operate.stack import takeover
 from azure_swarm.providers.swarm.transport import resource_manager
 from tests.unit.components.test_dns import SUBSCRIPTION, ZONE
 from tests.unit.operate.commands.test_commands import make_pulumi
 from tests.unit.operate.stack.test_state import make_resource
-from tools import settings_files
-from tools.operate.azure import dns_zone, operator_role
-from tools.operate.cloud import Cloud
-from tools.operate.commands import up
-from tools.operate.stack import takeover
 
 _EMPTY = {"deployment": {"resources": []}}
 _ACTIONS = "Microsoft.Network/dnsZones/A"
@@ -56,7 +56,7 @@ def _let_read(answers, roles):
 def _find_refusal(export=_EMPTY):
     try:
         dns_zone.require_usable("dev", export)
-    except tools.ToolError as error:
+    except operate.ToolError as error:
         return str(error)
     return None
 
@@ -160,7 +160,7 @@ def test_up_stops_before_pulumi_changes_anything(settings, answers, monkeypatch)
     pulumi = make_pulumi()
     pulumi.run_with_report = pytest.fail
 
-    with pytest.raises(tools.ToolError, match="Your role on Azure lacks"):
+    with pytest.raises(operate.ToolError, match="Your role on Azure lacks"):
         up.run(pulumi, Cloud.AZURE)
 
 
@@ -182,7 +182,7 @@ def test_a_record_with_the_mark_of_the_stack_or_none_at_all_passes(answer, answe
     answers[_RECORD_ID] = answer
 
     assert (
-        tools.run(dns_zone.list_foreign(_make_pending(), SUBSCRIPTION, "azure")) == []
+        operate.run(dns_zone.list_foreign(_make_pending(), SUBSCRIPTION, "azure")) == []
     )
 
 
@@ -192,7 +192,7 @@ def test_a_record_with_the_mark_of_the_stack_or_none_at_all_passes(answer, answe
 def test_a_record_without_that_mark_is_refused(properties, answers):
     answers[_RECORD_ID] = {"properties": properties}
 
-    with pytest.raises(tools.ToolError) as refused:
+    with pytest.raises(operate.ToolError) as refused:
         dns_zone.refuse_foreign(_make_pending(), SUBSCRIPTION, "azure")
 
     assert str(refused.value) == (

@@ -4,12 +4,12 @@ import json
 
 import pytest
 
+from azure_swarm.cli.commands import up
+from azure_swarm.operate.azure import operator_role
+from azure_swarm.operate.cloud import Cloud
 from azure_swarm.providers.swarm.transport import resource_manager
-from sandbox import arm, rights
+from azure_swarm.sandbox import arm, rights
 from tests.unit.operate.commands.test_commands import make_pulumi
-from tools.operate.azure import operator_role
-from tools.operate.cloud import Cloud
-from tools.operate.commands import up
 
 _NEW = {
     "Microsoft.Compute/locations/diskOperations/read",

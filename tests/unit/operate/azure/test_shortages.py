@@ -3,16 +3,16 @@
 import pytest
 
 from azure_swarm.arm import sizes
+from azure_swarm.hints import Hints
+from azure_swarm.operate.azure import shortages
+from azure_swarm.operate.stack import pulumi_cli
 from tests.unit.stacks import environments
-from tools.operate import messages
-from tools.operate.azure import shortages
-from tools.operate.stack import pulumi_cli
 
 HOST_URN = (
     "urn:pulumi:dev::azure-swarm::azure-swarm:components:ContainerHost$"
     "azure-native:compute:VirtualMachine::"
 )
-AZURE = messages.MakeCommands("prod", "azure")
+AZURE = Hints("prod", "azure")
 AGAIN = "then make up STACK=prod CLOUD=azure"
 
 
@@ -61,7 +61,7 @@ def make_quota_error(quota):
 def test_a_family_without_quota_leads_to_another_family():
     (suggestion,) = shortages.suggest_sizes(
         [make_quota_error("standardBasv2Family Cores")],
-        messages.MakeCommands("dev", "azure"),
+        Hints("dev", "azure"),
     )
 
     assert suggestion == (

@@ -8,14 +8,14 @@ import time
 
 import pytest
 
-import tools
+from azure_swarm import operate
+from azure_swarm.cli.commands import clean_registry
+from azure_swarm.operate.cloud import Cloud
 from azure_swarm.providers import kit
 from azure_swarm.providers.swarm.transport import image_registry
 from tests.doubles import memory_registry, swarm_provider, virtual_time
 from tests.doubles.fake_pulumi import FakePulumi
 from tests.unit.operate.stack import test_state as states
-from tools.operate.cloud import Cloud
-from tools.operate.commands import clean_registry
 
 _NOW = datetime.datetime(2026, 12, 31, tzinfo=datetime.UTC)
 # What cosign, oras and helm have pushed; `python -m tests.e2e.artifacts` records it.
@@ -260,7 +260,7 @@ def test_only_azure_lists_images_that_have_lost_their_tag(registry):
 @pytest.mark.parametrize("days", ["0", "-1", "all", ""])
 def test_a_wrong_age_is_refused(registry, days):
     with pytest.raises(
-        tools.ToolError,
+        operate.ToolError,
         match=rf"^DAYS must be a number from 1 to 9999; got '{days}'\.$",
     ):
         clean(registry, days=days)
@@ -273,14 +273,14 @@ def test_the_registry_of_others_is_left_alone(registry):
     )
 
     with pytest.raises(
-        tools.ToolError,
+        operate.ToolError,
         match=r"^Stack prod did not create the registry 127.* so it deletes nothing there",
     ):
         clean_registry.run(pulumi, Cloud.SANDBOX, "30", [pulumi], _NOW)
 
 
 def test_without_a_registry_there_is_nothing_to_clean():
-    with pytest.raises(tools.ToolError, match=r"^Stack prod is not deployed"):
+    with pytest.raises(operate.ToolError, match=r"^Stack prod is not deployed"):
         clean_registry.run(make_stack(), Cloud.SANDBOX, "30", [], _NOW)
 
 
@@ -317,7 +317,7 @@ def test_a_registry_that_only_its_host_reaches_is_reached_over_ssh(registry):
 
     def connect(access, work):
         users.append(access.user)
-        return tools.run(work(None))
+        return operate.run(work(None))
 
     assert clean_registry.run(pulumi, Cloud.SANDBOX, "30", [pulumi], _NOW, connect) == 0
     assert users == ["azureuser"]
@@ -428,7 +428,7 @@ def test_nothing_goes_while_a_host_is_silent(registry, provider, host):
     provider.machines.stop(host)
 
     with pytest.raises(
-        tools.ToolError,
+        operate.ToolError,
         match=rf"^Nothing is deleted until stack dev says .*'make wake'.*{host}",
     ):
         _clean_with_hosts(registry, provider, _list_hosts())
@@ -440,7 +440,9 @@ def test_a_stack_that_hides_a_spec_is_asked(registry, provider):
     hidden = states.make_service("shop_web", spec={**states.SECRET, "ciphertext": "x"})
     provider.machines.stop("manager-0")
 
-    with pytest.raises(tools.ToolError, match=r"^Nothing is deleted until stack prod"):
+    with pytest.raises(
+        operate.ToolError, match=r"^Nothing is deleted until stack prod"
+    ):
         _clean_with_hosts(registry, provider, other=[*_list_hosts(), hidden])
 
 

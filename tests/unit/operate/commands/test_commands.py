@@ -7,19 +7,8 @@ from typing import Any
 
 import pytest
 
-import tools
-from azure_swarm.providers.swarm.transport import resource_manager
-from tests.doubles.fake_pulumi import FakePulumi
-from tests.unit.operate.health.test_inspection import (
-    connect_to,
-    make_deployed,
-    make_machines,
-)
-from tests.unit.operate.stack.test_state import ACCESS
-from tests.unit.stacks import environments
-from tools import settings_files
-from tools.operate.cloud import Cloud
-from tools.operate.commands import (
+from azure_swarm import operate
+from azure_swarm.cli.commands import (
     audit,
     doctor,
     down,
@@ -32,8 +21,19 @@ from tools.operate.commands import (
     up,
     url,
 )
-from tools.operate.health import endpoints
-from tools.operate.stack import pulumi_cli
+from azure_swarm.operate import settings_files
+from azure_swarm.operate.cloud import Cloud
+from azure_swarm.operate.health import endpoints
+from azure_swarm.operate.stack import pulumi_cli
+from azure_swarm.providers.swarm.transport import resource_manager
+from tests.doubles.fake_pulumi import FakePulumi
+from tests.unit.operate.health.test_inspection import (
+    connect_to,
+    make_deployed,
+    make_machines,
+)
+from tests.unit.operate.stack.test_state import ACCESS
+from tests.unit.stacks import environments
 
 OUTPUTS: dict[str, Any] = {"nodes": [], "ingress": {}}
 MACHINE = {
@@ -290,7 +290,7 @@ def test_a_preview_refuses_to_delete_protected_resources_before_anything_changes
 def test_a_refresh_is_refused_if_the_hosts_are_unreachable():
     pulumi = make_pulumi({"deployment": {"resources": [NODE, PROVIDER]}})
 
-    with pytest.raises(tools.ToolError) as caught:
+    with pytest.raises(operate.ToolError) as caught:
         refresh.run(pulumi, Cloud.AZURE, connect=lambda _way, _work: BLOCKED)
 
     assert pulumi.commands == ["stack select --create"]
@@ -327,7 +327,7 @@ def test_a_refresh_continues_if_it_is_forced_or_the_hosts_are_reachable(
     ids=["url", "status", "audit", "reboot"],
 )
 def test_an_unfinished_up_is_explained(show):
-    with pytest.raises(tools.ToolError, match=f"{UNFINISHED} and left 1 resource:"):
+    with pytest.raises(operate.ToolError, match=f"{UNFINISHED} and left 1 resource:"):
         show(make_pulumi(make_export(MACHINE), outputs={}))
 
 
@@ -370,7 +370,7 @@ def test_a_watched_status_is_refreshed_until_it_is_interrupted(
 
 
 def test_a_watched_status_needs_a_terminal(machines):
-    with pytest.raises(tools.ToolError, match=r"^WATCH=1 needs a terminal\.$"):
+    with pytest.raises(operate.ToolError, match=r"^WATCH=1 needs a terminal\.$"):
         status.run(
             make_deployed(), Cloud.SANDBOX, watch=True, connect=connect_to(machines)
         )
@@ -401,7 +401,7 @@ def test_doctor_fails_if_something_is_wrong(machines, capsys):
 
 
 def test_doctor_shows_this_machine_even_if_nothing_is_deployed(machines, capsys):
-    with pytest.raises(tools.ToolError, match=UNFINISHED):
+    with pytest.raises(operate.ToolError, match=UNFINISHED):
         doctor.run(make_deployed({}), Cloud.SANDBOX, False, connect_to(machines))
     assert capsys.readouterr().out.startswith("MACHINE ")
 
@@ -420,7 +420,7 @@ def test_a_state_that_lost_the_swarm_is_a_finding_and_explained(machines, capsys
         "1. The state does not contain manager-0, but the outputs do."
     )
     with pytest.raises(
-        tools.ToolError, match="has no swarm, but its outputs list 1 node:"
+        operate.ToolError, match="has no swarm, but its outputs list 1 node:"
     ):
         ssh.run(pulumi, Cloud.SANDBOX, "manager-0", "uptime")
 
@@ -437,7 +437,7 @@ def test_a_state_that_somebody_else_changes_is_not_overwritten():
     pulumi = Shared()
 
     with pytest.raises(
-        tools.ToolError,
+        operate.ToolError,
         match="Another run has just changed the state of stack dev: try again",
     ):
         up.run(pulumi, Cloud.SANDBOX)

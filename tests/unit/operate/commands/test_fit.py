@@ -8,18 +8,18 @@ import urllib.parse
 
 import pytest
 
-import tools
+from azure_swarm import operate
 from azure_swarm.arm import catalogue
+from azure_swarm.cli.commands import fit
 from azure_swarm.components.host import plans
+from azure_swarm.operate import settings_files
+from azure_swarm.operate.cloud import Cloud
+from azure_swarm.operate.hosts import power
 from azure_swarm.providers import kit
 from azure_swarm.providers.swarm.transport.hosts import HostUnreachable
 from tests.unit.operate import samples
 from tests.unit.operate.health import test_inspection
 from tests.unit.operate.hosts import test_power
-from tools import settings_files
-from tools.operate.cloud import Cloud
-from tools.operate.commands import fit
-from tools.operate.hosts import power
 
 GIB = 2**30
 MIB = 2**20
@@ -447,12 +447,12 @@ def test_what_cannot_be_measured_is_said(ask):
 
 
 def test_zones_that_are_no_list_are_refused(run):
-    with pytest.raises(tools.ToolError, match="zones must be a list; got '1,2'"):
+    with pytest.raises(operate.ToolError, match="zones must be a list; got '1,2'"):
         run(make_example(), zones="1,2")
 
 
 def test_a_stack_must_be_deployed():
-    with pytest.raises(tools.ToolError, match="Stack dev is not deployed: 'make up'"):
+    with pytest.raises(operate.ToolError, match="Stack dev is not deployed: 'make up'"):
         fit.run(test_inspection.make_deployed({}, []), Cloud.SANDBOX)
 
 
@@ -460,7 +460,7 @@ def test_a_stack_must_be_awake(monkeypatch):
     switch = test_power.Switch("manager-0")
     monkeypatch.setattr(power, "choose_switch", lambda _cloud: switch)
 
-    with pytest.raises(tools.ToolError, match="manager-0 is stopped: 'make wake'"):
+    with pytest.raises(operate.ToolError, match="manager-0 is stopped: 'make wake'"):
         fit.run(test_power.make_stack(), Cloud.SANDBOX)
 
 

@@ -7,12 +7,12 @@ import shutil
 import pytest
 import yaml
 
-import tools
+from azure_swarm import operate
+from azure_swarm.cli.commands import promote, rollback
+from azure_swarm.operate import settings_files
+from azure_swarm.operate.cloud import Cloud
 from tests.doubles.fake_pulumi import FakePulumi
 from tests.unit.stacks import environments
-from tools import settings_files
-from tools.operate.cloud import Cloud
-from tools.operate.commands import promote, rollback
 
 _SERVICES = ("shop_api", "shop_edge", "shop_store", "shop_web")
 _A, _B, _C = (f"sha256:{letter * 64}" for letter in "abc")
@@ -254,7 +254,7 @@ def test_what_runs_already_is_not_deployed_again():
     ],
 )
 def test_a_source_that_cannot_be_one_is_refused(source, expected):
-    with pytest.raises(tools.ToolError, match=expected):
+    with pytest.raises(operate.ToolError, match=expected):
         promote.run(Stack("prod", make_outputs(_A)), Cloud.SANDBOX, source, False)
 
 
@@ -317,7 +317,7 @@ def test_a_rollback_knows_the_services_of_today():
 @pytest.mark.parametrize("history", [[], [make_update("")]])
 def test_without_an_earlier_promotion_there_is_nothing_to_go_back_to(history):
     with pytest.raises(
-        tools.ToolError,
+        operate.ToolError,
         match="Stack prod has run no earlier images that 'make promote' has recorded",
     ):
         rollback.run(Stack("prod", make_outputs(_A), *history), Cloud.SANDBOX, False)

@@ -7,13 +7,13 @@ import asyncio
 
 import pytest
 
+from azure_swarm.cli.commands import restart, unlock
+from azure_swarm.operate.cloud import Cloud
 from azure_swarm.providers import kit
 from tests.doubles import swarm_provider, virtual_time
 from tests.unit.operate.health import test_inspection, test_jobs
 from tests.unit.operate.hosts import test_power
 from tests.unit.operate.stack.test_state import ACCESS
-from tools.operate.cloud import Cloud
-from tools.operate.commands import restart, unlock
 
 PORTS = {"Ports": [{"PublishedPort": 80, "TargetPort": 80, "PublishMode": "host"}]}
 ONE = {"Replicated": {"Replicas": 1}}

@@ -12,17 +12,8 @@ import sys
 
 import pytest
 
-import tools
-from azure_swarm.providers.swarm.transport.swarm_client import SwarmClient
-from tests.unit.operate import samples
-from tests.unit.operate.commands.test_commands import PROVIDER
-from tests.unit.operate.health import test_inspection
-from tests.unit.operate.health.test_inspection import connect_to
-from tests.unit.operate.hosts import test_power
-from tools import settings_files
-from tools.operate.access import tasks
-from tools.operate.cloud import Cloud
-from tools.operate.commands import (
+from azure_swarm import operate
+from azure_swarm.cli.commands import (
     context,
     context_rm,
     down,
@@ -32,6 +23,15 @@ from tools.operate.commands import (
     ssh,
     ssh_config,
 )
+from azure_swarm.operate import settings_files
+from azure_swarm.operate.access import tasks
+from azure_swarm.operate.cloud import Cloud
+from azure_swarm.providers.swarm.transport.swarm_client import SwarmClient
+from tests.unit.operate import samples
+from tests.unit.operate.commands.test_commands import PROVIDER
+from tests.unit.operate.health import test_inspection
+from tests.unit.operate.health.test_inspection import connect_to
+from tests.unit.operate.hosts import test_power
 
 HOSTS = "manager-0, manager-1, worker-0"
 # An `ssh` that runs the command on this machine.
@@ -143,11 +143,11 @@ def test_no_key_is_left_when_the_terminal_is_closed(home):
 
 def test_unknown_names_are_refused_with_the_known_ones():
     with pytest.raises(
-        tools.ToolError, match=f"^HOST must be one of {HOSTS}; got 'w'.$"
+        operate.ToolError, match=f"^HOST must be one of {HOSTS}; got 'w'.$"
     ):
         ssh.run(make_stack(), Cloud.SANDBOX, "w", "uptime")
     with pytest.raises(
-        tools.ToolError, match=r"^SERVICE must be one of shop_web; got 'wob'\.$"
+        operate.ToolError, match=r"^SERVICE must be one of shop_web; got 'wob'\.$"
     ):
         logs.run(make_stack(), Cloud.SANDBOX, "wob", "", False, False, deploy())
 
@@ -196,12 +196,16 @@ def test_a_task_that_is_not_healthy_yet_has_a_shell(home):
 
 
 def test_a_service_that_the_swarm_has_lost_leads_into_no_other_container():
-    with pytest.raises(tools.ToolError, match=r"^The swarm has no service shop_web: "):
+    with pytest.raises(
+        operate.ToolError, match=r"^The swarm has no service shop_web: "
+    ):
         exec.run(make_stack(), Cloud.SANDBOX, "web", "", deploy(["shop_api"]))
 
 
 def test_a_service_without_tasks_has_no_shell():
-    with pytest.raises(tools.ToolError, match=r"^Service shop_web has no running task"):
+    with pytest.raises(
+        operate.ToolError, match=r"^Service shop_web has no running task"
+    ):
         exec.run(make_stack(), Cloud.SANDBOX, "web", "", deploy())
 
 
@@ -257,7 +261,7 @@ def test_a_container_has_a_terminal_unless_the_output_goes_elsewhere(
 @pytest.mark.parametrize("port", ["", "web", "8080:", "80:80:80"])
 def test_a_port_that_is_none_is_refused(port):
     with pytest.raises(
-        tools.ToolError,
+        operate.ToolError,
         match=f"^PORT must be a port of the container, .*; got '{port}'.$",
     ):
         forward.run(make_stack(), Cloud.SANDBOX, "web", port)
@@ -266,14 +270,14 @@ def test_a_port_that_is_none_is_refused(port):
 @pytest.mark.parametrize("port", ["0", "99999", "0:80", "8080:65536"])
 def test_a_port_out_of_range_is_refused(port):
     with pytest.raises(
-        tools.ToolError, match=f"^PORT must be from 1 to 65535; got '{port}'.$"
+        operate.ToolError, match=f"^PORT must be from 1 to 65535; got '{port}'.$"
     ):
         forward.run(make_stack(), Cloud.SANDBOX, "web", port)
 
 
 @pytest.mark.parametrize("since", ["yesterday", "-5m", "2d"])
 def test_a_time_that_is_none_is_refused(since):
-    with pytest.raises(tools.ToolError, match=f"^SINCE must be .*; got '{since}'.$"):
+    with pytest.raises(operate.ToolError, match=f"^SINCE must be .*; got '{since}'.$"):
         logs.run(make_stack(), Cloud.SANDBOX, "web", since, False, False)
 
 
@@ -419,7 +423,7 @@ def test_a_docker_context_of_somebody_else_stays(home):
     (home / "engine").write_text("tcp://build.example.org:2376\n")
 
     with pytest.raises(
-        tools.ToolError, match="azure-swarm-dev exists already and leads to tcp:"
+        operate.ToolError, match="azure-swarm-dev exists already and leads to tcp:"
     ):
         context.run(make_stack(), Cloud.SANDBOX)
     ssh_config.run(make_stack(), Cloud.SANDBOX)
@@ -436,7 +440,7 @@ def test_without_docker_the_names_can_be_removed(home, monkeypatch):
     monkeypatch.setenv("PATH", str(home / "bin"))
     (home / "bin/docker").unlink()
 
-    with pytest.raises(tools.ToolError, match="The program docker is missing"):
+    with pytest.raises(operate.ToolError, match="The program docker is missing"):
         context.run(make_stack(), Cloud.SANDBOX)
     ssh_config.run(make_stack(), Cloud.SANDBOX)
 

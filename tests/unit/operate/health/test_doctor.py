@@ -6,19 +6,19 @@ import json
 
 import pytest
 
-from tests.unit.operate import samples
-from tools.operate import messages
-from tools.operate.health import (
+from azure_swarm.hints import Hints
+from azure_swarm.operate.health import (
     doctor,
     port_checks,
     site_checks,
     swarm_checks,
     volume_checks,
 )
-from tools.operate.health.local_machine import Condition
-from tools.operate.health.observations import Host, HostReport, Observation
-from tools.operate.messages import Finding
-from tools.operate.stack import state
+from azure_swarm.operate.health.local_machine import Condition
+from azure_swarm.operate.health.observations import Host, HostReport, Observation
+from azure_swarm.operate.messages import Finding
+from azure_swarm.operate.stack import state
+from tests.unit.operate import samples
 
 RECREATE = "make refresh && make up"
 DAY = 86_400.0
@@ -51,7 +51,7 @@ def test_every_check_of_the_modules_is_run():
     checks = [
         name
         for module in (swarm_checks, volume_checks, port_checks, site_checks, doctor)
-        for name in module.__all__
+        for name in vars(module)
         if name.startswith("check_")
     ]
 
@@ -61,7 +61,7 @@ def test_every_check_of_the_modules_is_run():
 @pytest.mark.parametrize("check", doctor.CHECKS, ids=lambda check: check.__name__)
 def test_a_check_finds_nothing_in_an_empty_observation(check):
     observation = Observation(
-        messages.MakeCommands("dev", "sandbox"), state.DesiredSwarm(), now=samples.NOW
+        Hints("dev", "sandbox"), state.DesiredSwarm(), now=samples.NOW
     )
 
     assert check(observation) == []
@@ -148,7 +148,7 @@ def test_the_json_has_machine_hosts_and_findings():
 
 
 def test_commands_name_stack_and_cloud_unless_they_are_the_default():
-    commands = messages.MakeCommands("prod", "azure")
+    commands = Hints("prod", "azure")
 
     assert (
         commands.on("manager-0", "echo $HOME")

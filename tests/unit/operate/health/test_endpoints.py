@@ -12,9 +12,9 @@ from cryptography import x509
 from cryptography.hazmat.primitives import hashes, serialization
 from cryptography.hazmat.primitives.asymmetric import ec
 
+from azure_swarm.operate.health import endpoints
+from azure_swarm.operate.health.endpoints import Answer
 from tests.doubles import virtual_time
-from tools.operate.health import endpoints
-from tools.operate.health.endpoints import Answer
 
 GOOD = Answer("200 in 3 ms", True)
 BAD = Answer("no answer: timed out", False)

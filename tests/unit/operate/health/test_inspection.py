@@ -14,17 +14,17 @@ from cryptography import x509
 from cryptography.hazmat.primitives import hashes, serialization
 from cryptography.hazmat.primitives.asymmetric import ec
 
-import tools
+from azure_swarm import operate
+from azure_swarm.hints import Hints
+from azure_swarm.operate.health import inspection
+from azure_swarm.operate.health.observations import Host
+from azure_swarm.operate.stack import state
 from azure_swarm.providers.swarm.transport.hosts import EngineError, HostUnreachable
 from azure_swarm.providers.swarm.types import host_ready
 from tests.doubles import memory_engine, memory_swarm, swarm_provider, virtual_time
 from tests.doubles.fake_pulumi import FakePulumi
 from tests.unit.operate import samples
 from tests.unit.operate.stack.test_state import ACCESS
-from tools.operate import messages
-from tools.operate.health import inspection
-from tools.operate.health.observations import Host
-from tools.operate.stack import state
 
 LOGIN = {"username": "u", "password": "p", "serveraddress": "registry"}
 REPORT = {
@@ -33,7 +33,7 @@ REPORT = {
     "certificates": {},
     "ports": {"80": "ready"},
 }
-COMMANDS = messages.MakeCommands("dev", "sandbox")
+COMMANDS = Hints("dev", "sandbox")
 DIRECT = state.make_access({"access": {**ACCESS, "jumpHost": ""}, "operatorKey": "key"})
 
 
@@ -479,7 +479,7 @@ def test_a_jump_host_is_probed_alone(answer, error):
 
 def test_without_outputs_there_is_no_observation(machines):
     with pytest.raises(
-        tools.ToolError,
+        operate.ToolError,
         match="The last 'up' of stack dev did not finish and left 4 resources: ",
     ):
         inspection.observe(make_deployed({}), COMMANDS, connect_to(machines))

@@ -7,8 +7,8 @@ import dataclasses
 
 import pytest
 
+from azure_swarm.operate.health import doctor, status
 from tests.unit.operate import samples
-from tools.operate.health import doctor, status
 
 TODAY = "2025-11-24T03:00"
 YESTERDAY = "2025-11-23T03:00"

@@ -12,8 +12,8 @@ import threading
 
 import pytest
 
-from tools.operate.health import local_machine
-from tools.operate.health.local_machine import Condition
+from azure_swarm.operate.health import local_machine
+from azure_swarm.operate.health.local_machine import Condition
 
 ENGINE = {
     "ServerVersion": "28.5.1",

@@ -5,10 +5,10 @@ import re
 import pytest
 
 from azure_swarm.engine_api import comparison
+from azure_swarm.operate.health import observations
+from azure_swarm.operate.health.observations import Swarm
+from azure_swarm.operate.stack import state
 from tests.unit.operate import samples
-from tools.operate.health import observations
-from tools.operate.health.observations import Swarm
-from tools.operate.stack import state
 
 DESIRED = samples.make_observation().desired
 

@@ -4,10 +4,10 @@ import dataclasses
 
 import pytest
 
+from azure_swarm.operate.health import endpoints, port_checks, site_probes
+from azure_swarm.operate.health.observations import HostReport
+from azure_swarm.operate.stack import state
 from tests.unit.operate import samples
-from tools.operate.health import endpoints, port_checks, site_probes
-from tools.operate.health.observations import HostReport
-from tools.operate.stack import state
 
 INGRESS = {"PublishedPort": 80}
 ON_HOST = {"PublishedPort": 80, "PublishMode": "host"}

@@ -4,9 +4,9 @@ import dataclasses
 
 import pytest
 
+from azure_swarm.operate.health import doctor, status
 from tests.unit.operate import samples
 from tests.unit.operate.health import test_jobs
-from tools.operate.health import doctor, status
 
 FULL = {
     "State": "pending",

@@ -15,19 +15,25 @@ import threading
 
 import pytest
 
-import tools
-from azure_swarm import sites
+from azure_swarm import operate, sites
+from azure_swarm.cli.commands import status, url
+from azure_swarm.hints import Hints
+from azure_swarm.operate import terminal
+from azure_swarm.operate.cloud import Cloud
+from azure_swarm.operate.health import (
+    deployed,
+    doctor,
+    endpoints,
+    inspection,
+    site_probes,
+)
+from azure_swarm.operate.stack import state
 from tests.doubles import site_proxy, virtual_time
 from tests.doubles.fake_pulumi import FakePulumi
 from tests.unit.operate import samples
 from tests.unit.operate.health import test_inspection
 from tests.unit.operate.health.test_endpoints import start_server
 from tests.unit.operate.stack.test_state import ACCESS
-from tools.operate import messages, terminal
-from tools.operate.cloud import Cloud
-from tools.operate.commands import status, url
-from tools.operate.health import deployed, doctor, endpoints, inspection, site_probes
-from tools.operate.stack import state
 
 SHOP = "shop.example.org"
 BLOG = "blog.example.org"
@@ -89,7 +95,7 @@ def make_pulumi(proxy, *urls):
 
 def survey(pulumi, cloud=Cloud.AZURE):
     plan = site_probes.find_plan(pulumi.outputs)
-    return tools.run(
+    return operate.run(
         site_probes.take_survey(plan, state.read_swarm(pulumi.export), cloud)
     )
 
@@ -400,7 +406,7 @@ def test_the_hosts_search_the_logs_of_both_services(proxy, monkeypatch):
 
     observation = inspection.observe(
         make_pulumi(proxy),
-        messages.MakeCommands("dev", "sandbox"),
+        Hints("dev", "sandbox"),
         lambda _access, work: virtual_time.run_in_real_time(work(machines)),
     )
 
@@ -416,7 +422,7 @@ def test_the_logs_of_healthy_sites_are_not_read(proxy):
 
     observation = inspection.observe(
         make_pulumi(proxy),
-        messages.MakeCommands("dev", "sandbox"),
+        Hints("dev", "sandbox"),
         lambda _access, work: virtual_time.run_in_real_time(work(machines)),
     )
 

@@ -2,8 +2,8 @@
 
 import pytest
 
+from azure_swarm.operate.health import doctor, spreading
 from tests.unit.operate import samples
-from tools.operate.health import doctor, spreading
 
 VOLUME = {"Image": samples.IMAGE, "Mounts": [{"Type": "volume", "Source": "data"}]}
 

@@ -1,9 +1,9 @@
 """The tables of `make up` and `make status`."""
 
+from azure_swarm.operate.health import endpoints, status
+from azure_swarm.operate.stack import pulumi_cli, state
 from tests.unit.operate import samples
 from tests.unit.operate.health.test_swarm_checks import end_server, end_tasks
-from tools.operate.health import endpoints, status
-from tools.operate.stack import pulumi_cli, state
 
 OUTPUTS = {
     "nodes": [

@@ -5,11 +5,11 @@ import datetime
 
 import pytest
 
+from azure_swarm.operate.health import doctor, swarm_checks
+from azure_swarm.operate.health.observations import Host
+from azure_swarm.operate.messages import Finding
+from azure_swarm.operate.stack import state
 from tests.unit.operate import samples
-from tools.operate.health import doctor, swarm_checks
-from tools.operate.health.observations import Host
-from tools.operate.messages import Finding
-from tools.operate.stack import state
 
 RECREATE = "make refresh && make up"
 FILES = {"shop": "examples/shop/compose.yaml"}

@@ -6,10 +6,10 @@ import datetime
 import pytest
 
 from azure_swarm.engine_api import disk
+from azure_swarm.operate.health import doctor, status, volume_checks
+from azure_swarm.operate.health.observations import HostReport, LastBackup
+from azure_swarm.operate.hosts import host_script
 from tests.unit.operate import samples
-from tools.operate.health import doctor, status, volume_checks
-from tools.operate.health.observations import HostReport, LastBackup
-from tools.operate.hosts import host_script
 
 _DAY = datetime.timedelta(days=1)
 

@@ -11,7 +11,7 @@ import threading
 import pytest
 
 from azure_swarm import boot
-from tools.operate.hosts import host_script
+from azure_swarm.operate.hosts import host_script
 
 
 class _Responder(http.server.BaseHTTPRequestHandler):

@@ -5,7 +5,13 @@ import json
 
 import pytest
 
-import tools
+from azure_swarm import operate
+from azure_swarm.cli import commands
+from azure_swarm.cli.commands import doctor, refresh, sleep, status, up
+from azure_swarm.hints import Hints
+from azure_swarm.operate import messages
+from azure_swarm.operate.cloud import Cloud
+from azure_swarm.operate.hosts import power
 from tests.doubles import swarm_provider, virtual_time
 from tests.unit.operate.azure.test_shortages import HOST_URN
 from tests.unit.operate.health.test_inspection import (
@@ -15,13 +21,9 @@ from tests.unit.operate.health.test_inspection import (
     make_machines,
 )
 from tests.unit.providers.services import test_revival
-from tools.operate import commands, messages
-from tools.operate.cloud import Cloud
-from tools.operate.commands import doctor, refresh, sleep, status, up
-from tools.operate.hosts import power
 
 GROUP = "/subscriptions/sub/resourceGroups/shop"
-AZURE = messages.MakeCommands("dev", "azure")
+AZURE = Hints("dev", "azure")
 JUMP = {
     "type": "pulumi:providers:swarm",
     "inputs": {
@@ -88,7 +90,7 @@ class Switch:
         self.log.append(" ".join([what, *names]))
         if self.broken & set(names):
             self.stopped = self.broken if what == "start" else self.stopped
-            raise tools.ToolError(f"'az vm {what}' failed: no.")
+            raise operate.ToolError(f"'az vm {what}' failed: no.")
 
 
 def replace_switch(monkeypatch):
@@ -206,7 +208,7 @@ def test_a_manager_that_does_not_start_keeps_nothing_else_asleep(switch, key):
     switch.stopped = {*machines.all}
     switch.broken = {"manager-2"}
 
-    with pytest.raises(tools.ToolError) as caught:
+    with pytest.raises(operate.ToolError) as caught:
         wake(machines, managers=3, key=key)
 
     assert (
@@ -228,7 +230,7 @@ def test_nobody_waits_for_managers_that_did_not_start(switch):
     machines = make_machines()
     began = virtual_time.get_time()
 
-    with pytest.raises(tools.ToolError, match="manager-0 is stopped"):
+    with pytest.raises(operate.ToolError, match="manager-0 is stopped"):
         wake(machines)
 
     assert switch.log == ["start manager-0", "start worker-0 worker-1"]
@@ -263,7 +265,7 @@ def test_a_host_that_does_not_come_back_is_named(switch):
     switch.stopped = {*machines.all}
 
     with pytest.raises(
-        tools.ToolError,
+        operate.ToolError,
         match="for the hosts to be back in the swarm; last seen: without worker-1",
     ):
         wake(machines)
@@ -351,7 +353,7 @@ def test_a_worker_that_does_not_stop_keeps_nothing_else_awake(switch):
     switch.broken = {"worker-0"}
 
     with pytest.raises(
-        tools.ToolError, match=r"no\. What still runs costs money: 'make sleep'"
+        operate.ToolError, match=r"no\. What still runs costs money: 'make sleep'"
     ):
         sleep.run(make_stack(), Cloud.SANDBOX)
 
@@ -362,7 +364,7 @@ def test_a_protected_stack_is_not_stopped(switch):
     protected = {"type": "azure-native:resources:ResourceGroup", "protect": True}
 
     with pytest.raises(
-        tools.ToolError,
+        operate.ToolError,
         match="Stack dev is protected: set protect to false, then make up",
     ):
         sleep.run(make_stack(protected), Cloud.SANDBOX)
@@ -386,7 +388,7 @@ def test_a_question_without_a_terminal_is_explained(monkeypatch):
 
     monkeypatch.setattr("builtins.input", ask)
     monkeypatch.delenv("PULUMI_SKIP_CONFIRMATIONS", raising=False)
-    with pytest.raises(tools.ToolError, match="with PULUMI_SKIP_CONFIRMATIONS=true"):
+    with pytest.raises(operate.ToolError, match="with PULUMI_SKIP_CONFIRMATIONS=true"):
         messages.confirm("Really?")
     monkeypatch.setenv("PULUMI_SKIP_CONFIRMATIONS", "true")
     assert messages.confirm("Really?")
@@ -394,7 +396,7 @@ def test_a_question_without_a_terminal_is_explained(monkeypatch):
 
 @pytest.mark.parametrize("command", ["wake", "sleep"])
 def test_a_stack_without_machines_is_explained(command):
-    with pytest.raises(tools.ToolError, match="Stack dev is not deployed"):
+    with pytest.raises(operate.ToolError, match="Stack dev is not deployed"):
         commands.load(command).run(make_deployed({}, []), Cloud.SANDBOX)
 
 
@@ -405,11 +407,11 @@ def test_up_refresh_status_and_doctor_name_the_command_at_once(switch, capsys):
     switch.stopped = {"manager-0"}
     advice = "manager-0 is stopped: 'make wake' starts it"
 
-    with pytest.raises(tools.ToolError, match=advice):
+    with pytest.raises(operate.ToolError, match=advice):
         up.run(make_stack(), Cloud.SANDBOX)
-    with pytest.raises(tools.ToolError, match=advice):
+    with pytest.raises(operate.ToolError, match=advice):
         refresh.run(make_stack(), Cloud.SANDBOX, connect=connect)
-    with pytest.raises(tools.ToolError, match=advice):
+    with pytest.raises(operate.ToolError, match=advice):
         doctor.run(make_stack(), Cloud.SANDBOX, False, connect)
     assert status.run(make_stack(), Cloud.SANDBOX, connect=connect) == 1
     assert advice in capsys.readouterr().out
@@ -427,7 +429,7 @@ def test_a_refresh_needs_the_stopped_worker_and_must_be_forced(switch, monkeypat
     switch.stopped = {"worker-0"}
 
     with pytest.raises(
-        tools.ToolError,
+        operate.ToolError,
         match=r"worker-0 is stopped: .* a refresh cannot say what runs there",
     ):
         refresh.run(make_stack(), Cloud.SANDBOX)
@@ -488,8 +490,8 @@ def test_azure_lists_the_stopped_machines_of_the_subscription(az):
 def test_azure_starts_and_deallocates_all_machines_with_one_command(az):
     switch = power.choose_switch("azure")
 
-    tools.run(switch.start(["a", "b"]))
-    tools.run(switch.stop(["a", "b"]))
+    operate.run(switch.start(["a", "b"]))
+    operate.run(switch.stop(["a", "b"]))
 
     assert (az / "log").read_text().splitlines() == [
         "vm start --ids a b --output json",
@@ -506,8 +508,8 @@ def test_azures_cli_only_warns_if_some_machines_do_not_start(az):
         f"#!/bin/sh\ncat >&2 <<'END'\n{warnings} more than one exception.\nEND\n"
     )
 
-    with pytest.raises(tools.ToolError) as caught:
-        tools.run(power.choose_switch("azure").start(["a", "b"]))
+    with pytest.raises(operate.ToolError) as caught:
+        operate.run(power.choose_switch("azure").start(["a", "b"]))
 
     assert (
         str(caught.value)
@@ -522,7 +524,7 @@ def test_a_missing_login_stops_only_the_commands_that_need_it(az):
 
     assert find(make_stack()) == power.Stopped()
     with pytest.raises(
-        tools.ToolError,
+        operate.ToolError,
         match="'az rest --url' failed: Please run 'az login' to setup account",
     ):
         power.wake(
@@ -537,8 +539,8 @@ def test_a_missing_login_stops_only_the_commands_that_need_it(az):
 def test_a_missing_cli_is_named(monkeypatch):
     monkeypatch.setenv("PATH", "/nowhere")
 
-    with pytest.raises(tools.ToolError, match="Azure's CLI 'az' must be installed"):
-        tools.run(power.choose_switch("azure").start(["a"]))
+    with pytest.raises(operate.ToolError, match="Azure's CLI 'az' must be installed"):
+        operate.run(power.choose_switch("azure").start(["a"]))
 
 
 def test_a_machine_of_the_users_own_is_neither_stopped_nor_missed(switch):

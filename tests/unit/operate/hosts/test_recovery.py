@@ -4,17 +4,17 @@ have lost their quorum.
 
 import pytest
 
-import tools
+from azure_swarm import operate
+from azure_swarm.operate.health import doctor, swarm_checks
+from azure_swarm.operate.health.observations import Host
+from azure_swarm.operate.hosts import recovery
+from azure_swarm.operate.messages import Finding
+from azure_swarm.operate.stack import state
 from tests.unit.operate import samples
 from tests.unit.operate.health.test_inspection import Machines
 from tests.unit.operate.health.test_swarm_checks import take_only
 from tests.unit.operate.hosts import test_power
 from tests.unit.operate.hosts.test_power import start, wake
-from tools.operate.health import doctor, swarm_checks
-from tools.operate.health.observations import Host
-from tools.operate.hosts import recovery
-from tools.operate.messages import Finding
-from tools.operate.stack import state
 
 
 @pytest.fixture
@@ -39,7 +39,7 @@ def test_the_only_manager_gets_a_new_certificate_and_workers_join_again_with_an_
     machines.expire(*machines.all)
     switch.stopped = {*machines.all}
 
-    with pytest.raises(tools.ToolError) as caught:
+    with pytest.raises(operate.ToolError) as caught:
         wake(machines)
 
     assert machines.all["manager-0"].state == "active"
@@ -72,7 +72,7 @@ def test_which_of_several_managers_continues_is_for_people_to_decide(
     switch.stopped = {*machines.all}
 
     with pytest.raises(
-        tools.ToolError,
+        operate.ToolError,
         match=rf"{names[-1]} expired while .*: 'make doctor' names the way out",
     ):
         wake(machines, managers=managers, key=key)

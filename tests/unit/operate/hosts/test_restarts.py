@@ -8,13 +8,13 @@ import dataclasses
 
 import pytest
 
+from azure_swarm.operate.hosts import restarts
+from azure_swarm.operate.stack import state
 from azure_swarm.providers import kit
 from azure_swarm.providers.swarm.transport.hosts import HostUnreachable
 from tests.doubles import memory_swarm, swarm_provider, virtual_time
 from tests.unit.operate.health import test_jobs
 from tests.unit.providers.services import test_revival
-from tools.operate.hosts import restarts
-from tools.operate.stack import state
 
 _SPEC = {
     "TaskTemplate": {"ContainerSpec": {"Image": "web@sha256:1"}},

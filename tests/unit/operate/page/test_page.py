@@ -9,15 +9,15 @@ import time
 
 import pytest
 
+from azure_swarm.operate import settings_files
+from azure_swarm.operate.page import server, view
+from azure_swarm.operate.page.collector import Collector
+from azure_swarm.operate.stack import pulumi_cli
 from tests.doubles.fake_pulumi import FakePulumi
 from tests.unit.operate import samples
 from tests.unit.operate.health import test_inspection
 from tests.unit.operate.health.test_inspection import Machines, make_machines
 from tests.unit.operate.stack import test_state
-from tools import settings_files
-from tools.operate.page import server, view
-from tools.operate.page.collector import Collector
-from tools.operate.stack import pulumi_cli
 
 MACHINE = {
     "urn": "urn:pulumi:dev::azure-swarm::azure-native:compute:VirtualMachine::worker-0",

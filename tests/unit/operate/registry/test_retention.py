@@ -5,8 +5,8 @@ import json
 
 import pytest
 
+from azure_swarm.operate.registry import entries, retention
 from azure_swarm.providers.swarm.transport import image_registry
-from tools.operate.registry import entries, retention
 
 LIMIT = datetime.datetime(2026, 12, 1, tzinfo=datetime.UTC)
 OLD = "2026-01-01T00:00:00Z"

@@ -5,8 +5,8 @@ import signal
 
 import pytest
 
-import tools
-from tools.operate.stack import pulumi_cli
+from azure_swarm import operate
+from azure_swarm.operate.stack import pulumi_cli
 
 
 @pytest.fixture
@@ -122,7 +122,7 @@ def test_a_second_run_is_refused_while_the_first_writes_its_event_log(pulumi):
 
     with log.open() as first:
         fcntl.flock(first, fcntl.LOCK_EX)
-        with pytest.raises(tools.ToolError) as caught:
+        with pytest.raises(operate.ToolError) as caught:
             pulumi_cli.Cli("dev").run_with_report("up")
 
     assert (
@@ -143,7 +143,7 @@ def test_a_failure_quotes_pulumis_message(pulumi):
         "printf 'error: passphrase must be set\\nwith a variable\\n' >&2; exit 255",
     )
 
-    with pytest.raises(tools.ToolError) as caught:
+    with pytest.raises(operate.ToolError) as caught:
         pulumi_cli.Cli("dev").write({}, "stack", "import")
 
     assert str(caught.value) == (
@@ -162,7 +162,7 @@ def test_a_failed_preview_quotes_the_errors_in_its_json(pulumi):
     )
 
     with pytest.raises(
-        tools.ToolError,
+        operate.ToolError,
         match=r"'pulumi preview --json' of stack dev failed: No room\.$",
     ):
         pulumi_cli.Cli("dev").read("preview", "--json")
@@ -267,7 +267,7 @@ def test_a_zombie_does_not_keep_the_lock(locks, tmp_path):
 def test_a_running_pulumi_keeps_its_lock_and_is_named(locks, tmp_path):
     processes = add_process(tmp_path / "proc", "pulumi")
 
-    with pytest.raises(tools.ToolError) as caught:
+    with pytest.raises(operate.ToolError) as caught:
         pulumi_cli.remove_stale_locks(locks, processes)
 
     assert str(caught.value) == (

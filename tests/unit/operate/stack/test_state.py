@@ -5,8 +5,8 @@ from typing import Any
 
 import pytest
 
-import tools
-from tools.operate.stack import state
+from azure_swarm import operate
+from azure_swarm.operate.stack import state
 
 ACCESS = {
     "user": "azureuser",
@@ -161,7 +161,7 @@ def test_a_host_is_named_with_or_without_its_generation(name):
 
 @pytest.mark.parametrize("name", ["worker-1", "worker", ""])
 def test_an_unknown_or_ambiguous_host_is_refused(name):
-    with pytest.raises(tools.ToolError) as caught:
+    with pytest.raises(operate.ToolError) as caught:
         state.require_host(name, ["worker-1-3d4e5f", "worker-1-0a1b2c"])
 
     assert (
@@ -208,7 +208,7 @@ def test_outputs_have_the_connection_settings(changes, jump_host, proxy_command)
 
 @pytest.mark.parametrize("outputs", [{}, {"operatorKey": "key"}, {"access": ACCESS}])
 def test_outputs_without_connection_settings_are_refused(outputs):
-    with pytest.raises(tools.ToolError) as caught:
+    with pytest.raises(operate.ToolError) as caught:
         state.make_access(outputs)
 
     assert str(caught.value) == (

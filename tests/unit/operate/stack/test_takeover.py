@@ -7,7 +7,8 @@ import json
 
 import pytest
 
-import tools
+from azure_swarm import operate
+from azure_swarm.operate.stack import takeover
 from azure_swarm.providers.swarm import plugin
 from azure_swarm.providers.swarm.types import keys
 from tests.unit.operate.stack.test_state import (
@@ -19,7 +20,6 @@ from tests.unit.operate.stack.test_state import (
     make_secret,
     make_service,
 )
-from tools.operate.stack import takeover
 
 GROUP = f"/subscriptions/{SUBSCRIPTION}/resourceGroups/shop"
 MACHINE = f"{GROUP}/providers/Microsoft.Compute/virtualMachines/m-0"
@@ -383,7 +383,7 @@ def test_a_state_takes_over_what_lies_in_its_resource_group():
     ],
 )
 def test_a_state_leaves_what_it_does_not_know_to_its_owner(export, existing, named):
-    with pytest.raises(tools.ToolError) as refused:
+    with pytest.raises(operate.ToolError) as refused:
         takeover.add_existing(
             export, make_plan(existing), [existing["urn"]], SUBSCRIPTION
         )
@@ -398,7 +398,7 @@ def test_a_resource_that_has_moved_needs_an_alias():
     moved = {**make_machine(), "urn": "urn:pulumi:dev::azure-swarm::mine$vm::one"}
     export = make_export(_OWN_GROUP, {**make_machine(), "id": MACHINE.lower()})
 
-    with pytest.raises(tools.ToolError) as refused:
+    with pytest.raises(operate.ToolError) as refused:
         takeover.add_existing(export, make_plan(moved), [moved["urn"]], None)
 
     old = make_machine()["urn"]
@@ -412,7 +412,7 @@ def test_a_replacement_with_the_name_of_the_old_resource_is_refused():
     export = make_export(_OWN_GROUP, {**make_machine(), "id": MACHINE})
 
     with pytest.raises(
-        tools.ToolError,
+        operate.ToolError,
         match="Azure has one resource of a name at a time: give it another name",
     ):
         takeover.add_existing(

@@ -4,10 +4,10 @@ import pathlib
 
 import pytest
 
+from azure_swarm.operate.access import openssh
+from azure_swarm.operate.stack import state
 from tests import waiting
 from tests.doubles import ssh_server
-from tools.operate.access import openssh
-from tools.operate.stack import state
 
 PRINT_NUMBER_AND_WAIT = "sh -c 'echo $$; exec sleep 60'"
 

@@ -11,7 +11,7 @@ import pytest
 
 from azure_swarm.providers import kit
 from azure_swarm.providers.swarm.types import image_copy
-from sandbox import certificates
+from azure_swarm.sandbox import certificates
 from tests.doubles import memory_registry, virtual_time
 from tests.doubles.memory_registry import Manifest, hash_content
 from tests.unit.sandbox import azure

@@ -10,7 +10,7 @@ import pytest
 from azure_swarm.providers import kit
 from azure_swarm.providers.swarm.transport import azure_login, image_registry
 from azure_swarm.providers.swarm.types import registry_password
-from sandbox import certificates, endpoint, home, registries
+from azure_swarm.sandbox import certificates, endpoint, home, registries
 from tests.doubles import virtual_time
 from tests.unit.sandbox import azure
 

@@ -1,0 +1,1 @@
+"""The command `azure-swarm`. Open main.py first; each command is a file in commands/."""

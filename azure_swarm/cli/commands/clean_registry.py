@@ -1,0 +1,120 @@
+"""Delete images that no stack runs and that are older than DAYS=30 from the private registry.
+
+Azure has policies for old images, too. They do not know what runs, and services pull by
+digest (docs/adr/images.md).
+"""
+
+import collections
+import datetime
+import re
+from collections.abc import Iterable, Sequence
+
+from azure_swarm import operate
+from azure_swarm.cli.commands import Command, Option
+from azure_swarm.operate import messages, terminal
+from azure_swarm.operate.access import connections, forwarding
+from azure_swarm.operate.cloud import Cloud
+from azure_swarm.operate.registry import entries, repositories, retention, uses
+from azure_swarm.operate.stack import pulumi_cli, state
+from azure_swarm.providers.swarm.transport import image_registry
+
+COMMAND = Command(
+    options=[Option("--days", "how old images must be", default="30")],
+    announces_stack=True,
+)
+
+_EXISTING = "azure-swarm:components:ExistingRegistry"
+_SHORT = len("sha256:") + 12
+
+
+def run(
+    pulumi: pulumi_cli.Pulumi,
+    cloud: Cloud,
+    days: str,
+    stacks: Iterable[pulumi_cli.Pulumi] | None = None,
+    now: datetime.datetime | None = None,
+    connect: connections.Connect = connections.connect,
+) -> int:
+    """Show the old images that none of the project's stacks needs, and delete them."""
+    if stacks is None:
+        stacks = [pulumi_cli.Cli(stack) for stack in pulumi_cli.list_stacks()]
+    if now is None:
+        now = datetime.datetime.now(datetime.UTC)
+    if not re.fullmatch("[1-9][0-9]{0,3}", days):
+        raise operate.ToolError(f"DAYS must be a number from 1 to 9999; got '{days}'.")
+    limit = now - datetime.timedelta(days=int(days))
+
+    export = pulumi.read("stack", "export", "--show-secrets")
+    login = state.find_push_login(export or {})
+    if login is None:
+        raise operate.ToolError(state.explain_absence(pulumi.stack, None, export))
+    server = login["serveraddress"]
+    if any(resource.token == _EXISTING for resource in state.list_resources(export)):
+        raise operate.ToolError(
+            f"Stack {pulumi.stack} did not create the registry {server}, "
+            "so it deletes nothing there."
+        )
+
+    used = uses.Uses()
+    for stack in stacks:
+        # Search the whole state: after a failed update, a service may run the image that
+        # is in its outputs.
+        recorded = stack.read("stack", "export")
+        if stack.stack == pulumi.stack or uses.may_pull(recorded, server):
+            recorded = stack.read("stack", "export", "--show-secrets")
+            used.add(uses.list_running(stack.stack, recorded, connect))
+        used.add(recorded)
+        used.add(uses.list_settings(stack, limit))
+
+    with forwarding.forward_ports(export, connect):
+        catalogue = image_registry.Repository(server, "its images", login)
+        by_name = {}
+        found = []
+        for name in image_registry.repeat(catalogue.list_repositories):
+            by_name[name] = image_registry.Repository(server, name, login)
+            found += repositories.list_entries(by_name[name], used.digests)
+
+        plan = retention.make_plan(found, used.list_needed(found), limit)
+        _show_plan(plan)
+        if not plan.deletions:
+            has_doubts = plan.undated or plan.unattached
+            start = "Otherwise, registry" if has_doubts else "Registry"
+            print(
+                f"{start} {server} has only images that are needed, "
+                f"or newer than {limit:%Y-%m-%d}."
+            )
+            return 0
+
+        doomed = [deletion.entry for deletion in plan.deletions]
+        counted = _count_kinds(doomed)
+        if cloud is Cloud.AZURE and not messages.confirm(f"Delete {counted}?"):
+            return 1
+        repositories.delete_entries(by_name, doomed)
+        print(f"Deleted {counted}.")
+        return 0
+
+
+def _show_plan(plan: retention.Plan) -> None:
+    rows = []
+    for deletion in plan.deletions:
+        entry = deletion.entry
+        built = f"{deletion.built:%Y-%m-%d}" if deletion.built else ""
+        owners = " ".join(owner[:_SHORT] for owner in sorted(deletion.owners))
+        rows.append([entry.repository, entry.digest, entry.kind, built, owners])
+    if rows:
+        heads = ["repository", "digest", "kind", "built", "belongs to"]
+        terminal.show(messages.make_table(heads, rows))
+
+    if plan.undated:
+        images = messages.count(plan.undated, "image")
+        terminal.show(f"Keeping {images} without a real build date.")
+    if plan.unattached:
+        artifacts = messages.count(plan.unattached, "artifact")
+        terminal.show(f"Keeping {artifacts} without an image here, such as charts.")
+
+
+def _count_kinds(doomed: Sequence[entries.Entry]) -> str:
+    """Return how many there are of each kind: '2 images, 1 signature'."""
+    numbers = collections.Counter(entry.kind for entry in doomed)
+    kinds = [kind for kind in entries.Kind if kind in numbers]
+    return ", ".join(messages.count(numbers[kind], kind) for kind in kinds)

@@ -1,0 +1,43 @@
+"""Open a shell in a container: SERVICE=web (CMD='command': run it instead)."""
+
+import re
+import shlex
+
+from azure_swarm.cli.commands import Command, Option
+from azure_swarm.operate.access import connections, openssh, tasks
+from azure_swarm.operate.cloud import Cloud
+from azure_swarm.operate.stack import pulumi_cli
+
+COMMAND = Command(
+    options=[
+        Option("--service", "the service, such as web"),
+        Option("--cmd", "the command to run there instead of a shell"),
+    ]
+)
+
+# An image may have no shell, so only these commands get one: those with characters
+# that a shell acts on, with an assignment, or with a builtin that is not a program.
+_BUILTINS = (
+    "[!.:]|alias|cd|command|eval|exec|exit|export|read|readonly|set|source|trap|type"
+    "|ulimit|umask|unset|wait"
+)
+_NEEDS_SHELL = re.compile(rf"[;&|<>()$`*?\[{{~#\n]|^\s*(\w+=|({_BUILTINS})(\s|$))")
+
+
+def run(
+    pulumi: pulumi_cli.Pulumi,
+    cloud: Cloud,
+    service: str,
+    cmd: str,
+    connect: connections.Connect = connections.connect,
+) -> int:
+    """Run `docker exec` on the host of one of the service's running tasks."""
+    environment = openssh.read(pulumi)
+    host, container = tasks.find_container(environment, service, connect)
+
+    tty = "--tty " if openssh.has_terminal() else ""
+    if _NEEDS_SHELL.search(cmd):
+        # Otherwise the host's shell would run what follows a semicolon.
+        cmd = f"sh -c {shlex.quote(cmd)}"
+    docker_exec = f"docker exec --interactive {tty}{container} {cmd or 'sh'}"
+    return openssh.run(environment, host, docker_exec)

@@ -1,0 +1,50 @@
+"""Make a private port of a service answer here until Ctrl-C: SERVICE=store PORT=6379 (or 8080:80).
+
+The port is a container's. With 8080:80, its port 80 answers at port 8080 here.
+"""
+
+import re
+
+from azure_swarm import operate
+from azure_swarm.cli.commands import Command, Option
+from azure_swarm.operate.access import connections, openssh, tasks
+from azure_swarm.operate.cloud import Cloud
+from azure_swarm.operate.stack import pulumi_cli
+
+COMMAND = Command(
+    options=[
+        Option("--service", "the service, such as web"),
+        Option(
+            "--port",
+            "the container's port, such as 6379, or 8080:80 for another one here",
+        ),
+    ]
+)
+
+_LAST_PORT = 65535
+
+
+def run(
+    pulumi: pulumi_cli.Pulumi,
+    cloud: Cloud,
+    service: str,
+    port: str,
+    connect: connections.Connect = connections.connect,
+) -> int:
+    """Forward the port to one of the service's running tasks."""
+    match = re.fullmatch(r"(?:(\d+):)?(\d+)", port)
+    if match is None:
+        raise operate.ToolError(
+            "PORT must be a port of the container, such as 6379, or 8080:80; "
+            f"got '{port}'."
+        )
+    container_port = match[2]
+    local_port = match[1] or container_port
+    if not all(
+        0 < int(number) <= _LAST_PORT for number in (local_port, container_port)
+    ):
+        raise operate.ToolError(f"PORT must be from 1 to {_LAST_PORT}; got '{port}'.")
+
+    environment = openssh.read(pulumi)
+    host, container = tasks.find_container(environment, service, connect)
+    return openssh.forward(environment, host, container, (local_port, container_port))

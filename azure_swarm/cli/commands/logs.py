@@ -1,0 +1,89 @@
+"""Print a service's output: SERVICE=web (SINCE=10m: what is newer, FOLLOW=1: go on, JSON=1)."""
+
+import contextlib
+import json
+import re
+import shlex
+from collections.abc import Callable
+
+from azure_swarm import operate
+from azure_swarm.cli.commands import JSON, Command, Option, Switch
+from azure_swarm.operate import terminal
+from azure_swarm.operate.access import connections, openssh, tasks
+from azure_swarm.operate.cloud import Cloud
+from azure_swarm.operate.stack import pulumi_cli
+
+COMMAND = Command(
+    options=[
+        Option("--service", "the service, such as web"),
+        Option("--since", "how old the output may be, such as 10m"),
+        Switch("--follow", "continue with what is written next"),
+        JSON,
+    ]
+)
+
+# Docker's notation: 2026-12-23T10:00:00.123456789Z shop_web.1.0abc@worker-0    | text
+_LOGGED = re.compile(r"(?P<time>\S+) (?P<task>\S+)@(?P<host>\S+) +\| ?(?P<text>.*)")
+_SHOWN_ID = 12
+# What Docker takes: a duration, seconds since 1970, or a date with or without a time.
+_SINCE = re.compile(r"([\d.]+([nuµm]?s|m|h))+|[\d.]+|\d{4}-\d\d-\d\d.*")
+
+
+def run(
+    pulumi: pulumi_cli.Pulumi,
+    cloud: Cloud,
+    service: str,
+    since: str,
+    follow: bool,
+    as_json: bool,
+    connect: connections.Connect = connections.connect,
+) -> int:
+    """Print what all tasks have written, by time; or follow what they write."""
+    if since and not _SINCE.fullmatch(since):
+        raise operate.ToolError(
+            "SINCE must be an age such as 10m or 48h, or a time such as "
+            f"2026-12-23T10:00:00Z; got '{since}'."
+        )
+    environment = openssh.read(pulumi)
+    location = tasks.locate(environment, service, connect)
+
+    words = ["docker", "service", "logs", "--timestamps"]
+    if since:
+        words += ["--since", since]
+    if follow:
+        words.append("--follow")
+
+    def read(source: str, use: Callable[[str], object]) -> int:
+        command = f"{shlex.join([*words, source])} 2>&1"
+        return openssh.read_lines(environment, location.leader, command, use)
+
+    def show(line: str) -> None:
+        if match := _LOGGED.fullmatch(line):
+            terminal.show(json.dumps(match.groupdict()) if as_json else line)
+            return
+
+        # Docker's own words, such as which nodes do not answer.
+        for node_id, host in location.hosts.items():
+            line = line.replace(node_id, host)
+        if not as_json:
+            terminal.show(line)
+        elif line.strip():
+            terminal.log(line)
+
+    if follow:
+        with contextlib.suppress(KeyboardInterrupt):
+            return read(location.name, show)
+        return 0
+
+    lines: list[str] = []
+    code = read(location.name, lines.append)
+    # Docker leaves out the tasks that wait for their health check, unless it follows
+    # them or gets their ids. One may have passed it meanwhile, and is not read twice.
+    for task_id in location.starting:
+        if not any(f".{task_id[:_SHOWN_ID]}@" in line for line in lines):
+            read(task_id, lines.append)
+
+    # Docker prints one task after the other, so sort by the timestamps.
+    for line in sorted(lines, key=lambda line: line.partition(" ")[0]):
+        show(line)
+    return code

@@ -1,0 +1,20 @@
+"""Print the hosts and services for the shell's completion, such as HOST=worker-0."""
+
+from azure_swarm.boot import host_names
+from azure_swarm.cli.commands import Command
+from azure_swarm.operate.cloud import Cloud
+from azure_swarm.operate.stack import pulumi_cli, state
+
+COMMAND = Command(is_internal=True)
+
+
+def run(pulumi: pulumi_cli.Pulumi, cloud: Cloud) -> int:
+    """Print the names in the state, for tools/completion.bash."""
+    export = pulumi.read("stack", "export")
+    # While a host is being replaced, the state has two generations of it.
+    hosts = [host_names.strip_generation(host) for host in state.list_hosts(export)]
+
+    lines = [f"HOST={host}" for host in dict.fromkeys(hosts)]
+    lines += [f"SERVICE={name}" for name in state.read_swarm(export).services]
+    print("\n".join(lines))
+    return 0

@@ -1,0 +1,64 @@
+"""Replace the tasks of a service by new ones, without losing a request: SERVICE=web."""
+
+from azure_swarm.cli.commands import Command, Option
+from azure_swarm.engine_api import ApiObject, automation
+from azure_swarm.operate import messages, terminal
+from azure_swarm.operate.access import connections, tasks
+from azure_swarm.operate.cloud import Cloud
+from azure_swarm.operate.hosts import job_runs, restarts
+from azure_swarm.operate.stack import pulumi_cli, recorded_swarm
+from azure_swarm.providers.swarm.transport.hosts import Hosts
+from azure_swarm.providers.swarm.transport.swarm_client import SwarmClient
+
+COMMAND = Command(
+    options=[Option("--service", "the service, such as web")],
+    announces_stack=True,
+)
+
+
+def run(
+    pulumi: pulumi_cli.Pulumi,
+    cloud: Cloud,
+    service: str,
+    connect: connections.Connect = connections.connect,
+) -> int:
+    """Show the plan, and replace the tasks in the order of the service's updates.
+
+    Run a scheduled job instead.
+    """
+    swarm = recorded_swarm.read(pulumi)
+
+    async def plan(hosts: Hosts) -> ApiObject:
+        client = SwarmClient(hosts, swarm.desired.managers)
+        found = await tasks.require_service(client, service, swarm.desired.services)
+        if automation.find_schedule(found["Spec"]):
+            text = await job_runs.plan_run(client, found["ID"])
+        else:
+            text = await restarts.plan_service(client, swarm.desired, found["ID"])
+        terminal.show(text)
+        return found
+
+    found = connect(swarm.access, plan)
+    name = found["Spec"]["Name"]
+    if cloud is Cloud.AZURE and not messages.confirm(f"Restart {name}?"):
+        return 1
+
+    work = restarts.restart_service
+    rest = "the swarm restarts the other tasks by itself"
+    result = f"Restarted {name}."
+    if automation.find_schedule(found["Spec"]):
+        work = job_runs.run_job
+        rest = "the run goes on"
+        result = f"The run of {name} has succeeded."
+
+    async def restart(hosts: Hosts) -> None:
+        client = SwarmClient(hosts, swarm.desired.managers)
+        await work(client, found["ID"], terminal.show)
+
+    try:
+        connect(swarm.access, restart)
+    except KeyboardInterrupt:
+        terminal.log(f"Interrupted: {rest}.")
+        return 130
+    print(result)
+    return 0

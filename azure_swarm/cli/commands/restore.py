@@ -1,0 +1,160 @@
+"""Bring a volume back from a snapshot: VOLUME=shop_data, and FROM=… for another than the newest.
+
+The present volume stays on the disk, under another name.
+"""
+
+from collections.abc import Sequence
+from typing import Any
+
+from azure_swarm import operate
+from azure_swarm.cli.commands import Command, Option
+from azure_swarm.engine_api import ApiObject, disk
+from azure_swarm.hints import Hints
+from azure_swarm.operate import messages, terminal
+from azure_swarm.operate.access import connections
+from azure_swarm.operate.azure import azure_requests, backups
+from azure_swarm.operate.cloud import Cloud
+from azure_swarm.operate.stack import pulumi_cli, state
+from azure_swarm.providers import kit
+from azure_swarm.providers.swarm.transport import resource_manager
+from azure_swarm.providers.swarm.transport.hosts import Hosts
+from azure_swarm.providers.swarm.transport.swarm_client import SwarmClient
+from azure_swarm.providers.swarm.volumes import disk_services, snapshots
+from azure_swarm.providers.swarm.volumes.host_disk import COPY_LUN, HostDisk
+from azure_swarm.providers.swarm.volumes.managed_disk import ManagedDisk
+
+COMMAND = Command(
+    options=[
+        Option("--volume", "the volume, such as shop_data"),
+        Option("--from", "the backup to restore", parameter="source"),
+    ],
+    announces_stack=True,
+)
+
+
+def run(
+    pulumi: pulumi_cli.Pulumi,
+    cloud: Cloud,
+    volume: str,
+    source: str,
+    connect: connections.Connect = connections.connect,
+) -> int:
+    """Copy the volume from a backup, and let its services go on with the copy."""
+    export = pulumi.read("stack", "export", "--show-secrets")
+    place = backups.require_disk(pulumi.stack, export)
+    users = [name for name, volumes in place["services"].items() if volume in volumes]
+    if not users:
+        known = ", ".join(sorted(disk.collect_volumes(place["services"])))
+        raise operate.ToolError(f"VOLUME must be one of {known}; got '{volume}'.")
+
+    async def restore(hosts: Hosts) -> int:
+        async with azure_requests.open_manager(cloud) as azure:
+            found = await backups.list_all(azure, snapshots.get_group(place["diskId"]))
+            backup = _choose(found, source)
+
+            machine_id = await ManagedDisk(azure, place["diskId"]).find_machine()
+            if machine_id.lower() != place["machineId"].lower():
+                up = Hints(pulumi.stack, cloud).make("up")
+                raise operate.ToolError(
+                    f"The disk with the volumes is not on {place['host']}: "
+                    f"run '{up}' first."
+                )
+
+            terminal.show(
+                f"{volume} gets the data of {backup.name}. "
+                f"{', '.join(users)} will stop for a moment."
+            )
+            if cloud is Cloud.AZURE and not messages.confirm("Go on?"):
+                return 1
+
+            client = SwarmClient(hosts, state.read_swarm(export).managers)
+            host = HostDisk(client, place["host"])
+            services = await _list_services(client, users)
+            # While any container has a volume, Docker gives the next one the same files.
+            containers = await host.list_users([volume])
+            disk_services.refuse_strangers(containers, services, place["host"])
+
+            await host.begin_restore()
+            await _fetch(azure, host, place, volume, backup)
+            kept = await _swap(client, host, volume, users)
+            remark = f" What it had is in {disk.FOLDER}/{kept}." if kept else ""
+            print(f"Restored {volume}.{remark}")
+            return 0
+
+    access = state.make_access(pulumi_cli.read_outputs(pulumi), export)
+    code: int = connect(access, restore)
+    return code
+
+
+def _choose(found: Sequence[snapshots.Snapshot], source: str) -> snapshots.Snapshot:
+    """Return the snapshot with a name, by default the newest."""
+    if not found:
+        raise operate.ToolError("There is no backup to restore.")
+    chosen = next((backup for backup in found if source in ("", backup.name)), None)
+    if chosen is None:
+        names = ", ".join(backup.name for backup in found)
+        raise operate.ToolError(
+            f"FROM must be one of the backups ({names}); got '{source}'."
+        )
+
+    taken = [backup.name for backup in found if not backup.is_of_update]
+    if not source and chosen.is_of_update and taken:
+        terminal.log(
+            f"An update has taken {chosen.name}, perhaps after the damage; "
+            f"FROM={taken[0]} is the newest backup."
+        )
+    return chosen
+
+
+async def _fetch(
+    azure: resource_manager.ResourceManager,
+    host: HostDisk,
+    place: dict[str, Any],
+    volume: str,
+    backup: snapshots.Snapshot,
+) -> None:
+    """Make a disk from a backup, and copy its volume beside the present one."""
+    # Each run uses the same name, so that it finds what an interrupted one has left.
+    copy = ManagedDisk(azure, f"{place['diskId']}-restore")
+
+    async def discard() -> None:
+        if not await copy.exists():
+            return
+        await host.wait_until_idle()
+        if machine_id := await copy.find_machine():
+            await copy.detach(machine_id)
+        await copy.delete()
+
+    await discard()
+    try:
+        terminal.log("copying the backup to a disk")
+        await copy.create_from(backup.id, ManagedDisk(azure, place["diskId"]))
+        await copy.attach(place["machineId"], COPY_LUN)
+        terminal.log(f"copying {volume}")
+        await host.fetch(volume)
+    finally:
+        await discard()
+
+
+async def _list_services(client: SwarmClient, names: Sequence[str]) -> list[ApiObject]:
+    services = await client.request("GET", "/services")
+    return [service for service in services if service["Spec"]["Name"] in names]
+
+
+async def _swap(
+    client: SwarmClient,
+    host: HostDisk,
+    volume: str,
+    users: Sequence[str],
+) -> str:
+    """Stop the services of a volume, and start them with its copy.
+
+    Return the name under which the old volume stays.
+    """
+    context = kit.Context("restore", "", 0, terminal.log, terminal.log, terminal.log)
+    services = await _list_services(client, users)
+    try:
+        await disk_services.stop(client, context, services)
+        return await host.swap(volume)
+    finally:
+        await disk_services.start(client, context, services)

@@ -1,0 +1,91 @@
+"""Run the images that ran before the present ones (JSON=1: only print the plan, as JSON)."""
+
+from collections.abc import Collection, Mapping
+from typing import Any
+
+from azure_swarm import operate
+from azure_swarm.cli.commands import JSON, Command, promote
+from azure_swarm.operate import settings_files
+from azure_swarm.operate.cloud import Cloud
+from azure_swarm.operate.deployment import promotion
+from azure_swarm.operate.stack import pulumi_cli, state
+
+COMMAND = Command(
+    options=[JSON],
+    announces_stack=True,
+    needs_settings=True,
+    deploys=True,
+    needs_full_setup=True,
+)
+
+# Pulumi's history names settings with their project.
+_PREFIX = f"{settings_files.PROJECT}:"
+_DIGESTS = _PREFIX + promotion.DIGESTS
+
+
+def run(pulumi: pulumi_cli.Pulumi, cloud: Cloud, as_json: bool) -> int:
+    """Plan to run the images of an earlier update, and apply that plan."""
+    history = promotion.read_updates(pulumi)
+    updates = [update for update in history if update["result"] == "succeeded"]
+    present = promotion.read_recorded(pulumi.stack)
+
+    # Go back to the update before the first one with the present digests, so that a
+    # second rollback goes back further.
+    earlier = None
+    for update in reversed(updates):
+        recorded = _read_digests(update)
+        if not recorded:
+            continue
+        if recorded == present:
+            break
+        earlier = update
+    if earlier is None:
+        raise operate.ToolError(
+            f"Stack {pulumi.stack} has run no earlier images "
+            "that 'make promote' has recorded."
+        )
+
+    # Services may have come and gone since then.
+    known = {**present, **_read_digests(earlier)}
+    built = promotion.list_built(pulumi.stack)
+    digests = {service: known[service] for service in known if service in built}
+
+    staying = "secrets, compose files and settings"
+    if volumes := _list_volumes(pulumi.read("stack", "export"), digests):
+        staying = f"the data in {' and '.join(volumes)}, {staying}"
+    remark = f"Only images go back: {staying} stay as they are"
+
+    before = earlier["config"]
+    after = updates[0]["config"]
+    changed = [
+        key.removeprefix(_PREFIX)
+        for key in sorted({*before, *after} - {_DIGESTS})
+        if before.get(key) != after.get(key)
+    ]
+    if changed:
+        remark += f". Settings that have changed since then: {', '.join(changed)}"
+
+    times = dict.fromkeys(digests, earlier["endTime"])
+    plan = promotion.Plan(digests, times, remark=remark)
+    return promote.apply(pulumi, cloud, plan, as_json)
+
+
+def _read_digests(update: Mapping[str, Any]) -> dict[str, str]:
+    """Return the digests in the settings of an update."""
+    setting = update["config"].get(_DIGESTS, {})
+    return promotion.parse_digests(setting.get("value", "{}"))
+
+
+def _list_volumes(
+    export: Mapping[str, Any],
+    services: Collection[str],
+) -> list[str]:
+    """List the names of the volumes that these services mount."""
+    volumes = set()
+    for name, spec in state.read_swarm(export).services.items():
+        if name not in services:
+            continue
+        for mount in spec["TaskTemplate"]["ContainerSpec"].get("Mounts") or ():
+            if mount["Type"] == "volume" and mount.get("Source"):
+                volumes.add(mount["Source"])
+    return sorted(volumes)

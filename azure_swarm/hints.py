@@ -1,0 +1,88 @@
+"""Commands for people to copy, spelt as they have called ours.
+
+After `make status`, a hint says `make up STACK=prod`; after `azure-swarm status`, it
+says `azure-swarm up -s prod`. This module needs the standard library only.
+"""
+
+import dataclasses
+import json
+import os
+import pathlib
+
+MAKE = "make"
+SCRIPT = "azure-swarm"
+VARIABLE = "AZURE_SWARM_HINTS"
+"""The command passes its `Hints` to the program and the providers in this variable."""
+IS_CHECKOUT = pathlib.Path(__file__).with_name("components").is_symlink()
+"""False if the package is installed: the wheel has a folder in place of the link."""
+
+
+@dataclasses.dataclass(frozen=True)
+class Hints:
+    """Writes the commands for one stack."""
+
+    stack: str = "dev"
+    cloud: str = "sandbox"
+    program: str = MAKE if IS_CHECKOUT else SCRIPT
+    cluster: str = ""
+
+    def make(self, command: str, **options: str | bool) -> str:
+        """Return a command with options such as HOST="worker-0" or FORCE=True.
+
+        The default stack and cloud are left out.
+        """
+        if self.cluster:
+            options["CLUSTER"] = self.cluster
+        if self.stack != "dev":
+            options["STACK"] = self.stack
+        if self.cloud != "sandbox":
+            options["CLOUD"] = self.cloud
+        words = [self.option(name, value) for name, value in options.items()]
+        return " ".join([self.program, command, *words])
+
+    def option(self, name: str, value: str | bool = "") -> str:
+        """Return an option, with its value if it has one: HOST is `--host` in a shell."""
+        if self.program == MAKE:
+            text = "1" if value is True else _quote(str(value))
+            return f"{name}={text}" if value else name
+        flag = "-s" if name == "STACK" else f"--{name.lower()}"
+        return f"{flag} {_quote(value)}" if value and value is not True else flag
+
+    def pulumi(self, arguments: str) -> str:
+        """Return a command of Pulumi's own, such as `config get workers`."""
+        command = f"pulumi {arguments} -s {self.stack}"
+        if self.program == MAKE:
+            return f"sandbox/run {command}" if self.cloud == "sandbox" else command
+        cloud = "" if self.cloud == "sandbox" else f" --cloud {self.cloud}"
+        return f"{self.program} {command}{cloud}"
+
+    def configure(self, key: str, value: str) -> str:
+        """Return the command that changes a setting."""
+        return self.pulumi(f"config set {key} {_quote(value)}")
+
+    def on(self, host: str, command: str) -> str:
+        """Return the command that runs another one on a host."""
+        return self.make("ssh", HOST=host, CMD=command)
+
+    @property
+    def recreate(self) -> str:
+        """The commands that drop lost resources from the state and recreate them."""
+        return f"{self.make('refresh')} && {self.make('up')}"
+
+    def publish(self) -> None:
+        """Let `current` return these hints, here and in the processes that start later."""
+        os.environ[VARIABLE] = json.dumps(dataclasses.asdict(self))
+
+
+def current() -> Hints:
+    """Return the hints of the command that runs, for code that knows no stack."""
+    return Hints(**json.loads(os.environ.get(VARIABLE) or "{}"))
+
+
+def _quote(value: str) -> str:
+    if all(letter.isalnum() or letter in "-_./:" for letter in value):
+        return value
+    # Inside single quotes a shell leaves everything else alone, and the Makefile takes
+    # CMD as it is.
+    escaped = value.replace("'", "'\\''")
+    return f"'{escaped}'"

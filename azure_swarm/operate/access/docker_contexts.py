@@ -1,0 +1,48 @@
+"""The contexts of the operator's own `docker`."""
+
+import os
+import shutil
+import subprocess
+
+from azure_swarm import operate
+
+
+def find_engine(context: str) -> str:
+    """Return where a context leads, or an empty string if there is none."""
+    if context not in _docker("ls", "--quiet").split():
+        return ""
+    return _docker("inspect", context, "--format", "{{.Endpoints.docker.Host}}").strip()
+
+
+def create(context: str, host: str) -> None:
+    """Create a context for the engine of a host that `ssh` knows."""
+    _docker("create", context, "--docker", f"host=ssh://{host}")
+
+
+def remove(context: str) -> None:
+    """Remove a context, even if somebody has selected it."""
+    _docker("rm", "--force", context)
+
+
+def _docker(*arguments: str) -> str:
+    """Run `docker context` and return its output. Raise a `ToolError` if it fails."""
+    if shutil.which("docker") is None:
+        raise operate.ToolError("The program docker is missing.")
+
+    # With these variables, docker would not notice that it removes the selected
+    # context, and would fail from then on.
+    variables = dict(os.environ)
+    variables.pop("DOCKER_HOST", None)
+    variables.pop("DOCKER_CONTEXT", None)
+
+    done = subprocess.run(
+        ["docker", "context", *arguments],
+        capture_output=True,
+        encoding="utf-8",
+        errors="replace",
+        env=variables,
+    )
+    if done.returncode != 0:
+        reason = " ".join(done.stderr.split())
+        raise operate.ToolError(f"'docker context {arguments[0]}' failed: {reason}")
+    return done.stdout

@@ -1,0 +1,216 @@
+"""Runs and sets up the operator's own `ssh`.
+
+Its configuration names the hosts of a stack, their certificate authority and the key.
+"""
+
+import contextlib
+import dataclasses
+import os
+import pathlib
+import shlex
+import shutil
+import subprocess
+import sys
+import tempfile
+from collections.abc import Callable, Iterator, Sequence
+
+from azure_swarm import operate, ssh, user_files
+from azure_swarm.boot import host_names
+from azure_swarm.operate import settings_files
+from azure_swarm.operate.stack import pulumi_cli, state
+from azure_swarm.sandbox import home
+
+
+@dataclasses.dataclass(frozen=True)
+class Environment:
+    """The hosts and the swarm of a stack, and the way to them.
+
+    The hosts' names end with `domain`, which is also the name of the docker context.
+    """
+
+    domain: str
+    hosts: Sequence[str]
+    access: ssh.SshAccess[str]
+    swarm: state.DesiredSwarm
+
+    @property
+    def aliases(self) -> list[str]:
+        """The names that outlive a replaced host, such as manager-0.azure-swarm-dev."""
+        names = {host_names.strip_generation(host) for host in self.hosts}
+        return sorted(f"{name}.{self.domain}" for name in names)
+
+    def write(self, folder: pathlib.Path) -> pathlib.Path:
+        """Write the configuration and the files that it names, for this user alone."""
+        folder.mkdir(mode=0o700, parents=True, exist_ok=True)
+
+        key = self.access.operator_private_key.rstrip("\n") + "\n"
+        home.write_private(folder / "key", key.encode())
+
+        known_hosts = ssh.make_known_hosts(self.access.ca_public_key) + "\n"
+        home.write_private(folder / "known_hosts", known_hosts.encode())
+
+        config = ssh.make_config(self.access, self.domain, self.hosts, folder)
+        home.write_private(folder / "config", config.encode())
+        return folder / "config"
+
+
+def name_domain(stack: str) -> str:
+    """Return the domain of a stack's hosts."""
+    return f"{settings_files.PROJECT}-{stack}"
+
+
+def read(pulumi: pulumi_cli.Pulumi) -> Environment:
+    """Return the environment of a stack. Raise a `ToolError` if it has no hosts."""
+    export = pulumi.read("stack", "export", "--show-secrets")
+    hosts = state.list_hosts(export)
+    access = state.find_access(export or {})
+    if not hosts or access is None:
+        outputs = pulumi_cli.read_outputs(pulumi)
+        raise operate.ToolError(state.explain_absence(pulumi.stack, outputs, export))
+
+    domain = name_domain(pulumi.stack)
+    swarm = state.read_swarm(export)
+    return Environment(domain, hosts, access, swarm)
+
+
+def run(environment: Environment, host: str, command: str) -> int:
+    """Open a shell on a host, or run a command there, and return its exit code."""
+    target = f"{host}.{environment.domain}"
+    terminal = ["-t"] if command and has_terminal() else []
+    with _write_temporarily(environment) as config:
+        words = ["ssh", "-F", config, *terminal, target]
+        if command:
+            words.append(command)
+        return pulumi_cli.run_attached(words, os.environ)
+
+
+def has_terminal() -> bool:
+    """True if a person types the input and reads the output."""
+    return sys.stdin.isatty() and sys.stdout.isatty()
+
+
+def read_lines(
+    environment: Environment,
+    host: str,
+    command: str,
+    use: Callable[[str], object],
+) -> int:
+    """Run a command on a host, pass its lines to `use`, and return its exit code."""
+    # The guard kills the command when this process ends. sshd only closes the command's
+    # input then, and would let it run until it writes again.
+    guard = "{ cat; kill $$; } <&3 >/dev/null 2>&1 &"
+    guarded = f"exec 3<&0; {guard} exec {command}"
+    target = f"{host}.{environment.domain}"
+    pipe = subprocess.PIPE
+
+    with _write_temporarily(environment) as config:
+        words = ["ssh", "-F", config, target, guarded]
+        with subprocess.Popen(words, stdin=pipe, stdout=pipe) as process:
+            try:
+                for line in process.stdout or ():
+                    text = line.decode(errors="replace")
+                    use(text.rstrip("\n"))
+            except BaseException:
+                process.terminate()
+                raise
+    return process.returncode
+
+
+def forward(
+    environment: Environment,
+    host: str,
+    container: str,
+    ports: tuple[str, str],
+) -> int:
+    """Forward a loopback port to a container until Ctrl-C, and return the exit code.
+
+    A host cannot reach a container that is only on an internal network. So the
+    connection ends at a second sshd, which runs in the container's network and answers
+    through the session of the first.
+    """
+    target = f"{host}.{environment.domain}"
+    here, there = ports
+    process = f"$(docker inspect --format {{{{.State.Pid}}}} {container})"
+    second_sshd = f"sudo nsenter --net --target {process} /usr/sbin/sshd -i"
+    notice = (
+        f"127.0.0.1:{here} is port {there} of the container until you press Ctrl-C."
+    )
+    tunnel = f"127.0.0.1:{here}:localhost:{there}"
+
+    with _write_temporarily(environment) as config:
+        inner = shlex.join(["ssh", "-F", config, target, second_sshd])
+        # Ctrl-C ends the outer session alone, which then closes this one.
+        proxy = shlex.join(["sh", "-c", f"trap '' INT; exec {inner}"])
+        options = {
+            "ProxyCommand": proxy.replace("%", "%%"),
+            "ExitOnForwardFailure": "yes",
+            "PermitLocalCommand": "yes",
+            # OpenSSH runs it once the port is open.
+            "LocalCommand": f"echo {notice}",
+        }
+        flags = [f"-o{key}={value}" for key, value in options.items()]
+        command = ["ssh", "-F", config, *flags, "-N", "-L", tunnel, target]
+        return pulumi_cli.run_attached(command, os.environ)
+
+
+@contextlib.contextmanager
+def _write_temporarily(environment: Environment) -> Iterator[str]:
+    """Yield the path of a configuration that exists for one command."""
+    if shutil.which("ssh") is None:
+        raise operate.ToolError("The program ssh is missing: install openssh-client.")
+    with tempfile.TemporaryDirectory() as folder:
+        yield str(environment.write(pathlib.Path(folder)))
+
+
+def install(environment: Environment) -> None:
+    """Let every `ssh` of this user know the environment."""
+    config = _find_config()
+    include = _make_include()
+    config.parent.mkdir(mode=0o700, exist_ok=True)
+    # At the top, because after a `Host` it would apply to that host alone.
+    user_files.edit(
+        config,
+        lambda content: content if include in content else include + content,
+    )
+    environment.write(_find_folder(environment.domain))
+
+
+def installed(domain: str) -> bool:
+    """True if this user's `ssh` knows an environment of this name."""
+    return _find_folder(domain).exists()
+
+
+def leads_elsewhere(domain: str, access: ssh.SshAccess[str] | None) -> bool:
+    """True if this user's `ssh` knows another stack of this name.
+
+    The sandbox and Azure may each have one.
+    """
+    known_hosts = _find_folder(domain) / "known_hosts"
+    if access is None or not known_hosts.exists():
+        return False
+    authority = known_hosts.read_text(encoding="utf-8").strip()
+    return authority != ssh.make_known_hosts(access.ca_public_key)
+
+
+def uninstall(domain: str) -> None:
+    """Undo `install`, and delete the key."""
+    folder = _find_folder(domain)
+    shutil.rmtree(folder, ignore_errors=True)
+
+    parent = folder.parent
+    if parent.exists() and not any(parent.iterdir()):
+        parent.rmdir()
+        include = _make_include()
+        user_files.edit(_find_config(), lambda content: content.replace(include, b""))
+
+
+def _find_config() -> pathlib.Path:
+    return pathlib.Path.home() / ".ssh/config"
+
+
+def _find_folder(domain: str) -> pathlib.Path:
+    return pathlib.Path.home() / ".ssh" / settings_files.PROJECT / domain
+
+
+def _make_include() -> bytes:
+    return f'Include "{_find_folder("*")}/config"\n'.encode()

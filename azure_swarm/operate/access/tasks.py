@@ -1,0 +1,117 @@
+"""Finds a service on the swarm, and the hosts and containers in which it runs."""
+
+from collections.abc import Collection, Mapping, Sequence
+from typing import NamedTuple
+
+from azure_swarm import operate
+from azure_swarm.engine_api import ApiObject
+from azure_swarm.engine_api.nodes import read_hostname
+from azure_swarm.operate.access import connections, openssh
+from azure_swarm.providers.swarm.services import convergence
+from azure_swarm.providers.swarm.transport.hosts import Hosts
+from azure_swarm.providers.swarm.transport.swarm_client import SwarmClient
+
+
+class Container(NamedTuple):
+    """The container of a task."""
+
+    host: str
+    id: str
+
+
+class Location(NamedTuple):
+    """A service's full name and its containers, and the hosts of its swarm."""
+
+    name: str
+    containers: Sequence[Container]
+    """Those that are up, and then those that wait for their health check."""
+    starting: Sequence[str]
+    """The ids of the tasks that wait for their health check."""
+    leader: str
+    hosts: Mapping[str, str]
+    """The names of the hosts, by the ids of their nodes."""
+
+
+async def require_service(
+    client: SwarmClient,
+    name: str,
+    recorded: Collection[str],
+) -> ApiObject:
+    """Return the service with this name, or with `shop_web` for `web`.
+
+    The services in the state come first. But the swarm has a new one earlier: while the
+    `up` that creates it still waits. Raise a `ToolError`.
+    """
+    listed = await client.request("GET", "/services") or []
+    services = {service["Spec"]["Name"]: service for service in listed}
+    known = sorted({*recorded, *services})
+
+    matches = [other for other in known if name in (other, other.partition("_")[2])]
+    matches = [match for match in matches if match in recorded] or matches
+    if len(matches) != 1:
+        choices = ", ".join(known)
+        raise operate.ToolError(f"SERVICE must be one of {choices}; got '{name}'.")
+
+    (full_name,) = matches
+    if full_name not in services:
+        raise operate.ToolError(
+            f"The swarm has no service {full_name}: 'make up' creates it."
+        )
+    service: ApiObject = services[full_name]
+    return service
+
+
+def find_container(
+    environment: openssh.Environment,
+    service: str,
+    connect: connections.Connect,
+) -> Container:
+    """Return a running container of a service. Raise a `ToolError` if there is none."""
+    location = locate(environment, service, connect)
+    if not location.containers:
+        raise operate.ToolError(
+            f"Service {location.name} has no running task: "
+            "'make status' shows what its tasks do."
+        )
+    return location.containers[0]
+
+
+def locate(
+    environment: openssh.Environment,
+    name: str,
+    connect: connections.Connect,
+) -> Location:
+    """Ask the swarm where a service runs. Raise a `ToolError` if it has none such."""
+
+    async def ask_swarm(hosts: Hosts) -> Location:
+        client = SwarmClient(hosts, environment.swarm.managers)
+        service = await require_service(client, name, environment.swarm.services)
+        _, tasks, nodes = await convergence.read_service(client, service["ID"])
+        names = {node["ID"]: read_hostname(node) or node["ID"] for node in nodes}
+        leader = next(
+            names[node["ID"]]
+            for node in nodes
+            if node.get("ManagerStatus", {}).get("Leader")
+        )
+
+        wanted = [
+            task for task in tasks if task["DesiredState"] in ("running", "complete")
+        ]
+        running = [task for task in wanted if task["Status"]["State"] == "running"]
+        starting = [task for task in wanted if task["Status"]["State"] == "starting"]
+        containers = []
+        for task in [*running, *starting]:
+            status = task["Status"].get("ContainerStatus") or {}
+            if container_id := status.get("ContainerID"):
+                containers.append(Container(names[task["NodeID"]], container_id))
+
+        return Location(
+            name=service["Spec"]["Name"],
+            containers=containers,
+            starting=[task["ID"] for task in starting],
+            leader=leader,
+            hosts=names,
+        )
+
+    location: Location = connect(environment.access, ask_swarm)
+    return location

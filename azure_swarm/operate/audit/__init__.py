@@ -1,0 +1,211 @@
+"""Checks every node against the rules of docker-bench-security, for `make audit`.
+
+Open docker_bench.py first: it has the rules. This module collects the hosts' reports,
+applies the rules and writes the result. Rules that are meant to fail are in
+accepted.yaml, with the reason. Every other failure is a finding.
+"""
+
+import asyncio
+import dataclasses
+import json
+import pathlib
+from collections.abc import Iterable, Mapping, Sequence
+
+import yaml
+
+from azure_swarm.operate import messages
+from azure_swarm.operate.audit import docker_bench
+from azure_swarm.operate.audit.docker_bench import Host, Verdict
+from azure_swarm.operate.health import inspection
+from azure_swarm.providers.swarm.transport.hosts import Hosts, HostUnreachable
+
+_ACCEPTED = pathlib.Path(__file__).with_name("accepted.yaml")
+_SECONDS = 120.0
+
+
+@dataclasses.dataclass(frozen=True)
+class Accepted:
+    """Rules that are meant to fail, and why.
+
+    The message of every failing host must contain `failure`.
+    """
+
+    rules: tuple[str, ...]
+    why: str
+    failure: str = ""
+
+
+@dataclasses.dataclass(frozen=True)
+class Row:
+    """The result of a rule on all nodes.
+
+    `failures` and `notes` are by host; `why` is the reason if it is accepted.
+    """
+
+    rule: str
+    title: str
+    verdict: Verdict
+    failures: Mapping[str, str]
+    notes: Mapping[str, str]
+    why: str = ""
+
+    @property
+    def result(self) -> str:
+        """Return the word for the table."""
+        return "accepted" if self.why else self.verdict.value
+
+
+def read_accepted(cloud: str, file: pathlib.Path = _ACCEPTED) -> list[Accepted]:
+    """Return what is accepted in a cloud (`sandbox` or `azure`)."""
+    entries = yaml.safe_load(file.read_text(encoding="utf-8"))
+    return [
+        Accepted(
+            rules=tuple(entry["rules"]),
+            why=entry["why"],
+            failure=entry.get("failure", ""),
+        )
+        for entry in entries
+        if entry["where"] in (cloud, "anywhere")
+    ]
+
+
+async def collect(hosts: Hosts, names: Iterable[str]) -> list[Host]:
+    """Return the reports of all hosts.
+
+    Raise a `HostUnreachable` if one is missing: a partial audit could mislead.
+    """
+    command = inspection.make_script_command("audit")
+
+    async def collect_one(name: str) -> Host:
+        output = await hosts.run(name, command, seconds=_SECONDS)
+        try:
+            return Host(name, json.loads(output))
+        except ValueError as error:
+            raise HostUnreachable(
+                f"Host '{name}' must report JSON; got {output[:80]!r}."
+            ) from error
+
+    return list(await asyncio.gather(*map(collect_one, names)))
+
+
+def examine(hosts: Sequence[Host], accepted: Sequence[Accepted]) -> list[Row]:
+    """Apply every rule to every host."""
+    titles: dict[str, str] = {}
+    outcomes: dict[str, dict[str, docker_bench.Outcome]] = {}
+    for host in hosts:
+        for number, title, outcome in docker_bench.check(host):
+            titles[number] = title
+            outcomes.setdefault(number, {})[host.name] = outcome
+
+    # Compare the parts as numbers: 2.10 comes after 2.9.
+    numbers = sorted(
+        titles,
+        key=lambda number: [int(part) for part in number.split(".")],
+    )
+
+    rows = []
+    for number in numbers:
+        texts: dict[Verdict, dict[str, str]] = {verdict: {} for verdict in Verdict}
+        for name, outcome in outcomes[number].items():
+            texts[outcome.verdict][name] = outcome.text
+        failures = texts[Verdict.FAIL]
+
+        why = ""
+        if failures:
+            verdict = Verdict.FAIL
+            for entry in accepted:
+                expected = all(entry.failure in text for text in failures.values())
+                if number in entry.rules and expected:
+                    why = entry.why
+                    break
+        elif texts[Verdict.PASS]:
+            verdict = Verdict.PASS
+        else:
+            verdict = Verdict.INFO
+
+        row = Row(
+            rule=number,
+            title=titles[number],
+            verdict=verdict,
+            failures=failures,
+            notes=texts[Verdict.INFO],
+            why=why,
+        )
+        rows.append(row)
+    return rows
+
+
+def list_outdated(
+    rows: Sequence[Row],
+    accepted: Sequence[Accepted],
+) -> list[str]:
+    """List the rules that are accepted although they do not fail."""
+    failing = {row.rule for row in rows if row.failures}
+    return sorted({rule for entry in accepted for rule in entry.rules} - failing)
+
+
+def list_findings(rows: Sequence[Row]) -> list[Row]:
+    """List the rules that fail and are not accepted."""
+    return [row for row in rows if row.failures and not row.why]
+
+
+def make_text(
+    hosts: Sequence[Host],
+    rows: Sequence[Row],
+    outdated: Sequence[str],
+) -> str:
+    """Return a table of all rules, then the failures and the outdated acceptances."""
+    table = [[row.rule, row.result, row.title] for row in rows]
+    parts = [messages.make_table(["RULE", "RESULT", "TITLE"], table)]
+
+    for row in rows:
+        if row.failures:
+            lines = [f"{row.rule} {row.result}: {row.title}"]
+            for name, text in row.failures.items():
+                lines.append(f"   {name}: {text}")
+            if row.why:
+                lines.append(f"   > {row.why}")
+            parts.append("\n".join(lines))
+
+    if outdated:
+        parts.append(
+            f"azure_swarm/operate/audit/{_ACCEPTED.name} accepts rules that no longer fail: "
+            f"{', '.join(outdated)}."
+        )
+
+    results = [row.result for row in rows]
+    counts = ", ".join(
+        f"{results.count(result)} {result}"
+        for result in ("pass", "fail", "accepted", "info")
+    )
+    rule_count = messages.count(len(rows), "rule")
+    host_count = messages.count(len(hosts), "host")
+    parts.append(f"{rule_count} on {host_count}: {counts}.")
+    return "\n\n".join(parts)
+
+
+def make_json(
+    hosts: Sequence[Host],
+    rows: Sequence[Row],
+    outdated: Sequence[str],
+) -> str:
+    """Return the JSON that `make audit JSON=1` prints."""
+    rules = []
+    for row in rows:
+        rule = {
+            "rule": row.rule,
+            "title": row.title,
+            "result": row.result,
+            "failures": row.failures,
+            "notes": row.notes,
+        }
+        if row.why:
+            rule["why"] = row.why
+        rules.append(rule)
+
+    report = {
+        "hosts": [host.name for host in hosts],
+        "rules": rules,
+        "outdated": outdated,
+    }
+    return json.dumps(report, indent=2)

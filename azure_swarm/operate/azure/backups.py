@@ -1,0 +1,47 @@
+"""The disk with a stack's volumes, and the snapshots of that disk."""
+
+import dataclasses
+import json
+from collections.abc import Mapping, Sequence
+from typing import Any
+
+from azure_swarm import operate
+from azure_swarm.operate import messages
+from azure_swarm.operate.stack import state
+from azure_swarm.providers.swarm.transport import resource_manager
+from azure_swarm.providers.swarm.volumes import snapshots
+
+
+def require_disk(stack: str, export: Mapping[str, Any]) -> dict[str, Any]:
+    """Return the inputs of the `AttachedDisk`. Raise a `ToolError` if there is none."""
+    place = state.find_disk(export)
+    if place is not None:
+        return place
+
+    if not state.list_hosts(export):
+        raise operate.ToolError(state.explain_absence(stack, None, export))
+    raise operate.ToolError(
+        f"Stack {stack} has no disk for volumes; 'make preview' says which volumes it lacks."
+    )
+
+
+async def list_all(
+    azure: resource_manager.ResourceManager,
+    group_id: str,
+) -> list[snapshots.Snapshot]:
+    """List the backups of an environment, and the snapshots that its updates took."""
+    backup_group_id = snapshots.make_backup_group(group_id)
+    return await snapshots.list_snapshots(azure, backup_group_id, group_id)
+
+
+def show(backups: Sequence[snapshots.Snapshot], as_json: bool) -> None:
+    """Print backups as a table or as JSON."""
+    if as_json:
+        print(json.dumps([dataclasses.asdict(backup) for backup in backups], indent=2))
+        return
+    if not backups:
+        print("There is no backup yet: 'make backup' takes one.")
+        return
+
+    rows = [[backup.name, backup.created[:19].replace("T", " ")] for backup in backups]
+    print(messages.make_table(["BACKUP", "TAKEN (UTC)"], rows))

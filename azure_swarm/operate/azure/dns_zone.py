@@ -1,0 +1,156 @@
+"""Checks the zone of the setting `dnsZone`, and the records that others have in it."""
+
+import fnmatch
+import shlex
+from collections.abc import Iterable, Mapping
+from typing import Any
+
+from azure_swarm import operate
+from azure_swarm.arm import catalogue
+from azure_swarm.operate import settings_files
+from azure_swarm.operate.azure import azure_requests, operator_role
+from azure_swarm.operate.stack import state, takeover
+from azure_swarm.providers import kit
+from azure_swarm.providers.swarm.transport import resource_manager
+
+_GROUP = "azure-native:resources:ResourceGroup"
+_RECORDS = catalogue.TYPES[catalogue.RECORD]
+_ACTIONS = tuple(f"Microsoft.Network/{action}" for action in _RECORDS.actions)
+_PERMISSIONS = "providers/Microsoft.Authorization/permissions"
+_PERMISSIONS_VERSION = "2022-04-01"
+_FORBIDDEN = 403
+
+
+def require_usable(stack: str, export: Mapping[str, Any]) -> None:
+    """Raise a `ToolError` if an update on Azure could not keep records in the zone."""
+    settings = settings_files.read(stack)
+    zone_id = str(settings.get("dnsZone") or "")
+    if not zone_id or settings.get("sites") not in (True, "true"):
+        return
+    # Imported here because every command would wait for it.
+    from azure_swarm.components.azure import dns
+
+    zone = dns.find_zone(zone_id)
+    if zone is None:
+        # The program refuses it.
+        return
+
+    where = f"Pulumi.{stack}.yaml: {settings_files.PROJECT}:dnsZone"
+    subscription = state.find_subscription(export)
+    subscription = subscription or settings_files.find_subscription(stack)
+    if subscription and subscription.lower() != zone.subscription:
+        raise operate.ToolError(
+            f"{where} must be a zone in the stack's subscription, {subscription}; "
+            f"got one in {zone.subscription}."
+        )
+    for resource in state.list_resources(export):
+        group = str(resource.inputs.get("resourceGroupName"))
+        if resource.token == _GROUP and group.lower() == zone.group:
+            raise operate.ToolError(
+                f"{where} must be a zone outside of the stack's resource group, which "
+                f"`make down` deletes with all in it; got one in {group}."
+            )
+
+    try:
+        missing = operate.run(_list_missing_actions(zone_id))
+    except resource_manager.RequestRefused as error:
+        if error.is_gone:
+            raise operate.ToolError(
+                f"{where} must be a zone that exists; got '{zone_id}'."
+            ) from error
+        return
+    except (kit.ResourceError, TimeoutError):
+        # The update itself will say what is wrong with the login.
+        return
+
+    if missing:
+        raise operate.ToolError(
+            f"Your role on Azure lacks {', '.join(missing)} on the zone {zone.name} "
+            "of dnsZone.\n"
+            "If the role is older than this version, an owner of the subscription "
+            f"updates it: {operator_role.make_update_command(zone.subscription)}\n"
+            "If it is not assigned to you there, the owner assigns it: "
+            'az role assignment create --assignee "$OPERATOR" '
+            f'--role "{catalogue.ROLE_NAME}" --scope {shlex.quote(zone_id)}'
+        )
+
+
+async def _list_missing_actions(zone_id: str) -> list[str]:
+    """List what the login may not do with records. Raise `RequestRefused`."""
+    azure = resource_manager.ResourceManager()
+    try:
+        await azure.send("GET", f"{zone_id}/A", version=_RECORDS.api_version)
+    except resource_manager.RequestRefused as error:
+        if error.status == _FORBIDDEN:
+            return list(_ACTIONS)
+        raise
+
+    # The operator's role has all actions or none. But the right to read may come from
+    # another role, such as Reader, which may also list its own permissions.
+    path = f"{zone_id}/{_PERMISSIONS}"
+    roles = await azure.list_all(path, version=_PERMISSIONS_VERSION)
+    if not roles:
+        return []
+    return [action for action in _ACTIONS if not _is_allowed(action, roles)]
+
+
+def _is_allowed(action: str, roles: Iterable[kit.Plain]) -> bool:
+    """True if one role has an action, and does not except it."""
+
+    def is_among(patterns: Iterable[str]) -> bool:
+        return any(fnmatch.fnmatch(action.lower(), item.lower()) for item in patterns)
+
+    return any(
+        is_among(role["actions"]) and not is_among(role["notActions"]) for role in roles
+    )
+
+
+async def list_foreign(
+    export: Mapping[str, Any],
+    subscription: str | None,
+    cloud: str,
+) -> list[str]:
+    """List the ids of the records that a state is creating, and that somebody else has."""
+    marks = takeover.index_new_records(export, subscription)
+    if not marks:
+        return []
+
+    foreign = []
+    async with azure_requests.open_manager(cloud) as azure:
+        for record, mark in marks.items():
+            try:
+                found = await azure.send("GET", record, version=_RECORDS.api_version)
+            except resource_manager.RequestRefused as error:
+                if error.is_gone:
+                    continue
+                raise
+            metadata = found["properties"].get("metadata") or {}
+            if metadata.get(catalogue.RECORD_MARK) != mark:
+                foreign.append(record)
+    return foreign
+
+
+def refuse_foreign(
+    export: Mapping[str, Any],
+    subscription: str | None,
+    cloud: str,
+) -> None:
+    """Raise a `ToolError` if a state would take over a record of somebody else."""
+    sentences = []
+    for record in operate.run(list_foreign(export, subscription, cloud)):
+        words = record.split("/")
+        group = words[4]
+        zone, _, name = words[-3:]
+        full_name = f"{name}.{zone}".removeprefix("@.")
+        # For the sandbox, the command would delete the record of the real zone.
+        remedy = "remove it from the stack that has it."
+        if cloud != "sandbox":
+            options = ["--resource-group", group, "--zone-name", zone, "--name", name]
+            command = f"az network dns record-set a delete {shlex.join(options)}"
+            remedy = f"delete the record: {command}"
+        sentences.append(
+            f"The zone has a record for {full_name} already, which this stack has not "
+            f"created. Choose another name, or {remedy}"
+        )
+    if sentences:
+        raise operate.ToolError("\n".join(sentences))

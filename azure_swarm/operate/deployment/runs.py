@@ -1,0 +1,29 @@
+"""Prepares a run of Pulumi: selects the stack, and chooses the options."""
+
+import os
+
+from azure_swarm.operate import terminal
+from azure_swarm.operate.cloud import Cloud
+from azure_swarm.operate.stack import pulumi_cli, state
+
+
+def select_stack(pulumi: pulumi_cli.Pulumi, cloud: Cloud) -> int:
+    """Select the stack, creating it if there is none, and return Pulumi's exit code."""
+    code = pulumi.run("stack", "select", "--create")
+
+    # A killed run leaves its lock, and no other run may start.
+    lock_folder = None
+    if cloud is Cloud.SANDBOX:
+        lock_folder = pulumi_cli.find_lock_folder(os.environ, pulumi.stack)
+    if code == 0 and pulumi_cli.remove_stale_locks(lock_folder):
+        terminal.log("Removed the lock of a run that was killed.")
+    return code
+
+
+def choose_unattended_options(pulumi: pulumi_cli.Pulumi) -> list[str]:
+    """Return the options of `pulumi up` or `destroy` for a run that asks nothing."""
+    if state.has_protected(pulumi.read("stack", "export")):
+        # If a protected resource would go, the preview fails before anything changes.
+        return ["--yes"]
+    # Without protected resources, the preview only takes time.
+    return ["--yes", "--skip-preview"]

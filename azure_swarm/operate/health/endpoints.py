@@ -1,0 +1,326 @@
+"""Probes whether published addresses answer.
+
+A published port may speak any protocol. An HTTP status below 500 counts as an answer,
+and so does data in another protocol or a connection that stays open. A connection that
+is closed without any data does not: a load balancer without healthy hosts does that.
+"""
+
+import asyncio
+import base64
+import concurrent.futures
+import contextlib
+import dataclasses
+import email.message
+import http.client
+import ipaddress
+import ssl
+import time
+import urllib.error
+import urllib.parse
+import urllib.request
+from collections.abc import AsyncIterator, Awaitable, Callable, Mapping
+from typing import Any, TypeVar
+
+_T = TypeVar("_T")
+
+# Longer than the 5 s after which the sandbox's load balancer gives up on a host.
+TIMEOUT_SECONDS = 6.0
+_PAUSE_SECONDS = 0.5
+_LONGEST_LINE = 4096
+_REQUEST = (
+    "GET {path} HTTP/1.1\r\nHost: {host}\r\nUser-Agent: azure-swarm\r\nAccept: */*\r\n"
+    "Connection: close\r\n\r\n"
+)
+
+Probe = Callable[[str], Awaitable["Answer"]]
+
+
+@dataclasses.dataclass(frozen=True)
+class Answer:
+    """The result of a probe.
+
+    `text` is an HTTP status, the time it took to connect, or the reason for a failure.
+    """
+
+    text: str
+    succeeded: bool
+
+
+async def probe(url: str, seconds: float = TIMEOUT_SECONDS, name: str = "") -> Answer:
+    """Probe an address once. With a `name`, ask for the site of that name there."""
+    parts = urllib.parse.urlsplit(url)
+    if parts.scheme == "udp":
+        # Silence is all that a working server may say to a packet of another protocol.
+        return Answer("not asked: UDP", True)
+    if _uses_proxy(parts):
+        return await run_in_thread(_probe_through_proxy, url, seconds, name)
+
+    try:
+        async with _connect(parts, seconds) as connection:
+            answer = await connection.request(parts, name)
+        if answer is None:
+            # Servers of other protocols may close the connection on our request
+            # (PostgreSQL does), but not on silence.
+            started = time.monotonic()
+            async with _connect(parts, seconds) as connection:
+                data = await connection.receive()
+                if data is None:
+                    # A web server that started after the first request gets it again.
+                    answer = (
+                        await connection.request(parts, name) or connection.accepted
+                    )
+                else:
+                    answer = connection.interpret(data, time.monotonic() - started)
+    except OSError as error:
+        return Answer(f"no answer: {describe(error)}", False)
+
+    if answer is None:
+        return Answer("no answer: the connection was closed without a response", False)
+    return answer
+
+
+async def probe_all(
+    urls: Mapping[str, str],
+    probe_once: Probe = probe,
+) -> dict[str, Answer]:
+    """Probe addresses by name, all at once."""
+    answers = await asyncio.gather(*map(probe_once, urls.values()))
+    return dict(zip(urls, answers, strict=True))
+
+
+async def wait_for_answers(
+    urls: Mapping[str, str],
+    seconds: float,
+    probe_once: Probe = probe,
+    pause: float = _PAUSE_SECONDS,
+) -> dict[str, Answer]:
+    """Probe addresses by name until each one answers or the time is up.
+
+    A load balancer needs several successful probes before it uses a host.
+    """
+    deadline = time.monotonic() + seconds
+
+    async def wait(url: str) -> Answer:
+        answer = await probe_once(url)
+        while not answer.succeeded and time.monotonic() < deadline:
+            await asyncio.sleep(pause)
+            answer = await probe_once(url)
+        return answer
+
+    return await probe_all(urls, wait)
+
+
+async def run_in_thread(function: Callable[..., _T], *arguments: Any) -> _T:
+    """Call a function that blocks, in a thread of its own.
+
+    asyncio's own threads are few, so calls that time out would wait for each other.
+    """
+    executor = concurrent.futures.ThreadPoolExecutor(max_workers=1)
+    try:
+        return await asyncio.wrap_future(executor.submit(function, *arguments))
+    finally:
+        executor.shutdown(wait=False)
+
+
+def read_headers(url: str) -> email.message.Message:
+    """Return the headers of the response to a request, whatever its status."""
+    handlers: list[urllib.request.BaseHandler] = [_NoRedirects()]
+    if not _uses_proxy(urllib.parse.urlsplit(url)):
+        handlers.append(urllib.request.ProxyHandler({}))
+    opener = urllib.request.build_opener(*handlers)
+
+    try:
+        response = opener.open(url, timeout=TIMEOUT_SECONDS)
+    except urllib.error.HTTPError as error:
+        response = error
+    with response:
+        headers: email.message.Message = response.headers
+        return headers
+
+
+def read_certificate(url: str, name: str, context: ssl.SSLContext) -> bytes:
+    """Return the certificate, in DER, that the server at a URL shows for a name."""
+    parts = urllib.parse.urlsplit(url)
+    host = parts.hostname or ""
+    port = parts.port or 443
+    connection = http.client.HTTPConnection(host, port, TIMEOUT_SECONDS)
+
+    if _uses_proxy(parts):
+        location = urllib.request.getproxies()["https"]
+        proxy = urllib.parse.urlsplit(location if "//" in location else f"//{location}")
+        account, _, server = proxy.netloc.rpartition("@")
+        headers = {}
+        if account:
+            token = base64.b64encode(urllib.parse.unquote_to_bytes(account))
+            headers["Proxy-Authorization"] = f"Basic {token.decode()}"
+        connection = http.client.HTTPConnection(server, timeout=TIMEOUT_SECONDS)
+        connection.set_tunnel(host, port, headers)
+
+    with contextlib.closing(connection):
+        connection.connect()
+        with context.wrap_socket(connection.sock, server_hostname=name) as secured:
+            return secured.getpeercert(binary_form=True) or b""
+
+
+@contextlib.asynccontextmanager
+async def _connect(
+    parts: urllib.parse.SplitResult,
+    seconds: float,
+) -> "AsyncIterator[_Connection]":
+    started = time.monotonic()
+    port = parts.port or (443 if parts.scheme == "https" else 80)
+    async with asyncio.timeout(seconds):
+        reader, writer = await asyncio.open_connection(parts.hostname, port)
+    try:
+        yield _Connection(reader, writer, time.monotonic() - started, seconds)
+    finally:
+        # An orderly close would wait for the other side's TLS.
+        writer.transport.abort()
+
+
+class _Connection:
+    """An accepted connection.
+
+    Its methods return None if the other side closes it without sending data.
+    """
+
+    def __init__(
+        self,
+        reader: asyncio.StreamReader,
+        writer: asyncio.StreamWriter,
+        connect_seconds: float,
+        seconds: float,
+    ) -> None:
+        self._reader = reader
+        self._writer = writer
+        self._connect_seconds = connect_seconds
+        self._seconds = seconds
+        self.accepted = Answer(f"connected in {connect_seconds * 1000:.0f} ms", True)
+
+    async def request(
+        self, parts: urllib.parse.SplitResult, name: str
+    ) -> Answer | None:
+        """Send an HTTP request and return the answer."""
+        started = time.monotonic()
+        try:
+            if parts.scheme == "https":
+                async with asyncio.timeout(self._seconds):
+                    await self._writer.start_tls(
+                        make_context(),
+                        server_hostname=name or None,
+                    )
+            request = _REQUEST.format(
+                path=parts.path or "/",
+                host=name or parts.netloc,
+            )
+            self._writer.write(request.encode())
+        except (ConnectionError, ssl.SSLEOFError):
+            return None
+        except (TimeoutError, ssl.SSLError):
+            # The other side is there, but does not speak TLS.
+            return self.accepted
+
+        data = await self.receive()
+        return self.interpret(data, self._connect_seconds + time.monotonic() - started)
+
+    async def receive(self) -> bytes | None:
+        """Read the first line, or enough of it to rule out HTTP.
+
+        Here None means that the other side stays silent.
+        """
+        data = b""
+        try:
+            async with asyncio.timeout(self._seconds):
+                while b"HTTP/".startswith(data[:5]):
+                    if b"\n" in data or len(data) >= _LONGEST_LINE:
+                        break
+                    piece = await self._reader.read(_LONGEST_LINE)
+                    if not piece:
+                        break
+                    data += piece
+        except TimeoutError:
+            return data or None
+        except OSError:
+            return data
+        return data
+
+    def interpret(self, data: bytes | None, seconds: float) -> Answer | None:
+        """Interpret received data as an answer."""
+        if data == b"":
+            return None
+        if data is None or not data.startswith(b"HTTP/"):
+            return self.accepted
+        first_line = data.decode("latin-1").splitlines()[0]
+        _version, _, status = first_line.partition(" ")
+        return _interpret_status(status, seconds)
+
+
+def _interpret_status(status: str, seconds: float) -> Answer:
+    """Return the answer for an HTTP status such as '404 Not Found'."""
+    code = status[:3]
+    if code.isdigit() and int(code) < 500:
+        return Answer(f"{code} in {seconds * 1000:.0f} ms", True)
+    return Answer(status, False)
+
+
+def make_context() -> ssl.SSLContext:
+    """Return a context for TLS that accepts every certificate."""
+    # No certificate is valid for a bare address, and the only question is whether
+    # something answers.
+    context = ssl.SSLContext(ssl.PROTOCOL_TLS_CLIENT)
+    context.check_hostname = False
+    context.verify_mode = ssl.CERT_NONE
+    return context
+
+
+def _uses_proxy(parts: urllib.parse.SplitResult) -> bool:
+    """True if the environment has a proxy for an address.
+
+    A proxy carries only HTTP, and no loopback traffic.
+    """
+    host = parts.hostname or ""
+    try:
+        loopback = ipaddress.ip_address(host).is_loopback
+    except ValueError:
+        loopback = host == "localhost"
+    return (
+        not loopback
+        and parts.scheme in urllib.request.getproxies()
+        and not urllib.request.proxy_bypass(host)
+    )
+
+
+class _NoRedirects(urllib.request.HTTPRedirectHandler):
+    """Treats a redirect as an answer instead of following it."""
+
+    def redirect_request(self, *_arguments: Any) -> None:
+        """Follow nothing."""
+
+
+def _probe_through_proxy(url: str, seconds: float, name: str) -> Answer:
+    started = time.monotonic()
+    request = urllib.request.Request(url, headers={"Host": name} if name else {})
+    https = urllib.request.HTTPSHandler(context=make_context())
+    opener = urllib.request.build_opener(_NoRedirects(), https)
+    try:
+        with opener.open(request, timeout=seconds) as response:
+            status = f"{response.status} {response.reason}"
+            return _interpret_status(status, time.monotonic() - started)
+    except urllib.error.HTTPError as error:
+        status = f"{error.code} {error.reason}"
+        return _interpret_status(status, time.monotonic() - started)
+    except urllib.error.URLError as error:
+        return Answer(f"no answer: {error.reason}", False)
+    except (OSError, http.client.HTTPException) as error:
+        return Answer(f"no answer: {describe(error)}", False)
+
+
+def describe(error: Exception) -> str:
+    """Return why a request has failed, in a few words."""
+    if isinstance(error, urllib.error.URLError) and isinstance(error.reason, OSError):
+        error = error.reason
+    texts: dict[type[Exception], str] = {
+        ConnectionRefusedError: "connection refused",
+        TimeoutError: "timed out",
+    }
+    return texts.get(type(error)) or str(error) or type(error).__name__

@@ -1,0 +1,508 @@
+"""Asks hosts, managers and endpoints for what `make status` and `make doctor` show.
+
+It changes nothing.
+"""
+
+import asyncio
+import contextlib
+import dataclasses
+import json
+import pathlib
+import re
+import shlex
+import time
+from collections.abc import Awaitable, Callable, Iterable, Mapping, Sequence
+from typing import Any
+
+from azure_swarm import operate, ssh
+from azure_swarm.hints import Hints
+from azure_swarm.operate import settings_files
+from azure_swarm.operate.access import connections
+from azure_swarm.operate.health import (
+    endpoints,
+    jobs,
+    site_checks,
+    site_probes,
+    swarm_checks,
+)
+from azure_swarm.operate.health.observations import (
+    Host,
+    HostReport,
+    Observation,
+    Plain,
+    Swarm,
+)
+from azure_swarm.operate.hosts import host_script, power
+from azure_swarm.operate.stack import pulumi_cli, state
+from azure_swarm.providers import kit
+from azure_swarm.providers.swarm.services import explanations
+from azure_swarm.providers.swarm.transport import waiting
+from azure_swarm.providers.swarm.transport.hosts import (
+    CONNECT_SECONDS,
+    EngineError,
+    Hosts,
+    HostUnreachable,
+)
+from azure_swarm.providers.swarm.types import host_ready
+
+# A manager that has just lost the others needs half a minute to notice.
+_ENGINE_SECONDS = 45.0
+_ELECTION_SECONDS = 8.0
+_ATTEMPTS = 60
+_REPORT_SECONDS = 30.0
+_LOG_LINES = 5
+_LOGGED_LOOPS = 5
+# By service, a pattern for the lines about routes, and about the certificate of a name.
+_SITE_EVENTS = {
+    site_probes.PROXY: '"providerName":"http"',
+    site_probes.CERTIFICATES: '"logger":"tls[.].*"identifier".*"issuer"',
+}
+_SEARCHED_LINES = 5000
+_FOUND_LINES = 500
+_NO_EXPIRY = 2**64 - 1
+_RPC = re.compile(r"^rpc error: code = \w+ desc = ")
+_NO_PYTHON = (
+    "This host has no python3 (Flatcar has none, for example) and cannot be audited."
+)
+
+
+def inspect_swarm(
+    pulumi: pulumi_cli.Pulumi,
+    commands: Hints,
+    connect: connections.Connect = connections.connect,
+) -> tuple[state.DesiredSwarm, Swarm | None, str]:
+    """Return the swarm in the state, the real swarm, and the trouble in words.
+
+    The real swarm is None if no manager describes it. The trouble says which hosts are
+    stopped or do not answer.
+    """
+    export = pulumi.read("stack", "export", "--show-secrets")
+    outputs = pulumi_cli.read_outputs(pulumi)
+    desired = state.read_swarm(export)
+    if not desired.nodes:
+        absence = state.explain_absence(pulumi.stack, outputs, export)
+        return desired, None, absence.rstrip(".")
+    try:
+        access = state.make_access(outputs, export)
+    except operate.ToolError as error:
+        return desired, None, str(error).rstrip(".")
+    stopped = power.find_stopped(export, commands)
+    if stopped.blocks:
+        return desired, None, stopped.advice
+
+    async def inspect(hosts: Hosts) -> tuple[Swarm | None, str]:
+        inspected = await _query_engines(hosts, desired.managers)
+        swarm, error = await _query_swarm(hosts, inspected)
+        observation = Observation(commands, desired, inspected)
+
+        trouble = [stopped.advice] if stopped.names else []
+        for locked in swarm_checks.check_locked(observation):
+            what = locked.what.rstrip(".")
+            trouble.append(f"{what}: '{locked.command}' unlocks it")
+        if swarm is None and observation.expired:
+            trouble.append(
+                "The managers were stopped until their certificates expired: "
+                f"run '{commands.make('wake')}'"
+            )
+        return swarm, "; ".join(trouble) or error
+
+    swarm, trouble = connect(access, inspect)
+    return desired, swarm, trouble
+
+
+def observe(
+    pulumi: pulumi_cli.Pulumi,
+    commands: Hints,
+    connect: connections.Connect = connections.connect,
+) -> Observation:
+    """Collect everything that `make doctor` examines.
+
+    Raise a `ToolError` if the stack has no outputs.
+    """
+    outputs = pulumi_cli.read_outputs(pulumi)
+    export = pulumi.read("stack", "export", "--show-secrets")
+    if not outputs:
+        raise operate.ToolError(state.explain_absence(pulumi.stack, outputs, export))
+
+    access = state.make_access(outputs, export)
+    collect = make_collector(commands, outputs, export, access)
+    observation: Observation = connect(access, collect)
+    return observation
+
+
+def make_collector(
+    commands: Hints,
+    outputs: Mapping[str, Any],
+    export: Mapping[str, Any],
+    access: ssh.SshAccess[str],
+) -> Callable[[Hosts], Awaitable[Observation]]:
+    """Return the coroutine function that asks the hosts.
+
+    Raise a `ToolError` if too many of them are stopped.
+    """
+    stopped = power.find_stopped(export, commands)
+    if stopped.blocks:
+        raise operate.ToolError(f"{stopped.advice}.")
+    desired = state.read_swarm(export)
+    urls = site_probes.list_port_urls(outputs)
+    plan = site_probes.find_plan(outputs)
+
+    async def collect(hosts: Hosts) -> Observation:
+        inspected = await _query_engines(hosts, state.list_hosts(export))
+        swarm, error = await _query_swarm(hosts, inspected)
+
+        logs: dict[str, list[str]] = {}
+        volumes: dict[str, list[Plain]] = {}
+        refused_logins: dict[str, str] = {}
+        if swarm:
+            # The latest task may have ended before it logged anything, so read the one
+            # before it too.
+            loops = swarm.list_restart_loops(time.time())
+            tasks = []
+            for ended in list(loops.values())[:_LOGGED_LOOPS]:
+                tasks += [task["ID"] for task in ended[:2]]
+            for job in jobs.list_jobs(swarm):
+                if job.last_run and job.last_run.failure:
+                    tasks.append(job.last_run.failure["ID"])
+            logs = await read_logs(hosts, swarm.manager, tasks)
+            volumes = await _read_volumes(hosts, inspected, swarm)
+
+            logins = state.list_registry_logins(export)
+            refused_logins = await _list_refused_logins(hosts, swarm.manager, logins)
+
+        reported = await collect_reports(hosts, inspected, desired.published_ports)
+        answers = await endpoints.probe_all(urls)
+
+        survey = None
+        if plan:
+            survey = await site_probes.take_survey(plan, desired, commands.cloud)
+        if survey and swarm and site_checks.needs_logs(survey):
+            logs |= await _search_site_logs(hosts, swarm.manager)
+
+        jump_failure = ""
+        if swarm and access.jump_name:
+            # The jump host runs no other command than this one.
+            with contextlib.suppress(HostUnreachable):
+                output = await hosts.run(
+                    access.jump_name,
+                    host_ready.CLOUD_INIT,
+                    seconds=_REPORT_SECONDS,
+                )
+                jump_failure = host_ready.find_failure(access.jump_name, output)
+
+        return Observation(
+            commands=commands,
+            desired=desired,
+            hosts=reported,
+            swarm=swarm,
+            swarm_error=error,
+            urls=urls,
+            answers=answers,
+            sites=survey,
+            logs=logs,
+            volumes=volumes,
+            refused_logins=refused_logins,
+            jump_host=access.jump_host or "",
+            jump_failure=jump_failure,
+            lost_nodes=state.list_lost_nodes(export, outputs),
+            autolock=bool(state.find_unlock_key(outputs, export)),
+            stopped=stopped.names,
+            compose_files=settings_files.list_applications(commands.stack),
+            now=time.time(),
+        )
+
+    return collect
+
+
+async def _query_engines(hosts: Hosts, names: Iterable[str]) -> list[Host]:
+    async def query(name: str) -> Host:
+        try:
+            return Host(name, await _get(hosts, name, "/info"))
+        except kit.ResourceError as error:
+            return Host(name, error=str(error))
+
+    return list(await asyncio.gather(*map(query, names)))
+
+
+async def _get(hosts: Hosts, name: str, path: str, **query: str) -> Any:
+    try:
+        async with asyncio.timeout(_ENGINE_SECONDS):
+            engine = await hosts.engine(name)
+            return await engine.request("GET", path, query=query)
+    except TimeoutError as error:
+        raise HostUnreachable(
+            f"The engine of host '{name}' did not answer within {_ENGINE_SECONDS:g} s."
+        ) from error
+
+
+async def read_swarm(hosts: Hosts, manager: str) -> Swarm:
+    """Return the swarm as one of its managers describes it.
+
+    Raise a `ResourceError` if the manager does not answer.
+    """
+    nodes = await _get(hosts, manager, "/nodes")
+    services = await _get(hosts, manager, "/services", status="true")
+    tasks = await _get(hosts, manager, "/tasks")
+    return Swarm(manager, nodes or (), services or (), tasks or (), time.time())
+
+
+async def _query_swarm(
+    hosts: Hosts,
+    inspected: Sequence[Host],
+) -> tuple[Swarm | None, str]:
+    """Return the swarm as the first manager that answers describes it.
+
+    If none answers, return None and the errors of all managers. During an election no
+    manager answers, so wait for its end.
+    """
+    managers = [
+        host.name for host in inspected if host.membership.get("ControlAvailable")
+    ]
+    errors: dict[str, str] = {}
+
+    async def probe(_waiter: waiting.Waiter) -> Swarm | None:
+        for name in managers:
+            try:
+                return await read_swarm(hosts, name)
+            except kit.ResourceError as error:
+                errors[name] = _RPC.sub("", str(error)).rstrip(".")
+        return None
+
+    if managers:
+        with contextlib.suppress(waiting.DeadlineReached):
+            what = "a manager that answers"
+            swarm = await waiting.wait_for(what, probe, seconds=_ELECTION_SECONDS)
+            return swarm, ""
+
+    reasons = [f"{name}: {error}" for name, error in errors.items()]
+    reasons += [host.error.rstrip(".") for host in inspected if host.error]
+    return None, "; ".join(reasons) or "no host is a manager"
+
+
+def make_script_command(
+    arguments: str,
+    without_python: str = f"echo {shlex.quote(_NO_PYTHON)} >&2; exit 1",
+) -> str:
+    """Return the shell command that runs `host_script.py` as root.
+
+    `without_python` runs on hosts without python3.
+    """
+    source = pathlib.Path(host_script.__file__).read_text(encoding="utf-8")
+    script = shlex.quote(source)
+    return (
+        f"command -v python3 >/dev/null || {{ {without_python}; }}; "
+        f"sudo -n python3 -c {script} {arguments}"
+    )
+
+
+async def collect_reports(
+    hosts: Hosts,
+    inspected: Sequence[Host],
+    ports: Sequence[int],
+) -> list[Host]:
+    """Return the hosts with their reports, or with the reason for a missing report."""
+    # The readiness responder checks ports at the address of the request, so send it to
+    # the host's own address ($3).
+    arguments = f'doctor "$3" {" ".join(map(str, ports))}'
+    # A host without python3 is healthy: its clock and engine are checked without it.
+    script = make_script_command(arguments, without_python="echo '{}'; exit 0")
+    command = f"set -- $SSH_CONNECTION; {script}"
+
+    async def collect(host: Host) -> Host:
+        try:
+            before = time.time()
+            clock = float(await hosts.run(host.name, "date +%s.%N"))
+            after = time.time()
+            output = await hosts.run(host.name, command, seconds=_REPORT_SECONDS)
+            fields = json.loads(output)
+        except (kit.ResourceError, ValueError) as error:
+            reason = host.error or f"Host '{host.name}' gives no report: {error}"
+            return dataclasses.replace(host, error=reason)
+
+        expiries = {}
+        for name, certificate in fields.pop("certificates", {}).items():
+            expiry = find_expiry(certificate)
+            if expiry is not None:
+                expiries[name] = expiry
+
+        report = HostReport(
+            clock_offset=clock - (before + after) / 2,
+            clock_uncertainty=(after - before) / 2,
+            expiries=expiries,
+            **fields,
+        )
+        return dataclasses.replace(host, report=report)
+
+    return list(await asyncio.gather(*map(collect, inspected)))
+
+
+def find_expiry(certificate: str) -> float | None:
+    """Return when an X.509 or OpenSSH certificate expires.
+
+    Return None if it never does, or if the text is no certificate.
+    """
+    from cryptography import exceptions, x509
+    from cryptography.hazmat.primitives import serialization
+
+    with contextlib.suppress(ValueError, exceptions.UnsupportedAlgorithm):
+        if "BEGIN CERTIFICATE" in certificate:
+            parsed = x509.load_pem_x509_certificate(certificate.encode())
+            return parsed.not_valid_after_utc.timestamp()
+
+        identity = serialization.load_ssh_public_identity(certificate.encode())
+        if not isinstance(identity, serialization.SSHCertificate):
+            return None
+        if identity.valid_before != _NO_EXPIRY:
+            return float(identity.valid_before)
+    return None
+
+
+async def read_logs(
+    hosts: Hosts,
+    manager: str,
+    tasks: Iterable[str],
+) -> dict[str, list[str]]:
+    """Return the last lines of tasks by id. Tasks on unreachable nodes have none."""
+
+    async def read(task: str) -> tuple[str, list[str]]:
+        output = await _read_log(hosts, manager, task, _LOG_LINES, "|| true")
+        lines = explanations.strip_controls(output).expandtabs().splitlines()
+        filled = [line for line in lines if line.strip()]
+        return task, filled[-_LOG_LINES:]
+
+    return dict(await asyncio.gather(*map(read, tasks)))
+
+
+async def _search_site_logs(hosts: Hosts, manager: str) -> dict[str, list[str]]:
+    """Return the lines that may explain missing routes and certificates, by service."""
+
+    async def search(service: str) -> tuple[str, list[str]]:
+        then = f"| grep {shlex.quote(_SITE_EVENTS[service])} | tail -n {_FOUND_LINES}"
+        output = await _read_log(hosts, manager, service, _SEARCHED_LINES, then)
+        return service, output.split("\n")
+
+    return dict(await asyncio.gather(*map(search, _SITE_EVENTS)))
+
+
+async def _read_log(
+    hosts: Hosts,
+    manager: str,
+    name: str,
+    lines: int,
+    then: str,
+) -> str:
+    """Return the end of the log of a task or service, or nothing if it cannot be read.
+
+    `then` continues the shell's command.
+    """
+    command = f"timeout 10 docker service logs --raw --tail {lines} {shlex.quote(name)}"
+    with contextlib.suppress(kit.ResourceError):
+        return await hosts.run(manager, f"{command} 2>&1 {then}")
+    return ""
+
+
+async def _read_volumes(
+    hosts: Hosts,
+    inspected: Sequence[Host],
+    swarm: Swarm,
+) -> dict[str, list[Plain]]:
+    """Return the volumes of the local driver, by the hosts whose tasks mount any."""
+    mounting = set()
+    for name in swarm.specs:
+        mounting |= {host for host, _ in swarm.list_volume_mounts(name)}
+    answering = {host.name for host in inspected if not host.error}
+    filters = json.dumps({"driver": ["local"]})
+
+    async def read(host: str) -> tuple[str, list[Plain]]:
+        with contextlib.suppress(kit.ResourceError):
+            answer = await _get(hosts, host, "/volumes", filters=filters)
+            return host, answer.get("Volumes") or []
+        return host, []
+
+    return dict(await asyncio.gather(*map(read, mounting & answering)))
+
+
+async def _list_refused_logins(
+    hosts: Hosts,
+    manager: str,
+    logins: Iterable[Mapping[str, str]],
+) -> dict[str, str]:
+    """Try registry logins on a manager, and return the refusals by server."""
+    refusals: dict[str, str] = {}
+    for login in logins:
+        try:
+            engine = await hosts.engine(manager)
+            await engine.request("POST", "/auth", body=dict(login))
+        except EngineError as error:
+            server = login.get("serveraddress", "")
+            refusals[server] = str(error).strip().rstrip(".")
+        except HostUnreachable:
+            continue
+    return refusals
+
+
+async def probe_ssh(
+    address: str,
+    port: int,
+    seconds: float = CONNECT_SECONDS,
+    attempts: int = _ATTEMPTS,
+) -> str:
+    """Return why an SSH server does not answer, or an empty string if it does.
+
+    A machine that refuses a connection may still boot, as a new jump host does when
+    `up` ends. So ask every second.
+    """
+    error = ""
+    for attempt in range(attempts):
+        await asyncio.sleep(min(attempt, 1))
+        try:
+            error = await asyncio.wait_for(_read_greeting(address, port), seconds)
+        except TimeoutError:
+            return f"no answer within {seconds:g} s"
+        if not error:
+            break
+    return error
+
+
+async def _read_greeting(address: str, port: int) -> str:
+    """Return why the server sends no greeting, or an empty string if it does.
+
+    An accepted connection proves little: a load balancer or proxy accepts it on behalf
+    of a server that is gone.
+    """
+    try:
+        reader, writer = await asyncio.open_connection(address, port)
+        try:
+            greeting = await reader.read(1)
+        finally:
+            writer.close()
+    except OSError as error:
+        return error.strerror or str(error)
+    return "" if greeting else "the connection was closed without a response"
+
+
+async def find_connection_error(
+    hosts: Hosts,
+    access: ssh.SshAccess[str],
+    names: Sequence[str],
+    probe: Callable[[str, int], Awaitable[str]] = probe_ssh,
+) -> str:
+    """Return why the connection fails; empty if the jump host or any host answers."""
+    if access.jump_host is not None:
+        port = access.jump_port or ssh.PORT
+        error = await probe(access.jump_host, port)
+        if not error:
+            return ""
+        return f"The jump host at {access.jump_host}:{port} does not answer ({error})"
+
+    async def find_error(name: str) -> str:
+        try:
+            await hosts.run(name, "true", seconds=CONNECT_SECONDS)
+        except kit.ResourceError as error:
+            return str(error).rstrip(".") or type(error).__name__
+        return ""
+
+    errors = await asyncio.gather(*map(find_error, names))
+    if errors and all(errors):
+        return f"No host answers ({errors[0]})"
+    return ""

@@ -1,0 +1,160 @@
+"""The last and the next run of scheduled jobs, and what is wrong with them. Pure.
+
+Only tasks tell of a run: the engine's `LastExecution` is the time of the job's last
+write, which may be its creation or an `up`.
+"""
+
+import dataclasses
+import datetime
+import enum
+from collections.abc import Sequence
+
+from azure_swarm.engine_api import automation, cron
+from azure_swarm.operate.health.observations import Observation, Plain, Swarm
+from azure_swarm.operate.messages import Finding
+from azure_swarm.providers.swarm.services import judgement
+
+# The managers look once a minute, and may have to boot and elect a leader first.
+_PATIENCE = datetime.timedelta(minutes=5)
+_read_time = datetime.datetime.fromisoformat
+_DAYS = {-1: "yesterday", 0: "today", 1: "tomorrow"}
+_READ_LOG = "sudo journalctl --unit swarm-automation --lines 20 --no-pager"
+
+
+class Result(enum.Enum):
+    """What has become of a run."""
+
+    WAITING = "waiting for a host"
+    RUNNING = "running"
+    SUCCEEDED = "succeeded"
+    FAILED = "failed"
+
+
+@dataclasses.dataclass(frozen=True)
+class Run:
+    """One run of a job. If it has failed, `failure` is the task that tells why."""
+
+    result: Result
+    started: datetime.datetime
+    ended: datetime.datetime | None = None
+    failure: Plain | None = None
+
+
+@dataclasses.dataclass(frozen=True)
+class Job:
+    """A scheduled job at the time `now`."""
+
+    name: str
+    schedule: cron.Schedule
+    written: datetime.datetime
+    last_run: Run | None
+    now: datetime.datetime
+
+    def describe(self, time: datetime.datetime) -> str:
+        """Return a time by the clock of the schedule, such as `03:00 today`."""
+        clock = time.astimezone(self.schedule.zone)
+        today = self.now.astimezone(self.schedule.zone).date()
+        days = (clock.date() - today).days
+        day = _DAYS.get(days, f"on {clock.date()}")
+        return f"{clock:%H:%M} {day}"
+
+    def find_overdue(self) -> datetime.datetime | None:
+        """Return the time at which a run should have begun, if that is long past."""
+        since = self.written
+        # The managers start no run while another one goes on.
+        if self.last_run and self.last_run.ended:
+            since = max(since, self.last_run.ended)
+        due = self.schedule.find_next(since)
+        return due if due and due + _PATIENCE < self.now else None
+
+
+def list_jobs(swarm: Swarm) -> list[Job]:
+    """List the scheduled jobs by name."""
+    now = datetime.datetime.fromtimestamp(swarm.read_at, datetime.UTC)
+    jobs = []
+    for service in swarm.services:
+        if schedule := automation.find_schedule(service["Spec"]):
+            name = service["Spec"]["Name"]
+            written = _read_time(service["JobStatus"]["LastExecution"])
+            run = _find_last_run(swarm.list_tasks(name), swarm.nodes)
+            jobs.append(Job(name, schedule, written, run, now))
+    return sorted(jobs, key=lambda job: job.name)
+
+
+def _find_last_run(tasks: Sequence[Plain], nodes: Sequence[Plain]) -> Run | None:
+    """Return the newest run among the tasks of a job."""
+    # A write ends a run, and swarm then removes its tasks.
+    tasks = [task for task in tasks if task["DesiredState"] != "remove"]
+    if not tasks:
+        return None
+    newest = max(map(automation.get_run, tasks))
+    tasks = [task for task in tasks if automation.get_run(task) == newest]
+    tasks.sort(key=lambda task: _read_time(task["CreatedAt"]))
+    started = _read_time(tasks[0]["CreatedAt"])
+
+    alive = judgement.list_alive(tasks, nodes)
+    if judgement.finds_no_node(alive):
+        return Run(Result.WAITING, started)
+    if alive:
+        return Run(Result.RUNNING, started)
+
+    ended = max(_read_time(task["Status"]["Timestamp"]) for task in tasks)
+    last_attempts = {task.get("Slot"): task for task in tasks}
+    for task in last_attempts.values():
+        if task["Status"]["State"] != "complete":
+            return Run(Result.FAILED, started, ended, task)
+    return Run(Result.SUCCEEDED, started, ended)
+
+
+def examine(observation: Observation, swarm: Swarm) -> list[Finding]:
+    """Find jobs whose last run has failed, or whose next run is overdue."""
+    commands = observation.commands
+    findings = []
+    for job in list_jobs(swarm):
+        # check_waiting reports these.
+        if job.name in observation.paused:
+            continue
+        run = job.last_run
+        zone = job.schedule.zone
+        restart = commands.make("restart", SERVICE=job.name)
+        logs = ""
+        if run:
+            since = f"{run.started:%Y-%m-%dT%H:%M:%SZ}"
+            logs = commands.make("logs", SERVICE=job.name, SINCE=since)
+
+        if run and run.failure:
+            when = job.describe(run.started)
+            what = f"The last run of job {job.name} has failed, at {when} ({zone})."
+            why = f"{_explain(run.failure)}. '{restart}' runs it now."
+            lines = observation.logs.get(run.failure["ID"], ())
+            findings.append(Finding(what, why, logs, tuple(lines)))
+
+        due = job.find_overdue()
+        # check_pending_tasks reports a run that waits.
+        if not due or (run and run.result is Result.WAITING):
+            continue
+        what = f"The run of job {job.name} at {job.describe(due)} ({zone}) is overdue."
+        if run and run.result is Result.RUNNING:
+            why = (
+                f"That of {job.describe(run.started)} has not ended. "
+                f"If it hangs, '{restart}' stops it and begins a new one."
+            )
+            findings.append(Finding(what, why, logs))
+        else:
+            read_log = commands.on(swarm.quorum.leader or swarm.manager, _READ_LOG)
+            why = (
+                "The managers catch up a run for an hour. If they were awake and had "
+                f"a quorum, their log has the reason: {read_log}"
+            )
+            findings.append(Finding(what, why, restart))
+    return findings
+
+
+def _explain(task: Plain) -> str:
+    """Return why a task did not complete."""
+    status = task["Status"]
+    if status["State"] in judgement.FAILED_STATES:
+        return f"It ended with: {status.get('Err', 'no error').rstrip('.')}"
+    if status["State"] == "shutdown":
+        return "Swarm stopped it"
+    return "It lost its host"

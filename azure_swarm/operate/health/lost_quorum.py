@@ -1,0 +1,74 @@
+"""What `make doctor` advises when a swarm has no majority of managers. Pure."""
+
+from collections.abc import Sequence
+
+from azure_swarm.operate import messages
+from azure_swarm.operate.health.observations import Host, Observation
+from azure_swarm.operate.hosts.recovery import make_renewal_command
+from azure_swarm.providers.swarm.transport.absence import make_recovery_command
+
+_LOST = "The swarm has lost its quorum."
+# https://github.com/moby/moby/issues/36852
+_START_ANEW = (
+    "give this swarm up, since no manager with autolock can continue alone. "
+    "An up starts a new one with the same services and volumes, "
+    "but without what was created by hand."
+)
+
+
+def explain_lost_quorum(
+    observation: Observation,
+    alive: Sequence[Host],
+    expired: Sequence[Host],
+) -> messages.Finding:
+    """Return how a swarm continues without a majority.
+
+    `alive` are the managers that still run, `expired` those with expired certificates.
+    """
+    commands = observation.commands
+    managers = observation.desired.managers
+    if expired and len(managers) == 1 and not observation.autolock:
+        what = f"The swarm certificate of {managers[0]} has expired."
+        why = (
+            "Its host was stopped for too long to return by itself. "
+            "This renews the certificate."
+        )
+        return messages.Finding(what, why, commands.make("wake"))
+
+    if expired:
+        expired_names = ", ".join(host.name for host in expired)
+        why = (
+            f"The certificates of {expired_names} expired while they were stopped, "
+            "so they cannot return by themselves."
+        )
+    else:
+        known = alive[0].membership.get("RemoteManagers") or ()
+        total = messages.count(max(len(managers), len(known)), "manager")
+        why = (
+            f"{len(alive)} of {total} can be reached ({observation.swarm_error}). "
+            "Without a majority nothing can be changed, but tasks keep running."
+        )
+
+    present = [*alive, *expired]
+    names = [host.name for host in present]
+    lost = [name for name in managers if name not in names]
+    if lost or not expired:
+        others = " or ".join(lost) or "the others"
+        why += f" Bring {others} back. If they are lost for good,"
+        steps = "refresh and up"
+    else:
+        why += " To go on,"
+        steps = "up"
+
+    if observation.autolock:
+        chain = [commands.on(name, "docker swarm leave --force") for name in names]
+        chain += [commands.make("refresh", FORCE="1"), commands.make("up")]
+        return messages.Finding(_LOST, f"{why} {_START_ANEW}", " && ".join(chain))
+
+    survivor = present[0]
+    address = str(survivor.membership.get("NodeAddr", ""))
+    recovery = (
+        make_recovery_command(address) if alive else make_renewal_command(address)
+    )
+    why += f" let {survivor.name} continue alone, then {steps}."
+    return messages.Finding(_LOST, why, commands.on(survivor.name, recovery))

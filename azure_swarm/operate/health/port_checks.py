@@ -1,0 +1,138 @@
+"""The checks of `make doctor` on published ports and their addresses. Pure."""
+
+from azure_swarm.operate.health import site_probes, swarm_checks
+from azure_swarm.operate.health.observations import Observation, Plain, Swarm
+from azure_swarm.operate.messages import Finding
+from azure_swarm.providers.swarm.services import ports
+
+_Cause = tuple[str, str]
+"""Why nobody serves a port, and the command that helps."""
+
+
+def check_ports(observation: Observation) -> list[Finding]:
+    """Find published ports that no host behind the load balancer serves, and why."""
+    publishers: dict[ports.Port, list[str]] = {}
+    for name, spec in observation.desired.services.items():
+        for port in ports.read_ports(spec):
+            publishers.setdefault(port, []).append(name)
+
+    findings = []
+    for port, names in sorted(publishers.items()):
+        protocol, number = port
+        # Several services may publish a port, each on other hosts.
+        causes = [_find_cause(observation, name, port) for name in names]
+        cause = causes[0] if all(causes) else None
+
+        if protocol != "tcp":
+            # Hosts cannot probe such a port, so only the tasks tell.
+            is_forwarded = f"{names[0]}:{number}/{protocol}" in observation.urls
+            if cause and is_forwarded:
+                findings.append(
+                    Finding(f"No host serves port {number}/{protocol}.", *cause)
+                )
+            continue
+
+        answers = {
+            host: report.ports[str(number)]
+            for host, report in observation.targets.items()
+            if str(number) in report.ports
+        }
+        if answers and "ready" not in answers.values():
+            cause = cause or _explain_answers(observation, names[0], answers)
+            findings.append(Finding(f"No host serves port {number}.", *cause))
+    return findings
+
+
+def _find_cause(observation: Observation, name: str, port: ports.Port) -> _Cause | None:
+    """Return what keeps the requests for a port from the tasks of a service."""
+    swarm = observation.swarm
+    commands = observation.commands
+    if swarm is None:
+        return None
+
+    published = ports.read_ports(swarm.specs.get(name))
+    if port not in published:
+        why = (
+            f"The swarm does not publish it for service {name}, as the last up wanted."
+        )
+        return why, commands.recreate
+
+    running = swarm.list_running(name)
+    if not running:
+        if _is_unhealthy(swarm, name):
+            why = f"No task of service {name} has passed its health check."
+            return why, commands.make("logs", SERVICE=name)
+        return f"No task of service {name} runs.", commands.make("status")
+
+    is_host_port = published[port]
+    hosts = sorted({swarm.name_node(task["NodeID"]) for task in running})
+    if is_host_port and set(hosts).isdisjoint(observation.desired.targets):
+        source, command = swarm_checks.find_source(observation, name)
+        why = (
+            f"Service {name} publishes it with 'mode: host' and runs only on "
+            f"{', '.join(hosts)}, to which the load balancer sends nothing. "
+            f"Give it the constraint 'node.role == worker', or remove that mode{source}."
+        )
+        return why, command
+
+    if is_host_port:
+        has_port = any(port in _read_host_ports(task) for task in running)
+    else:
+        has_port = any(map(_is_on_ingress, running))
+    if not has_port:
+        why = f"The tasks of service {name} are older than the port, and lack it."
+        return why, commands.make("restart", SERVICE=name)
+    return None
+
+
+def _is_unhealthy(swarm: Swarm, name: str) -> bool:
+    """True if a task waits for its health check, or the last one has failed it."""
+    statuses = [task["Status"] for task in swarm.list_tasks(name)]
+    if any(status["State"] == "starting" for status in statuses):
+        return True
+    errors = [status["Err"] for status in statuses if status.get("Err")]
+    return bool(errors) and "unhealthy" in errors[0]
+
+
+def _read_host_ports(task: Plain) -> dict[ports.Port, bool]:
+    return ports.read_ports({"EndpointSpec": task["Status"].get("PortStatus")})
+
+
+def _is_on_ingress(task: Plain) -> bool:
+    attachments = task.get("NetworksAttachments") or []
+    return any(item["Network"]["Spec"].get("Ingress") for item in attachments)
+
+
+def _explain_answers(
+    observation: Observation,
+    name: str,
+    answers: dict[str, str],
+) -> _Cause:
+    """Return what the hosts say about a port whose tasks look right."""
+    quoted = "; ".join(f"{host}: {answer}" for host, answer in answers.items())
+    why = f"The hosts' readiness answers: {quoted}."
+    if observation.swarm is None or "not ready" not in answers.values():
+        return why, observation.commands.make("status")
+
+    if observation.sites and name == site_probes.PROXY:
+        why += f" A proxy is ready once it has routes from {site_probes.CERTIFICATES}."
+        return why, observation.commands.make("logs", SERVICE=name)
+
+    why += (
+        f" Service {name} runs, but accepts no connection: "
+        "it must listen on 0.0.0.0, at the port's target."
+    )
+    return why, observation.commands.make("logs", SERVICE=name)
+
+
+def check_answers(observation: Observation) -> list[Finding]:
+    """Find addresses that do not answer."""
+    return [
+        Finding(
+            f"{observation.urls[name]} ({name}) does not answer: {answer.text}.",
+            "The load balancer uses only hosts whose readiness answer is 'ready'.",
+            observation.commands.make("status"),
+        )
+        for name, answer in observation.answers.items()
+        if not answer.succeeded
+    ]

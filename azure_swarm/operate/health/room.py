@@ -1,0 +1,51 @@
+"""Says how many workers a service needs that has grown beyond the hosts. Pure."""
+
+import math
+
+from azure_swarm.engine_api import automation, constraints
+from azure_swarm.operate.health.observations import Observation, Swarm
+from azure_swarm.operate.messages import Finding
+from azure_swarm.providers.swarm.services import judgement
+
+
+def find_shortage(observation: Observation, swarm: Swarm, name: str) -> Finding | None:
+    """Return the workers to add for the waiting tasks of a service with a range.
+
+    Return None if more workers are not known to help.
+    """
+    spec = swarm.specs[name]
+    wanted = automation.find_replicas(spec)
+    if wanted is None or not automation.find_range(spec):
+        return None
+
+    # A worker that is down or drained is the cause, and the first thing to mend.
+    workers = [node for node in swarm.nodes if node["Spec"]["Role"] == "worker"]
+    if not workers or not all(map(constraints.takes_tasks, workers)):
+        return None
+    newcomer = {
+        "ID": "",
+        "Spec": {"Role": "worker"},
+        "Description": {**workers[0]["Description"], "Hostname": ""},
+    }
+    if not judgement.suits({"Spec": spec}, newcomer):
+        return None
+
+    alive = judgement.list_alive(swarm.list_tasks(name), swarm.nodes)
+    places = [task["NodeID"] for task in alive if task.get("NodeID")]
+    most = max(places.count(worker["ID"]) for worker in workers)
+    missing = wanted - len(places)
+    if not most or missing <= 0:
+        return None
+    needed = len(observation.desired.workers) + math.ceil(missing / most)
+
+    what = (
+        f"Service {name} has filled the hosts: "
+        f"{wanted} tasks wanted, {len(places)} fit."
+    )
+    why = (
+        f"A worker has room for {most}, and nothing adds hosts by itself: "
+        f"set workers to {needed}, or lower the range in {automation.RANGE}."
+    )
+    commands = observation.commands
+    setting = commands.configure("workers", str(needed))
+    return Finding(what, why, f"{setting} && {commands.make('up')}")

@@ -1,0 +1,312 @@
+"""What a survey of the sites means for `make up`, `make status` and `make doctor`. Pure."""
+
+import contextlib
+import json
+import shlex
+from collections.abc import Sequence
+from typing import Any
+
+from azure_swarm.operate import messages
+from azure_swarm.operate.health.observations import Observation, Plain
+from azure_swarm.operate.health.site_probes import CERTIFICATES, PROXY, Site, Survey
+from azure_swarm.operate.messages import Finding
+from azure_swarm.providers.swarm.services import explanations
+
+_DAY = 86_400
+# Caddy renews a certificate when a third of its lifetime is left.
+_OVERDUE_SHARE = 1 / 6
+_LONGEST_QUOTE = 500
+# RFC 8555, 6.7.
+_RATE_LIMITED = "urn:ietf:params:acme:error:rateLimited"
+
+
+def list_missing(survey: Survey) -> list[str]:
+    """List what the sites still need, in words. An `up` waits for it.
+
+    A name that DNS does not lead here needs nothing: no waiting would help it.
+    """
+    missing = []
+    if survey.error:
+        missing.append("an answer of the proxies")
+    elif not _has_routes(survey):
+        missing.append("the proxies to take the routes")
+
+    for site in survey.plan.sites:
+        if not _leads_here(survey, site.name):
+            continue
+        if site.needs_certificate and not _is_certified(survey, site.name):
+            missing.append(f"the certificate of {site.name}")
+        elif not survey.answers[site.url].succeeded:
+            missing.append(f"an answer of {site.url}")
+    return list(dict.fromkeys(missing))
+
+
+def _has_routes(survey: Survey) -> bool:
+    """True if each proxy that has answered has the wanted routes."""
+    if survey.wanted_routes:
+        return survey.routes <= {survey.wanted_routes}
+    return "" not in survey.routes
+
+
+def _leads_here(survey: Survey, name: str) -> bool:
+    """True if DNS has no other address for a name than ours, or was not asked."""
+    ours = [survey.plan.address]
+    return list(survey.addresses.get(name, ours)) == ours
+
+
+def _is_certified(survey: Survey, name: str) -> bool:
+    """True if a name has a certificate that has not expired, whoever has issued it."""
+    certificate = survey.certificates.get(name)
+    return certificate is not None and certificate.end > survey.now
+
+
+def list_rows(survey: Survey) -> list[dict[str, Any]]:
+    """List the sites for `make status JSON=1` and the page."""
+    rows = []
+    for site in survey.plan.sites:
+        certificate = survey.certificates.get(site.name) if site.is_https else None
+        days = (certificate.end - survey.now) // _DAY if certificate else None
+        answer = survey.answers[site.url]
+        has_security = not site.needs_certificate or _is_certified(survey, site.name)
+        row = {
+            "url": site.url,
+            "service": site.service,
+            "answer": answer.text,
+            "certificate": _describe_certificate(survey, site),
+            "days": None if days is None else int(days),
+            "addresses": survey.addresses.get(site.name),
+            "succeeded": answer.succeeded and has_security,
+        }
+        rows.append(row)
+    return rows
+
+
+def _describe_certificate(survey: Survey, site: Site) -> str:
+    if not site.is_https:
+        return ""
+    if not site.needs_certificate:
+        return "none: no authority certifies it"
+    if site.name not in survey.certificates:
+        return "unknown"
+    certificate = survey.certificates[site.name]
+    if certificate is None:
+        return "none yet"
+    if certificate.end <= survey.now:
+        return "expired"
+
+    left = f"{_describe_time(certificate.end - survey.now)} left"
+    if certificate.is_trusted:
+        return left
+    return f"{left}, from '{certificate.issuer}', which this machine does not trust"
+
+
+def _describe_time(seconds: float) -> str:
+    if seconds < _DAY:
+        return "less than a day"
+    return messages.count(int(seconds // _DAY), "day")
+
+
+def make_text(survey: Survey) -> str:
+    """Return the table of the sites, and how to reach those that DNS does not lead to."""
+    cells = [
+        [row["url"], row["service"], row["answer"], row["certificate"] or "-"]
+        for row in list_rows(survey)
+    ]
+    parts = [messages.make_table(["SITE", "SERVICE", "ANSWER", "CERTIFICATE"], cells)]
+
+    if survey.error:
+        parts.append(f"The proxies do not answer: {survey.error}.")
+    elif not _has_routes(survey):
+        parts.append("A proxy does not have the routes of the last up.")
+
+    if survey.authority:
+        commands = [_make_curl_command(survey, site) for site in survey.plan.sites]
+        parts.append("\n".join(commands))
+
+    records = [
+        [f"{name}.", "A", survey.plan.address, ", ".join(addresses) or "nothing"]
+        for name, addresses in survey.addresses.items()
+        if not _leads_here(survey, name)
+    ]
+    if records:
+        table = messages.make_table(["NAME", "TYPE", "VALUE", "DNS HAS NOW"], records)
+        parts.append(
+            "Set these DNS records and remove the names' other addresses, "
+            f"unless a CDN is in front:\n{table}"
+        )
+    return "\n\n".join(parts)
+
+
+def _make_curl_command(survey: Survey, site: Site) -> str:
+    # A proxy in the environment would look the name up itself.
+    words = ["curl", "--noproxy", "*"]
+    if site.needs_certificate:
+        words += ["--cacert", str(survey.authority)]
+    elif site.is_https:
+        words.append("--insecure")
+    port = 443 if site.is_https else 80
+    words += ["--resolve", f"{site.name}:{port}:{survey.plan.address}", site.url]
+    return shlex.join(words)
+
+
+def needs_logs(survey: Survey) -> bool:
+    """True if a finding may quote a log. The page asks often, and logs are slow to read."""
+    if survey.error or not _has_routes(survey):
+        return True
+    return any(
+        _find_certificate_trouble(survey, site.name)
+        or not _leads_here(survey, site.name)
+        for site in survey.plan.sites
+    )
+
+
+def check_routes(observation: Observation) -> list[Finding]:
+    """Find proxies that do not answer, or have other routes than the wanted ones."""
+    survey = observation.sites
+    commands = observation.commands
+    if survey is None:
+        return []
+
+    failures = _read_entries(observation.logs.get(PROXY, ()), "time")
+    errors = [entry["error"] for entry in failures if "error" in entry]
+    lines = [_quote(f"{PROXY}: {error}") for error in errors[-1:]]
+    if survey.error:
+        what = f"The proxies at {survey.plan.address} do not answer: {survey.error}."
+        why = (
+            "The load balancer uses only proxies that have got their routes "
+            f"from {CERTIFICATES}."
+        )
+        return [Finding(what, why, commands.make("status"), tuple(lines))]
+    if _has_routes(survey):
+        return []
+
+    why = (
+        "Proxies keep their old routes if Traefik refuses the new ones: then fix the "
+        "label that its error names. They also keep them while they cannot reach "
+        f"{CERTIFICATES}, which needs the storageHost."
+    )
+    what = "A proxy does not have the routes of the last up."
+    return [Finding(what, why, commands.make("status"), tuple(lines))]
+
+
+def check_names(observation: Observation) -> list[Finding]:
+    """Find names that DNS leads elsewhere, and certificates that are missing or overdue.
+
+    A name with a good certificate may lead elsewhere: to a CDN in front of the proxies.
+    """
+    survey = observation.sites
+    if survey is None:
+        return []
+    restart = observation.commands.make("restart", SERVICE=CERTIFICATES)
+    refusals = _read_refusals(observation)
+    https_names = {site.name for site in survey.plan.sites if site.is_https}
+
+    findings = []
+    for name in sorted({site.name for site in survey.plan.sites}):
+        trouble = _find_certificate_trouble(survey, name)
+        if name in https_names and not trouble:
+            continue
+
+        lines = (_quote(refusals[name]),) if name in refusals else ()
+        if not _leads_here(survey, name):
+            address = survey.plan.address
+            found = ", ".join(survey.addresses[name]) or "no address"
+            what = f"DNS should have only {address} for {name}, but has {found}."
+            why = (
+                f"Set the record '{name}. A {address}', and remove other addresses: "
+                "clients and authorities prefer an AAAA record, even a stale one. "
+                "A CDN in front is a good reason for other addresses."
+            )
+            command = observation.commands.make("doctor")
+            if trouble:
+                why += (
+                    f" {trouble} Once DNS is right, a restart asks for one at once. "
+                    "If you have given up the name, remove it from its label."
+                )
+                command = restart
+            findings.append(Finding(what, why, command, lines))
+        elif trouble and _RATE_LIMITED in refusals.get(name, ""):
+            why = (
+                "The authority limits how many certificates it gives, so a restart does "
+                f"not help. {CERTIFICATES} asks again by itself; other names do not wait."
+            )
+            command = observation.commands.make("doctor")
+            findings.append(Finding(trouble, why, command, lines))
+        elif trouble:
+            why = (
+                "The authority must reach the name on port 80. The first certificate "
+                f"takes about 70 s. After a failure, {CERTIFICATES} waits longer each "
+                "time; a restart asks again at once."
+            )
+            findings.append(Finding(trouble, why, restart, lines))
+    return findings
+
+
+def _find_certificate_trouble(survey: Survey, name: str) -> str:
+    """Return what is wrong with a name's certificate; empty if nothing is known to be."""
+    if name not in survey.certificates:
+        return ""
+    certificate = survey.certificates[name]
+    if certificate is None:
+        return f"{name} has no certificate."
+
+    left = certificate.end - survey.now
+    if left <= 0:
+        return f"The certificate of {name} expired {_describe_time(-left)} ago."
+    if left < (certificate.end - certificate.start) * _OVERDUE_SHARE:
+        return (
+            f"The certificate of {name} is overdue for renewal: "
+            f"it has {_describe_time(left)} left."
+        )
+    return ""
+
+
+def check_sites(observation: Observation) -> list[Finding]:
+    """Find sites that do not answer although the proxies do."""
+    survey = observation.sites
+    if survey is None or survey.error:
+        return []
+    why = (
+        "With 502 or 504, the proxies do not reach the service: it must listen on "
+        "0.0.0.0, at the port in its label loadbalancer.server.port."
+    )
+
+    findings = []
+    for site in survey.plan.sites:
+        answer = survey.answers[site.url]
+        if not answer.succeeded:
+            what = f"{site.url} ({site.service}) does not answer: {answer.text}."
+            command = observation.commands.make("logs", SERVICE=site.service)
+            findings.append(Finding(what, why, command))
+    return findings
+
+
+def _read_refusals(observation: Observation) -> dict[str, str]:
+    """Return Caddy's last error for each name that has got no certificate since."""
+    refusals = {}
+    for entry in _read_entries(observation.logs.get(CERTIFICATES, ()), "ts"):
+        name = str(entry.get("identifier", ""))
+        if name and "error" in entry:
+            refusals[name] = str(entry["error"])
+        elif str(entry.get("msg")).endswith("successfully"):
+            refusals.pop(name, None)
+    return refusals
+
+
+def _read_entries(lines: Sequence[str], time_key: str) -> list[Plain]:
+    """Return the entries of a JSON log by time: Docker mixes those of several tasks."""
+    entries = []
+    for line in lines:
+        with contextlib.suppress(ValueError):
+            entry = json.loads(line)
+            if isinstance(entry, dict):
+                entries.append(entry)
+    return sorted(entries, key=lambda entry: str(entry.get(time_key)))
+
+
+def _quote(text: str) -> str:
+    """Return text from a log as one line that is safe on a terminal."""
+    line = " ".join(explanations.strip_controls(text).split())
+    if len(line) > _LONGEST_QUOTE:
+        return f"{line[:_LONGEST_QUOTE]}..."
+    return line

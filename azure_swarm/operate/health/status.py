@@ -1,0 +1,421 @@
+"""The tables of `make up` and `make status`.
+
+They show the swarm if a manager answers, and otherwise the stack's outputs.
+"""
+
+import dataclasses
+import datetime
+from collections.abc import Mapping, Sequence
+from typing import Any
+
+from azure_swarm.engine_api import automation, homes
+from azure_swarm.operate import messages
+from azure_swarm.operate.health import endpoints, jobs, site_checks, site_probes
+from azure_swarm.operate.health.observations import DIGEST_LENGTH, Swarm, list_drift
+from azure_swarm.operate.stack import pulumi_cli, state
+from azure_swarm.providers.swarm.services import judgement
+
+_NONE = "-"
+_LONGEST_ERROR = 60
+_MOST_NAMES = 5
+_MODES = {
+    "Replicated": "replicated",
+    "Global": "global",
+    "ReplicatedJob": "replicated job",
+    "GlobalJob": "global job",
+}
+
+
+@dataclasses.dataclass(frozen=True)
+class Status:
+    """The stack's outputs in the order of the tables."""
+
+    stack: str
+    nodes: Sequence[Mapping[str, Any]]
+    services: Mapping[str, str]
+    urls: Mapping[str, str]
+    registry: str
+    sites: site_probes.Plan | None = None
+    backup: str = ""
+    """The newest backup of the disk for volumes, in words."""
+    hint: str = ""
+    """What would use the hosts better."""
+
+
+def make_status(stack: str, outputs: Mapping[str, Any]) -> Status:
+    """Return the status from `pulumi stack output --json`."""
+    services = {}
+    for application, images in sorted(outputs.get("stacks", {}).items()):
+        for service, image in sorted(images.items()):
+            services[f"{application}_{service}"] = image
+
+    nodes = sorted(
+        outputs.get("nodes", []),
+        key=lambda node: (node["role"], node["name"]),
+    )
+    urls = dict(sorted(site_probes.list_port_urls(outputs).items()))
+    registry = outputs.get("registry", "")
+    return Status(
+        stack, nodes, services, urls, registry, site_probes.find_plan(outputs)
+    )
+
+
+def make_changes(changes: Sequence[pulumi_cli.Change]) -> str:
+    """Return the table of what an `up` changed."""
+    rows = [
+        [
+            row["change"],
+            join_names(row["hosts"]),
+            join_names(row["services"]),
+            str(row["others"]),
+        ]
+        for row in list_changes(changes)
+    ]
+    heads = ["CHANGE", "HOSTS", "SERVICES", "OTHER RESOURCES"]
+    return messages.make_table(heads, rows) or "Nothing changed."
+
+
+def list_changes(changes: Sequence[pulumi_cli.Change]) -> list[dict[str, Any]]:
+    """List what was created, updated and so on.
+
+    Hosts and services are named, and other resources counted.
+    """
+    rows = []
+    for verb in dict.fromkeys(change.verb for change in changes):
+        urns = [change.urn for change in changes if change.verb == verb]
+        hosts = _list_names(urns, "VirtualMachine")
+        services = _list_names(urns, "Service")
+        others = len(urns) - len(hosts) - len(services)
+        rows.append(
+            {
+                "change": verb,
+                "hosts": hosts,
+                "services": services,
+                "others": others,
+            }
+        )
+    return rows
+
+
+def _list_names(urns: Sequence[str], kind: str) -> list[str]:
+    """List the resources of a type such as `swarm:index:Service` by name."""
+    names = []
+    for urn in urns:
+        prefix, _, name = urn.rpartition("::")
+        if prefix.endswith(f":{kind}"):
+            names.append(name)
+    return sorted(names)
+
+
+def join_names(names: Sequence[str]) -> str:
+    """Return the first few names, and count the others."""
+    shown = list(names[:_MOST_NAMES])
+    if len(names) > _MOST_NAMES:
+        shown.append(f"{len(names) - _MOST_NAMES} more")
+    return ", ".join(shown) or _NONE
+
+
+def make_text(
+    status: Status,
+    answers: Mapping[str, endpoints.Answer],
+    desired: state.DesiredSwarm,
+    swarm: Swarm | None,
+    error: str,
+    survey: site_probes.Survey | None = None,
+) -> str:
+    """Return the text that `make status` prints.
+
+    `error` is the reason if a manager does not answer.
+    """
+    parts = []
+    if swarm:
+        differences = map(str, list_drift(desired, swarm))
+        drift = "\n        ".join(differences) or "none"
+        for rows in _list_rows(status, swarm).values():
+            parts.append(_tabulate(rows))
+        parts.append(_tabulate_jobs(swarm))
+        parts.append(f"QUORUM  {swarm.quorum}")
+        parts.append(f"DRIFT   {drift}")
+        if status.backup and desired.is_protected:
+            parts.append(f"BACKUP  {status.backup}")
+        if status.hint:
+            parts.append(f"HINT    {status.hint}")
+        if error:
+            parts.append(f"TROUBLE {error}")
+    else:
+        nodes = [
+            {
+                "node": node["name"],
+                "role": node["role"],
+                "address": node["privateIp"],
+                "zone": node.get("zone") or "",
+            }
+            for node in status.nodes
+        ]
+        services = []
+        for name, reference in status.services.items():
+            image, _, digest = reference.partition("@")
+            services.append(
+                {
+                    "service": name,
+                    "image": image,
+                    "digest": digest,
+                }
+            )
+        if error:
+            parts.append(
+                f"No manager answers, so these are the outputs of the last up. {error}."
+            )
+        parts += [_tabulate(nodes), _tabulate(services)]
+
+    urls = [
+        {"port": name, "url": url, "answer": answers[name].text}
+        for name, url in status.urls.items()
+    ]
+    parts.append(_tabulate(urls))
+    if survey:
+        parts.append(site_checks.make_text(survey))
+    return "\n\n".join(part for part in parts if part)
+
+
+def make_report(
+    status: Status,
+    answers: Mapping[str, endpoints.Answer],
+    desired: state.DesiredSwarm,
+    swarm: Swarm | None,
+    error: str,
+    survey: site_probes.Survey | None = None,
+) -> dict[str, Any]:
+    """Return what `make status JSON=1` prints.
+
+    It has the outputs, and `swarm`, which is None if no manager answers.
+    """
+    urls = [
+        {
+            "name": name,
+            "url": url,
+            "answer": answers[name].text,
+            "succeeded": answers[name].succeeded,
+        }
+        for name, url in status.urls.items()
+    ]
+
+    details: dict[str, Any] | None = None
+    if swarm:
+        quorum = {**dataclasses.asdict(swarm.quorum), "spare": swarm.quorum.spare}
+        drift = [dataclasses.asdict(item) for item in list_drift(desired, swarm)]
+        details = {
+            **_list_rows(status, swarm),
+            "quorum": quorum,
+            "drift": drift,
+        }
+        if rows := _list_jobs(swarm):
+            details["jobs"] = rows
+
+    return {
+        **dataclasses.asdict(status),
+        "urls": urls,
+        "sites": site_checks.list_rows(survey) if survey else [],
+        "swarm": details,
+        "trouble": error,
+    }
+
+
+def _tabulate(rows: Sequence[Mapping[str, str]]) -> str:
+    """Return rows as a table, with long values shortened."""
+    if not rows:
+        return ""
+
+    lines = []
+    for row in rows:
+        cells = dict(row)
+        if "digest" in row:
+            cells["digest"] = row["digest"][:DIGEST_LENGTH]
+        if len(row.get("error", "")) > _LONGEST_ERROR:
+            cells["error"] = f"{row['error'][:_LONGEST_ERROR]}..."
+        lines.append([cell or _NONE for cell in cells.values()])
+    return messages.make_table([key.upper() for key in rows[0]], lines)
+
+
+def _tabulate_jobs(swarm: Swarm) -> str:
+    """Return the table of the scheduled jobs, with their times in words."""
+    lines = []
+    for row in _list_jobs(swarm):
+        last = ", ".join(filter(None, [row["last"], row["result"]]))
+        lines.append([row["job"], last, row["next"], row["zone"]])
+    return messages.make_table(["JOB", "LAST RUN", "NEXT RUN", "TIME ZONE"], lines)
+
+
+def _list_rows(status: Status, swarm: Swarm) -> dict[str, list[dict[str, str]]]:
+    """List the rows of the tables of the swarm. Keys name columns."""
+    return {
+        "nodes": _list_nodes(status, swarm),
+        "services": _list_services(swarm),
+        "tasks": _list_tasks(swarm),
+        "mounts": _list_mounts(status, swarm),
+    }
+
+
+def _list_mounts(status: Status, swarm: Swarm) -> list[dict[str, str]]:
+    """List where services keep what they write, and its newest backup."""
+    rows = []
+    for name, spec in sorted(swarm.specs.items()):
+        for home in homes.list_homes(spec):
+            is_on_disk = home.kind is homes.Kind.DISK
+            row = {
+                "mount": f"{name}:{home.target}",
+                "data": home.data,
+                "home": home.kind.value,
+                "backup": status.backup if is_on_disk else "",
+                "reason": home.reason,
+            }
+            rows.append(row)
+    return rows
+
+
+def _list_nodes(status: Status, swarm: Swarm) -> list[dict[str, str]]:
+    """List the swarm's nodes, and those of the outputs that are missing from it."""
+    zones = {node["name"]: node.get("zone") or "" for node in status.nodes}
+    rows = []
+    for node in swarm.nodes:
+        name = swarm.name_node(node["ID"])
+        engine = (node.get("Description") or {}).get("Engine") or {}
+        manager = node.get("ManagerStatus") or {}
+        reachability = manager.get("Reachability", "")
+        row = {
+            "node": name,
+            "role": node["Spec"]["Role"],
+            "availability": node["Spec"]["Availability"],
+            "state": node["Status"]["State"],
+            "manager": "leader" if manager.get("Leader") else reachability,
+            "engine": engine.get("EngineVersion", ""),
+            "address": node["Status"].get("Addr", ""),
+            "zone": zones.get(name, ""),
+        }
+        rows.append(row)
+
+    for node in status.nodes:
+        if any(row["node"] == node["name"] for row in rows):
+            continue
+        row = {
+            "node": node["name"],
+            "role": node["role"],
+            "availability": "",
+            "state": "missing",
+            "manager": "",
+            "engine": "",
+            "address": node["privateIp"],
+            "zone": zones[node["name"]],
+        }
+        rows.append(row)
+    return sorted(rows, key=lambda row: (row["role"], row["node"]))
+
+
+def _list_services(swarm: Swarm) -> list[dict[str, str]]:
+    """List the services, with the number of their tasks and their last update."""
+    has_ranges = any(map(automation.find_range, swarm.specs.values()))
+    rows = []
+    for service in swarm.services:
+        spec = service["Spec"]
+        container = spec["TaskTemplate"]["ContainerSpec"]
+        image, _, digest = container["Image"].partition("@")
+        running = len(swarm.list_running(spec["Name"]))
+        desired = (service.get("ServiceStatus") or {}).get("DesiredTasks", 0)
+        update = judgement.get_update_state(service)
+        mode = _MODES[next(iter(spec["Mode"]))]
+
+        if automation.find_schedule(spec):
+            mode = "scheduled job"
+            tasks = swarm.list_tasks(spec["Name"])
+            desired = len(judgement.list_alive(tasks, swarm.nodes))
+        elif swarm.judge(service).verdict is judgement.Verdict.DONE:
+            states = [
+                task["Status"]["State"] for task in swarm.list_tasks(spec["Name"])
+            ]
+            if not running and judgement.may_end(spec) and "complete" in states:
+                desired = 0
+                update = "done"
+            elif update == "paused":
+                update = "completed"
+
+        row = {
+            "service": spec["Name"],
+            "mode": mode,
+            "running": f"{running}/{desired}",
+            "image": image,
+            "digest": digest,
+            "update": update,
+            "since": _shorten(service.get("UpdatedAt")),
+        }
+        if has_ranges:
+            row["range"] = _describe_range(spec)
+        rows.append(row)
+    return sorted(rows, key=lambda row: row["service"])
+
+
+def _describe_range(spec: Mapping[str, Any]) -> str:
+    """Return a service's range, with the share at which the managers aim."""
+    allowed = automation.find_range(spec)
+    if allowed is None:
+        return ""
+    text = f"{allowed.low}-{allowed.high}"
+    if target := automation.find_cpu_target(spec):
+        text += f" at {target:.0%} CPU"
+    return text
+
+
+def _list_jobs(swarm: Swarm) -> list[dict[str, str]]:
+    """List the scheduled jobs. Their times are there in words, and as timestamps."""
+    rows = []
+    for job in jobs.list_jobs(swarm):
+        run = job.last_run
+        upcoming = job.schedule.find_next(job.now)
+        row = {
+            "job": job.name,
+            "zone": str(job.schedule.zone),
+            "last": job.describe(run.started) if run else "never",
+            "last_at": _stamp(run.started) if run else "",
+            "result": run.result.value if run else "",
+            "next": job.describe(upcoming) if upcoming else "never",
+            "next_at": _stamp(upcoming) if upcoming else "",
+        }
+        rows.append(row)
+    return rows
+
+
+def _stamp(time: datetime.datetime) -> str:
+    return f"{time:%Y-%m-%dT%H:%M:%SZ}"
+
+
+def _list_tasks(swarm: Swarm) -> list[dict[str, str]]:
+    """List the tasks that should run, whether they have a node or wait for one."""
+    names = swarm.service_names
+    scheduled = {job.name for job in jobs.list_jobs(swarm)}
+    rows = []
+    for task in swarm.tasks:
+        if task["DesiredState"] not in ("running", "complete"):
+            continue
+        service = names.get(task["ServiceID"], "")
+        # The tasks of earlier runs stay.
+        if service in scheduled and not judgement.list_alive([task], swarm.nodes):
+            continue
+        slot = task.get("Slot")
+        node_id = task.get("NodeID")
+        image = task["Spec"]["ContainerSpec"]["Image"]
+        row = {
+            "task": f"{service}.{slot}" if slot else service,
+            "node": swarm.name_node(node_id) if node_id else "",
+            "state": task["Status"]["State"],
+            "digest": image.partition("@")[2],
+            "since": _shorten(task["Status"].get("Timestamp")),
+            "error": task["Status"].get("Err") or "",
+        }
+        rows.append(row)
+    return sorted(rows, key=lambda row: (row["task"], row["node"]))
+
+
+def _shorten(time: str | None) -> str:
+    """Return a time of the Engine API without the fraction of its seconds."""
+    if not time:
+        return ""
+    return time.partition(".")[0].removesuffix("Z") + "Z"

@@ -1,0 +1,503 @@
+"""The checks of `make doctor` on the swarm's state, nodes, services and tasks. Pure."""
+
+import collections
+import functools
+import shlex
+from collections.abc import Callable, Sequence
+
+from azure_swarm.engine_api import automation, constraints, names, platforms
+from azure_swarm.operate import messages
+from azure_swarm.operate.health import jobs, lost_quorum, room
+from azure_swarm.operate.health.observations import (
+    NOTHING,
+    Host,
+    Observation,
+    Plain,
+    Swarm,
+    list_drift,
+)
+from azure_swarm.operate.messages import Finding
+from azure_swarm.providers.swarm.services import judgement, ports, revival
+
+LOST_MACHINE = (
+    "If the machine is gone, a refresh removes it from the state, "
+    "and an up creates a new one."
+)
+# The states of an engine that belongs to a swarm, or is returning to it.
+_MEMBER = ("active", "pending")
+_CUT_OFF = (
+    "Its engine runs but does not reach the managers; its log has the reason. "
+    "It returns by itself once the network between the hosts works."
+)
+_READ_LOG = "sudo journalctl --unit docker --lines 20 --no-pager"
+_MOST_REASONS = 6
+# What a task can reserve: the key in the Engine API, and the unit's name and size.
+_RESOURCES = (("NanoCPUs", "CPUs", 1e9), ("MemoryBytes", "MiB of memory", 2**20))
+
+
+def _needs_swarm(
+    check: Callable[[Observation, Swarm], list[Finding]],
+) -> Callable[[Observation], list[Finding]]:
+    """Skip a check if no manager answers."""
+
+    @functools.wraps(check)
+    def run(observation: Observation) -> list[Finding]:
+        return check(observation, observation.swarm) if observation.swarm else []
+
+    return run
+
+
+def check_state(observation: Observation) -> list[Finding]:
+    """Find nodes that are in the outputs but not in the state."""
+    if not observation.lost_nodes:
+        return []
+    lost = ", ".join(observation.lost_nodes)
+    what = f"The state does not contain {lost}, but the outputs do."
+    why = (
+        "A refresh removes nodes that it cannot reach. "
+        "An up takes over those that still run, and creates the others."
+    )
+    return [Finding(what, why, observation.commands.make("up"))]
+
+
+def check_locked(observation: Observation) -> list[Finding]:
+    """Find managers that need the unlock key since their engine has restarted."""
+    why = "With autolock, a manager needs a key after each restart."
+    command = observation.commands.make("unlock")
+    return [
+        Finding(f"Manager {host.name} is locked.", why, command)
+        for host in observation.hosts
+        if _get_state(host) == "locked"
+    ]
+
+
+def check_quorum(observation: Observation) -> list[Finding]:
+    """Find a lost quorum, or managers that do not answer."""
+    if observation.swarm is not None or not observation.desired.nodes:
+        return []
+    # check_connections and check_locked report these causes.
+    if observation.is_blocked or check_locked(observation):
+        return []
+
+    commands = observation.commands
+    managers = observation.desired.managers
+    alive = [
+        host for host in observation.hosts if host.membership.get("ControlAvailable")
+    ]
+    expired = [
+        host
+        for host in observation.hosts
+        if host.name in managers and host.name in observation.expired
+    ]
+    if alive or expired:
+        return [lost_quorum.explain_lost_quorum(observation, alive, expired)]
+
+    what = f"No manager answers: {observation.swarm_error}."
+    if any(name in managers for name in observation.reports):
+        why = (
+            "A manager answers over SSH, but its engine does not. "
+            "It may be looking for the other managers: try again."
+        )
+        return [Finding(what, why, commands.make("doctor"))]
+    why = (
+        "No manager is reachable. The swarm may be fine, and its tasks keep running. "
+        "If all managers are lost for good, docs/disasters.md has the steps."
+    )
+    return [Finding(what, why, commands.make("refresh"))]
+
+
+@_needs_swarm
+def check_expired(observation: Observation, _swarm: Swarm) -> list[Finding]:
+    """Find hosts whose certificates expired while they were stopped."""
+    why = (
+        "It was stopped for too long to return to the swarm by itself. "
+        "An up lets it join again."
+    )
+    command = observation.commands.make("up")
+    return [
+        Finding(f"The swarm certificate of {name} has expired.", why, command)
+        for name in observation.expired
+    ]
+
+
+def _get_state(host: Host | None) -> str:
+    """Return the state of a host's own membership; empty if its engine is silent."""
+    if host is None or host.error:
+        return ""
+    return str(host.membership.get("LocalNodeState", ""))
+
+
+@_needs_swarm
+def check_managers(observation: Observation, swarm: Swarm) -> list[Finding]:
+    """Find managers that the other managers cannot reach."""
+    findings = []
+    hosts = {host.name: host for host in observation.hosts}
+    for node in filter(_is_unreachable_manager, swarm.nodes):
+        name = swarm.name_node(node["ID"])
+        state = _get_state(hosts.get(name))
+        # check_locked and check_nodes report these.
+        if state in ("locked", "inactive"):
+            continue
+        # check_stopped and check_expired report these.
+        if name in observation.stopped or name in observation.expired:
+            continue
+
+        what = f"The other managers cannot reach {name}."
+        if state in _MEMBER:
+            why = _CUT_OFF
+            command = observation.commands.on(name, _READ_LOG)
+        else:
+            why = LOST_MACHINE
+            command = observation.commands.recreate
+        why = f"Quorum: {swarm.quorum}. {why}"
+        findings.append(Finding(what, why, command))
+    return findings
+
+
+def _is_unreachable_manager(node: Plain) -> bool:
+    status = node.get("ManagerStatus") or {}
+    return status.get("Reachability") == "unreachable"
+
+
+@_needs_swarm
+def check_nodes(observation: Observation, swarm: Swarm) -> list[Finding]:
+    """Find nodes that are down, and whether their machines still answer."""
+    commands = observation.commands
+    hosts = {host.name: host for host in observation.hosts}
+    findings = []
+    for name in observation.desired.nodes:
+        if _get_state(hosts.get(name)) == "inactive":
+            what = f"Host {name} has left the swarm."
+            why = "An up lets it join again."
+            findings.append(Finding(what, why, commands.recreate))
+
+    for node in swarm.nodes:
+        name = swarm.name_node(node["ID"])
+        host = hosts.get(name)
+        if constraints.is_ready(node):
+            continue
+        # The loop above, check_managers, check_stopped and check_expired report these.
+        if _is_unreachable_manager(node) or _get_state(host) == "inactive":
+            continue
+        if name in observation.stopped or name in observation.expired:
+            continue
+
+        state = node["Status"]["State"]
+        if host is not None and host.error and host.report is None:
+            why = f"Its machine is unreachable. {host.error}"
+            command = commands.recreate
+        elif state == "unknown" and not node.get("Description"):
+            why = (
+                "It is joining, or its machine died while it did. "
+                "Then an up removes it."
+            )
+            command = commands.make("up")
+        elif state == "unknown":
+            why = "A leader has just been elected and has not heard from it yet."
+            command = commands.make("doctor")
+        elif host is None:
+            why = (
+                "The state does not contain it: "
+                "its machine is gone and has left it behind."
+            )
+            removal = f"docker node rm --force {node['ID']}"
+            # Demote only members of the raft. A recovery removes the other managers
+            # from it, and the engine refuses to demote those.
+            if node.get("ManagerStatus"):
+                removal = f"docker node demote {node['ID']} && {removal}"
+            command = commands.on(swarm.manager, removal)
+        elif _get_state(host) in _MEMBER:
+            why = _CUT_OFF
+            command = commands.on(name, _READ_LOG)
+        else:
+            why = (
+                "Its machine answers over SSH. "
+                "Its engine, or its connection to the managers, has failed."
+            )
+            command = commands.on(name, "sudo systemctl restart docker")
+
+        what = f"Node {name} is {state}: the managers do not hear from it."
+        findings.append(Finding(what, why, command))
+    return findings
+
+
+@_needs_swarm
+def check_drift(observation: Observation, swarm: Swarm) -> list[Finding]:
+    """Find differences between the swarm and the state that no other check reports."""
+    commands = observation.commands
+    down = [
+        f"node {swarm.name_node(node['ID'])}"
+        for node in swarm.nodes
+        if not constraints.is_ready(node)
+    ]
+
+    findings = []
+    for drift in list_drift(observation.desired, swarm):
+        # The subject is a name, followed by a property if only that differs.
+        kind, _, subject = drift.what.partition(" ")
+        name, has_property, _ = subject.partition(" ")
+        # check_nodes and check_state report these.
+        if drift.what in down or subject in observation.lost_nodes:
+            continue
+        # check_constraints and check_waiting report these.
+        if constraints.EXCLUSION in drift.found or name in observation.paused:
+            continue
+
+        if drift.recorded != NOTHING or has_property:
+            why = (
+                "Someone changed it by hand, or an up was interrupted. "
+                "A refresh records it, and an up reverts it."
+            )
+            findings.append(Finding(f"Drift of {drift}.", why, commands.recreate))
+            continue
+
+        if kind == "service":
+            labels = swarm.specs[name].get("Labels")
+            application = names.get_stack(labels) or ""
+            file = observation.compose_files.get(application)
+            removal = f"docker service rm {name}"
+        else:
+            file = None
+            removal = f"docker node update --availability drain {name}"
+
+        what = f"The state does not contain {drift.what}."
+        if file:
+            why = (
+                "It belongs to an application of this environment. "
+                f"An up takes it over if {file} has it."
+            )
+            command = commands.make("up")
+        else:
+            why = (
+                f"The {kind} was created by hand or left behind. "
+                "Remove it if nobody needs it."
+            )
+            command = commands.on(swarm.manager, removal)
+        findings.append(Finding(what, why, command))
+    return findings
+
+
+@_needs_swarm
+def check_constraints(observation: Observation, swarm: Swarm) -> list[Finding]:
+    """Find constraints that an interrupted leave, or move of a port, left on services."""
+    leaving = [
+        node["ID"] for node in swarm.nodes if node["Spec"]["Availability"] != "active"
+    ]
+
+    findings = []
+    for service in swarm.services:
+        name = service["Spec"]["Name"]
+        excluded = constraints.list_excluded_nodes(service["Spec"])
+        leftovers = [node_id for node_id in excluded if node_id not in leaving]
+        if not leftovers:
+            continue
+
+        nodes = ", ".join(map(swarm.name_node, leftovers))
+        what = f"Service {name} is kept off {nodes}."
+        if successor := _find_successor(swarm, name, leftovers):
+            why = (
+                f"Service {successor} has taken its port there, in an up that did not "
+                f"finish. The next up removes {name}, or gives the port back to it."
+            )
+            findings.append(Finding(what, why, observation.commands.make("up")))
+            continue
+
+        why = (
+            "A node's leave was interrupted, "
+            "and the constraint that moved its tasks away was left behind."
+        )
+        removals = " ".join(
+            f"--constraint-rm '{constraints.EXCLUSION}{node_id}'"
+            for node_id in leftovers
+        )
+        update = f"docker service update -d {removals} {name}"
+        command = observation.commands.on(swarm.manager, update)
+        findings.append(Finding(what, why, command))
+    return findings
+
+
+def _find_successor(swarm: Swarm, name: str, node_ids: Sequence[str]) -> str:
+    """Return another service that has or awaits a port of this one on these nodes."""
+    own_ports = ports.read_ports(swarm.specs[name]).keys()
+    for other, spec in swarm.specs.items():
+        if other == name or own_ports.isdisjoint(ports.read_ports(spec)):
+            continue
+        if any(task.get("NodeID") in node_ids for task in swarm.list_tasks(other)):
+            return other
+    return ""
+
+
+@_needs_swarm
+def check_failures(observation: Observation, swarm: Swarm) -> list[Finding]:
+    """Find services that swarm has given up: their update, their tasks, or a run.
+
+    Swarm also pauses the update of a task that runs once and ends well. That is fine.
+    """
+    loops = swarm.list_restart_loops(observation.now).values()
+    looping = {ended[0]["ServiceID"] for ended in loops}
+
+    findings = []
+    for service in swarm.services:
+        result = swarm.judge(service)
+        if result.verdict is not judgement.Verdict.FAILED:
+            continue
+
+        name = service["Spec"]["Name"]
+        status = service.get("UpdateStatus") or {}
+        unreplaced = swarm.list_unreplaced(service)
+        stopped = [task for task in unreplaced if revival.is_blameless(service, task)]
+        if stopped:
+            findings.append(_explain_stop(observation, name, stopped[0]))
+        elif str(status.get("State", "")).startswith(("paused", "rollback")):
+            source, command = find_source(observation, name)
+            message = str(status.get("Message", "")).rstrip(".")
+            what = f"The update of service {name} is {status['State']}."
+            why = f"The swarm says: {message}. Fix the image or the file{source}."
+            findings.append(Finding(what, why, command))
+        elif service["ID"] not in looping:
+            what = f"Service {name} has failed, and swarm does not start it again."
+            restart = observation.commands.make("restart", SERVICE=name)
+            why = f"{result.text.rstrip('.')}. '{restart}' tries it once more."
+            command = observation.commands.make("logs", SERVICE=name)
+            findings.append(Finding(what, why, command))
+    return findings + jobs.examine(observation, swarm)
+
+
+def _explain_stop(observation: Observation, name: str, task: Plain) -> Finding:
+    """Explain why a task that has not failed gets no successor."""
+    source, _ = find_source(observation, name)
+    if task["Status"]["State"] == "complete":
+        cause = "It is a server, but its task has ended with 0"
+    else:
+        cause = "A drain or the loss of a host has ended its task"
+    what = f"Service {name} lacks a task, and swarm does not start it again."
+    why = (
+        f"{cause}, and its restart policy allows no other. "
+        f"The condition 'any' without max_attempts keeps it running{source}."
+    )
+    return Finding(what, why, observation.commands.make("restart", SERVICE=name))
+
+
+@_needs_swarm
+def check_restart_loops(observation: Observation, swarm: Swarm) -> list[Finding]:
+    """Find tasks that restart again and again, and quote their last output."""
+    findings = []
+    services = swarm.service_names
+    for slot, ended in swarm.list_restart_loops(observation.now).items():
+        status = ended[0]["Status"]
+        source, command = find_source(observation, services[ended[0]["ServiceID"]])
+        if status["State"] == "complete":
+            what = f"Task {slot} keeps restarting: it has ended {len(ended)} times."
+            why = (
+                "The last one ended with 0. If it is to run once, give it "
+                f"'deploy: {{restart_policy: {{condition: none}}}}'{source}. Otherwise "
+                "its command must stay in the foreground, and pass its health check."
+            )
+        else:
+            what = f"Task {slot} keeps restarting: it has failed {len(ended)} times."
+            why = (
+                f"The last one ended with: {_explain_exit(status)} "
+                f"Fix the image, the file{source}, or what the service depends on."
+            )
+
+        logs = (observation.logs.get(task["ID"]) for task in ended)
+        latest_log: Sequence[str] = next(filter(None, logs), ())
+        findings.append(Finding(what, why, command, tuple(latest_log)))
+    return findings
+
+
+def _explain_exit(status: Plain) -> str:
+    """Return the error of a failed task, and what it may mean."""
+    message = status.get("Err") or status.get("Message") or ""
+    error = str(message).rstrip(".")
+    if "(137)" in error:
+        return (
+            f"{error}. It was killed: its memory limit may be too low, "
+            "or its health check failed."
+        )
+    if "unhealthy" in error:
+        return f"{error}. Its health check failed."
+    return f"{error}."
+
+
+@_needs_swarm
+def check_pending_tasks(observation: Observation, swarm: Swarm) -> list[Finding]:
+    """Find tasks that fit on no node, with the reason for every node."""
+    services = swarm.service_names
+    pending: dict[str, list[Plain]] = collections.defaultdict(list)
+    for task in swarm.tasks:
+        name = services.get(task["ServiceID"])
+        if not name or not judgement.finds_no_node([task]):
+            continue
+        goal = "complete" if automation.find_schedule(swarm.specs[name]) else "running"
+        if task["DesiredState"] == goal:
+            pending[name].append(task)
+
+    findings = []
+    for name, tasks in pending.items():
+        if name in observation.paused:
+            continue
+        if shortage := room.find_shortage(observation, swarm, name):
+            findings.append(shortage)
+            continue
+
+        reasons = []
+        for node in swarm.nodes:
+            host = swarm.name_node(node["ID"])
+            reason = _explain_refusal(tasks[0], node)
+            reasons.append(f"{host}: {reason}")
+        explanation = "; ".join(reasons[:_MOST_REASONS])
+        if len(reasons) > _MOST_REASONS:
+            explanation += f"; and {len(reasons) - _MOST_REASONS} more"
+
+        source, command = find_source(observation, name)
+        count = messages.count(len(tasks), "task")
+        what = f"{count} of service {name} cannot be scheduled."
+        error = tasks[0]["Status"]["Err"]
+        why = (
+            f"The scheduler says: {error}. {explanation}. "
+            f"Change the service's requirements{source}, or add nodes."
+        )
+        findings.append(Finding(what, why, command))
+    return findings
+
+
+def _explain_refusal(task: Plain, node: Plain) -> str:
+    """Return why a node does not take a task.
+
+    Only the scheduler knows what other tasks have reserved.
+    """
+    if not constraints.takes_tasks(node):
+        state = node["Status"]["State"]
+        return f"is {state} with availability {node['Spec']['Availability']}"
+
+    placement = task["Spec"].get("Placement") or {}
+    for text in placement.get("Constraints") or []:
+        constraint = constraints.parse(text)
+        if constraint is not None and not constraints.satisfies(node, text):
+            return constraint.lack
+    if not platforms.supports(node, placement.get("Platforms") or []):
+        return f"is {platforms.describe([platforms.get_platform(node)])}"
+
+    description = node.get("Description") or {}
+    resources = description.get("Resources") or {}
+    requirements = task["Spec"].get("Resources") or {}
+    reservations = requirements.get("Reservations") or {}
+    for key, noun, unit in _RESOURCES:
+        has = resources.get(key) or 0
+        needs = reservations.get(key) or 0
+        if needs > has:
+            return f"has {has / unit:.4g} {noun}, the task reserves {needs / unit:.4g}"
+    return "has no room beside its other tasks"
+
+
+def find_source(observation: Observation, name: str) -> tuple[str, str]:
+    """Return where a service is defined, and the command that edits and deploys it."""
+    application, _, service = name.partition("_")
+    file = observation.compose_files.get(application)
+    up = observation.commands.make("up")
+    if not file:
+        return "", up
+    edit = f"${{EDITOR:-vi}} {shlex.quote(file)}"
+    source = f" (services.{service} in {file})"
+    return source, f"{edit} && {up}"

@@ -1,0 +1,133 @@
+"""The checks of `make doctor` on volumes, their disk and its backups. Pure."""
+
+import datetime
+
+from azure_swarm.engine_api import disk, homes, names
+from azure_swarm.operate.health import swarm_checks
+from azure_swarm.operate.health.observations import DISK_LIMIT, Observation, Plain
+from azure_swarm.operate.messages import Finding
+from azure_swarm.providers.swarm.volumes import data_loss
+
+# One nightly backup may fail.
+_OLDEST_BACKUP = datetime.timedelta(days=2)
+
+
+def check_waiting(observation: Observation) -> list[Finding]:
+    """Find services that an interrupted run has stopped for the disk."""
+    why = (
+        "An up or a restore has stopped it. "
+        "If that has ended, an up finishes what it began."
+    )
+    return [
+        Finding(
+            f"Service {name} waits for the disk with the volumes.",
+            why,
+            observation.commands.make("up"),
+        )
+        for name in observation.paused
+    ]
+
+
+def check_homes(observation: Observation) -> list[Finding]:
+    """Find data that is in no backup, unless `allowDataLoss` names it."""
+    if observation.swarm is None:
+        return []
+
+    findings = []
+    for name, spec in observation.swarm.specs.items():
+        if disk.is_paused(spec):
+            continue
+        source, command = swarm_checks.find_source(observation, name)
+        for home in homes.list_at_risk(spec):
+            if data_loss.is_allowed(home.data, observation.desired.allow_data_loss):
+                continue
+            what = f"No backup has {home.title} of service {name}."
+            why = f"It is not on the disk for volumes, since {home.reason}"
+            if observation.desired.disk is None:
+                why = "There is no disk for volumes; 'make preview' says why"
+            why += f". To keep it, {home.advice}{source}."
+            findings.append(Finding(what, why, command))
+    return findings
+
+
+def check_options(observation: Observation) -> list[Finding]:
+    """Find volumes that have other options than their mounts.
+
+    The engine reads the options only when it creates a volume.
+    """
+    swarm = observation.swarm
+    if swarm is None:
+        return []
+
+    findings = []
+    for name in swarm.specs:
+        outdated: dict[str, set[str]] = {}
+        for host, mount in swarm.list_volume_mounts(name):
+            for volume in observation.volumes.get(host, ()):
+                if volume["Name"] == mount["Source"] and _differs(volume, mount):
+                    outdated.setdefault(volume["Name"], set()).add(host)
+
+        source, command = swarm_checks.find_source(observation, name)
+        # Options may hold a password, so none is quoted.
+        why = (
+            "A volume keeps the options that it was created with. For the new ones, "
+            f"give it another name{source}; its data does not move along."
+        )
+        for volume_name, hosts in outdated.items():
+            what = (
+                f"Volume {volume_name} on {', '.join(sorted(hosts))} "
+                f"has other options than service {name} asks for."
+            )
+            findings.append(Finding(what, why, command))
+    return findings
+
+
+def _differs(volume: Plain, mount: Plain) -> bool:
+    """True if a mount would create a volume with other options than it has."""
+    options = mount.get("VolumeOptions") or {}
+    _, wanted = disk.get_driver(mount)
+    found = volume.get("Options") or {}
+    if wanted:
+        return bool(wanted != found)
+
+    # An external volume has options of its own, and the disk's were never in a file.
+    is_external = not names.get_stack(options.get("Labels"))
+    is_on_disk = str(found.get("device", "")).startswith(disk.FOLDER)
+    return bool(found) and not is_external and not is_on_disk
+
+
+def check_volume_disk(observation: Observation) -> list[Finding]:
+    """Find that the disk is nearly full."""
+    reports = observation.reports.values()
+    shares = [report.disks.get(disk.FOLDER, 0) for report in reports]
+    used = max(shares, default=0)
+    if used <= DISK_LIMIT or observation.desired.disk is None:
+        return []
+
+    what = f"The disk with the volumes is {used:.0%} full."
+    why = (
+        "Once it is full, no service can write to any volume. "
+        "It can grow, but never shrink."
+    )
+    commands = observation.commands
+    size = observation.desired.disk["sizeGib"]
+    doubled = 2 * size
+    if size < disk.MOST_GROWN_GIB:
+        doubled = min(doubled, disk.MOST_GROWN_GIB)
+    grow = commands.configure("storageDiskGib", str(doubled))
+    return [Finding(what, why, f"{grow} && {commands.make('up')}")]
+
+
+def check_backup(observation: Observation) -> list[Finding]:
+    """Find that a protected environment has gone for days without a backup."""
+    last = observation.last_backup
+    if not observation.desired.is_protected:
+        return []
+    if last is None or last.age <= _OLDEST_BACKUP:
+        return []
+
+    what = "The volumes have no backup."
+    if last.name:
+        what = f"The newest backup is {last}."
+    why = "Take one every night: docs/operations.md has a job for CI."
+    return [Finding(what, why, observation.commands.make("backup"))]

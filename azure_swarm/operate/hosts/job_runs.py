@@ -1,0 +1,75 @@
+"""Runs a scheduled job now, for `make restart`."""
+
+import math
+from collections.abc import Callable
+from typing import Any
+
+from azure_swarm.engine_api import ApiObject, automation
+from azure_swarm.providers import kit
+from azure_swarm.providers.swarm.services import convergence, explanations, judgement
+from azure_swarm.providers.swarm.transport import waiting
+from azure_swarm.providers.swarm.transport.swarm_client import SwarmClient
+
+
+async def plan_run(client: SwarmClient, service_id: str) -> str:
+    """Return what another run of a job does, in one sentence."""
+    service, tasks, nodes = await convergence.read_service(client, service_id)
+    name = service["Spec"]["Name"]
+    if judgement.list_alive(tasks, nodes):
+        return f"{name} is in the middle of a run: that stops, and a new one begins."
+    return f"{name} runs now, and then by its schedule again."
+
+
+async def run_job(
+    client: SwarmClient,
+    service_id: str,
+    report: Callable[[str], None],
+) -> None:
+    """Start a run as the managers do, and wait for its end, however long it takes.
+
+    Raise a `ResourceError` with the job's last output if it fails.
+    """
+    path = f"/services/{service_id}"
+    await client.change(path, _set_counts)
+    started = await client.request("GET", path)
+    name = started["Spec"]["Name"]
+    # A job with a schedule counts as complete, whatever its runs do.
+    unscheduled = {**started, "Spec": {**started["Spec"], "Labels": {}}}
+
+    async def probe(waiter: waiting.Waiter) -> bool | None:
+        service, tasks, nodes = await convergence.read_service(client, service_id)
+        result = judgement.judge(unscheduled, tasks, nodes)
+        if result.verdict is judgement.Verdict.DONE:
+            return True
+        if result.verdict is judgement.Verdict.FAILED:
+            failed = [task for task in tasks if task["ID"] in result.failed]
+            output = await explanations.explain(client, failed)
+            raise kit.ResourceError(f"Job '{name}' failed: {result.text}.{output}")
+
+        if _get_iteration(service) != _get_iteration(started):
+            raise kit.ResourceError(
+                f"Job '{name}' was changed or started again, which has ended this run."
+            )
+        alive = judgement.list_alive(tasks, nodes)
+        if result.running and not alive:
+            raise kit.ResourceError(f"Job '{name}' has lost its host.")
+        if judgement.finds_no_node(alive):
+            raise kit.ResourceError(
+                f"Job '{name}' starts when a host can take it"
+                f"{judgement.quote_errors(alive)}."
+            )
+
+        if result.text != waiter.last_seen:
+            report(result.text)
+        waiter.last_seen = result.text
+        return None
+
+    await waiting.wait_for(f"job '{name}' to end", probe, seconds=math.inf)
+
+
+def _set_counts(spec: dict[str, Any]) -> None:
+    spec["Mode"] = automation.make_run_mode(spec)
+
+
+def _get_iteration(service: ApiObject) -> Any:
+    return service["JobStatus"]["JobIteration"]

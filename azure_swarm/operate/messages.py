@@ -1,0 +1,59 @@
+"""What people read: tables, counted nouns, findings and questions."""
+
+import dataclasses
+import os
+from collections.abc import Sequence
+
+from azure_swarm import operate
+
+
+@dataclasses.dataclass(frozen=True)
+class Finding:
+    """One problem, its reason, and the command that fixes it.
+
+    `lines` quotes evidence, such as a task's last output.
+    """
+
+    what: str
+    why: str
+    command: str
+    lines: tuple[str, ...] = ()
+
+
+def confirm(question: str) -> bool:
+    """Ask a question and return whether the answer is yes.
+
+    Raise a `ToolError` if nobody can answer.
+    """
+    # Pulumi's own variable for runs without a terminal.
+    if os.environ.get("PULUMI_SKIP_CONFIRMATIONS") in ("true", "1"):
+        return True
+    try:
+        answer = input(f"{question} [yes/no] ")
+    except EOFError as error:
+        raise operate.ToolError(
+            "This needs an answer: run it in a terminal, "
+            "or with PULUMI_SKIP_CONFIRMATIONS=true."
+        ) from error
+    return answer.strip().lower() in ("y", "yes")
+
+
+def count(number: int, noun: str) -> str:
+    """Return a number with its noun: '1 host', '2 hosts'."""
+    return f"{number} {noun}" if number == 1 else f"{number} {noun}s"
+
+
+def make_table(heads: Sequence[str], rows: Sequence[Sequence[str]]) -> str:
+    """Return aligned columns, or an empty string without rows."""
+    if not rows:
+        return ""
+    table = [heads, *rows]
+    widths = []
+    for column in range(len(heads)):
+        widths.append(max(len(row[column]) for row in table))
+
+    lines = []
+    for row in table:
+        cells = [cell.ljust(width) for cell, width in zip(row, widths, strict=True)]
+        lines.append("  ".join(cells).rstrip())
+    return "\n".join(lines)

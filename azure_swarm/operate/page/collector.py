@@ -1,0 +1,141 @@
+"""Keeps the view of the page up to date, from Pulumi's state and from the hosts."""
+
+import asyncio
+import contextlib
+import dataclasses
+import os
+import time
+from collections.abc import Awaitable, Callable, Mapping
+from typing import Any
+
+from azure_swarm import operate
+from azure_swarm.hints import Hints
+from azure_swarm.operate.access import connections
+from azure_swarm.operate.health import inspection
+from azure_swarm.operate.health.observations import Observation
+from azure_swarm.operate.page import view
+from azure_swarm.operate.stack import pulumi_cli, state
+from azure_swarm.providers import kit
+from azure_swarm.providers.swarm.transport.hosts import Hosts
+
+# How often a manager lists the tasks, and how often every host is examined.
+_SWARM_SECONDS = 2.0
+_HOSTS_SECONDS = 10.0
+# How old Pulumi's state may be; an `up` changes it all the time.
+_STATE_SECONDS = 60.0
+_STATE_SECONDS_DURING_UP = 15.0
+# Browsers read every second.
+_UNREAD_SECONDS = 5.0
+
+
+class Collector:
+    """Keeps a view of the environment up to date while somebody reads it."""
+
+    def __init__(
+        self,
+        pulumi: pulumi_cli.Pulumi,
+        commands: Hints,
+        connect: connections.Connect,
+    ) -> None:
+        self._pulumi = pulumi
+        self._commands = commands
+        self._connect = connect
+        self._events = pulumi_cli.find_event_log(os.environ, pulumi.stack)
+        self._environment: Mapping[str, Any] = {}
+        self._read_at = 0.0
+        # The last `up` at the time when Pulumi's state was read.
+        self._known_run = view.Run()
+
+    def read(self) -> dict[str, Any]:
+        """Return the view."""
+        self._read_at = time.monotonic()
+        run = view.find_run(self._events)
+        return {
+            "stack": self._commands.stack,
+            "cloud": self._commands.cloud,
+            "up": view.read_up(self._events, run),
+            # An `up` changes what is expected. So differences are no cause for worry
+            # until the state that it has left is read.
+            "settled": not run.is_alive and run == self._known_run,
+            **self._environment,
+        }
+
+    def run(self) -> None:
+        """Collect whenever somebody reads, without end."""
+        while True:
+            if self._is_read():
+                self.collect()
+            time.sleep(0.2)
+
+    def _is_read(self) -> bool:
+        return time.monotonic() - self._read_at < _UNREAD_SECONDS
+
+    def collect(self) -> None:
+        """Read Pulumi's state, and ask the hosts until it is old or nobody reads."""
+        run = view.find_run(self._events)
+        try:
+            outputs = pulumi_cli.read_outputs(self._pulumi)
+            export = self._pulumi.read("stack", "export", "--show-secrets")
+            # The first `up` has no outputs until it ends.
+            access = state.find_access(export or {})
+            if access is None or not state.list_hosts(export):
+                reason = state.explain_absence(self._pulumi.stack, outputs, export)
+                raise operate.ToolError(reason)
+
+            observe = inspection.make_collector(self._commands, outputs, export, access)
+            make_view = view.Maker(self._pulumi.stack, outputs, export)
+            self._connect(
+                access,
+                lambda hosts: self._follow(hosts, observe, make_view, run),
+            )
+        except Exception as error:
+            # Whatever it is, the page must not go on showing what was true before.
+            self._environment = {"error": str(error) or type(error).__name__}
+            time.sleep(_SWARM_SECONDS)
+
+    async def _follow(
+        self,
+        hosts: Hosts,
+        observe: Callable[[Hosts], Awaitable[Observation]],
+        make_view: view.Maker,
+        run: view.Run,
+    ) -> None:
+        """Keep the view fresh for as long as the state that was read can be trusted."""
+        seconds = _STATE_SECONDS_DURING_UP if run.is_alive else _STATE_SECONDS
+        end = time.monotonic() + seconds
+
+        async def observe_later() -> Observation:
+            await asyncio.sleep(_HOSTS_SECONDS)
+            return await observe(hosts)
+
+        observation = await observe(hosts)
+        self._environment = make_view(observation)
+        self._known_run = run
+
+        pending = None
+        while self._is_read() and time.monotonic() < end:
+            if view.find_run(self._events).is_alive != run.is_alive:
+                # An `up` has begun or ended.
+                break
+            if pending is None:
+                pending = asyncio.ensure_future(observe_later())
+            await asyncio.wait([pending], timeout=_SWARM_SECONDS)
+
+            if pending.done():
+                observation = pending.result()
+                pending = None
+            elif observation.swarm:
+                # A host that does not answer keeps the others waiting, but tasks move
+                # meanwhile.
+                with contextlib.suppress(kit.ResourceError):
+                    manager = observation.swarm.manager
+                    swarm = await inspection.read_swarm(hosts, manager)
+                    observation = dataclasses.replace(
+                        observation,
+                        swarm=swarm,
+                        now=time.time(),
+                    )
+            self._environment = make_view(observation)
+
+        if pending:
+            pending.cancel()

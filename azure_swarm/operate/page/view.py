@@ -1,0 +1,139 @@
+"""What the page shows, as JSON: status, findings, costs, and the last `up`."""
+
+import dataclasses
+import functools
+import pathlib
+from collections.abc import Mapping, Sequence
+from typing import Any
+
+from azure_swarm import arm
+from azure_swarm.arm import catalogue, costs
+from azure_swarm.operate import settings_files
+from azure_swarm.operate.health import doctor, status
+from azure_swarm.operate.health.observations import Observation
+from azure_swarm.operate.stack import pulumi_cli, state
+
+
+@dataclasses.dataclass(frozen=True)
+class Run:
+    """The last `up` from this machine."""
+
+    is_alive: bool = False
+    written: int = 0
+    """When it wrote its last event, in nanoseconds since 1970."""
+
+
+class Maker:
+    """Makes views from observations of an environment with known outputs and state."""
+
+    def __init__(
+        self,
+        stack: str,
+        outputs: Mapping[str, Any],
+        export: Mapping[str, Any],
+    ) -> None:
+        self._deployed = status.make_status(stack, outputs)
+        resources = state.list_resources(export)
+        machines = [
+            resource for resource in resources if resource.token == catalogue.MACHINE
+        ]
+        self._costs = _list_costs(resources, machines)
+        self._zones = {}
+        for machine in machines:
+            for zone in machine.inputs.get("zones") or ():
+                self._zones[machine.name] = zone
+
+    def __call__(self, observation: Observation) -> dict[str, Any]:
+        """Return the view."""
+        report = status.make_report(
+            self._deployed,
+            observation.answers,
+            observation.desired,
+            observation.swarm,
+            observation.swarm_error,
+            observation.sites,
+        )
+        findings = doctor.examine(observation)
+        # The readiness answers that the load balancer gets, by host and port.
+        balancer = {name: host.ports for name, host in observation.targets.items()}
+        return {
+            "time": observation.now,
+            "status": report,
+            "findings": [dataclasses.asdict(finding) for finding in findings],
+            "checks": len(doctor.CHECKS),
+            "balancer": balancer,
+            "costs": self._costs,
+            "zones": self._zones,
+        }
+
+
+def _list_costs(
+    resources: Sequence[arm.Resource],
+    machines: Sequence[arm.Resource],
+) -> dict[str, Any] | None:
+    """Return the monthly costs of all resources, and of each machine.
+
+    None if something has no price.
+    """
+    prices = settings_files.read_prices()
+
+    def list_prices(billed: Sequence[arm.Resource]) -> list[float | None]:
+        return [cost.month for cost in costs.list_costs(billed, prices)]
+
+    all_prices = list_prices(resources)
+    if None in all_prices:
+        return None
+
+    source = {key: str(prices[key]) for key in ("currency", "date")}
+    by_machine = {
+        machine.name: costs.add_up(list_prices([machine])) for machine in machines
+    }
+    return {
+        **source,
+        "month": costs.add_up(all_prices),
+        "machines": by_machine,
+    }
+
+
+def find_run(events: pathlib.Path) -> Run:
+    """Return the run that has written this event log."""
+    if not events.exists():
+        return Run()
+    return Run(pulumi_cli.is_running(events), events.stat().st_mtime_ns)
+
+
+def read_up(events: pathlib.Path, run: Run) -> dict[str, Any] | None:
+    """Return what the last `up` has changed, what it waits for, and its errors.
+
+    Return None if there was no `up` from this machine.
+    """
+    if not run.written:
+        return None
+    report = _read_report(events, run)
+    return {
+        "running": run.is_alive,
+        "started": report.started,
+        "ended": report.ended,
+        "steps": [_describe(step) for step in report.steps],
+        "changes": status.list_changes(report.changes),
+        "errors": [_describe(error) for error in report.errors],
+    }
+
+
+@functools.lru_cache(maxsize=1)
+def _read_report(events: pathlib.Path, _run: Run) -> pulumi_cli.Report:
+    """Read an event log only once for each change.
+
+    It has megabytes, and browsers ask every second.
+    """
+    return pulumi_cli.read_report(events)
+
+
+def _describe(event: pulumi_cli.Step | pulumi_cli.Error) -> dict[str, str]:
+    """Return a message with its resource's name and type: worker-0, SwarmNode."""
+    rest, _, name = event.urn.rpartition("::")
+    return {
+        "name": name,
+        "type": rest.rpartition(":")[2],
+        "message": event.message,
+    }

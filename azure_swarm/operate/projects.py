@@ -1,0 +1,66 @@
+"""The Pulumi project that a command works on."""
+
+import dataclasses
+import functools
+import pathlib
+from typing import Any
+
+import yaml
+
+from azure_swarm import hints, operate
+
+FILE = "Pulumi.yaml"
+FOLDER = "deploy"
+"""`init` writes the project into this folder of the application's repository."""
+
+
+@dataclasses.dataclass(frozen=True)
+class Project:
+    """A folder with a Pulumi.yaml."""
+
+    folder: pathlib.Path
+
+    @functools.cached_property
+    def description(self) -> dict[str, Any]:
+        """What Pulumi.yaml says. Raise a `ToolError` if it names no project."""
+        file = self.folder / FILE
+        try:
+            found = yaml.load(file.read_bytes(), _LOADER)
+        except yaml.YAMLError as error:
+            problem = " ".join(str(error).split())
+            raise operate.ToolError(f"{file} must be YAML; {problem}.") from error
+        if not isinstance(found, dict) or not isinstance(found.get("name"), str):
+            raise operate.ToolError(f"{file}: name must be the project's; got none.")
+        return found
+
+    @property
+    def name(self) -> str:
+        """The project's name, which is also the namespace of its settings."""
+        return str(self.description["name"])
+
+    def find_settings_file(self, stack: str) -> pathlib.Path:
+        """Return where a stack's settings are, if it has a file."""
+        return self.folder / f"Pulumi.{stack}.yaml"
+
+    def list_stacks(self) -> list[str]:
+        """List the stacks that have a file of settings."""
+        files = self.folder.glob("Pulumi.*.yaml")
+        return sorted(file.stem.removeprefix("Pulumi.") for file in files)
+
+
+_LOADER = getattr(yaml, "CSafeLoader", yaml.SafeLoader)
+
+
+def find(start: pathlib.Path) -> Project:
+    """Return the nearest project in or above a folder, or in `deploy` of one of those.
+
+    Raise a `ToolError`.
+    """
+    for folder in (start, *start.parents):
+        for place in (folder, folder / FOLDER):
+            if (place / FILE).is_file():
+                return Project(place.resolve())
+    raise operate.ToolError(
+        f"There is no {FILE} or {FOLDER}/{FILE} in {start} or above it: "
+        f"run '{hints.current().program} init' beside your compose file."
+    )

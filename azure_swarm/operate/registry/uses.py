@@ -1,0 +1,105 @@
+"""Finds the images that a stack needs: in its state, its settings, and on its hosts."""
+
+import datetime
+import json
+import re
+from collections.abc import Iterable
+from typing import Any
+
+from azure_swarm import operate
+from azure_swarm.engine_api import names
+from azure_swarm.operate.access import connections
+from azure_swarm.operate.registry import entries
+from azure_swarm.operate.stack import pulumi_cli, state
+from azure_swarm.providers import kit
+from azure_swarm.providers.swarm.transport.hosts import Hosts
+from azure_swarm.providers.swarm.transport.swarm_client import SwarmClient
+
+_DIGEST = re.compile("sha256:[0-9a-f]{64}")
+_WORD = re.compile(r"[\w.:/@-]+")
+_TASK_LABEL = "com.docker.swarm.task.id"
+
+
+class Uses:
+    """The digests and tags that are named anywhere in some JSON."""
+
+    def __init__(self) -> None:
+        self.digests: set[str] = set()
+        self._tags: set[tuple[str, str]] = set()
+
+    def add(self, value: Any) -> None:
+        """Add what a value names."""
+        text = json.dumps(value)
+        self.digests.update(_DIGEST.findall(text))
+        for word in set(_WORD.findall(text)):
+            server, repository, tag = names.split_reference(word)
+            # Any other server counts: hosts may know the registry by another address.
+            if server != names.DOCKER_HUB:
+                self._tags.add((repository, tag))
+
+    def list_needed(self, found: Iterable[entries.Entry]) -> set[str]:
+        """Return the digests that are named, and those that tags and ids of images mean."""
+        needed = set(self.digests)
+        for entry in found:
+            has_tag = any((entry.repository, tag) in self._tags for tag in entry.tags)
+            is_image = entry.kind is entries.Kind.IMAGE
+            # The id of a container's image is the digest of its configuration.
+            if has_tag or (is_image and entry.manifest.config in self.digests):
+                needed.add(entry.digest)
+        return needed
+
+
+def list_settings(stack: pulumi_cli.Pulumi, limit: datetime.datetime) -> list[Any]:
+    """List the settings that a stack has had since a moment. It may go back to those."""
+    settings = []
+    for update in pulumi_cli.read_history(stack):
+        settings.append(update.get("config"))
+        if "endTime" not in update:
+            # It is still running.
+            continue
+        if datetime.datetime.fromisoformat(update["endTime"]) < limit:
+            break
+    return settings
+
+
+def may_pull(export: Any, server: str) -> bool:
+    """True if a state names a registry, or hides the spec of a service."""
+    for resource in state.list_resources(export):
+        is_service = resource.token == "swarm:index:Service"
+        if is_service and "TaskTemplate" not in resource.inputs.get("spec", {}):
+            return True
+    return server in json.dumps(export)
+
+
+def list_running(stack: str, export: Any, connect: connections.Connect) -> list[Any]:
+    """List a stack's services with their former specs, and the images of its containers.
+
+    The export must show secrets. Raise a `ToolError` unless every host answers.
+    """
+    host_names = state.list_hosts(export)
+    if not host_names:
+        return []
+    managers = state.read_swarm(export).managers
+
+    async def ask(hosts: Hosts) -> list[Any]:
+        running = []
+        if managers:
+            running += await SwarmClient(hosts, managers).request("GET", "/services")
+        for host in host_names:
+            engine = await hosts.engine(host)
+            query = {"all": "true"}
+            listed = await engine.request("GET", "/containers/json", query=query)
+            for container in listed:
+                # Swarm keeps the containers of ended tasks, but never starts them again.
+                is_task = _TASK_LABEL in (container.get("Labels") or {})
+                if not is_task or container["State"] != "exited":
+                    running += [container["Image"], container["ImageID"]]
+        return running
+
+    try:
+        return list(connect(state.make_access({}, export), ask))
+    except kit.ResourceError as error:
+        raise operate.ToolError(
+            f"Nothing is deleted until stack {stack} says which images it runs, so "
+            f"use 'make wake' or 'make doctor' with STACK={stack}: {error}"
+        ) from error

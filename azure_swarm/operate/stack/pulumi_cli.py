@@ -1,0 +1,455 @@
+"""The `pulumi` on PATH, called for one stack, and the locks of its state backend."""
+
+import contextlib
+import dataclasses
+import fcntl
+import itertools
+import json
+import os
+import pathlib
+import re
+import signal
+import subprocess
+import sys
+import tempfile
+from collections.abc import Callable, Iterator, Mapping, Sequence
+from typing import IO, Any, Protocol
+
+from azure_swarm import operate
+from azure_swarm.operate.stack import state
+from azure_swarm.sandbox import home
+
+_PAGE_SIZE = 100
+_VERBS = {
+    "create": "created",
+    "create-replacement": "replaced",
+    "update": "updated",
+    "delete": "deleted",
+}
+# Pulumi writes colors as <{%reset%}>.
+_COLOR = re.compile(r"<\{%.*?%\}>")
+
+
+@dataclasses.dataclass(frozen=True)
+class Error:
+    """An error that a command reported, and the resource it is about."""
+
+    urn: str
+    message: str
+
+
+@dataclasses.dataclass(frozen=True)
+class Change:
+    """A resource that a command has created, replaced, updated or deleted."""
+
+    verb: str
+    urn: str
+
+
+@dataclasses.dataclass(frozen=True)
+class Step:
+    """A resource that a command is working on, and its latest message."""
+
+    urn: str
+    message: str = ""
+
+
+@dataclasses.dataclass(frozen=True)
+class Report:
+    """How a command ended: its exit code, its errors, and what it changed.
+
+    `steps` are those that it has not finished. The times are seconds since 1970.
+    """
+
+    code: int
+    errors: Sequence[Error] = ()
+    changes: Sequence[Change] = ()
+    steps: Sequence[Step] = ()
+    started: int = 0
+    ended: int = 0
+
+
+class Pulumi(Protocol):
+    """What the commands need from `pulumi`. Every call is about one stack."""
+
+    @property
+    def stack(self) -> str:
+        """The stack's name."""
+
+    def run(self, *arguments: str) -> int:
+        """Run a command on the user's terminal and return its exit code."""
+
+    def run_with_report(self, *arguments: str) -> Report:
+        """Like `run`, for a command that changes the stack: report what it did."""
+
+    def read(self, *arguments: str) -> Any:
+        """Return the JSON that a command prints, or None if there is no such stack.
+
+        Raise a `ToolError`.
+        """
+
+    def read_plan(self) -> Any:
+        """Return the plan of a preview, with its secrets. Raise a `ToolError`."""
+
+    def write(self, data: Any, *arguments: str) -> None:
+        """Send JSON to a command. Raise a `ToolError` with Pulumi's message."""
+
+
+class Cli:
+    """`pulumi` as a child process."""
+
+    def __init__(self, stack: str) -> None:
+        self.stack = stack
+
+    def run(self, *arguments: str) -> int:
+        """Run a command on the user's terminal and return its exit code.
+
+        Ctrl-C reaches Pulumi directly, which then finishes the running steps. This
+        process waits for that.
+        """
+        # Pulumi says on stdout that it has created a stack. Send that to stderr, since
+        # the JSON of `make promote` may follow on stdout.
+        output = sys.stderr.fileno() if arguments[0] == "stack" else None
+        return run_attached(self._command(arguments), os.environ, output)
+
+    def run_with_report(self, *arguments: str) -> Report:
+        """Like `run`, for a command that changes the stack: report what it did."""
+        path = find_event_log(os.environ, self.stack)
+        path.parent.mkdir(mode=0o700, parents=True, exist_ok=True)
+        # Open it for appending: it may be emptied only once we hold the lock.
+        with path.open("a") as log:
+            try:
+                # The lock says that the run is alive. It is released when this process
+                # ends, in whatever way.
+                fcntl.flock(log, fcntl.LOCK_EX | fcntl.LOCK_NB)
+            except BlockingIOError as error:
+                raise operate.ToolError(
+                    f"Another run is changing stack {self.stack}: "
+                    "wait for it or end it."
+                ) from error
+            os.fchmod(log.fileno(), 0o600)
+            log.truncate(0)
+
+            # Pulumi hides --event-log behind this variable, although its automation API
+            # relies on it.
+            environment = {**os.environ, "PULUMI_DEBUG_COMMANDS": "true"}
+            command = self._command((*arguments, "--event-log", str(path)))
+            code = run_attached(command, environment)
+
+            # Drop the debug lines of providers: Docker's provider logs the account that
+            # it pushes with.
+            text = path.read_text(encoding="utf-8", errors="replace")
+            lines = text.splitlines(keepends=True)
+            kept = [line for line in lines if '"severity":"debug"' not in line]
+            path.write_text("".join(kept), encoding="utf-8")
+            return read_report(path, code)
+
+    def read(self, *arguments: str) -> Any:
+        """Return the JSON that a command prints, or None if there is no such stack.
+
+        Raise a `ToolError`.
+        """
+        done = self._capture(arguments, "")
+        if "no stack named" in done.stderr:
+            return None
+        return json.loads(self._require_success(done, arguments) or "null")
+
+    def read_plan(self) -> Any:
+        """Return the plan of a preview, with its secrets. Raise a `ToolError`."""
+        with contextlib.ExitStack() as files:
+            # Either file disappears with this process. macOS has no files in memory.
+            plan: IO[str]
+            if hasattr(os, "memfd_create"):
+                plan = files.enter_context(open(os.memfd_create("plan"), "w+"))
+            else:
+                plan = files.enter_context(tempfile.TemporaryFile("w+"))
+
+            path = f"/dev/fd/{plan.fileno()}"
+            arguments = ("preview", "--show-secrets", "--save-plan", path)
+            done = self._capture(arguments, "", [plan.fileno()])
+            self._require_success(done, arguments)
+
+            # On macOS, Pulumi and this process share the position in the file.
+            plan.seek(0)
+            return json.load(plan)
+
+    def write(self, data: Any, *arguments: str) -> None:
+        """Send JSON to a command. Raise a `ToolError` with Pulumi's message."""
+        # A state must not be cut off.
+        with _postpone(signal.SIGINT, signal.SIGTERM, signal.SIGHUP):
+            self._require_success(self._capture(arguments, json.dumps(data)), arguments)
+
+    def _capture(
+        self,
+        arguments: tuple[str, ...],
+        data: str,
+        files: Sequence[int] = (),
+    ) -> subprocess.CompletedProcess[str]:
+        """Run a command, which inherits `files`."""
+        pipe = subprocess.PIPE
+        # In its own session, the command gets no signals from the terminal. Only the
+        # `terminate` below ends it.
+        with subprocess.Popen(
+            self._command(arguments),
+            stdin=pipe,
+            stdout=pipe,
+            stderr=pipe,
+            encoding="utf-8",
+            start_new_session=True,
+            pass_fds=files,
+        ) as process:
+            try:
+                output, errors = process.communicate(data)
+            except BaseException:
+                process.terminate()
+                raise
+        return subprocess.CompletedProcess(
+            process.args,
+            process.returncode,
+            output,
+            errors,
+        )
+
+    def _require_success(
+        self,
+        done: subprocess.CompletedProcess[str],
+        arguments: tuple[str, ...],
+    ) -> str:
+        if done.returncode == 0:
+            return done.stdout
+
+        errors = done.stderr
+        if not errors:
+            # A preview prints its errors on stdout, as part of its JSON.
+            try:
+                entries = json.loads(done.stdout)["diagnostics"]
+            except (ValueError, KeyError, TypeError):
+                entries = []
+            errors = " ".join(
+                entry["message"] for entry in entries if entry["severity"] == "error"
+            )
+
+        command = " ".join(arguments[:2])
+        message = _make_one_line(errors) or f"exit code {done.returncode}"
+        raise operate.ToolError(
+            f"'pulumi {command}' of stack {self.stack} failed: {message}"
+        )
+
+    def _command(self, arguments: tuple[str, ...]) -> list[str]:
+        return ["pulumi", *arguments, "--stack", self.stack]
+
+
+def _make_one_line(errors: str) -> str:
+    return " ".join(errors.split()).removeprefix("error: ")
+
+
+def read_history(pulumi: Pulumi) -> Iterator[dict[str, Any]]:
+    """Yield the runs that changed a stack, with their settings, the last one first."""
+    for page in itertools.count(1):
+        options = ["--page-size", str(_PAGE_SIZE), "--page", str(page)]
+        runs = pulumi.read("stack", "history", "--json", *options) or []
+        yield from runs
+        if len(runs) < _PAGE_SIZE:
+            return
+
+
+def list_stacks() -> list[str]:
+    """List the stacks of the project. Raise a `ToolError` with Pulumi's message."""
+    command = ["pulumi", "stack", "ls", "--json"]
+    done = subprocess.run(command, capture_output=True, encoding="utf-8")
+    if done.returncode != 0:
+        message = _make_one_line(done.stderr)
+        raise operate.ToolError(f"'pulumi stack ls' failed: {message}")
+    return [stack["name"] for stack in json.loads(done.stdout)]
+
+
+def find_event_log(environment: Mapping[str, str], stack: str) -> pathlib.Path:
+    """Return the file with the events of the last run that changed a stack from here.
+
+    Pulumi masks secrets in it.
+    """
+    folder = pathlib.Path(environment.get("PULUMI_HOME") or "~/.pulumi").expanduser()
+    return folder / "azure-swarm" / f"{stack}.events"
+
+
+def is_running(path: pathlib.Path) -> bool:
+    """True while the run that writes this event log is alive."""
+    with path.open() as log:
+        try:
+            fcntl.flock(log, fcntl.LOCK_SH | fcntl.LOCK_NB)
+        except BlockingIOError:
+            return True
+    return False
+
+
+def read_report(path: pathlib.Path, code: int = 0) -> Report:
+    """Read an event log, also while it is written."""
+    errors: list[Error] = []
+    changes: list[Change] = []
+    # The latest message of each resource that is being changed, by URN.
+    running: dict[str, str] = {}
+    started = 0
+    ended = 0
+
+    for line in path.read_text(encoding="utf-8", errors="replace").splitlines():
+        try:
+            event = json.loads(line)
+        except json.JSONDecodeError:
+            # A killed Pulumi leaves half a line.
+            continue
+        ended = event.get("timestamp", 0)
+        if ended and not started:
+            started = ended
+
+        begun = event.get("resourcePreEvent") or {}
+        said = event.get("diagnosticEvent") or {}
+        succeeded = event.get("resOutputsEvent") or {}
+        finished = succeeded or event.get("resOpFailedEvent") or {}
+
+        if said.get("severity") == "error":
+            urn = said.get("urn", "")
+            errors.append(Error(urn, said["message"]))
+
+        # A preview reports the same steps, marked as "planning".
+        if succeeded and not succeeded.get("planning"):
+            step = succeeded["metadata"]
+            # Like Pulumi's own summary, do not count the stack itself.
+            is_stack = step["type"] == "pulumi:pulumi:Stack"
+            if not is_stack and step["op"] in _VERBS:
+                verb = _VERBS[step["op"]]
+                changes.append(Change(verb, step["urn"]))
+
+        if begun and not begun.get("planning"):
+            step = begun["metadata"]
+            if not step["type"].startswith(state.VIRTUAL_TYPES):
+                running[step["urn"]] = ""
+        elif finished:
+            running.pop(finished["metadata"]["urn"], None)
+        elif said.get("urn") in running:
+            message = _COLOR.sub("", said["message"])
+            running[said["urn"]] = message.strip()
+
+    steps = tuple(Step(urn, message) for urn, message in running.items())
+    return Report(code, errors, changes, steps, started, ended)
+
+
+def run_attached(
+    command: Sequence[str],
+    environment: Mapping[str, str],
+    output: int | None = None,
+) -> int:
+    """Run a command on the user's terminal and return its exit code.
+
+    `output` takes the place of its stdout. Ctrl-C reaches the command directly. Other
+    signals that end this process end the command first.
+    """
+    started: list[subprocess.Popen[bytes]] = []
+
+    def end() -> None:
+        for process in started:
+            process.terminate()
+
+    # Ignore Ctrl-C before the child starts, so that it never ends this process alone.
+    # Use a handler, because the child would inherit SIG_IGN.
+    handler = signal.signal(signal.SIGINT, lambda *_: None)
+    try:
+        with _postpone(signal.SIGTERM, signal.SIGHUP, pass_on=end) as received:
+            started.append(
+                subprocess.Popen(
+                    command,
+                    env=environment,
+                    stdout=output,
+                )
+            )
+            if received:
+                end()
+            return started[0].wait()
+    finally:
+        signal.signal(signal.SIGINT, handler)
+
+
+@contextlib.contextmanager
+def _postpone(
+    *numbers: signal.Signals,
+    pass_on: Callable[[], None] = lambda: None,
+) -> Iterator[list[int]]:
+    """Let signals wait until the end of the block.
+
+    Yield the list of the received signals. Call `pass_on` only for the first one: a
+    closed terminal and `timeout` may send several at once, and after a second signal
+    Pulumi would not finish its steps.
+    """
+    received: list[int] = []
+
+    def receive(number: int, _frame: object) -> None:
+        received.append(number)
+        if len(received) == 1:
+            pass_on()
+
+    # With `nohup`, the command goes on without a terminal.
+    heeded = [
+        number for number in numbers if signal.getsignal(number) is not signal.SIG_IGN
+    ]
+    handlers = [(number, signal.signal(number, receive)) for number in heeded]
+    try:
+        yield received
+    finally:
+        for number, handler in handlers:
+            signal.signal(number, handler)
+    if received:
+        signal.raise_signal(received[0])
+
+
+def find_lock_folder(environment: Mapping[str, str], stack: str) -> pathlib.Path | None:
+    """Return the folder of the stack's locks; None unless the backend is local."""
+    backend = home.find_backend_folder(environment)
+    if backend is None:
+        return None
+    folders = (backend / ".pulumi/locks/organization").glob(f"*/{stack}")
+    return min(folders, default=None)
+
+
+def remove_stale_locks(
+    folder: pathlib.Path | None,
+    processes: pathlib.Path = pathlib.Path("/proc"),
+) -> int:
+    """Remove the locks that killed runs left, and return their number.
+
+    Raise a `ToolError` if a run is still active.
+    """
+    if folder is None:
+        return 0
+
+    stale = []
+    for lock in folder.glob("*.json"):
+        try:
+            process = int(json.loads(lock.read_text())["pid"])
+            stat = (processes / str(process) / "stat").read_text()
+        except (OSError, ValueError, KeyError, TypeError):
+            # The process is gone, or was killed while it wrote the lock.
+            stale.append(lock)
+            continue
+
+        # The file begins with "PID (NAME) STATUS".
+        _pid, _, rest = stat.partition("(")
+        name, _, status = rest.rpartition(") ")
+        # Another program may have the process id by now. A killed process stays listed
+        # (Z) until its parent reaps it.
+        if name.startswith("pulumi") and not status.startswith(("Z", "X")):
+            raise operate.ToolError(
+                f"Another pulumi (process {process}) is working on stack "
+                f"{lock.parent.name}: wait for it or end it."
+            )
+        stale.append(lock)
+
+    for lock in stale:
+        lock.unlink(missing_ok=True)
+    return len(stale)
+
+
+def read_outputs(pulumi: Pulumi) -> dict[str, Any]:
+    """Return the stack's outputs, the operator's private key among them.
+
+    That key must not leave this process.
+    """
+    return pulumi.read("stack", "output", "--json", "--show-secrets") or {}

@@ -1,0 +1,470 @@
+"""What Pulumi's state says about a stack. Pure.
+
+An `export` is the JSON of `pulumi stack export`, and `outputs` that of
+`pulumi stack output`.
+"""
+
+import copy
+import dataclasses
+import json
+import re
+from collections.abc import Iterable, Mapping, Sequence
+from typing import Any
+
+from azure_swarm import arm, operate, ssh
+from azure_swarm.arm import catalogue
+from azure_swarm.boot import host_names
+from azure_swarm.operate import messages
+
+_Export = Mapping[str, Any]
+_Inputs = Mapping[str, Any]
+
+_NODE = "swarm:index:SwarmNode"
+_SERVICE = "swarm:index:Service"
+_READY = "swarm:index:HostReady"
+_PROVIDER = "pulumi:providers:swarm"
+_SWARM = "swarm:index:Swarm"
+_DISK = "swarm:index:AttachedDisk"
+_BALANCER = "azure-native:network:LoadBalancer"
+_NETWORK = "azure-swarm:components:ClusterNetwork"
+_INTERFACE = "azure-native:network:NetworkInterface"
+# In a URN, "$" separates the type of a resource from that of its parent.
+_OUR_MACHINES = (
+    f"azure-swarm:components:ContainerHost${catalogue.MACHINE}",
+    f"azure-swarm:components:JumpHost${catalogue.MACHINE}",
+)
+# Pulumi's own entries and our components deploy nothing themselves.
+VIRTUAL_TYPES = ("pulumi:", "azure-swarm:")
+_SUBSCRIPTION = re.compile(r"^/subscriptions/([^/]+)/", re.IGNORECASE)
+# Pulumi marks secrets in a state with this key and value.
+_KIND = "4dabf18193072939515e22adb298388d"
+_SECRET = "1b47061264138c4ac30d75fd1eb44270"
+
+
+@dataclasses.dataclass(frozen=True)
+class DesiredSwarm:
+    """The swarm as the state describes it.
+
+    `nodes` has the inputs of its nodes by host, `services` the specs of its services by
+    name, and `disk` the inputs of the `AttachedDisk`. `pool` has the hosts whose
+    interfaces are in a load balancer's pool, and `forwarded` the TCP ports that load
+    balancers send to hosts. `open_ports` are those that our security groups let in from
+    the internet; None without such a group.
+    """
+
+    nodes: Mapping[str, _Inputs] = dataclasses.field(default_factory=dict)
+    services: Mapping[str, _Inputs] = dataclasses.field(default_factory=dict)
+    disk: _Inputs | None = None
+    is_protected: bool = False
+    pool: Sequence[str] = ()
+    forwarded: Sequence[int] = ()
+    allow_data_loss: Sequence[str] = ()
+    open_ports: Sequence[int] | None = None
+
+    @property
+    def managers(self) -> list[str]:
+        """List the hosts that should be managers."""
+        return [
+            host for host, node in self.nodes.items() if node.get("role") == "manager"
+        ]
+
+    @property
+    def workers(self) -> list[str]:
+        """List the hosts that should be workers."""
+        return [host for host in self.nodes if host not in self.managers]
+
+    @property
+    def targets(self) -> Sequence[str]:
+        """List the hosts that get requests from outside.
+
+        Behind a load balancer that is not ours, these are taken to be the workers.
+        """
+        return self.pool or self.workers or self.managers
+
+    @property
+    def published_ports(self) -> list[int]:
+        """List the TCP ports that the services publish, except those that stay closed."""
+        published = set()
+        for spec in self.services.values():
+            endpoint = spec.get("EndpointSpec") or {}
+            for port in endpoint.get("Ports") or []:
+                if port.get("Protocol", "tcp") == "tcp" and port.get("PublishedPort"):
+                    published.add(int(port["PublishedPort"]))
+        if self.open_ports is not None:
+            published.intersection_update([*self.open_ports, *self.forwarded])
+        elif self.pool and self.forwarded:
+            published.intersection_update(self.forwarded)
+        return sorted(published)
+
+
+def read_swarm(export: _Export | None) -> DesiredSwarm:
+    """Return the nodes and services in a state.
+
+    A resource that is being replaced counts as its replacement.
+    """
+    nodes = {inputs["host"]: inputs for inputs in _list_inputs(export, _NODE)}
+    services = {
+        inputs["name"]: inputs["spec"] for inputs in _list_inputs(export, _SERVICE)
+    }
+    # A spec that is secret as a whole cannot be compared.
+    specs = {
+        name: reveal(spec) for name, spec in services.items() if "TaskTemplate" in spec
+    }
+
+    pool = []
+    for interface in _list_inputs(export, _INTERFACE):
+        host = interface.get("networkInterfaceName", "").removesuffix("-nic")
+        addresses = interface.get("ipConfigurations") or []
+        if any(address.get("loadBalancerBackendAddressPools") for address in addresses):
+            pool.append(host)
+
+    forwarded = []
+    for balancer in _list_inputs(export, _BALANCER):
+        for rule in balancer.get("loadBalancingRules") or []:
+            if rule.get("protocol") == "Tcp" and "backendPort" in rule:
+                forwarded.append(int(rule["backendPort"]))
+
+    open_ports = None
+    for network in _list_inputs(export, _NETWORK):
+        if "openPorts" in network:
+            open_ports = [*(open_ports or ()), *map(int, network["openPorts"])]
+
+    allow_data_loss: list[str] = []
+    for config in _list_inputs(export, _PROVIDER):
+        allow_data_loss += config.get("allowDataLoss") or []
+
+    return DesiredSwarm(
+        nodes=nodes,
+        services=specs,
+        disk=find_disk(export),
+        is_protected=has_protected(export),
+        pool=[host for host in pool if host in nodes],
+        forwarded=forwarded,
+        allow_data_loss=allow_data_loss,
+        open_ports=open_ports,
+    )
+
+
+def list_hosts(export: _Export | None) -> list[str]:
+    """List all hosts by name, also those that have not joined the swarm yet."""
+    resources = _list_inputs(export, _NODE) + _list_inputs(export, _READY)
+    return sorted({inputs["host"] for inputs in resources})
+
+
+def is_our_machine(urn: str) -> bool:
+    """True for the virtual machine of a `ContainerHost` or a `JumpHost`.
+
+    A program may have machines of its own, also as children of our components.
+    """
+    types, _, name = urn.rpartition("::")
+    has_generation = host_names.strip_generation(name) != name
+    return types.endswith(_OUR_MACHINES) and has_generation
+
+
+def _list_our_machines(export: _Export | None) -> list[dict[str, Any]]:
+    return [
+        item
+        for item in _list_entries(export)
+        if item["type"] == catalogue.MACHINE and is_our_machine(item["urn"])
+    ]
+
+
+def list_machines(export: _Export | None) -> dict[str, str]:
+    """Return the ids of our virtual machines by name, the jump host among them."""
+    machines = {}
+    for item in _list_our_machines(export):
+        if item.get("id"):
+            name = item["id"].rpartition("/")[2]
+            machines[name] = item["id"]
+    return machines
+
+
+def list_resources(export: _Export | None) -> list[arm.Resource]:
+    """List what is deployed, with its inputs."""
+    return [
+        arm.Resource(
+            token=item["type"],
+            name=item["urn"].rpartition("::")[2],
+            inputs=item.get("inputs") or {},
+        )
+        for item in _list_entries(export)
+        if not item.get("delete")
+    ]
+
+
+def find_jump_name(export: _Export | None) -> str:
+    """Return the jump host's name; empty if the hosts are reached in another way."""
+    connections = _list_connections(export)
+    if not connections:
+        return ""
+    return str(connections[0].get("jumpName") or "")
+
+
+def require_host(name: str, hosts: Iterable[str]) -> str:
+    """Return the host with this name.
+
+    The generation may be left out, as in drainedHosts. Raise a `ToolError`.
+    """
+    known = sorted(hosts)
+    matches = [
+        host for host in known if name in (host, host_names.strip_generation(host))
+    ]
+    if len(matches) != 1:
+        choices = ", ".join(known)
+        raise operate.ToolError(f"HOST must be one of {choices}; got '{name}'.")
+    return matches[0]
+
+
+def list_lost_nodes(
+    export: _Export | None,
+    outputs: Mapping[str, Any],
+) -> list[str]:
+    """List the nodes that are in the outputs but not in the state."""
+    members = read_swarm(export).nodes
+    names = [node["name"] for node in outputs.get("nodes") or []]
+    return [name for name in names if name not in members]
+
+
+def explain_absence(
+    stack: str,
+    outputs: Mapping[str, Any] | None,
+    export: _Export | None,
+) -> str:
+    """Explain why a stack has no outputs, or no hosts."""
+    up = "'make up' with the same STACK and CLOUD"
+    if nodes := (outputs or {}).get("nodes"):
+        known = messages.count(len(nodes), "node")
+        return (
+            f"The state of stack {stack} has no swarm, but its outputs list {known}: "
+            f"{up} takes over a running swarm."
+        )
+
+    resources = list(_list_entries(export))
+    for operation in _deployment(export).get("pending_operations") or []:
+        if operation["type"] == "creating":
+            resources.append(operation["resource"])
+    deployed = sum(
+        not resource["type"].startswith(VIRTUAL_TYPES) for resource in resources
+    )
+    if deployed:
+        rest = messages.count(deployed, "resource")
+        return (
+            f"The last 'up' of stack {stack} did not finish and left {rest}: "
+            f"{up} continues it, 'make down' cleans up."
+        )
+    return f"Stack {stack} is not deployed: {up} deploys it."
+
+
+def list_registry_logins(export: _Export | None) -> list[dict[str, str]]:
+    """List the services' registry logins, each once. The export must show secrets."""
+    unique = {}
+    for inputs in _list_inputs(export, _SERVICE):
+        if login := reveal(inputs.get("registryAuth")):
+            unique[str(login)] = login
+    return list(unique.values())
+
+
+def find_push_login(export: _Export) -> dict[str, str] | None:
+    """Return the account that pushes images, in the format of the Engine API.
+
+    The export must show secrets.
+    """
+    for inputs in _list_inputs(export, "pulumi:providers:docker"):
+        accounts = reveal(inputs.get("registryAuth")) or "[]"
+        for account in json.loads(accounts):
+            address = account["address"].rpartition("//")[2]
+            return {
+                "username": account["username"],
+                "password": account["password"],
+                "serveraddress": address,
+            }
+    return None
+
+
+def list_forwards(export: _Export) -> dict[str, str]:
+    """Return the local addresses that the provider forwards during an `up`.
+
+    Each maps to the port of a host behind it.
+    """
+    forwards: dict[str, str] = {}
+    for config in _list_inputs(export, _PROVIDER):
+        forwards.update(reveal(config.get("forwards")) or {})
+    return forwards
+
+
+def make_access(
+    outputs: Mapping[str, Any],
+    export: _Export | None = None,
+) -> ssh.SshAccess[str]:
+    """Return the connection settings, from an export and outputs that show secrets.
+
+    The export comes first, since a failed up leaves old outputs. Raise a `ToolError` if
+    neither has the settings.
+    """
+    if known := find_access(export or {}):
+        return known
+    access = outputs.get("access")
+    if not access or not outputs.get("operatorKey"):
+        raise operate.ToolError(
+            "The stack has no output 'access', which says how to reach its hosts: "
+            "'make up' adds it."
+        )
+    return ssh.read_access({**access, "operatorPrivateKey": outputs["operatorKey"]})
+
+
+def find_unlock_key(outputs: Mapping[str, Any], export: _Export | None) -> str:
+    """Return the unlock key; empty without autolock.
+
+    The export and the outputs must show secrets.
+    """
+    keys = []
+    for item in _list_entries(export):
+        if item["type"] == _SWARM and not item.get("delete"):
+            swarm_outputs = reveal(item.get("outputs") or {})
+            keys.append(swarm_outputs.get("unlockKey"))
+    keys.append(outputs.get("unlockKey"))
+    return next(filter(None, keys), "")
+
+
+def find_access(export: _Export) -> ssh.SshAccess[str] | None:
+    """Return the provider's connection settings from an export that shows secrets.
+
+    This also works after a failed up, which leaves no outputs.
+    """
+    connections = _list_connections(export)
+    if not connections:
+        return None
+    config = reveal(connections[0])
+
+    addresses: dict[str, str] = {}
+    for other in map(reveal, _list_inputs(export, _PROVIDER)):
+        # The registry's host has a provider of its own, so add its addresses. But skip
+        # providers for another stack, which may have a host of the same name.
+        if other.get("caPublicKey") == config["caPublicKey"]:
+            addresses |= other.get("addresses") or {}
+    return ssh.read_access({**config, "addresses": addresses})
+
+
+def _list_connections(export: _Export | None) -> list[dict[str, Any]]:
+    """List the inputs of the providers that connect to the swarm.
+
+    The others connect to nothing, or to a registry, which may be another stack's.
+    """
+    return [
+        inputs
+        for inputs in _list_inputs(export, _PROVIDER)
+        if inputs.get("user") and not inputs.get("forwards")
+    ]
+
+
+def has_protected(export: _Export | None) -> bool:
+    """True if Pulumi refuses to delete some of the resources."""
+    return any(resource.get("protect") for resource in _list_entries(export))
+
+
+def find_disk(export: _Export | None) -> dict[str, Any] | None:
+    """Return the inputs of the `AttachedDisk`, or None if there is none.
+
+    They say which disk has the volumes, and where it is.
+    """
+    return next(iter(_list_inputs(export, _DISK)), None)
+
+
+def list_protected_machines(export: _Export | None) -> list[str]:
+    """List the URNs of the storage hosts that are protected for their volumes.
+
+    Without a disk for volumes, these are on the machine's own disk. The program
+    protects it again if it still has the only copy of something. The protection of
+    another machine, or of a whole component, is the user's own.
+    """
+    resources = _list_entries(export)
+    storage_hosts = set()
+    for swarm in _list_inputs(export, _SWARM):
+        for host, node in swarm.get("nodes", {}).items():
+            if "storage" in node.get("Labels", {}):
+                storage_hosts.add(host_names.strip_generation(host))
+
+    protected = {item["urn"] for item in resources if item.get("protect")}
+    urns = []
+    for item in _list_our_machines(export):
+        if item["urn"] in protected and item["parent"] not in protected:
+            host = item["parent"].rpartition("::")[2]
+            if host in storage_hosts:
+                urns.append(item["urn"])
+    return urns
+
+
+def drop_back_references(export: _Export) -> dict[str, Any]:
+    """Return the state without the inputs that Azure fills itself.
+
+    A refresh finds them, and the program does not have them, so the next preview would
+    show them as deleted.
+    """
+    result = copy.deepcopy(dict(export))
+    for resource in _list_entries(result):
+        type_ = catalogue.TYPES.get(resource["type"])
+        if type_ is None:
+            continue
+        for path in type_.back_references:
+            resource["inputs"] = _drop(resource["inputs"], path.split("."))
+    return result
+
+
+def _drop(value: Any, path: list[str]) -> Any:
+    """Return a value without the part at a path. In a list, drop it from each item."""
+    if isinstance(value, list):
+        return [_drop(item, path) for item in value]
+    key, *rest = path
+    if not isinstance(value, dict) or key not in value:
+        return value
+
+    result = dict(value)
+    part = result.pop(key)
+    if rest:
+        result[key] = _drop(part, rest)
+    return result
+
+
+def find_subscription(export: _Export) -> str | None:
+    """Return the Azure subscription of the resources in a state."""
+    for resource in _list_entries(export):
+        if match := _SUBSCRIPTION.match(resource.get("id") or ""):
+            return match[1]
+    return None
+
+
+def _deployment(export: _Export | None) -> Mapping[str, Any]:
+    if not export:
+        return {}
+    # A stack that was never updated has no deployment.
+    return export.get("deployment") or {}
+
+
+def _list_entries(export: _Export | None) -> list[dict[str, Any]]:
+    """List the resources as the state has them."""
+    return _deployment(export).get("resources") or []
+
+
+def _list_inputs(export: _Export | None, kind: str) -> list[dict[str, Any]]:
+    """List the inputs of the resources of one type, except those to be deleted."""
+    return [
+        item.get("inputs") or {}
+        for item in _list_entries(export)
+        if item["type"] == kind and not item.get("delete")
+    ]
+
+
+def make_secret(value: dict[str, Any]) -> dict[str, str]:
+    """Return a value as one secret, in the form that a state uses."""
+    return {_KIND: _SECRET, "plaintext": json.dumps(reveal(value))}
+
+
+def reveal(value: Any) -> Any:
+    """Return a value with its secrets in plain text, if the export shows them."""
+    if isinstance(value, list):
+        return [reveal(item) for item in value]
+    if not isinstance(value, dict):
+        return value
+    if value.get(_KIND) == _SECRET and "plaintext" in value:
+        return reveal(json.loads(value["plaintext"]))
+    return {key: reveal(item) for key, item in value.items()}

@@ -1,0 +1,465 @@
+"""Brings a state up to date with what exists. Pure.
+
+A state is behind after an interrupted run, or when it is older than the environment.
+
+Pending operations: a run that was killed may have created, changed or deleted the
+resources that it was working on. `mark_unconfirmed` marks them, and a refresh of these
+resources alone finds out. Azure resources have derived names, so the ids of those that
+were being created are known: they are added, and the refresh removes those that do not
+exist. `restore_inputs` then undoes what the refresh did to their inputs: Azure does not
+return all inputs, and adds defaults that nobody set. The swarm provider finds objects
+by name, in place of an id. If a resource was being replaced, the object for its
+replacement gets an entry of its own: the next update uses the object, or deletes it.
+
+A state that is older than the environment lacks resources that exist. Azure refuses to
+create them again, so `add_existing` lists them as if their creation had been
+interrupted.
+
+One real thing has one entry: Pulumi deletes what it finds under a URN that the program
+no longer declares, also if another URN has the same id. And a resource group that the
+state does not have may be a colleague's. DNS records are in a zone that many share: there,
+only its mark tells whose a record is.
+
+`pulumi refresh --import-pending-creates` should do this; the engine of 3.258 drops such
+entries without checking.
+"""
+
+import copy
+import re
+from collections.abc import Collection, Iterable, Mapping
+from typing import Any
+
+from azure_swarm import operate
+from azure_swarm.arm import catalogue
+from azure_swarm.operate.stack import state
+
+_Resource = dict[str, Any]
+_GROUP = "azure-native:resources:ResourceGroup"
+_GROUP_ID = re.compile(r"/subscriptions/[^/]*/resourcegroups/[^/]+")
+# azure-native keeps the inputs of the last create or update in this output, and
+# compares the program with them.
+_INPUTS = "__inputs"
+# The swarm provider finds objects of these types by the value of this input.
+_NAME_INPUTS = {
+    "swarm:index:SwarmNode": "host",
+    "swarm:index:Network": "name",
+    "swarm:index:Config": "name",
+    "swarm:index:Secret": "name",
+    "swarm:index:Service": "name",
+}
+# The fields that a goal in a plan and a resource in a state have in common.
+_GOALS = (
+    "type",
+    "custom",
+    "parent",
+    "protect",
+    "provider",
+    "dependencies",
+    "propertyDependencies",
+)
+# Our mark on a resource that an interrupted run was working on. A refresh rewrites the
+# outputs, and so removes it.
+_UNCONFIRMED = "__unconfirmed"
+_CREATED = "created"
+_CHANGED = "changed"
+# Resources of these types exist only in a state.
+_TEXTS = (
+    "swarm:index:SshAuthority",
+    "swarm:index:HostIdentity",
+    "swarm:index:RandomToken",
+    "swarm:index:FixedOutput",
+    "swarm:index:ServerCertificate",
+)
+# An entry of our own, which a refresh leaves alone. It has the inputs of the resources
+# that were being created, by URN.
+_SENT = "azure-swarm:operate:SentInputs"
+
+
+def was_interrupted(export: Mapping[str, Any]) -> bool:
+    """True if a run was interrupted while it changed or checked resources."""
+    deployment = export.get("deployment") or {}
+    resources = deployment.get("resources") or []
+    return bool(
+        deployment.get("pending_operations")
+        or list_unconfirmed(export)
+        or _find_sent(resources)
+    )
+
+
+def list_unconfirmed(export: Mapping[str, Any]) -> list[str]:
+    """List the URNs of the resources that a refresh must check."""
+    deployment = export.get("deployment") or {}
+    resources = deployment.get("resources") or []
+    sent = _find_sent(resources)
+    urns = []
+    for item in resources:
+        outputs = item.get("outputs") or {}
+        if _UNCONFIRMED in outputs or item.get("urn") in sent:
+            urns.append(item["urn"])
+    return urns
+
+
+def list_new_groups(
+    export: Mapping[str, Any],
+    subscription: str | None,
+) -> list[str]:
+    """List the ids of the resource groups that an interrupted run was creating."""
+    return list(_index_new(_GROUP, export, subscription))
+
+
+def index_new_records(
+    export: Mapping[str, Any],
+    subscription: str | None,
+) -> dict[str, str]:
+    """Return the marks of the DNS records that are being created, by id."""
+    records = _index_new(catalogue.RECORD, export, subscription)
+    return {id_: _get_mark(record) for id_, record in records.items()}
+
+
+def _index_new(
+    token: str,
+    export: Mapping[str, Any],
+    subscription: str | None,
+) -> dict[str, _Resource]:
+    """Return the resources of a type whose creation is pending, by id."""
+    deployment = export.get("deployment") or {}
+    new = {}
+    for operation in deployment.get("pending_operations") or []:
+        resource = operation["resource"]
+        if operation["type"] != "creating" or _get_token(resource) != token:
+            continue
+        if resource_id := _make_id(resource, export, subscription):
+            new[resource_id] = resource
+    return new
+
+
+def _get_mark(record: _Resource) -> str:
+    """Return the mark that the program gives a DNS record; empty if it gives none."""
+    metadata = record["inputs"].get("metadata") or {}
+    return str(metadata.get(catalogue.RECORD_MARK, ""))
+
+
+def mark_unconfirmed(
+    export: Mapping[str, Any],
+    subscription: str | None,
+    foreign: Collection[str] = (),
+) -> dict[str, Any]:
+    """Return the state with marks on resources in place of its pending operations.
+
+    `foreign` lists ids that were being created and belong to somebody else.
+    """
+    result = copy.deepcopy(dict(export))
+    deployment = result["deployment"]
+    resources = deployment["resources"]
+    known = _index_urns(resources)
+    taken = {*_index_ids(resources), *map(str.lower, foreign)}
+
+    for operation in deployment.get("pending_operations") or []:
+        resource = operation["resource"]
+        existing = known.get(resource["urn"])
+        if operation["type"] != "creating":
+            if existing is not None:
+                outputs = existing.get("outputs") or {}
+                existing["outputs"] = {**outputs, _UNCONFIRMED: _CHANGED}
+            continue
+
+        resource_id = _make_id(resource, export, subscription)
+        if resource_id is None or resource_id.lower() in taken:
+            continue
+
+        # Describe the resource as if its creation had succeeded.
+        inputs = resource.get("inputs") or {}
+        outputs = dict(inputs)
+        if resource["type"] not in _NAME_INPUTS:
+            outputs[_INPUTS] = state.make_secret(inputs)
+        outputs[_UNCONFIRMED] = _CREATED
+        created = {**resource, "id": resource_id, "outputs": outputs}
+
+        if existing is None:
+            resources.append(created)
+        elif existing.get("pendingReplacement"):
+            # Pulumi has deleted the old resource, and its entry only keeps the place.
+            existing.clear()
+            existing.update(created)
+        elif resource["type"] in _NAME_INPUTS:
+            # A replacement has the URN of the object that it replaces: find a free one.
+            while created["urn"] in known:
+                created["urn"] += "-interrupted"
+            resources.append(created)
+
+    deployment["pending_operations"] = []
+    _keep_sent(resources)
+    _add_managers(resources)
+    return result
+
+
+def _keep_sent(resources: list[_Resource]) -> None:
+    """Save the inputs of the resources that were being created, for `restore_inputs`.
+
+    They are saved in the state, so they survive any number of further interruptions.
+    """
+    marked = []
+    for item in resources:
+        outputs = item.get("outputs") or {}
+        if outputs.get(_UNCONFIRMED) == _CREATED:
+            marked.append(item)
+    if not marked:
+        return
+
+    sent = dict(_find_sent(resources))
+    for item in marked:
+        sent[item["urn"]] = item["inputs"]
+
+    # A URN begins with the stack and the project.
+    parts = marked[0]["urn"].split("::")
+    prefix = "::".join(parts[:2])
+    entry = {
+        "urn": f"{prefix}::{_SENT}::sent",
+        "type": _SENT,
+        "custom": False,
+        "outputs": sent,
+    }
+    resources[:] = [item for item in resources if item["type"] != _SENT]
+    resources.append(entry)
+
+
+def _find_sent(resources: Iterable[_Resource]) -> dict[str, Any]:
+    """Return the inputs that `_keep_sent` has saved, by URN."""
+    saved = (item["outputs"] for item in resources if item["type"] == _SENT)
+    return next(saved, {})
+
+
+def _add_managers(resources: list[_Resource]) -> None:
+    """Let the swarm provider also ask the managers that the swarm had before.
+
+    The wanted ones may not be managers yet. If no manager answered, a host that was
+    joining would drop out of the state, and its node would outlive its machine.
+    """
+    members: list[str] = []
+    for resource in resources:
+        if resource["type"] == "swarm:index:Swarm":
+            outputs = resource.get("outputs") or {}
+            members += outputs.get("addressBook") or []
+
+    for resource in resources:
+        inputs = resource.get("inputs") or {}
+        if resource["type"] == "pulumi:providers:swarm" and inputs.get("managers"):
+            managers = [*inputs["managers"], *members]
+            inputs["managers"] = list(dict.fromkeys(managers))
+
+
+def _make_id(
+    resource: _Resource,
+    export: Mapping[str, Any],
+    subscription: str | None,
+) -> str | None:
+    """Return the id by which a refresh finds a resource that was being created.
+
+    Return None if there is no such id.
+    """
+    inputs = resource.get("inputs") or {}
+    if resource["type"] in _NAME_INPUTS:
+        return str(inputs[_NAME_INPUTS[resource["type"]]])
+
+    if _get_token(resource) == catalogue.RECORD and not _get_mark(resource):
+        # Nothing would tell it from somebody else's.
+        return None
+
+    subscription = state.find_subscription(export) or subscription
+    if not subscription:
+        return None
+    return catalogue.make_id(_get_token(resource), inputs, subscription)
+
+
+def _get_token(resource: _Resource) -> str:
+    """Return a resource's type without its API version.
+
+    azure-native:network/v20240501:Subnet becomes azure-native:network:Subnet.
+    """
+    return re.sub(r"/v\d+(preview)?:", ":", resource["type"])
+
+
+def _index_urns(resources: Iterable[_Resource]) -> dict[str, _Resource]:
+    """Return the resources by URN, except those that wait to be deleted."""
+    return {item["urn"]: item for item in resources if not item.get("delete")}
+
+
+def _index_ids(resources: Iterable[_Resource]) -> dict[str, _Resource]:
+    """Return the resources that the state owns on Azure, by id in lower case.
+
+    Azure ignores the case of ids. The state does not own resources that the program
+    only reads, nor those that were deleted to be created again.
+    """
+    owned = {}
+    for item in resources:
+        if item.get("external") or item.get("pendingReplacement"):
+            continue
+        resource_id = item.get("id") or ""
+        if resource_id.startswith("/"):
+            owned[resource_id.lower()] = item
+    return owned
+
+
+def restore_inputs(export: Mapping[str, Any]) -> dict[str, Any]:
+    """Return a refreshed state with the inputs that were sent.
+
+    If the swarm's managers found an object that the state already had, drop the second
+    entry.
+    """
+    result = copy.deepcopy(dict(export))
+    resources = result["deployment"]["resources"]
+    sent = _find_sent(resources)
+    others = [item for item in resources if item["urn"] not in sent]
+    known = {(item["type"], item.get("id")) for item in others}
+
+    kept = []
+    for resource in resources:
+        if resource["type"] == _SENT:
+            continue
+        if resource["urn"] in sent:
+            if (resource["type"], resource["id"]) in known:
+                continue
+            if resource["type"] not in _NAME_INPUTS:
+                resource["inputs"] = sent[resource["urn"]]
+            if _INPUTS in resource["outputs"]:
+                resource["outputs"][_INPUTS] = state.make_secret(resource["inputs"])
+        kept.append(resource)
+    result["deployment"]["resources"] = kept
+    return result
+
+
+def add_existing(
+    export: Mapping[str, Any],
+    plan: Mapping[str, Any],
+    urns: Iterable[str],
+    subscription: str | None,
+) -> dict[str, Any]:
+    """Return the state with pending creations of resources that exist.
+
+    The plan of a preview has their inputs. Raise a `ToolError` if this state must not
+    take over one of them. Whose a DNS record is, the caller must ask Azure.
+    """
+    result = copy.deepcopy(dict(export))
+    deployment = result["deployment"]
+    known = _index_urns(deployment["resources"])
+
+    operations = []
+    refusals: list[str] = []
+    for urn in urns:
+        replaced = known.get(urn, {})
+
+        # Describe the resource as the program wants it. The plan has only the changes
+        # to the inputs.
+        goal = plan["resourcePlans"][urn]["goal"]
+        diff = goal.get("inputDiff") or {}
+        inputs = dict(replaced.get("inputs", {}))
+        inputs.update(diff.get("adds") or {})
+        inputs.update(diff.get("updates") or {})
+        for key in diff.get("deletes") or ():
+            inputs.pop(key, None)
+        fields = {key: goal[key] for key in _GOALS if key in goal}
+        resource = {**fields, "urn": urn, "inputs": inputs}
+
+        resource_id = _make_id(resource, export, subscription)
+        if resource_id is None:
+            continue
+        refusal = _find_refusal(resource, resource_id, deployment["resources"])
+        if refusal and refusal not in refusals:
+            refusals.append(refusal)
+
+        operations.append({"type": "creating", "resource": resource})
+        if replaced and not replaced.get("pendingReplacement"):
+            # The next update deletes what the existing resource replaces.
+            replaced["delete"] = True
+
+    if refusals:
+        raise operate.ToolError(" ".join(refusals))
+    deployment["pending_operations"] = operations
+    return result
+
+
+def forget(
+    export: Mapping[str, Any],
+    created: Collection[str],
+) -> dict[str, Any]:
+    """Return the state without the entries that a refused run has `created` only there.
+
+    Components and keys are such entries. If a component that has moved stayed in the
+    state, its alias would not apply to its parts.
+    """
+    result = copy.deepcopy(dict(export))
+    kept: list[_Resource] = []
+    needed: set[str] = set()
+    # Go backwards: a resource comes after everything that it needs.
+    for resource in reversed(result["deployment"]["resources"]):
+        urn = resource["urn"]
+        kind = resource["type"]
+        only_in_state = kind.startswith(state.VIRTUAL_TYPES) or kind in _TEXTS
+        if only_in_state and urn in created and urn not in needed:
+            continue
+
+        kept.insert(0, resource)
+        needed.add(resource.get("parent", ""))
+        provider_urn, _, _id = resource.get("provider", "").rpartition("::")
+        needed.add(provider_urn)
+        needed.update(resource.get("dependencies") or ())
+        by_property = resource.get("propertyDependencies") or {}
+        for urns in by_property.values():
+            needed.update(urns or ())
+    result["deployment"]["resources"] = kept
+    return result
+
+
+def _find_refusal(
+    resource: _Resource,
+    resource_id: str,
+    resources: list[_Resource],
+) -> str:
+    """Return why the state must not take over a resource on Azure; empty if it may."""
+    ids = _index_ids(resources)
+    if owner := ids.get(resource_id.lower()):
+        old, new = _find_move(owner, resource, resources)
+        if old == new:
+            return (
+                f"{new} must be replaced, but Azure has one resource of a name at a "
+                "time: give it another name."
+            )
+        return (
+            f"The program has moved {old}: add aliases=['{old}'] to the resource "
+            f"options of {new}, and it stays."
+        )
+
+    if _get_token(resource) == catalogue.RECORD:
+        return ""
+
+    group = _GROUP_ID.match(resource_id.lower())
+    if group and group[0] in ids:
+        return ""
+
+    what = resource_id
+    if group:
+        group_name = resource_id.split("/")[4]
+        what = f"the resource group {group_name}"
+    return (
+        f"Azure has {what} already, which this state does not know: "
+        "choose another stack name, or restore the state."
+    )
+
+
+def _find_move(
+    old: _Resource,
+    new: _Resource,
+    resources: list[_Resource],
+) -> tuple[str, str]:
+    """Return the URNs of the outermost resource that has moved.
+
+    An alias of a component applies to all parts of it.
+    """
+    known = {resource["urn"]: resource for resource in resources}
+    old_parent = known.get(old.get("parent", ""))
+    new_parent = known.get(new.get("parent", ""))
+    if old_parent and new_parent:
+        has_moved = old_parent is not new_parent
+        if has_moved and old_parent["type"] == new_parent["type"]:
+            return _find_move(old_parent, new_parent, resources)
+    return old["urn"], new["urn"]

@@ -1,0 +1,63 @@
+"""Keeps the secrets of an older sandbox readable.
+
+An older version encrypted them with the user's PULUMI_CONFIG_PASSPHRASE. Pulumi prefers
+that variable to the sandbox's own file, but the variable is meant for Azure.
+`python -m azure_swarm.sandbox.passphrase FOLDER` writes its value into the file if the sandbox
+needs it.
+"""
+
+import base64
+import hashlib
+import os
+import pathlib
+import re
+import sys
+
+from cryptography import exceptions
+from cryptography.hazmat.primitives.ciphers import aead
+
+from azure_swarm.sandbox import home
+
+_SALT = re.compile(r"^encryptionsalt: (\S+)$", re.MULTILINE)
+
+
+def _fits(passphrase: str, encryption_salt: str) -> bool:
+    """True if Pulumi would accept a passphrase.
+
+    Its salts have the form v1:SALT:v1:NONCE:MESSAGE.
+    """
+    _, salt, _, nonce, message = encryption_salt.split(":")
+    key = hashlib.pbkdf2_hmac(
+        "sha256",
+        password=passphrase.encode(),
+        salt=base64.b64decode(salt),
+        iterations=1_000_000,
+        dklen=32,
+    )
+    cipher = aead.AESGCM(key)
+    try:
+        plain = cipher.decrypt(base64.b64decode(nonce), base64.b64decode(message), None)
+    except exceptions.InvalidTag:
+        return False
+    return plain == b"pulumi"
+
+
+def main(folder: pathlib.Path) -> None:
+    """Write the passphrase that fits into the file, and leave a note that it does."""
+    file = folder / "passphrase"
+    settings = "\n".join(
+        path.read_text("utf-8", "replace")
+        for path in folder.glob("project/Pulumi.*.yaml")
+    )
+    salts = _SALT.findall(settings)
+
+    own = file.read_text("utf-8").strip()
+    for passphrase in (own, os.environ["PULUMI_CONFIG_PASSPHRASE"]):
+        if not salts or any(_fits(passphrase, salt) for salt in salts):
+            home.write_private(file, f"{passphrase}\n".encode())
+            (folder / "passphrase-fits").touch()
+            return
+
+
+if __name__ == "__main__":
+    main(pathlib.Path(sys.argv[1]))

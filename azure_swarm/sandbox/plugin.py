@@ -1,0 +1,51 @@
+"""The plugin that stands in for azure-native.
+
+`python -m azure_swarm.sandbox.plugin` serves its types and functions.
+"""
+
+import os
+import pathlib
+import sys
+
+from azure_swarm.providers import kit
+from azure_swarm.providers.kit import provider, server
+from azure_swarm.sandbox.docker_driver import DockerDriver
+from azure_swarm.sandbox.driver import NullDriver
+from azure_swarm.sandbox.endpoint import Endpoint
+from azure_swarm.sandbox.home import SUBSCRIPTION, Home, find_home
+from azure_swarm.sandbox.store import Store
+from azure_swarm.sandbox.types import make_types
+
+# The version of the SDK in requirements.txt.
+_VERSION = "3.29.0"
+
+
+def make_plugin(home: Home, *, record_only: bool = False) -> provider.Plugin:
+    """Return the provider of a sandbox."""
+    store = Store(home.folder / "resources.json")
+    driver = NullDriver() if record_only else DockerDriver(home, store)
+    types = make_types(store, driver, home)
+    tokens = ", ".join(sorted(covered.token for covered in types))
+    return provider.Plugin(
+        name="azure-native",
+        version=_VERSION,
+        types=types,
+        # Each program configures the plugin, even if it then asks nothing of it.
+        configure=lambda _config: Endpoint(home, types).start(),
+        invoke={"azure-native:authorization:getClientConfig": _get_client_config},
+        uncovered=lambda token: (
+            f"The sandbox does not cover '{token}'; it covers {tokens}."
+        ),
+    )
+
+
+async def _get_client_config(_arguments: kit.Plain) -> kit.Plain:
+    keys = ("subscriptionId", "tenantId", "clientId", "objectId")
+    return dict.fromkeys(keys, SUBSCRIPTION)
+
+
+if __name__ == "__main__":
+    checkout = pathlib.Path(__file__).resolve().parents[2]
+    record_only = os.environ.get("SANDBOX_RECORD_ONLY") == "1"
+    plugin = make_plugin(find_home(os.environ, checkout), record_only=record_only)
+    server.serve(plugin, sys.argv[1:])

@@ -1,0 +1,111 @@
+"""The rights of the sandbox's login: only those that arm/azure-role.json gives.
+
+Azure names the right for a request after its method and path
+(https://learn.microsoft.com/azure/role-based-access-control/role-definitions#actions).
+"""
+
+import functools
+import json
+import pathlib
+from collections.abc import Iterator
+from typing import Any
+
+ROLE = pathlib.Path(__file__).parents[1] / "arm/azure-role.json"
+_VERBS = {"GET": "read", "PUT": "write", "PATCH": "write", "DELETE": "delete"}
+# A registry of blobs also needs the right to assign roles (docs/registry.md).
+_ROLE_ASSIGNMENTS = frozenset(
+    f"microsoft.authorization/roleassignments/{verb}" for verb in _VERBS.values()
+)
+# What Azure names in the headers `Azure-AsyncOperation` and `Location` after a change,
+# by the namespace of the changed resource, for clients to poll. Taken from the examples
+# in https://github.com/Azure/azure-rest-api-specs, such as TokenDelete.json,
+# LoadBalancerDelete.json and WorkspacesDelete.json; those for compute leave out the
+# path, which is in recordings of Azure's SDKs.
+_POLLED = {
+    "Microsoft.Compute": (
+        "{subscription}/providers/Microsoft.Compute/locations/l/operations/o",
+    ),
+    "Microsoft.ContainerRegistry": ("{id}/operationStatuses/o",),
+    "Microsoft.Network": (
+        "{subscription}/providers/Microsoft.Network/locations/l/operations/o",
+        "{subscription}/providers/Microsoft.Network/locations/l/operationResults/o",
+    ),
+    "Microsoft.OperationalInsights": (
+        "{subscription}/providers/Microsoft.OperationalInsights/locations/l/operationStatuses/o",
+    ),
+    "Microsoft.Resources": ("{subscription}/operationresults/o",),
+}
+# Disks and snapshots have operations of their own, as the rights of an AKS cluster's
+# identity show.
+_DISK_POLLED = (
+    "{subscription}/providers/Microsoft.Compute/locations/l/diskOperations/o",
+)
+_DISKS = ("disks", "snapshots")
+# A request that refers to another resource needs this action on it, by its namespace.
+_LINKS = {"Microsoft.ManagedIdentity": "assign", "Microsoft.Network": "join"}
+
+
+def find_action(method: str, path: str) -> str:
+    """Return the right that a request needs, such as Microsoft.Compute/disks/write."""
+    namespace, words = _split(path)
+    if method == "POST":
+        # The last word is the operation.
+        types = words[:-1:2]
+        return "/".join([namespace, *types, words[-1], "action"])
+    types = words[::2]
+    return "/".join([namespace, *types, _VERBS[method]])
+
+
+def is_allowed(action: str) -> bool:
+    """True if the operator's role has a right. Azure ignores the case."""
+    return action.lower() in _read_role(ROLE) | _ROLE_ASSIGNMENTS
+
+
+def list_polled(resource_id: str) -> list[str]:
+    """List the paths that a client reads until a change of the resource is complete."""
+    namespace, words = _split(resource_id)
+    subscription = "/".join(resource_id.split("/")[:3])
+    polled = _POLLED.get(namespace, ())
+    if words[0] in _DISKS:
+        polled = _DISK_POLLED
+    return [path.format(id=resource_id, subscription=subscription) for path in polled]
+
+
+def list_links(resource_id: str, inputs: Any) -> Iterator[str]:
+    """List the paths of the actions that a resource needs on those that it refers to.
+
+    It needs none on its own parts.
+    """
+    if isinstance(inputs, dict):
+        inputs = list(inputs.values())
+    if isinstance(inputs, list):
+        for value in inputs:
+            yield from list_links(resource_id, value)
+    elif isinstance(inputs, str) and inputs.startswith("/subscriptions/"):
+        linked_id = inputs
+        namespace, linked_words = _split(linked_id)
+        _, own_words = _split(resource_id)
+        if linked_words[0] in _DISKS and own_words[0] in _DISKS:
+            # A copy needs the right for disks, even if its source is a snapshot
+            # (kubernetes/kubernetes#93020).
+            yield f"{linked_id.replace('/snapshots/', '/disks/')}/beginGetAccess"
+
+        action = _LINKS.get(namespace)
+        is_own = resource_id.startswith(linked_id) or linked_id.startswith(resource_id)
+        if action and not is_own:
+            yield f"{linked_id}/{action}"
+
+
+def _split(path: str) -> tuple[str, list[str]]:
+    """Return a path's namespace, and the words after it: types and names in turn."""
+    _, provider, named = path.rpartition("/providers/")
+    if not provider:
+        return "Microsoft.Resources", path.strip("/").split("/")
+    namespace, *words = named.split("/")
+    return namespace, words
+
+
+@functools.cache
+def _read_role(file: pathlib.Path) -> frozenset[str]:
+    role = json.loads(file.read_text(encoding="utf-8"))
+    return frozenset(action.lower() for action in role["Actions"])

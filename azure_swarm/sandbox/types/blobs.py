@@ -1,0 +1,153 @@
+"""Storage accounts, and the identities that reach them."""
+
+import re
+
+from azure_swarm.providers import kit
+from azure_swarm.sandbox import addresses, arm, topology
+from azure_swarm.sandbox.store import Record
+
+_ACCOUNT_NAME = re.compile(r"[a-z0-9]{3,24}")
+
+
+class StorageAccount(arm.ArmType):
+    """A storage account: Azurite, which accepts only tokens of the metadata service."""
+
+    token = topology.STORAGE
+    path = arm.GROUP_PATH + "/providers/Microsoft.Storage/storageAccounts/{accountName}"
+    in_docker = True
+    inputs = {
+        **arm.tracked_resource("accountName"),
+        "kind": arm.string("StorageV2.", required=True),
+        "sku": kit.Property(
+            "object",
+            "Fixed at creation; without effect here.",
+            required=True,
+        ),
+        "allowSharedKeyAccess": kit.Property("boolean", "Whether keys are accepted."),
+        "allowBlobPublicAccess": kit.Property(
+            "boolean",
+            "Whether anonymous clients are.",
+        ),
+        "allowCrossTenantReplication": kit.Property("boolean", "Without effect here."),
+        "minimumTlsVersion": arm.string("Without effect here."),
+        "enableHttpsTrafficOnly": kit.Property("boolean", "Whether TLS is required."),
+    }
+    covered_values = {
+        "kind": "StorageV2",
+        "allowSharedKeyAccess": False,
+        "allowBlobPublicAccess": False,
+        "enableHttpsTrafficOnly": True,
+    }
+    taken = (
+        409,
+        "StorageAccountAlreadyTaken",
+        "The storage account named {name} is already taken.",
+    )
+    outputs = {
+        **arm.ArmType.outputs,
+        "primaryEndpoints": kit.Property("object", "blob: the URL of its blobs."),
+    }
+
+    def validate(self, record: Record, inputs: kit.Plain, old: Record | None) -> None:
+        if not _ACCOUNT_NAME.fullmatch(record.name):
+            raise arm.ArmError(
+                400,
+                "AccountNameInvalid",
+                f"{record.name} is not a valid storage account name. "
+                "Storage account name must be between 3 and 24 characters in length "
+                "and use numbers and lower-case letters only.",
+            )
+        if old is not None and old.inputs["sku"] != inputs["sku"]:
+            # An update cannot change to Standard_ZRS or back. Azure's own words for
+            # this refusal are unknown.
+            raise arm.change_not_allowed("sku")
+
+    def allocate(self, record: Record, inputs: kit.Plain) -> kit.Plain:
+        address = addresses.take_public(self._store, self._home.address_block, record)
+        return {"address": address}
+
+    async def provision(
+        self,
+        record: Record,
+        inputs: kit.Plain,
+        old: Record | None,
+    ) -> None:
+        await self._driver.create_storage(record)
+
+    def describe(self, record: Record) -> kit.Plain:
+        url = f"https://{record.facts['address']}/{record.name}/"
+        return {"primaryEndpoints": {"blob": url}}
+
+
+class BlobContainer(arm.ArmType):
+    """A container for blobs."""
+
+    token = "azure-native:storage:BlobContainer"
+    path = StorageAccount.path + "/blobServices/default/containers/{containerName}"
+    inputs = {
+        "resourceGroupName": arm.GROUP,
+        "accountName": arm.string("The storage account's name.", required=True),
+        "containerName": arm.string("The name.", required=True),
+    }
+
+    def validate(self, record: Record, inputs: kit.Plain, old: Record | None) -> None:
+        self._require_account(record)
+
+    def _require_account(self, record: Record) -> Record:
+        return self.require(record.id.partition("/blobServices/")[0])
+
+    async def provision(
+        self,
+        record: Record,
+        inputs: kit.Plain,
+        old: Record | None,
+    ) -> None:
+        account = self._require_account(record)
+        await self._driver.create_blob_container(account, record.name)
+
+
+class UserAssignedIdentity(arm.ArmType):
+    """An identity.
+
+    Here every machine that has one gets tokens, which every storage account accepts.
+    """
+
+    token = "azure-native:managedidentity:UserAssignedIdentity"
+    path = (
+        arm.GROUP_PATH
+        + "/providers/Microsoft.ManagedIdentity/userAssignedIdentities/{resourceName}"
+    )
+    inputs = arm.tracked_resource("resourceName")
+    outputs = {
+        **arm.ArmType.outputs,
+        "principalId": arm.string("Whom roles are assigned to."),
+        "clientId": arm.string("By which programs choose it."),
+    }
+
+    def describe(self, record: Record) -> kit.Plain:
+        return {
+            "principalId": f"principal-{record.name}",
+            "clientId": f"client-{record.name}",
+        }
+
+
+class RoleAssignment(arm.ArmType):
+    """The assignment of a role, without effect here."""
+
+    token = "azure-native:authorization:RoleAssignment"
+    path = (
+        "{scope}/providers/Microsoft.Authorization/roleAssignments/{roleAssignmentName}"
+    )
+    inputs = {
+        "scope": arm.string(
+            "The id of the resource that the role is for.",
+            required=True,
+        ),
+        "roleAssignmentName": arm.string("A UUID.", required=True),
+        "principalId": arm.string("Who gets the role.", required=True),
+        "principalType": arm.string("ServicePrincipal."),
+        "roleDefinitionId": arm.string("The role's id.", required=True),
+    }
+
+    def validate(self, record: Record, inputs: kit.Plain, old: Record | None) -> None:
+        self.require(inputs["scope"])

@@ -1,1 +1,0 @@
-"""The commands that work on a deployed stack. Each is one file in `commands/`."""
