@@ -26,7 +26,8 @@ _PROVIDER = "pulumi:providers:swarm"
 _SWARM = "swarm:index:Swarm"
 _DISK = "swarm:index:AttachedDisk"
 _BALANCER = "azure-native:network:LoadBalancer"
-_NETWORK = "azure-swarm:components:ClusterNetwork"
+COMPONENT = "azure-swarm:components:"
+_NETWORK = f"{COMPONENT}ClusterNetwork"
 _INTERFACE = "azure-native:network:NetworkInterface"
 # In a URN, "$" separates the type of a resource from that of its parent.
 _OUR_MACHINES = (
@@ -145,6 +146,25 @@ def read_swarm(export: _Export | None) -> DesiredSwarm:
     )
 
 
+def index_forwarded(export: _Export | None) -> dict[tuple[str, int], str]:
+    """Return the address of our load balancer by protocol and port of its rules.
+
+    That of the registry's host does not count.
+    """
+    addresses = {
+        item["urn"]: reveal(item.get("outputs") or {}).get("address", "")
+        for item in list_ours(export, "Ingress")
+        if f"{COMPONENT}BlobRegistry$" not in item["urn"]
+    }
+    forwarded = {}
+    for item in list_entries(export):
+        if item["type"] == _BALANCER and item.get("parent") in addresses:
+            for rule in item["inputs"].get("loadBalancingRules") or []:
+                key = rule["protocol"].lower(), int(rule["backendPort"])
+                forwarded[key] = addresses[item["parent"]]
+    return forwarded
+
+
 def list_hosts(export: _Export | None) -> list[str]:
     """List all hosts by name, also those that have not joined the swarm yet."""
     resources = _list_inputs(export, _NODE) + _list_inputs(export, _READY)
@@ -164,7 +184,7 @@ def is_our_machine(urn: str) -> bool:
 def _list_our_machines(export: _Export | None) -> list[dict[str, Any]]:
     return [
         item
-        for item in _list_entries(export)
+        for item in list_entries(export)
         if item["type"] == catalogue.MACHINE and is_our_machine(item["urn"])
     ]
 
@@ -187,7 +207,7 @@ def list_resources(export: _Export | None) -> list[arm.Resource]:
             name=item["urn"].rpartition("::")[2],
             inputs=item.get("inputs") or {},
         )
-        for item in _list_entries(export)
+        for item in list_entries(export)
         if not item.get("delete")
     ]
 
@@ -239,7 +259,7 @@ def explain_absence(
             f"{up} takes over a running swarm."
         )
 
-    resources = list(_list_entries(export))
+    resources = list(list_entries(export))
     for operation in _deployment(export).get("pending_operations") or []:
         if operation["type"] == "creating":
             resources.append(operation["resource"])
@@ -318,7 +338,7 @@ def find_unlock_key(outputs: Mapping[str, Any], export: _Export | None) -> str:
     The export and the outputs must show secrets.
     """
     keys = []
-    for item in _list_entries(export):
+    for item in list_entries(export):
         if item["type"] == _SWARM and not item.get("delete"):
             swarm_outputs = reveal(item.get("outputs") or {})
             keys.append(swarm_outputs.get("unlockKey"))
@@ -359,7 +379,7 @@ def _list_connections(export: _Export | None) -> list[dict[str, Any]]:
 
 def has_protected(export: _Export | None) -> bool:
     """True if Pulumi refuses to delete some of the resources."""
-    return any(resource.get("protect") for resource in _list_entries(export))
+    return any(resource.get("protect") for resource in list_entries(export))
 
 
 def find_disk(export: _Export | None) -> dict[str, Any] | None:
@@ -377,7 +397,7 @@ def list_protected_machines(export: _Export | None) -> list[str]:
     protects it again if it still has the only copy of something. The protection of
     another machine, or of a whole component, is the user's own.
     """
-    resources = _list_entries(export)
+    resources = list_entries(export)
     storage_hosts = set()
     for swarm in _list_inputs(export, _SWARM):
         for host, node in swarm.get("nodes", {}).items():
@@ -401,7 +421,7 @@ def drop_back_references(export: _Export) -> dict[str, Any]:
     show them as deleted.
     """
     result = copy.deepcopy(dict(export))
-    for resource in _list_entries(result):
+    for resource in list_entries(result):
         type_ = catalogue.TYPES.get(resource["type"])
         if type_ is None:
             continue
@@ -427,7 +447,7 @@ def _drop(value: Any, path: list[str]) -> Any:
 
 def find_subscription(export: _Export) -> str | None:
     """Return the Azure subscription of the resources in a state."""
-    for resource in _list_entries(export):
+    for resource in list_entries(export):
         if match := _SUBSCRIPTION.match(resource.get("id") or ""):
             return match[1]
     return None
@@ -440,16 +460,22 @@ def _deployment(export: _Export | None) -> Mapping[str, Any]:
     return export.get("deployment") or {}
 
 
-def _list_entries(export: _Export | None) -> list[dict[str, Any]]:
+def list_entries(export: _Export | None) -> list[dict[str, Any]]:
     """List the resources as the state has them."""
     return _deployment(export).get("resources") or []
+
+
+def list_ours(export: _Export | None, *kinds: str) -> list[dict[str, Any]]:
+    """List our components of some kinds, such as Ingress."""
+    types = [f"{COMPONENT}{kind}" for kind in kinds]
+    return [item for item in list_entries(export) if item["type"] in types]
 
 
 def _list_inputs(export: _Export | None, kind: str) -> list[dict[str, Any]]:
     """List the inputs of the resources of one type, except those to be deleted."""
     return [
         item.get("inputs") or {}
-        for item in _list_entries(export)
+        for item in list_entries(export)
         if item["type"] == kind and not item.get("delete")
     ]
 
@@ -468,3 +494,14 @@ def reveal(value: Any) -> Any:
     if value.get(_KIND) == _SECRET and "plaintext" in value:
         return reveal(json.loads(value["plaintext"]))
     return {key: reveal(item) for key, item in value.items()}
+
+
+def conceal(value: Any) -> Any:
+    """Return a value with "[secret]" for each secret, as `pulumi stack output` has it."""
+    if isinstance(value, list):
+        return [conceal(item) for item in value]
+    if not isinstance(value, dict):
+        return value
+    if value.get(_KIND) == _SECRET:
+        return "[secret]"
+    return {key: conceal(item) for key, item in value.items()}

@@ -1,0 +1,226 @@
+"""The clusters in the state of any program that uses our components. Pure."""
+
+import collections
+from collections.abc import Iterator, Mapping
+from typing import Any
+
+from azure_swarm import hints, operate
+from azure_swarm.operate.stack import state
+
+_Export = Mapping[str, Any]
+_Resource = dict[str, Any]
+
+_ROOT = "pulumi:pulumi:Stack"
+# A program may have outputs with some of these names. Only `Cluster.export` has all.
+_EXPORTED = {"nodes", "registry", "ingress", "stacks", "images", "registryLogin"}
+_URLS = {80: "http://{}", 443: "https://{}"}
+
+
+def list_names(export: _Export | None) -> list[str]:
+    """List the clusters. A `Cluster` without a name is called `swarm`."""
+    return sorted(_index_swarms(export))
+
+
+def select(export: Any, name: str) -> Any:
+    """Return the state with only one cluster; an empty name means the only one.
+
+    Raise a `ToolError` if the name does not say which.
+    """
+    swarms = _index_swarms(export)
+    if not swarms or (len(swarms) == 1 and name in ("", *swarms)):
+        return export
+    if name not in swarms:
+        option = hints.current().option("CLUSTER")
+        found = f"'{name}'" if name else "none"
+        raise operate.ToolError(
+            f"{option} must name one of the stack's clusters, "
+            f"{', '.join(sorted(swarms))}; got {found}."
+        )
+
+    resources = state.list_entries(export)
+    parts = _index_parts(resources)
+    wanted = _list_in_group(resources, parts, swarms[name], name)
+    for other in swarms.values():
+        wanted -= _list_on_swarm(resources, parts, other)
+    wanted |= _list_on_swarm(resources, parts, swarms[name])
+
+    kept: list[_Resource] = []
+    needed = set()
+    # Go backwards: a resource comes after its parent and its provider.
+    for item in reversed(resources):
+        if parts[item["urn"]] in wanted or item["urn"] in needed:
+            needed |= {item.get("parent"), _get_provider(item)}
+            kept.insert(0, item)
+    narrowed = {**export, "deployment": {**export["deployment"], "resources": kept}}
+
+    exported = {node["name"] for node in _read_exported(narrowed).get("nodes", ())}
+    if exported.isdisjoint(state.list_hosts(narrowed)):
+        kept[:] = [
+            {**item, "outputs": {}} if item["type"] == _ROOT else item for item in kept
+        ]
+    return narrowed
+
+
+def read_outputs(export: _Export | None) -> dict[str, Any]:
+    """Return what `Cluster.export` has exported, or else what the resources tell of it.
+
+    They do not tell `images`, since only an `up` that succeeded may name these. With
+    several clusters, the names of applications begin with that of their cluster.
+    """
+    names = list_names(export)
+    if len(names) < 2:
+        return dict(state.conceal(_read_exported(export) or _describe(export)))
+
+    merged: dict[str, Any] = {}
+    for name in names:
+        outputs = read_outputs(select(export, name))
+        for key in outputs.keys() & {"nodes", "sites"}:
+            merged[key] = merged.get(key, []) + outputs[key]
+        for key in outputs.keys() & {"ingress", "stacks"}:
+            own = {f"{name}-{entry}": value for entry, value in outputs[key].items()}
+            merged[key] = merged.get(key, {}) | own
+    return merged
+
+
+def _index_swarms(export: _Export | None) -> dict[str, str]:
+    """Return the URNs of the `SwarmCluster`s by the name of their cluster."""
+    # A `Cluster` is no resource. Its name is at the beginning of those of its parts.
+    networks = {_get_name(item) for item in state.list_ours(export, "ClusterNetwork")}
+    swarms = {}
+    for swarm in state.list_ours(export, "SwarmCluster"):
+        name = _get_name(swarm)
+        stem = name.removesuffix("-swarm")
+        swarms[stem if f"{stem}-net" in networks else name] = swarm["urn"]
+    return swarms
+
+
+def _index_parts(resources: list[_Resource]) -> dict[str, str]:
+    """Return by URN the outermost component of ours that a resource is in, or itself."""
+    parts = {}
+    for item in resources:
+        urn, parent = item["urn"], item.get("parent", "")
+        is_inside = state.COMPONENT in parent.rpartition("::")[0]
+        parts[urn] = parts[parent] if is_inside else urn
+    return parts
+
+
+def _list_on_swarm(
+    resources: list[_Resource],
+    parts: Mapping[str, str],
+    swarm: str,
+) -> set[str]:
+    """List a swarm, the parts that use its provider, and its hosts."""
+    found = {swarm}
+    for item in resources:
+        if parts.get(_get_provider(item)) == swarm:
+            found.add(parts[item["urn"]])
+            if item["type"] == "swarm:index:HostReady":
+                found.update(parts[urn] for urn in item.get("dependencies") or ())
+    return found
+
+
+def _list_in_group(
+    resources: list[_Resource],
+    parts: Mapping[str, str],
+    swarm: str,
+    name: str,
+) -> set[str]:
+    """List the parts in the resource group of a swarm's network."""
+    # The provider has the network's keys. A failed `up` may have ended before it.
+    networks = {f"{name}-net", "net" if name == "swarm" else ""}
+    for item in resources:
+        if item["type"] == "pulumi:providers:swarm" and item.get("parent") == swarm:
+            needs = item.get("dependencies") or ()
+            networks = {parts[urn].rpartition("::")[2] for urn in needs}
+
+    groups = tuple(
+        f"{item['id']}/".lower()
+        for item in resources
+        if item["type"] == "azure-native:resources:ResourceGroup"
+        and parts[item["urn"]].rpartition("::")[2] in networks
+    )
+    return {
+        parts[item["urn"]]
+        for item in resources
+        if f"{item.get('id')}/".lower().startswith(groups)
+    }
+
+
+def _read_exported(export: _Export | None) -> dict[str, Any]:
+    for item in state.list_entries(export):
+        if item["type"] == _ROOT and set(item.get("outputs") or ()) >= _EXPORTED:
+            return dict(state.reveal(item["outputs"]))
+    return {}
+
+
+def _describe(export: _Export | None) -> dict[str, Any]:
+    """Return the outputs of a state with one cluster; empty until a host has joined."""
+    swarm = state.read_swarm(export)
+    if not swarm.nodes:
+        return {}
+
+    stacks: dict[str, dict[str, str]] = collections.defaultdict(dict)
+    for name, spec in swarm.services.items():
+        application, _, service = name.partition("_")
+        stacks[application][service] = spec["TaskTemplate"]["ContainerSpec"]["Image"]
+
+    registries = ("PrivateRegistry", "BlobRegistry", "ExistingRegistry")
+    return {
+        "nodes": list(_list_nodes(export)),
+        "registry": _find_output(export, registries, "server") or "",
+        "ingress": dict(_list_urls(export, swarm)),
+        "sites": _find_output(export, ("Sites",), "sites") or [],
+        "stacks": dict(stacks),
+    }
+
+
+def _list_nodes(export: _Export | None) -> Iterator[dict[str, str]]:
+    hosts = {}
+    for item in state.list_ours(export, "ContainerHost"):
+        facts = {**item["inputs"], **item.get("outputs", {})}
+        hosts[facts.get("hostName")] = facts
+
+    for item in state.list_entries(export):
+        if item["type"] == "swarm:index:SwarmNode" and not item.get("delete"):
+            node = {**item.get("outputs", {}), **item["inputs"]}
+            host = hosts.get(node["host"], {})
+            yield {
+                "name": node["host"],
+                "role": node["role"],
+                "privateIp": host.get("privateIp") or node.get("address", ""),
+                "zone": host.get("zone", ""),
+            }
+
+
+def _list_urls(
+    export: _Export | None,
+    swarm: state.DesiredSwarm,
+) -> Iterator[tuple[str, str]]:
+    """List what `Cluster.urls` has."""
+    addresses = state.index_forwarded(export)
+    for name, spec in swarm.services.items():
+        for port in (spec.get("EndpointSpec") or {}).get("Ports") or []:
+            protocol = port.get("Protocol", "tcp")
+            number = int(port.get("PublishedPort") or 0)
+            address = addresses.get((protocol, number))
+            if address and protocol == "udp":
+                yield f"{name}:{number}/udp", f"udp://{address}:{number}"
+            elif address:
+                template = _URLS.get(number, f"http://{{}}:{number}")
+                yield f"{name}:{number}", template.format(address)
+
+
+def _find_output(export: _Export | None, kinds: tuple[str, ...], key: str) -> Any:
+    """Return an output of the first component of these kinds; None if it lacks it."""
+    for item in state.list_ours(export, *kinds):
+        return state.reveal(item.get("outputs") or {}).get(key)
+    return None
+
+
+def _get_name(resource: _Resource) -> str:
+    return str(resource["urn"].rpartition("::")[2])
+
+
+def _get_provider(resource: _Resource) -> str:
+    """Return the URN of a resource's provider, which the state has with an id."""
+    return str(resource.get("provider", "").rpartition("::")[0])
