@@ -1,4 +1,7 @@
-"""What the commands do with a stack. Each command is a file in `cli/commands`."""
+"""What the commands do with a stack. Each command is a file in `cli/commands`.
+
+Open stacks.py first: every command gets a `Stack`.
+"""
 
 import asyncio
 from collections.abc import Coroutine

@@ -4,7 +4,7 @@ import dataclasses
 import os
 from collections.abc import Sequence
 
-from azure_swarm import operate
+from azure_swarm import hints, operate
 
 
 @dataclasses.dataclass(frozen=True)
@@ -31,9 +31,10 @@ def confirm(question: str) -> bool:
     try:
         answer = input(f"{question} [yes/no] ")
     except EOFError as error:
+        is_make = hints.current().program == hints.MAKE
+        consent = "PULUMI_SKIP_CONFIRMATIONS=true" if is_make else "--yes"
         raise operate.ToolError(
-            "This needs an answer: run it in a terminal, "
-            "or with PULUMI_SKIP_CONFIRMATIONS=true."
+            f"This needs an answer: run it in a terminal, or with {consent}."
         ) from error
     return answer.strip().lower() in ("y", "yes")
 

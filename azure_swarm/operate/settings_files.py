@@ -140,7 +140,9 @@ def read_all(stack: str, folder: pathlib.Path = ROOT) -> dict[str, Any]:
     return {**defaults, **read(stack, folder)}
 
 
-def replace(file: pathlib.Path, settings: Mapping[str, Any]) -> str:
+def replace(
+    file: pathlib.Path, settings: Mapping[str, Any], folder: pathlib.Path
+) -> str:
     """Return a stack's file with other values for some of this project's settings."""
     sections, config = _read_config(file, "the settings of a stack")
     others = {
@@ -182,9 +184,9 @@ def list_applications(stack: str, folder: pathlib.Path = ROOT) -> dict[str, str]
         return {}
 
 
-def find_subscription(stack: str) -> str | None:
+def find_subscription(stack: str, folder: pathlib.Path) -> str | None:
     """Return the subscription that azure-native would use for an empty stack."""
-    if configured := read(stack).get("azure-native:subscriptionId"):
+    if configured := read(stack, folder).get("azure-native:subscriptionId"):
         return str(configured)
     if variable := os.environ.get("ARM_SUBSCRIPTION_ID"):
         return variable

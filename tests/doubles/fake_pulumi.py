@@ -1,8 +1,53 @@
 """A stand-in for `pulumi_cli.Cli`: it answers from memory, and runs nothing."""
 
 import itertools
+import pathlib
 
+from azure_swarm.operate import clouds, projects, stacks
+from azure_swarm.operate.access import connections
 from azure_swarm.operate.stack import pulumi_cli
+
+PROJECT = projects.Project(pathlib.Path(__file__).resolve().parents[2])
+SANDBOX = clouds.Sandbox(PROJECT)
+AZURE = clouds.Azure(PROJECT)
+_ROOT = "pulumi:pulumi:Stack"
+_EMPTY_OUTPUTS = {
+    "nodes": [],
+    "registry": "",
+    "ingress": {},
+    "stacks": {},
+    "images": {},
+    "registryLogin": {},
+}
+
+
+def open_stack(pulumi, cloud=SANDBOX, connect=connections.connect, project=PROJECT):
+    """Return what a command gets. Any `pulumi_cli.Pulumi` may be behind it."""
+    return stacks.Stack(project, pulumi.stack, cloud, pulumi=pulumi, connect=connect)
+
+
+def add_outputs(export, outputs):
+    """Return a state whose root has these outputs, and the others of our program empty."""
+    deployment = (export or {}).get("deployment") or {}
+    resources = deployment.get("resources") or []
+    if not outputs or any(item["type"] == _ROOT for item in resources):
+        return export
+    root = {"urn": "urn:root", "type": _ROOT, "outputs": _EMPTY_OUTPUTS | outputs}
+    return {
+        **(export or {}),
+        "deployment": {**deployment, "resources": [*resources, root]},
+    }
+
+
+def _encrypt(value):
+    if isinstance(value, list):
+        return [_encrypt(item) for item in value]
+    if not isinstance(value, dict):
+        return value
+    encrypted = {key: _encrypt(item) for key, item in value.items()}
+    if encrypted.pop("plaintext", None):
+        encrypted["ciphertext"] = "v1:AAAA"
+    return encrypted
 
 
 class FakePulumi:
@@ -32,6 +77,16 @@ class FakePulumi:
         """What `run_with_report` reports."""
         self.commands = []
         """All commands so far, except those that only read."""
+        self.exports = []
+        """For each export so far, whether it showed secrets."""
+        self.others = []
+        """The other stacks of the project."""
+
+    def list_stacks(self):
+        return [pulumi.stack for pulumi in [self, *self.others]]
+
+    def open_other(self, stack):
+        return next(other for other in self.others if other.stack == stack)
 
     def run(self, *arguments):
         self.commands.append(" ".join(arguments))
@@ -48,7 +103,10 @@ class FakePulumi:
             size = int(options["--page-size"])
             page = int(options.get("--page", "1"))
             return self.history[size * (page - 1) : size * page]
-        return {"export": self.export, "output": self.outputs}[arguments[1]]
+        assert arguments[:2] == ("stack", "export")
+        self.exports.append("--show-secrets" in arguments)
+        export = add_outputs(self.export, self.outputs)
+        return export if self.exports[-1] else _encrypt(export)
 
     def read_plan(self):
         raise NotImplementedError

@@ -25,12 +25,12 @@ from pulumi.runtime.proto import language_pb2, language_pb2_grpc, provider_pb2_g
 
 from azure_swarm import ssh
 from azure_swarm.components.swarm import compose_stack, swarm_cluster
-from azure_swarm.operate.cloud import Cloud
 from azure_swarm.operate.deployment import repairs
 from azure_swarm.operate.stack import pulumi_cli
 from azure_swarm.providers.swarm import plugin
 from azure_swarm.providers.swarm.transport import ssh_hosts
 from tests.doubles import memory_swarm, provider_process, virtual_time
+from tests.doubles.fake_pulumi import open_stack
 from tests.edits import checks, plans
 from tests.sandbox import pulumi_project
 
@@ -162,12 +162,7 @@ class MemoryProject:
         pulumi_cli.remove_stale_locks(
             self.folder / "state/.pulumi/locks/organization/test/test"
         )
-        assert (
-            repairs.resolve_interruption(
-                self, Cloud.SANDBOX, self.read("stack", "export")
-            )
-            == 0
-        )
+        assert repairs.resolve_interruption(open_stack(self)) == 0
 
     def list_objects(self) -> dict[checks.Name, Any]:
         """Return the swarm's objects and nodes."""

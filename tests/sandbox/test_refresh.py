@@ -1,8 +1,8 @@
 """A refresh finds what Azure added since, and the next preview shows no change."""
 
 from azure_swarm.cli.commands import refresh
-from azure_swarm.operate.cloud import Cloud
 from azure_swarm.operate.stack import pulumi_cli
+from tests.doubles.fake_pulumi import open_stack
 from tests.sandbox import pulumi_project
 
 
@@ -19,7 +19,7 @@ def test_the_first_preview_after_a_refresh_is_clean(tmp_path, monkeypatch):
     # The command sets it for this process, and so for later tests.
     monkeypatch.setenv("AZURE_SWARM_FORCE", "")
 
-    assert refresh.run(pulumi_cli.Cli("test"), Cloud.SANDBOX, force=True) == 0
+    assert refresh.run(open_stack(pulumi_cli.Cli("test")), force=True) == 0
 
     project.preview("--expect-no-changes")
     assert (

@@ -9,10 +9,10 @@ import pytest
 
 from azure_swarm import operate
 from azure_swarm.cli.commands import up
-from azure_swarm.operate.cloud import Cloud
 from azure_swarm.operate.deployment import repairs
 from azure_swarm.operate.stack import pulumi_cli, takeover
 from azure_swarm.sandbox import store
+from tests.doubles.fake_pulumi import open_stack
 from tests.sandbox import pulumi_project
 
 
@@ -30,7 +30,7 @@ def project(tmp_path, monkeypatch):
 
 def make_up():
     """Do what `make up` does after its checks."""
-    return up._update(pulumi_cli.Cli("test"), Cloud.SANDBOX)
+    return up._update(open_stack(pulumi_cli.Cli("test")))
 
 
 def list_ids(project):
@@ -47,10 +47,7 @@ def read_azure(project):
 
 def resolve_interruption():
     """Do what `make up` does before its update."""
-    pulumi = pulumi_cli.Cli("test")
-    return repairs.resolve_interruption(
-        pulumi, Cloud.SANDBOX, pulumi.read("stack", "export")
-    )
+    return repairs.resolve_interruption(open_stack(pulumi_cli.Cli("test")))
 
 
 def kill_creation(project, kind):

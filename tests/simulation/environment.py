@@ -15,13 +15,14 @@ from unittest import mock
 
 from azure_swarm import operate
 from azure_swarm.cli.commands import down, refresh, up, wake
-from azure_swarm.operate.cloud import Cloud
+from azure_swarm.operate import clouds
 from azure_swarm.operate.deployment import repairs, runs
 from azure_swarm.operate.health import deployed
 from azure_swarm.operate.hosts import power
 from azure_swarm.providers import kit
 from azure_swarm.providers.swarm.transport import ssh_hosts
 from tests.doubles import virtual_time
+from tests.doubles.fake_pulumi import open_stack
 from tests.simulation import model, program, world
 
 _TRACED = {
@@ -107,7 +108,7 @@ class Environment:
                         if self.kill_at
                         else contextlib.nullcontext()
                     ):
-                        code = command(self.pulumi, Cloud.SANDBOX)
+                        code = command(open_stack(self.pulumi))
                 except (operate.ToolError, kit.KitError) as error:
                     print(error)
                     code = 1
@@ -131,7 +132,9 @@ def _replace_outside(pulumi: model.Model) -> Iterator[None]:
     variables = {"HOME": "/nonexistent", "PATH": os.environ["PATH"], **pulumi.variables}
     with (
         mock.patch.object(ssh_hosts, "SshHosts", return_value=machines),
-        mock.patch.object(power, "choose_switch", return_value=world.Switch(machines)),
+        mock.patch.object(
+            clouds.Sandbox, "make_switch", return_value=world.Switch(machines)
+        ),
         mock.patch.object(operate, "run", virtual_time.run),
         mock.patch.dict(os.environ, variables, clear=True),
     ):

@@ -94,8 +94,6 @@ class Model:
 
     def read(self, *command: str) -> Any:
         """See `pulumi_cli.Pulumi`."""
-        if command[:2] == ("stack", "output"):
-            return {"nodes": []} if self.resources else {}
         deployment = {"resources": self.resources, "pending_operations": self.pending}
         return copy.deepcopy({"version": 3, "deployment": deployment})
 

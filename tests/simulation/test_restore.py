@@ -6,13 +6,14 @@ import contextlib
 import pytest
 
 from azure_swarm.cli.commands import restore
-from azure_swarm.operate.cloud import Cloud
+from azure_swarm.operate.stack import state
 from azure_swarm.providers import kit
 from azure_swarm.providers.swarm.transport import resource_manager
 from azure_swarm.providers.swarm.volumes import snapshots
 from azure_swarm.providers.swarm.volumes.managed_disk import ManagedDisk
 from azure_swarm.sandbox import topology
 from tests.doubles import memory_volumes, virtual_time
+from tests.doubles.fake_pulumi import SANDBOX, open_stack
 from tests.simulation.data import world
 from tests.simulation.test_data_stories import Story
 
@@ -45,15 +46,17 @@ class Restores(Story):
             return work(self.world)
 
         pulumi = self.stage.pulumi
-        return await restore.run(pulumi, Cloud.SANDBOX, "shop_data", source, connect)
+        return await restore.run(
+            open_stack(pulumi, connect=connect), "shop_data", source
+        )
 
 
 @pytest.fixture
 def story(monkeypatch):
     story = Restores()
     azure = contextlib.nullcontext(resource_manager.ResourceManager())
-    monkeypatch.setattr(restore.azure_requests, "open_manager", lambda _cloud: azure)
-    monkeypatch.setattr(restore.state, "make_access", lambda *_arguments: None)
+    monkeypatch.setattr(SANDBOX, "open_manager", lambda: azure)
+    monkeypatch.setattr(state, "make_access", lambda *_arguments: None)
     story.volumes.read_backup = story.read_backup
     with world.answer_provider(story.world):
         virtual_time.run(story.take_snapshots())

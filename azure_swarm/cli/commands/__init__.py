@@ -4,7 +4,7 @@ The Makefile and the command line find the files by themselves. Each file has:
 
 - a docstring, whose first line is the help and names the command's variables;
 - `COMMAND`, which declares the options and what must happen first;
-- `run(pulumi, cloud, ...)`, which gets each option by name and returns the exit code.
+- `run(stack, ...)`, which gets each option by name and returns the exit code.
 
 In make, each option is the variable of the same name: `--host` is HOST.
 """

@@ -2,28 +2,16 @@
 
 from azure_swarm.cli.commands import JSON, Command
 from azure_swarm.operate import audit
-from azure_swarm.operate.access import connections
-from azure_swarm.operate.cloud import Cloud
-from azure_swarm.operate.stack import pulumi_cli, recorded_swarm
-from azure_swarm.providers.swarm.transport.hosts import Hosts
+from azure_swarm.operate.stacks import Stack
 
 COMMAND = Command(options=[JSON])
 
 
-def run(
-    pulumi: pulumi_cli.Pulumi,
-    cloud: Cloud,
-    as_json: bool = False,
-    connect: connections.Connect = connections.connect,
-) -> int:
+def run(stack: Stack, as_json: bool = False) -> int:
     """Show which rules fail and why. Return 1 if one fails that is not accepted."""
-    swarm = recorded_swarm.read(pulumi)
-
-    async def collect(hosts: Hosts) -> list[audit.Host]:
-        return await audit.collect(hosts, swarm.desired.nodes)
-
-    hosts: list[audit.Host] = connect(swarm.access, collect)
-    accepted = audit.read_accepted(cloud)
+    swarm = stack.require_swarm()
+    hosts = stack.connect(lambda reached: audit.collect(reached, swarm.nodes))
+    accepted = audit.read_accepted(stack.cloud.name)
     rows = audit.examine(hosts, accepted)
     outdated = audit.list_outdated(rows, accepted)
 

@@ -2,18 +2,17 @@
 
 from azure_swarm import operate
 from azure_swarm.cli.commands import JSON, Command
-from azure_swarm.operate import settings_files
-from azure_swarm.operate.azure import azure_requests, backups
-from azure_swarm.operate.cloud import Cloud
-from azure_swarm.operate.stack import pulumi_cli, state
+from azure_swarm.operate.azure import backups
+from azure_swarm.operate.stack import state
+from azure_swarm.operate.stacks import Stack
 from azure_swarm.providers.swarm.volumes import snapshots
 
 COMMAND = Command(options=[JSON])
 
 
-def run(pulumi: pulumi_cli.Pulumi, cloud: Cloud, as_json: bool) -> int:
+def run(stack: Stack, as_json: bool) -> int:
     """List the snapshots, the newest first. This also works if the stack is lost."""
-    place = state.find_disk(pulumi.read("stack", "export"))
+    place = state.find_disk(stack.public.export)
     if place:
         group_id = snapshots.get_group(place["diskId"])
     else:
@@ -21,21 +20,21 @@ def run(pulumi: pulumi_cli.Pulumi, cloud: Cloud, as_json: bool) -> int:
         # every command would wait for Pulumi's SDK.
         from azure_swarm.components.azure import names
 
-        subscription = azure_requests.find_subscription(pulumi.stack, cloud)
+        subscription = stack.cloud.find_subscription(stack.name)
         if subscription is None:
             raise operate.ToolError(
-                f"Stack {pulumi.stack} has no disk, and its subscription is unknown: "
+                f"Stack {stack.name} has no disk, and its subscription is unknown: "
                 "run 'az login'."
             )
-        group = names.derive_group_name(settings_files.PROJECT, pulumi.stack, "net")
+        group = names.derive_group_name(stack.project.name, stack.name, "net")
         group_id = f"/subscriptions/{subscription}/resourceGroups/{group}"
 
     async def list_backups() -> list[snapshots.Snapshot]:
-        async with azure_requests.open_manager(cloud) as azure:
+        async with stack.cloud.open_manager() as azure:
             return await backups.list_all(azure, group_id)
 
     found = operate.run(list_backups())
-    backups.show(found, as_json)
+    backups.show(stack, found, as_json)
     if found and place is None and not as_json:
         print(
             "\nA new environment begins with the newest one if it has this setting:\n"

@@ -7,15 +7,15 @@ digest (docs/adr/images.md).
 import collections
 import datetime
 import re
-from collections.abc import Iterable, Sequence
+from collections.abc import Sequence
 
 from azure_swarm import operate
 from azure_swarm.cli.commands import Command, Option
 from azure_swarm.operate import messages, terminal
-from azure_swarm.operate.access import connections, forwarding
-from azure_swarm.operate.cloud import Cloud
+from azure_swarm.operate.access import forwarding
 from azure_swarm.operate.registry import entries, repositories, retention, uses
-from azure_swarm.operate.stack import pulumi_cli, state
+from azure_swarm.operate.stack import state
+from azure_swarm.operate.stacks import Stack
 from azure_swarm.providers.swarm.transport import image_registry
 
 COMMAND = Command(
@@ -27,46 +27,42 @@ _EXISTING = "azure-swarm:components:ExistingRegistry"
 _SHORT = len("sha256:") + 12
 
 
-def run(
-    pulumi: pulumi_cli.Pulumi,
-    cloud: Cloud,
-    days: str,
-    stacks: Iterable[pulumi_cli.Pulumi] | None = None,
-    now: datetime.datetime | None = None,
-    connect: connections.Connect = connections.connect,
-) -> int:
+def run(stack: Stack, days: str, now: datetime.datetime | None = None) -> int:
     """Show the old images that none of the project's stacks needs, and delete them."""
-    if stacks is None:
-        stacks = [pulumi_cli.Cli(stack) for stack in pulumi_cli.list_stacks()]
     if now is None:
         now = datetime.datetime.now(datetime.UTC)
     if not re.fullmatch("[1-9][0-9]{0,3}", days):
-        raise operate.ToolError(f"DAYS must be a number from 1 to 9999; got '{days}'.")
+        option = stack.hints.option("DAYS")
+        raise operate.ToolError(
+            f"{option} must be a number from 1 to 9999; got '{days}'."
+        )
     limit = now - datetime.timedelta(days=int(days))
 
-    export = pulumi.read("stack", "export", "--show-secrets")
+    export = stack.export
     login = state.find_push_login(export or {})
     if login is None:
-        raise operate.ToolError(state.explain_absence(pulumi.stack, None, export))
+        raise operate.ToolError(stack.explain_absence())
     server = login["serveraddress"]
     if any(resource.token == _EXISTING for resource in state.list_resources(export)):
         raise operate.ToolError(
-            f"Stack {pulumi.stack} did not create the registry {server}, "
+            f"Stack {stack.name} did not create the registry {server}, "
             "so it deletes nothing there."
         )
 
     used = uses.Uses()
-    for stack in stacks:
+    for name in stack.pulumi.list_stacks():
+        other = stack if name == stack.name else stack.open_other(name)
+        if other is stack or uses.may_pull(other.public.whole_export, server):
+            for cluster in other.list_clusters():
+                used.add(uses.list_running(cluster))
+        else:
+            other = other.public
         # Search the whole state: after a failed update, a service may run the image that
         # is in its outputs.
-        recorded = stack.read("stack", "export")
-        if stack.stack == pulumi.stack or uses.may_pull(recorded, server):
-            recorded = stack.read("stack", "export", "--show-secrets")
-            used.add(uses.list_running(stack.stack, recorded, connect))
-        used.add(recorded)
-        used.add(uses.list_settings(stack, limit))
+        used.add(other.whole_export)
+        used.add(uses.list_settings(other, limit))
 
-    with forwarding.forward_ports(export, connect):
+    with forwarding.forward_ports(stack):
         catalogue = image_registry.Repository(server, "its images", login)
         by_name = {}
         found = []
@@ -87,7 +83,7 @@ def run(
 
         doomed = [deletion.entry for deletion in plan.deletions]
         counted = _count_kinds(doomed)
-        if cloud is Cloud.AZURE and not messages.confirm(f"Delete {counted}?"):
+        if not stack.cloud.confirm(f"Delete {counted}?"):
             return 1
         repositories.delete_entries(by_name, doomed)
         print(f"Deleted {counted}.")

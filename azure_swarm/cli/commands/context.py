@@ -3,18 +3,17 @@
 from azure_swarm import operate
 from azure_swarm.cli.commands import Command
 from azure_swarm.operate.access import docker_contexts, openssh
-from azure_swarm.operate.cloud import Cloud
-from azure_swarm.operate.stack import pulumi_cli
+from azure_swarm.operate.stacks import Stack
 
 COMMAND = Command()
 
 
-def run(pulumi: pulumi_cli.Pulumi, cloud: Cloud) -> int:
+def run(stack: Stack) -> int:
     """Create a context whose engine is the first manager.
 
     It is not selected: every `docker build` and `docker compose down` would work there.
     """
-    environment = openssh.read(pulumi)
+    environment = openssh.read(stack)
     domain = environment.domain
     engine = docker_contexts.find_engine(domain)
     if engine and not engine.endswith(f".{domain}"):

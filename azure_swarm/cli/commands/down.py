@@ -1,37 +1,46 @@
 """Destroy the stack."""
 
+from azure_swarm import operate
 from azure_swarm.cli.commands import Command, context_rm
 from azure_swarm.operate.access import openssh
-from azure_swarm.operate.cloud import Cloud
 from azure_swarm.operate.deployment import repairs, runs
-from azure_swarm.operate.stack import pulumi_cli, state
+from azure_swarm.operate.stack import state
+from azure_swarm.operate.stacks import Stack
 
 COMMAND = Command(announces_stack=True, needs_full_setup=True)
 
 
-def run(pulumi: pulumi_cli.Pulumi, cloud: Cloud) -> int:
+def run(stack: Stack) -> int:
     """Destroy the resources, and in the sandbox the stack itself. Its settings stay."""
-    if code := runs.select_stack(pulumi, cloud):
+    if stack.cluster:
+        raise operate.ToolError(
+            f"'down' destroys all clusters, so it takes no {stack.hints.option('CLUSTER')}: "
+            f"to destroy {stack.cluster} alone, remove it from the program."
+        )
+    if code := runs.select_stack(stack):
         return code
-    export = pulumi.read("stack", "export", "--show-secrets")
-    if code := repairs.resolve_interruption(pulumi, cloud, export):
+    if code := repairs.resolve_interruption(stack):
         return code
 
-    options = runs.choose_unattended_options(pulumi) if cloud is Cloud.SANDBOX else []
     # The names that `ssh` knows may belong to another stack of the same name. Find out
     # now: once this one is destroyed, nothing tells the two apart.
-    domain = openssh.name_domain(pulumi.stack)
-    keep_names = openssh.leads_elsewhere(domain, state.find_access(export or {}))
+    ours = set()
+    for cluster in stack.list_clusters():
+        access = state.find_access(cluster.export or {})
+        for domain in openssh.list_installed(stack):
+            if not openssh.leads_elsewhere(domain, access):
+                ours.add(domain)
 
-    if code := pulumi.run("destroy", *options):
+    options = [] if stack.cloud.is_real else runs.choose_unattended_options(stack)
+    if code := stack.run("destroy", *options):
         return code
-    if cloud is Cloud.SANDBOX:
+    if not stack.cloud.is_real:
         # Without --preserve-config, Pulumi would delete the stack's settings file,
         # which belongs to the repository.
-        code = pulumi.run("stack", "rm", "--yes", "--preserve-config")
+        code = stack.run("stack", "rm", "--yes", "--preserve-config")
         if code != 0:
             return code
 
-    if keep_names:
-        return 0
-    return context_rm.run(pulumi, cloud)
+    for domain in ours:
+        context_rm.remove(domain)
+    return 0

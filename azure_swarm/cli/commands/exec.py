@@ -4,9 +4,8 @@ import re
 import shlex
 
 from azure_swarm.cli.commands import Command, Option
-from azure_swarm.operate.access import connections, openssh, tasks
-from azure_swarm.operate.cloud import Cloud
-from azure_swarm.operate.stack import pulumi_cli
+from azure_swarm.operate.access import openssh, tasks
+from azure_swarm.operate.stacks import Stack
 
 COMMAND = Command(
     options=[
@@ -24,16 +23,10 @@ _BUILTINS = (
 _NEEDS_SHELL = re.compile(rf"[;&|<>()$`*?\[{{~#\n]|^\s*(\w+=|({_BUILTINS})(\s|$))")
 
 
-def run(
-    pulumi: pulumi_cli.Pulumi,
-    cloud: Cloud,
-    service: str,
-    cmd: str,
-    connect: connections.Connect = connections.connect,
-) -> int:
+def run(stack: Stack, service: str, cmd: str) -> int:
     """Run `docker exec` on the host of one of the service's running tasks."""
-    environment = openssh.read(pulumi)
-    host, container = tasks.find_container(environment, service, connect)
+    environment = openssh.read(stack)
+    host, container = tasks.find_container(stack, service)
 
     tty = "--tty " if openssh.has_terminal() else ""
     if _NEEDS_SHELL.search(cmd):

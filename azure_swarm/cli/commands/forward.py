@@ -7,9 +7,8 @@ import re
 
 from azure_swarm import operate
 from azure_swarm.cli.commands import Command, Option
-from azure_swarm.operate.access import connections, openssh, tasks
-from azure_swarm.operate.cloud import Cloud
-from azure_swarm.operate.stack import pulumi_cli
+from azure_swarm.operate.access import openssh, tasks
+from azure_swarm.operate.stacks import Stack
 
 COMMAND = Command(
     options=[
@@ -24,18 +23,13 @@ COMMAND = Command(
 _LAST_PORT = 65535
 
 
-def run(
-    pulumi: pulumi_cli.Pulumi,
-    cloud: Cloud,
-    service: str,
-    port: str,
-    connect: connections.Connect = connections.connect,
-) -> int:
+def run(stack: Stack, service: str, port: str) -> int:
     """Forward the port to one of the service's running tasks."""
+    option = stack.hints.option("PORT")
     match = re.fullmatch(r"(?:(\d+):)?(\d+)", port)
     if match is None:
         raise operate.ToolError(
-            "PORT must be a port of the container, such as 6379, or 8080:80; "
+            f"{option} must be a port of the container, such as 6379, or 8080:80; "
             f"got '{port}'."
         )
     container_port = match[2]
@@ -43,8 +37,10 @@ def run(
     if not all(
         0 < int(number) <= _LAST_PORT for number in (local_port, container_port)
     ):
-        raise operate.ToolError(f"PORT must be from 1 to {_LAST_PORT}; got '{port}'.")
+        raise operate.ToolError(
+            f"{option} must be from 1 to {_LAST_PORT}; got '{port}'."
+        )
 
-    environment = openssh.read(pulumi)
-    host, container = tasks.find_container(environment, service, connect)
+    environment = openssh.read(stack)
+    host, container = tasks.find_container(stack, service)
     return openssh.forward(environment, host, container, (local_port, container_port))

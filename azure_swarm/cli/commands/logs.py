@@ -9,9 +9,8 @@ from collections.abc import Callable
 from azure_swarm import operate
 from azure_swarm.cli.commands import JSON, Command, Option, Switch
 from azure_swarm.operate import terminal
-from azure_swarm.operate.access import connections, openssh, tasks
-from azure_swarm.operate.cloud import Cloud
-from azure_swarm.operate.stack import pulumi_cli
+from azure_swarm.operate.access import openssh, tasks
+from azure_swarm.operate.stacks import Stack
 
 COMMAND = Command(
     options=[
@@ -29,23 +28,16 @@ _SHOWN_ID = 12
 _SINCE = re.compile(r"([\d.]+([nuµm]?s|m|h))+|[\d.]+|\d{4}-\d\d-\d\d.*")
 
 
-def run(
-    pulumi: pulumi_cli.Pulumi,
-    cloud: Cloud,
-    service: str,
-    since: str,
-    follow: bool,
-    as_json: bool,
-    connect: connections.Connect = connections.connect,
-) -> int:
+def run(stack: Stack, service: str, since: str, follow: bool, as_json: bool) -> int:
     """Print what all tasks have written, by time; or follow what they write."""
     if since and not _SINCE.fullmatch(since):
+        option = stack.hints.option("SINCE")
         raise operate.ToolError(
-            "SINCE must be an age such as 10m or 48h, or a time such as "
+            f"{option} must be an age such as 10m or 48h, or a time such as "
             f"2026-12-23T10:00:00Z; got '{since}'."
         )
-    environment = openssh.read(pulumi)
-    location = tasks.locate(environment, service, connect)
+    environment = openssh.read(stack)
+    location = tasks.locate(stack, service)
 
     words = ["docker", "service", "logs", "--timestamps"]
     if since:

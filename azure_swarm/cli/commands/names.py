@@ -2,15 +2,15 @@
 
 from azure_swarm.boot import host_names
 from azure_swarm.cli.commands import Command
-from azure_swarm.operate.cloud import Cloud
-from azure_swarm.operate.stack import pulumi_cli, state
+from azure_swarm.operate.stack import state
+from azure_swarm.operate.stacks import Stack
 
 COMMAND = Command(is_internal=True)
 
 
-def run(pulumi: pulumi_cli.Pulumi, cloud: Cloud) -> int:
-    """Print the names in the state, for tools/completion.bash."""
-    export = pulumi.read("stack", "export")
+def run(stack: Stack) -> int:
+    """Print the names in the state, of all clusters unless one is named."""
+    export = stack.public.export if stack.cluster else stack.public.whole_export
     # While a host is being replaced, the state has two generations of it.
     hosts = [host_names.strip_generation(host) for host in state.list_hosts(export)]
 

@@ -1,9 +1,8 @@
 """Show what `up` would change."""
 
 from azure_swarm.cli.commands import Command
-from azure_swarm.operate.cloud import Cloud
 from azure_swarm.operate.deployment import runs
-from azure_swarm.operate.stack import pulumi_cli
+from azure_swarm.operate.stacks import Stack
 
 COMMAND = Command(
     announces_stack=True,
@@ -12,8 +11,8 @@ COMMAND = Command(
 )
 
 
-def run(pulumi: pulumi_cli.Pulumi, cloud: Cloud) -> int:
+def run(stack: Stack) -> int:
     """Run `pulumi preview`. What an interrupted run has left stays as it is."""
-    if code := runs.select_stack(pulumi, cloud):
+    if code := runs.select_stack(stack):
         return code
-    return pulumi.run("preview")
+    return stack.run("preview")

@@ -8,10 +8,9 @@ from typing import Any
 
 from azure_swarm import operate
 from azure_swarm.cli.commands import JSON, Command, Option, up
-from azure_swarm.operate import messages, settings_files, terminal
-from azure_swarm.operate.cloud import Cloud
+from azure_swarm.operate import settings_files, terminal
 from azure_swarm.operate.deployment import promotion, runs
-from azure_swarm.operate.stack import pulumi_cli, state
+from azure_swarm.operate.stacks import Stack
 
 # The Makefile passes TO as the stack.
 COMMAND = Command(
@@ -20,7 +19,6 @@ COMMAND = Command(
             "--from",
             "the stack whose images to run",
             parameter="source",
-            convert=pulumi_cli.Cli,
         ),
         JSON,
     ],
@@ -31,45 +29,36 @@ COMMAND = Command(
 )
 
 
-def run(
-    pulumi: pulumi_cli.Pulumi,
-    cloud: Cloud,
-    source: pulumi_cli.Pulumi,
-    as_json: bool,
-) -> int:
+def run(stack: Stack, source: str, as_json: bool) -> int:
     """Plan to run the images of the source, and apply that plan."""
-    configured = promotion.read_settings(pulumi.stack)[promotion.FROM]
-    if configured not in ("", source.stack) or source.stack == pulumi.stack:
-        expected = configured or f"another stack than {pulumi.stack}"
+    configured = stack.settings[promotion.FROM]
+    if configured not in ("", source) or source == stack.name:
+        expected = configured or f"another stack than {stack.name}"
         raise operate.ToolError(
-            f"Pulumi.{pulumi.stack}.yaml: images come from {expected}; "
-            f"got FROM={source.stack}."
+            f"Pulumi.{stack.name}.yaml: images come from {expected}; "
+            f"got {stack.hints.option('FROM', source)}."
         )
 
-    outputs = source.read("stack", "output", "--json")
-    export = source.read("stack", "export")
-    if not outputs:
-        raise operate.ToolError(state.explain_absence(source.stack, outputs, export))
-
-    digests = _list_running(outputs)
-    built = promotion.list_built(pulumi.stack)
+    other = stack.open_other(source).public
+    digests = _list_running(other.require_outputs())
+    built = promotion.list_built(stack)
     missing = [service for service in built if service not in digests]
     if missing:
         raise operate.ToolError(
-            f"Stack {source.stack} runs no image of {', '.join(missing)}: "
-            f"'make up STACK={source.stack}' comes first."
+            f"Stack {source} runs no image of {', '.join(missing)}: "
+            f"'{other.hints.make('up')}' comes first."
         )
 
     remark = ""
-    last_update = next(promotion.read_updates(source), None)
+    last_update = next(promotion.read_updates(other), None)
     if last_update and last_update["result"] == "failed":
         remark = (
-            f"The last 'up' of stack {source.stack} failed, "
+            f"The last 'up' of stack {source} failed, "
             "so these are the images of the one before"
         )
 
     modified = {}
-    for resource in export["deployment"].get("resources") or []:
+    for resource in other.export["deployment"].get("resources") or []:
         name = resource["urn"].rpartition("::")[2]
         modified[name] = resource.get("modified", "")
     # An image came to the source's registry when it was pushed or copied there.
@@ -82,48 +71,44 @@ def run(
     plan = promotion.Plan(
         digests={service: digests[service] for service in built},
         times=times,
-        settings={promotion.FROM: source.stack},
+        settings={promotion.FROM: source},
         remark=remark,
     )
-    return apply(pulumi, cloud, plan, as_json)
+    return apply(stack, plan, as_json)
 
 
-def apply(
-    pulumi: pulumi_cli.Pulumi,
-    cloud: Cloud,
-    plan: promotion.Plan,
-    as_json: bool,
-) -> int:
+def apply(stack: Stack, plan: promotion.Plan, as_json: bool) -> int:
     """Show a plan and deploy it. As JSON, only show it."""
-    running = _list_running(pulumi.read("stack", "output", "--json") or {})
-    recorded = promotion.read_recorded(pulumi.stack)
+    running = _list_running(stack.public.outputs)
+    recorded = promotion.read_recorded(stack)
     if running == recorded == plan.digests and not as_json:
-        print(f"Stack {pulumi.stack} runs these images already.")
+        print(f"Stack {stack.name} runs these images already.")
         return 0
-    if code := runs.select_stack(pulumi, cloud):
+    if code := runs.select_stack(stack):
         return code
 
     # Preview with a copy of the settings: the stack's own file changes only once
     # somebody has agreed.
     with tempfile.TemporaryDirectory() as folder:
-        file = promotion.find_settings_file(pulumi.stack, cloud)
+        file = stack.cloud.find_settings_file(stack.name)
         changes = {**plan.settings, promotion.DIGESTS: dict(plan.digests)}
         copy = pathlib.Path(folder, file.name)
-        copy.write_text(settings_files.replace(file, changes), encoding="utf-8")
+        text = settings_files.replace(file, changes, stack.project.folder)
+        copy.write_text(text, encoding="utf-8")
 
         if as_json:
-            preview = pulumi.read("preview", "--json", "--config-file", str(copy))
+            preview = stack.pulumi.read("preview", "--json", "--config-file", str(copy))
             print(json.dumps(plan.make_report(running, preview["steps"]), indent=2))
             return 0
         terminal.show(plan.make_table(running))
-        if code := pulumi.run("preview", "--config-file", str(copy)):
+        if code := stack.run("preview", "--config-file", str(copy)):
             return code
 
-    if cloud is Cloud.AZURE and not messages.confirm(f"Change stack {pulumi.stack}?"):
+    if not stack.cloud.confirm(f"Change stack {stack.name}?"):
         return 1
-    if code := promotion.write_settings(pulumi, plan):
+    if code := promotion.write_settings(stack, plan):
         return code
-    return up.run(pulumi, cloud, ask=False)
+    return up.run(stack, ask=False)
 
 
 def _list_running(outputs: Mapping[str, Any]) -> dict[str, str]:

@@ -4,10 +4,9 @@ from collections.abc import Sequence
 
 from azure_swarm.cli.commands import Command, Option
 from azure_swarm.operate import terminal
-from azure_swarm.operate.access import connections
-from azure_swarm.operate.cloud import Cloud
 from azure_swarm.operate.hosts import restarts
-from azure_swarm.operate.stack import pulumi_cli, recorded_swarm, state
+from azure_swarm.operate.stack import state
+from azure_swarm.operate.stacks import Stack
 from azure_swarm.providers.swarm.transport.hosts import Hosts
 
 COMMAND = Command(
@@ -16,21 +15,16 @@ COMMAND = Command(
 )
 
 
-def run(
-    pulumi: pulumi_cli.Pulumi,
-    cloud: Cloud,
-    host: str = "",
-    connect: connections.Connect = connections.connect,
-) -> int:
+def run(stack: Stack, host: str = "") -> int:
     """Restart the named host, or all hosts that need it."""
-    swarm = recorded_swarm.read(pulumi)
-    only = state.require_host(host, swarm.desired.nodes) if host else ""
+    swarm = stack.require_swarm()
+    only = state.require_host(host, swarm.nodes) if host else ""
 
     async def restart(hosts: Hosts) -> Sequence[str]:
-        return await restarts.restart_hosts(hosts, swarm.desired, only, terminal.show)
+        return await restarts.restart_hosts(hosts, swarm, only, terminal.show)
 
     try:
-        restarted: Sequence[str] = connect(swarm.access, restart)
+        restarted = stack.connect(restart)
     except KeyboardInterrupt:
         terminal.log("Interrupted: the same command continues from here.")
         return 130

@@ -2,11 +2,10 @@
 
 from azure_swarm.cli.commands import Command, Option
 from azure_swarm.engine_api import ApiObject, automation
-from azure_swarm.operate import messages, terminal
-from azure_swarm.operate.access import connections, tasks
-from azure_swarm.operate.cloud import Cloud
+from azure_swarm.operate import terminal
+from azure_swarm.operate.access import tasks
 from azure_swarm.operate.hosts import job_runs, restarts
-from azure_swarm.operate.stack import pulumi_cli, recorded_swarm
+from azure_swarm.operate.stacks import Stack
 from azure_swarm.providers.swarm.transport.hosts import Hosts
 from azure_swarm.providers.swarm.transport.swarm_client import SwarmClient
 
@@ -16,31 +15,26 @@ COMMAND = Command(
 )
 
 
-def run(
-    pulumi: pulumi_cli.Pulumi,
-    cloud: Cloud,
-    service: str,
-    connect: connections.Connect = connections.connect,
-) -> int:
+def run(stack: Stack, service: str) -> int:
     """Show the plan, and replace the tasks in the order of the service's updates.
 
     Run a scheduled job instead.
     """
-    swarm = recorded_swarm.read(pulumi)
+    swarm = stack.require_swarm()
 
     async def plan(hosts: Hosts) -> ApiObject:
-        client = SwarmClient(hosts, swarm.desired.managers)
-        found = await tasks.require_service(client, service, swarm.desired.services)
+        client = SwarmClient(hosts, swarm.managers)
+        found = await tasks.require_service(stack, client, service)
         if automation.find_schedule(found["Spec"]):
             text = await job_runs.plan_run(client, found["ID"])
         else:
-            text = await restarts.plan_service(client, swarm.desired, found["ID"])
+            text = await restarts.plan_service(client, swarm, found["ID"])
         terminal.show(text)
         return found
 
-    found = connect(swarm.access, plan)
+    found = stack.connect(plan)
     name = found["Spec"]["Name"]
-    if cloud is Cloud.AZURE and not messages.confirm(f"Restart {name}?"):
+    if not stack.cloud.confirm(f"Restart {name}?"):
         return 1
 
     work = restarts.restart_service
@@ -52,11 +46,11 @@ def run(
         result = f"The run of {name} has succeeded."
 
     async def restart(hosts: Hosts) -> None:
-        client = SwarmClient(hosts, swarm.desired.managers)
+        client = SwarmClient(hosts, swarm.managers)
         await work(client, found["ID"], terminal.show)
 
     try:
-        connect(swarm.access, restart)
+        stack.connect(restart)
     except KeyboardInterrupt:
         terminal.log(f"Interrupted: {rest}.")
         return 130

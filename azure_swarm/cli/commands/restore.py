@@ -10,11 +10,9 @@ from azure_swarm import operate
 from azure_swarm.cli.commands import Command, Option
 from azure_swarm.engine_api import ApiObject, disk
 from azure_swarm.hints import Hints
-from azure_swarm.operate import messages, terminal
-from azure_swarm.operate.access import connections
-from azure_swarm.operate.azure import azure_requests, backups
-from azure_swarm.operate.cloud import Cloud
-from azure_swarm.operate.stack import pulumi_cli, state
+from azure_swarm.operate import terminal
+from azure_swarm.operate.azure import backups
+from azure_swarm.operate.stacks import Stack
 from azure_swarm.providers import kit
 from azure_swarm.providers.swarm.transport import resource_manager
 from azure_swarm.providers.swarm.transport.hosts import Hosts
@@ -32,29 +30,23 @@ COMMAND = Command(
 )
 
 
-def run(
-    pulumi: pulumi_cli.Pulumi,
-    cloud: Cloud,
-    volume: str,
-    source: str,
-    connect: connections.Connect = connections.connect,
-) -> int:
+def run(stack: Stack, volume: str, source: str) -> int:
     """Copy the volume from a backup, and let its services go on with the copy."""
-    export = pulumi.read("stack", "export", "--show-secrets")
-    place = backups.require_disk(pulumi.stack, export)
+    place = backups.require_disk(stack)
     users = [name for name, volumes in place["services"].items() if volume in volumes]
     if not users:
         known = ", ".join(sorted(disk.collect_volumes(place["services"])))
-        raise operate.ToolError(f"VOLUME must be one of {known}; got '{volume}'.")
+        option = stack.hints.option("VOLUME")
+        raise operate.ToolError(f"{option} must be one of {known}; got '{volume}'.")
 
     async def restore(hosts: Hosts) -> int:
-        async with azure_requests.open_manager(cloud) as azure:
+        async with stack.cloud.open_manager() as azure:
             found = await backups.list_all(azure, snapshots.get_group(place["diskId"]))
-            backup = _choose(found, source)
+            backup = _choose(found, source, stack.hints)
 
             machine_id = await ManagedDisk(azure, place["diskId"]).find_machine()
             if machine_id.lower() != place["machineId"].lower():
-                up = Hints(pulumi.stack, cloud).make("up")
+                up = stack.hints.make("up")
                 raise operate.ToolError(
                     f"The disk with the volumes is not on {place['host']}: "
                     f"run '{up}' first."
@@ -64,10 +56,10 @@ def run(
                 f"{volume} gets the data of {backup.name}. "
                 f"{', '.join(users)} will stop for a moment."
             )
-            if cloud is Cloud.AZURE and not messages.confirm("Go on?"):
+            if not stack.cloud.confirm("Go on?"):
                 return 1
 
-            client = SwarmClient(hosts, state.read_swarm(export).managers)
+            client = SwarmClient(hosts, stack.swarm.managers)
             host = HostDisk(client, place["host"])
             services = await _list_services(client, users)
             # While any container has a volume, Docker gives the next one the same files.
@@ -81,12 +73,14 @@ def run(
             print(f"Restored {volume}.{remark}")
             return 0
 
-    access = state.make_access(pulumi_cli.read_outputs(pulumi), export)
-    code: int = connect(access, restore)
-    return code
+    return stack.connect(restore)
 
 
-def _choose(found: Sequence[snapshots.Snapshot], source: str) -> snapshots.Snapshot:
+def _choose(
+    found: Sequence[snapshots.Snapshot],
+    source: str,
+    hints: Hints,
+) -> snapshots.Snapshot:
     """Return the snapshot with a name, by default the newest."""
     if not found:
         raise operate.ToolError("There is no backup to restore.")
@@ -94,14 +88,15 @@ def _choose(found: Sequence[snapshots.Snapshot], source: str) -> snapshots.Snaps
     if chosen is None:
         names = ", ".join(backup.name for backup in found)
         raise operate.ToolError(
-            f"FROM must be one of the backups ({names}); got '{source}'."
+            f"{hints.option('FROM')} must be one of the backups ({names}); "
+            f"got '{source}'."
         )
 
     taken = [backup.name for backup in found if not backup.is_of_update]
     if not source and chosen.is_of_update and taken:
         terminal.log(
             f"An update has taken {chosen.name}, perhaps after the damage; "
-            f"FROM={taken[0]} is the newest backup."
+            f"{hints.option('FROM', taken[0])} is the newest backup."
         )
     return chosen
 

@@ -5,10 +5,8 @@ from typing import Any
 
 from azure_swarm import operate
 from azure_swarm.cli.commands import JSON, Command, promote
-from azure_swarm.operate import settings_files
-from azure_swarm.operate.cloud import Cloud
 from azure_swarm.operate.deployment import promotion
-from azure_swarm.operate.stack import pulumi_cli, state
+from azure_swarm.operate.stacks import Stack
 
 COMMAND = Command(
     options=[JSON],
@@ -18,22 +16,21 @@ COMMAND = Command(
     needs_full_setup=True,
 )
 
-# Pulumi's history names settings with their project.
-_PREFIX = f"{settings_files.PROJECT}:"
-_DIGESTS = _PREFIX + promotion.DIGESTS
 
-
-def run(pulumi: pulumi_cli.Pulumi, cloud: Cloud, as_json: bool) -> int:
+def run(stack: Stack, as_json: bool) -> int:
     """Plan to run the images of an earlier update, and apply that plan."""
-    history = promotion.read_updates(pulumi)
+    # Pulumi's history names settings with their project.
+    prefix = f"{stack.project.name}:"
+    digests_key = prefix + promotion.DIGESTS
+    history = promotion.read_updates(stack)
     updates = [update for update in history if update["result"] == "succeeded"]
-    present = promotion.read_recorded(pulumi.stack)
+    present = promotion.read_recorded(stack)
 
     # Go back to the update before the first one with the present digests, so that a
     # second rollback goes back further.
     earlier = None
     for update in reversed(updates):
-        recorded = _read_digests(update)
+        recorded = _read_digests(update, digests_key)
         if not recorded:
             continue
         if recorded == present:
@@ -41,25 +38,25 @@ def run(pulumi: pulumi_cli.Pulumi, cloud: Cloud, as_json: bool) -> int:
         earlier = update
     if earlier is None:
         raise operate.ToolError(
-            f"Stack {pulumi.stack} has run no earlier images "
-            "that 'make promote' has recorded."
+            f"Stack {stack.name} has run no earlier images "
+            f"that '{stack.hints.program} promote' has recorded."
         )
 
     # Services may have come and gone since then.
-    known = {**present, **_read_digests(earlier)}
-    built = promotion.list_built(pulumi.stack)
+    known = {**present, **_read_digests(earlier, digests_key)}
+    built = promotion.list_built(stack)
     digests = {service: known[service] for service in known if service in built}
 
     staying = "secrets, compose files and settings"
-    if volumes := _list_volumes(pulumi.read("stack", "export"), digests):
+    if volumes := _list_volumes(stack, digests):
         staying = f"the data in {' and '.join(volumes)}, {staying}"
     remark = f"Only images go back: {staying} stay as they are"
 
     before = earlier["config"]
     after = updates[0]["config"]
     changed = [
-        key.removeprefix(_PREFIX)
-        for key in sorted({*before, *after} - {_DIGESTS})
+        key.removeprefix(prefix)
+        for key in sorted({*before, *after} - {digests_key})
         if before.get(key) != after.get(key)
     ]
     if changed:
@@ -67,22 +64,19 @@ def run(pulumi: pulumi_cli.Pulumi, cloud: Cloud, as_json: bool) -> int:
 
     times = dict.fromkeys(digests, earlier["endTime"])
     plan = promotion.Plan(digests, times, remark=remark)
-    return promote.apply(pulumi, cloud, plan, as_json)
+    return promote.apply(stack, plan, as_json)
 
 
-def _read_digests(update: Mapping[str, Any]) -> dict[str, str]:
+def _read_digests(update: Mapping[str, Any], key: str) -> dict[str, str]:
     """Return the digests in the settings of an update."""
-    setting = update["config"].get(_DIGESTS, {})
+    setting = update["config"].get(key, {})
     return promotion.parse_digests(setting.get("value", "{}"))
 
 
-def _list_volumes(
-    export: Mapping[str, Any],
-    services: Collection[str],
-) -> list[str]:
+def _list_volumes(stack: Stack, services: Collection[str]) -> list[str]:
     """List the names of the volumes that these services mount."""
     volumes = set()
-    for name, spec in state.read_swarm(export).services.items():
+    for name, spec in stack.public.swarm.services.items():
         if name not in services:
             continue
         for mount in spec["TaskTemplate"]["ContainerSpec"].get("Mounts") or ():

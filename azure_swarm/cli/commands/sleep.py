@@ -1,21 +1,16 @@
 """Stop all hosts of the stack; their data stays."""
 
 from azure_swarm.cli.commands import Command
-from azure_swarm.hints import Hints
-from azure_swarm.operate import messages, terminal
-from azure_swarm.operate.cloud import Cloud
+from azure_swarm.operate import messages
 from azure_swarm.operate.hosts import power
-from azure_swarm.operate.stack import pulumi_cli
+from azure_swarm.operate.stacks import Stack
 
 COMMAND = Command(announces_stack=True)
 
 
-def run(pulumi: pulumi_cli.Pulumi, cloud: Cloud) -> int:
+def run(stack: Stack) -> int:
     """Stop all machines, the managers last."""
-    make = Hints(pulumi.stack, cloud)
-    export = pulumi.read("stack", "export")
-
-    stopped = power.sleep(export, make, terminal.log)
+    stopped = power.sleep(stack.public)
     if stopped:
         print(f"Stopped {messages.count(len(stopped), 'machine')}.")
     else:

@@ -1,12 +1,11 @@
 """Open a shell on a host: HOST=worker-0 (CMD='command': run it with this input and output)."""
 
 from azure_swarm.cli.commands import Command, Option
-from azure_swarm.hints import Hints
 from azure_swarm.operate import terminal
 from azure_swarm.operate.access import openssh
-from azure_swarm.operate.cloud import Cloud
 from azure_swarm.operate.hosts import power
-from azure_swarm.operate.stack import pulumi_cli, state
+from azure_swarm.operate.stack import state
+from azure_swarm.operate.stacks import Stack
 
 COMMAND = Command(
     options=[
@@ -19,15 +18,14 @@ COMMAND = Command(
 _NOT_CONNECTED = 255
 
 
-def run(pulumi: pulumi_cli.Pulumi, cloud: Cloud, host: str, cmd: str) -> int:
+def run(stack: Stack, host: str, cmd: str) -> int:
     """Run the operator's own `ssh`, with the input and output of this process."""
-    environment = openssh.read(pulumi)
+    environment = openssh.read(stack)
     name = state.require_host(host, environment.hosts)
     code = openssh.run(environment, name, cmd)
 
     if code == _NOT_CONNECTED:
-        make = Hints(pulumi.stack, cloud)
-        stopped = power.find_stopped(pulumi.read("stack", "export"), make)
+        stopped = power.find_stopped(stack)
         if stopped.names:
             terminal.log(f"{stopped.advice}.")
     return code

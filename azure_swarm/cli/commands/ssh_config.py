@@ -2,24 +2,23 @@
 
 from azure_swarm.cli.commands import Command
 from azure_swarm.operate.access import openssh
-from azure_swarm.operate.cloud import Cloud
-from azure_swarm.operate.stack import pulumi_cli
+from azure_swarm.operate.stacks import Stack
 
 COMMAND = Command()
 
 
-def run(pulumi: pulumi_cli.Pulumi, cloud: Cloud) -> int:
+def run(stack: Stack) -> int:
     """Write OpenSSH's configuration, and print how to reach each host."""
-    environment = openssh.read(pulumi)
+    environment = openssh.read(stack)
     openssh.install(environment)
     print("\n".join(f"ssh {alias}" for alias in environment.aliases))
     return 0
 
 
-def update(pulumi: pulumi_cli.Pulumi) -> None:
+def update(stack: Stack) -> None:
     """After an `up`, let `ssh` know the new hosts if it knew the others."""
-    if not openssh.installed(openssh.name_domain(pulumi.stack)):
-        return
-    environment = openssh.read(pulumi)
-    if not openssh.leads_elsewhere(environment.domain, environment.access):
-        openssh.install(environment)
+    for cluster in stack.list_clusters():
+        if openssh.name_domain(cluster) in openssh.list_installed(cluster):
+            environment = openssh.read(cluster)
+            if not openssh.leads_elsewhere(environment.domain, environment.access):
+                openssh.install(environment)

@@ -3,29 +3,29 @@
 import json
 
 from azure_swarm.cli.commands import JSON, Command
-from azure_swarm.hints import Hints
 from azure_swarm.operate import terminal
-from azure_swarm.operate.cloud import Cloud
 from azure_swarm.operate.health import deployed
-from azure_swarm.operate.stack import pulumi_cli
+from azure_swarm.operate.stacks import Stack
 
 COMMAND = Command(options=[JSON])
 
 
-def run(pulumi: pulumi_cli.Pulumi, cloud: Cloud, as_json: bool = False) -> int:
+def run(stack: Stack, as_json: bool = False) -> int:
     """Print the addresses and sites in the stack's outputs, one per line."""
-    stack = deployed.read_status(pulumi)
-    urls = dict(stack.urls)
-    if stack.sites:
-        for site in stack.sites.sites:
+    urls = {}
+    for cluster in stack.public.list_chosen():
+        prefix = "" if cluster.cluster == stack.cluster else f"{cluster.cluster}/"
+        outputs = deployed.read_status(cluster)
+        for name, url in outputs.urls.items():
+            urls[prefix + name] = url
+        for site in outputs.sites.sites if outputs.sites else ():
             name_and_path = site.url.partition("://")[2]
             urls[name_and_path] = site.url
 
     if not urls:
-        make = Hints(pulumi.stack, cloud)
-        forward = make.make("forward", SERVICE="NAME", PORT="NUMBER")
+        forward = stack.hints.make("forward", SERVICE="NAME", PORT="NUMBER")
         terminal.log(
-            f"The outputs of stack {pulumi.stack} have no address. If its ports are "
+            f"The outputs of stack {stack.name} have no address. If its ports are "
             f"closed to the internet, reach one with: {forward}"
         )
     if as_json:

@@ -12,7 +12,7 @@ Connect = Callable[[ssh.SshAccess[str], Callable[[Hosts], Any]], Any]
 
 def connect(access: ssh.SshAccess[str], work: Callable[[Hosts], Any]) -> Any:
     """Run `work` on the hosts, close every connection, and return its result."""
-    # Imported here so that `make up` and `make url`, which never connect, start sooner.
+    # Imported here so that `up` and `url`, which never connect, start sooner.
     from azure_swarm.providers.swarm.transport import ssh_hosts
 
     async def main() -> Any:

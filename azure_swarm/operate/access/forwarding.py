@@ -6,30 +6,26 @@ During an `up`, the stack's provider forwards the ports. Other commands do it he
 import asyncio
 import contextlib
 import threading
-from collections.abc import Iterator, Mapping
+from collections.abc import Iterator
 from concurrent import futures
 from typing import Any
 
-from azure_swarm.operate.access import connections
 from azure_swarm.operate.stack import state
+from azure_swarm.operate.stacks import Stack
 
 
 @contextlib.contextmanager
-def forward_ports(
-    export: Mapping[str, Any],
-    connect: connections.Connect = connections.connect,
-) -> Iterator[None]:
+def forward_ports(stack: Stack) -> Iterator[None]:
     """Forward local addresses to the registry's host until the block ends.
 
-    The export must show secrets. There is nothing to do for other registries.
+    There is nothing to do for other registries.
     """
-    targets = state.list_forwards(export)
-    access = state.find_access(export)
-    if not targets or access is None:
+    targets = state.list_forwards(stack.export)
+    if not targets or state.find_access(stack.export or {}) is None:
         yield
         return
 
-    # Imported here because `make up`, which does not need it, would wait for it.
+    # Imported here because `up`, which does not need it, would wait for it.
     from azure_swarm.providers.swarm.transport import forwards
 
     listening: futures.Future[None] = futures.Future()
@@ -43,7 +39,7 @@ def forward_ports(
 
     # Serve in another thread: Pulumi must run in the main one, which gets Ctrl-C.
     with futures.ThreadPoolExecutor(1) as pool:
-        serving = pool.submit(connect, access, serve)
+        serving = pool.submit(stack.connect, serve)
         futures.wait([serving, listening], return_when=futures.FIRST_COMPLETED)
         try:
             if listening.done():

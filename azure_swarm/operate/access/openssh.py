@@ -16,14 +16,14 @@ from collections.abc import Callable, Iterator, Sequence
 
 from azure_swarm import operate, ssh, user_files
 from azure_swarm.boot import host_names
-from azure_swarm.operate import settings_files
-from azure_swarm.operate.stack import pulumi_cli, state
+from azure_swarm.operate.stack import pulumi_cli
+from azure_swarm.operate.stacks import Stack
 from azure_swarm.sandbox import home
 
 
 @dataclasses.dataclass(frozen=True)
 class Environment:
-    """The hosts and the swarm of a stack, and the way to them.
+    """The hosts of a cluster, and the way to them.
 
     The hosts' names end with `domain`, which is also the name of the docker context.
     """
@@ -31,7 +31,6 @@ class Environment:
     domain: str
     hosts: Sequence[str]
     access: ssh.SshAccess[str]
-    swarm: state.DesiredSwarm
 
     @property
     def aliases(self) -> list[str]:
@@ -54,23 +53,18 @@ class Environment:
         return folder / "config"
 
 
-def name_domain(stack: str) -> str:
-    """Return the domain of a stack's hosts."""
-    return f"{settings_files.PROJECT}-{stack}"
+def name_domain(stack: Stack) -> str:
+    """Return the domain of a cluster's hosts. It names the cluster if there are several."""
+    domain = f"{stack.project.name}-{stack.name}"
+    if stack.cluster and len(stack.public.list_clusters()) > 1:
+        return f"{domain}--{stack.cluster}"
+    return domain
 
 
-def read(pulumi: pulumi_cli.Pulumi) -> Environment:
-    """Return the environment of a stack. Raise a `ToolError` if it has no hosts."""
-    export = pulumi.read("stack", "export", "--show-secrets")
-    hosts = state.list_hosts(export)
-    access = state.find_access(export or {})
-    if not hosts or access is None:
-        outputs = pulumi_cli.read_outputs(pulumi)
-        raise operate.ToolError(state.explain_absence(pulumi.stack, outputs, export))
-
-    domain = name_domain(pulumi.stack)
-    swarm = state.read_swarm(export)
-    return Environment(domain, hosts, access, swarm)
+def read(stack: Stack) -> Environment:
+    """Return the environment of a cluster. Raise a `ToolError` if it has no hosts."""
+    hosts = stack.require_hosts()
+    return Environment(name_domain(stack), hosts, stack.access)
 
 
 def run(environment: Environment, host: str, command: str) -> int:
@@ -175,9 +169,11 @@ def install(environment: Environment) -> None:
     environment.write(_find_folder(environment.domain))
 
 
-def installed(domain: str) -> bool:
-    """True if this user's `ssh` knows an environment of this name."""
-    return _find_folder(domain).exists()
+def list_installed(stack: Stack) -> list[str]:
+    """List the domains that this user's `ssh` knows of a stack, or of its named cluster."""
+    own = _find_folder(name_domain(stack))
+    folders = [own, *own.parent.glob(f"{own.name}--*")]
+    return [folder.name for folder in folders if folder.exists()]
 
 
 def leads_elsewhere(domain: str, access: ssh.SshAccess[str] | None) -> bool:
@@ -209,7 +205,7 @@ def _find_config() -> pathlib.Path:
 
 
 def _find_folder(domain: str) -> pathlib.Path:
-    return pathlib.Path.home() / ".ssh" / settings_files.PROJECT / domain
+    return pathlib.Path.home() / ".ssh/azure-swarm" / domain
 
 
 def _make_include() -> bytes:

@@ -1,12 +1,12 @@
 """Finds a service on the swarm, and the hosts and containers in which it runs."""
 
-from collections.abc import Collection, Mapping, Sequence
+from collections.abc import Mapping, Sequence
 from typing import NamedTuple
 
 from azure_swarm import operate
 from azure_swarm.engine_api import ApiObject
 from azure_swarm.engine_api.nodes import read_hostname
-from azure_swarm.operate.access import connections, openssh
+from azure_swarm.operate.stacks import Stack
 from azure_swarm.providers.swarm.services import convergence
 from azure_swarm.providers.swarm.transport.hosts import Hosts
 from azure_swarm.providers.swarm.transport.swarm_client import SwarmClient
@@ -32,16 +32,13 @@ class Location(NamedTuple):
     """The names of the hosts, by the ids of their nodes."""
 
 
-async def require_service(
-    client: SwarmClient,
-    name: str,
-    recorded: Collection[str],
-) -> ApiObject:
+async def require_service(stack: Stack, client: SwarmClient, name: str) -> ApiObject:
     """Return the service with this name, or with `shop_web` for `web`.
 
     The services in the state come first. But the swarm has a new one earlier: while the
     `up` that creates it still waits. Raise a `ToolError`.
     """
+    recorded = stack.swarm.services
     listed = await client.request("GET", "/services") or []
     services = {service["Spec"]["Name"]: service for service in listed}
     known = sorted({*recorded, *services})
@@ -50,42 +47,35 @@ async def require_service(
     matches = [match for match in matches if match in recorded] or matches
     if len(matches) != 1:
         choices = ", ".join(known)
-        raise operate.ToolError(f"SERVICE must be one of {choices}; got '{name}'.")
+        option = stack.hints.option("SERVICE")
+        raise operate.ToolError(f"{option} must be one of {choices}; got '{name}'.")
 
     (full_name,) = matches
     if full_name not in services:
         raise operate.ToolError(
-            f"The swarm has no service {full_name}: 'make up' creates it."
+            f"The swarm has no service {full_name}: '{stack.hints.make('up')}' creates it."
         )
     service: ApiObject = services[full_name]
     return service
 
 
-def find_container(
-    environment: openssh.Environment,
-    service: str,
-    connect: connections.Connect,
-) -> Container:
+def find_container(stack: Stack, service: str) -> Container:
     """Return a running container of a service. Raise a `ToolError` if there is none."""
-    location = locate(environment, service, connect)
+    location = locate(stack, service)
     if not location.containers:
         raise operate.ToolError(
             f"Service {location.name} has no running task: "
-            "'make status' shows what its tasks do."
+            f"'{stack.hints.make('status')}' shows what its tasks do."
         )
     return location.containers[0]
 
 
-def locate(
-    environment: openssh.Environment,
-    name: str,
-    connect: connections.Connect,
-) -> Location:
+def locate(stack: Stack, name: str) -> Location:
     """Ask the swarm where a service runs. Raise a `ToolError` if it has none such."""
 
     async def ask_swarm(hosts: Hosts) -> Location:
-        client = SwarmClient(hosts, environment.swarm.managers)
-        service = await require_service(client, name, environment.swarm.services)
+        client = SwarmClient(hosts, stack.swarm.managers)
+        service = await require_service(stack, client, name)
         _, tasks, nodes = await convergence.read_service(client, service["ID"])
         names = {node["ID"]: read_hostname(node) or node["ID"] for node in nodes}
         leader = next(
@@ -113,5 +103,4 @@ def locate(
             hosts=names,
         )
 
-    location: Location = connect(environment.access, ask_swarm)
-    return location
+    return stack.connect(ask_swarm)

@@ -1,4 +1,4 @@
-"""Checks every node against the rules of docker-bench-security, for `make audit`.
+"""Checks every node against the rules of docker-bench-security, for `audit`.
 
 Open docker_bench.py first: it has the rules. This module collects the hosts' reports,
 applies the rules and writes the result. Rules that are meant to fail are in
@@ -168,10 +168,7 @@ def make_text(
             parts.append("\n".join(lines))
 
     if outdated:
-        parts.append(
-            f"azure_swarm/operate/audit/{_ACCEPTED.name} accepts rules that no longer fail: "
-            f"{', '.join(outdated)}."
-        )
+        parts.append(f"Accepted rules that no longer fail: {', '.join(outdated)}.")
 
     results = [row.result for row in rows]
     counts = ", ".join(
@@ -189,7 +186,7 @@ def make_json(
     rows: Sequence[Row],
     outdated: Sequence[str],
 ) -> str:
-    """Return the JSON that `make audit JSON=1` prints."""
+    """Return the JSON that `audit --json` prints."""
     rules = []
     for row in rows:
         rule = {

@@ -1,6 +1,5 @@
 """Requests that commands send to Azure without the program, and advice on its errors.
 
-Open azure_requests.py first: it sends requests to Azure or to the sandbox.
 operator_role.py detects an outdated role, dns_zone.py checks the zone of `dnsZone`, and
 shortages.py suggests another size when Azure has no capacity or quota for a host.
 """

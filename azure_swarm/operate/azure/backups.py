@@ -2,26 +2,28 @@
 
 import dataclasses
 import json
-from collections.abc import Mapping, Sequence
+from collections.abc import Sequence
 from typing import Any
 
 from azure_swarm import operate
 from azure_swarm.operate import messages
 from azure_swarm.operate.stack import state
+from azure_swarm.operate.stacks import Stack
 from azure_swarm.providers.swarm.transport import resource_manager
 from azure_swarm.providers.swarm.volumes import snapshots
 
 
-def require_disk(stack: str, export: Mapping[str, Any]) -> dict[str, Any]:
+def require_disk(stack: Stack) -> dict[str, Any]:
     """Return the inputs of the `AttachedDisk`. Raise a `ToolError` if there is none."""
-    place = state.find_disk(export)
+    place = state.find_disk(stack.export)
     if place is not None:
         return place
 
-    if not state.list_hosts(export):
-        raise operate.ToolError(state.explain_absence(stack, None, export))
+    if not state.list_hosts(stack.export):
+        raise operate.ToolError(stack.explain_absence())
     raise operate.ToolError(
-        f"Stack {stack} has no disk for volumes; 'make preview' says which volumes it lacks."
+        f"Stack {stack.name} has no disk for volumes; "
+        f"'{stack.hints.make('preview')}' says which volumes it lacks."
     )
 
 
@@ -34,13 +36,13 @@ async def list_all(
     return await snapshots.list_snapshots(azure, backup_group_id, group_id)
 
 
-def show(backups: Sequence[snapshots.Snapshot], as_json: bool) -> None:
+def show(stack: Stack, backups: Sequence[snapshots.Snapshot], as_json: bool) -> None:
     """Print backups as a table or as JSON."""
     if as_json:
         print(json.dumps([dataclasses.asdict(backup) for backup in backups], indent=2))
         return
     if not backups:
-        print("There is no backup yet: 'make backup' takes one.")
+        print(f"There is no backup yet: '{stack.hints.make('backup')}' takes one.")
         return
 
     rows = [[backup.name, backup.created[:19].replace("T", " ")] for backup in backups]

@@ -7,9 +7,10 @@ from typing import Any
 
 from azure_swarm import operate
 from azure_swarm.arm import catalogue
-from azure_swarm.operate import settings_files
-from azure_swarm.operate.azure import azure_requests, operator_role
+from azure_swarm.operate import clouds
+from azure_swarm.operate.azure import operator_role
 from azure_swarm.operate.stack import state, takeover
+from azure_swarm.operate.stacks import Stack
 from azure_swarm.providers import kit
 from azure_swarm.providers.swarm.transport import resource_manager
 
@@ -21,9 +22,9 @@ _PERMISSIONS_VERSION = "2022-04-01"
 _FORBIDDEN = 403
 
 
-def require_usable(stack: str, export: Mapping[str, Any]) -> None:
+def require_usable(stack: Stack) -> None:
     """Raise a `ToolError` if an update on Azure could not keep records in the zone."""
-    settings = settings_files.read(stack)
+    settings = stack.settings
     zone_id = str(settings.get("dnsZone") or "")
     if not zone_id or settings.get("sites") not in (True, "true"):
         return
@@ -35,9 +36,10 @@ def require_usable(stack: str, export: Mapping[str, Any]) -> None:
         # The program refuses it.
         return
 
-    where = f"Pulumi.{stack}.yaml: {settings_files.PROJECT}:dnsZone"
+    export = stack.public.whole_export
+    where = f"Pulumi.{stack.name}.yaml: {stack.project.name}:dnsZone"
     subscription = state.find_subscription(export)
-    subscription = subscription or settings_files.find_subscription(stack)
+    subscription = subscription or stack.cloud.find_subscription(stack.name)
     if subscription and subscription.lower() != zone.subscription:
         raise operate.ToolError(
             f"{where} must be a zone in the stack's subscription, {subscription}; "
@@ -48,7 +50,7 @@ def require_usable(stack: str, export: Mapping[str, Any]) -> None:
         if resource.token == _GROUP and group.lower() == zone.group:
             raise operate.ToolError(
                 f"{where} must be a zone outside of the stack's resource group, which "
-                f"`make down` deletes with all in it; got one in {group}."
+                f"`{stack.hints.program} down` deletes with all in it; got one in {group}."
             )
 
     try:
@@ -108,7 +110,7 @@ def _is_allowed(action: str, roles: Iterable[kit.Plain]) -> bool:
 async def list_foreign(
     export: Mapping[str, Any],
     subscription: str | None,
-    cloud: str,
+    cloud: clouds.Cloud,
 ) -> list[str]:
     """List the ids of the records that a state is creating, and that somebody else has."""
     marks = takeover.index_new_records(export, subscription)
@@ -116,7 +118,7 @@ async def list_foreign(
         return []
 
     foreign = []
-    async with azure_requests.open_manager(cloud) as azure:
+    async with cloud.open_manager() as azure:
         for record, mark in marks.items():
             try:
                 found = await azure.send("GET", record, version=_RECORDS.api_version)
@@ -133,7 +135,7 @@ async def list_foreign(
 def refuse_foreign(
     export: Mapping[str, Any],
     subscription: str | None,
-    cloud: str,
+    cloud: clouds.Cloud,
 ) -> None:
     """Raise a `ToolError` if a state would take over a record of somebody else."""
     sentences = []
@@ -144,7 +146,7 @@ def refuse_foreign(
         full_name = f"{name}.{zone}".removeprefix("@.")
         # For the sandbox, the command would delete the record of the real zone.
         remedy = "remove it from the stack that has it."
-        if cloud != "sandbox":
+        if cloud.is_real:
             options = ["--resource-group", group, "--zone-name", zone, "--name", name]
             command = f"az network dns record-set a delete {shlex.join(options)}"
             remedy = f"delete the record: {command}"

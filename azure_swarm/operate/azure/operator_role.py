@@ -3,9 +3,12 @@
 With such a role, an update on Azure would stop half way.
 """
 
-from azure_swarm import operate
+import pathlib
+import shlex
+
+from azure_swarm import arm, hints, operate
 from azure_swarm.arm import catalogue
-from azure_swarm.operate import settings_files
+from azure_swarm.operate.stacks import Stack
 from azure_swarm.providers import kit
 from azure_swarm.providers.swarm.transport import resource_manager
 
@@ -20,9 +23,9 @@ _OLDEST = (
 _FORBIDDEN = 403
 
 
-def find_advice(stack: str) -> str:
+def find_advice(stack: Stack) -> str:
     """Return how to update the role; empty if it is current, or if nobody can tell."""
-    subscription = settings_files.find_subscription(stack)
+    subscription = stack.cloud.find_subscription(stack.name)
     if not subscription or not operate.run(_is_older(f"/subscriptions/{subscription}")):
         return ""
 
@@ -35,8 +38,11 @@ def find_advice(stack: str) -> str:
 
 def make_update_command(subscription: str) -> str:
     """Return the command that gives the role the rights of this version."""
+    role = str(pathlib.Path(arm.__file__).with_name("azure-role.json"))
+    if hints.current().program == hints.MAKE:
+        role = "docs/azure-role.json"
     return (
-        f"sed s/{catalogue.SUBSCRIPTION}/{subscription}/ docs/azure-role.json "
+        f"sed s/{catalogue.SUBSCRIPTION}/{subscription}/ {shlex.quote(role)} "
         "> role.json && az role definition update --role-definition role.json"
     )
 

@@ -101,6 +101,5 @@ def suggest_size(
             f"{problem} Set {setting} to another size, "
             f"or choose another zone or region, {again}"
         )
-    config = f"config set --path {setting} {alternative} --stack {commands.stack}"
-    program = "sandbox/run pulumi" if commands.cloud == "sandbox" else "pulumi"
-    return f"{problem} {alternative} is as large or larger: {program} {config}, {again}"
+    command = commands.pulumi(f"config set --path {setting} {alternative}")
+    return f"{problem} {alternative} is as large or larger: {command}, {again}"

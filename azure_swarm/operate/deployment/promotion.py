@@ -1,4 +1,4 @@
-"""The images that `make promote` and `make rollback` want a stack to run.
+"""The images that `promote` and `rollback` want a stack to run.
 
 Both write the digests to the stack's settings, so that Pulumi's history of the stack
 has them for each update.
@@ -7,15 +7,12 @@ has them for each update.
 import dataclasses
 import datetime
 import json
-import os
-import pathlib
 from collections.abc import Iterable, Iterator, Mapping
 from typing import Any
 
 from azure_swarm.operate import messages, settings_files
-from azure_swarm.operate.cloud import Cloud
 from azure_swarm.operate.stack import pulumi_cli
-from azure_swarm.sandbox import home
+from azure_swarm.operate.stacks import Stack
 
 # The names of the two settings.
 FROM = "imagesFrom"
@@ -69,14 +66,9 @@ class Plan:
         return {"images": images, "remark": self.remark, "changes": changes}
 
 
-def read_settings(stack: str) -> dict[str, Any]:
-    """Return the settings of a stack, with their defaults."""
-    return settings_files.read_all(stack, settings_files.ROOT)
-
-
-def read_recorded(stack: str) -> dict[str, str]:
+def read_recorded(stack: Stack) -> dict[str, str]:
     """Return the digests in the settings of a stack, by service."""
-    return parse_digests(read_settings(stack)[DIGESTS])
+    return parse_digests(stack.settings[DIGESTS])
 
 
 def parse_digests(setting: Any) -> dict[str, str]:
@@ -87,7 +79,7 @@ def parse_digests(setting: Any) -> dict[str, str]:
     return digests
 
 
-def write_settings(pulumi: pulumi_cli.Pulumi, plan: Plan) -> int:
+def write_settings(stack: Stack, plan: Plan) -> int:
     """Let Pulumi write all settings of a plan in one step, and return its exit code.
 
     Pulumi keeps comments, and what somebody has edited meanwhile.
@@ -96,39 +88,27 @@ def write_settings(pulumi: pulumi_cli.Pulumi, plan: Plan) -> int:
         key: {"value": value} for key, value in plan.settings.items()
     }
     settings[DIGESTS] = {"value": json.dumps(plan.digests), "objectValue": plan.digests}
-    return pulumi.run("config", "set-all", "--json", json.dumps(settings))
+    return stack.run("config", "set-all", "--json", json.dumps(settings))
 
 
-def find_settings_file(stack: str, cloud: Cloud) -> pathlib.Path:
-    """Return the file that Pulumi reads.
-
-    The sandbox has its own copy, which also says how to decrypt its secrets.
-    """
-    name = f"Pulumi.{stack}.yaml"
-    sandbox = home.find_home(os.environ, settings_files.ROOT)
-    copy = sandbox.folder / "project" / name
-    if cloud is Cloud.SANDBOX and copy.exists():
-        return copy
-    return settings_files.ROOT / name
-
-
-def read_updates(pulumi: pulumi_cli.Pulumi) -> Iterator[dict[str, Any]]:
+def read_updates(stack: Stack) -> Iterator[dict[str, Any]]:
     """Yield the updates of a stack with their settings, the newest first."""
-    return (run for run in pulumi_cli.read_history(pulumi) if run["kind"] == "update")
+    history = pulumi_cli.read_history(stack.pulumi)
+    return (run for run in history if run["kind"] == "update")
 
 
-def list_built(stack: str) -> list[str]:
+def list_built(stack: Stack) -> list[str]:
     """List the services of a stack whose images are built, such as shop_web."""
     # Imported here because every command would wait for Pulumi's SDK.
     from azure_swarm.components.swarm import applications, compose_stack
 
-    settings = read_settings(stack)
+    settings = stack.settings
     allow_outside = str(settings["composeAllowOutside"]).lower() == "true"
     variables = settings["variables"]
     if isinstance(variables, str):
         variables = json.loads(variables)
     environment = applications.make_environment(settings_files.decrypt(variables or {}))
-    files = settings_files.list_applications(stack, settings_files.ROOT)
+    files = settings_files.list_applications(stack.name, stack.project.folder)
 
     built = []
     for name, file in files.items():

@@ -5,9 +5,9 @@ from typing import Any
 
 from azure_swarm import operate
 from azure_swarm.operate import terminal
-from azure_swarm.operate.azure import azure_requests, dns_zone
-from azure_swarm.operate.cloud import Cloud
+from azure_swarm.operate.azure import dns_zone
 from azure_swarm.operate.stack import pulumi_cli, state, takeover
+from azure_swarm.operate.stacks import Stack
 from azure_swarm.providers.swarm.transport import resource_manager
 
 _PUSH = "docker:index/registryImage:RegistryImage"
@@ -16,50 +16,46 @@ _BUILD = "docker:index/remoteImage:RemoteImage"
 _NO_LOCAL_IMAGE = "does not exist locally"
 
 
-def resolve_interruption(
-    pulumi: pulumi_cli.Pulumi,
-    cloud: Cloud,
-    export: Mapping[str, Any],
-) -> int:
+def resolve_interruption(stack: Stack) -> int:
     """Find out what an interrupted run did to the resources that it was working on."""
-    if not takeover.was_interrupted(export):
+    if not takeover.was_interrupted(stack.public.whole_export):
         return 0
     terminal.log(
         "The last run was interrupted: checking the resources that it was working on."
     )
     # Secrets stay in this process and its pipes. Pulumi encrypts them in the state that
     # it writes.
-    revealed = pulumi.read("stack", "export", "--show-secrets")
-    subscription = azure_requests.find_subscription(pulumi.stack, cloud)
+    revealed = stack.whole_export
+    subscription = stack.cloud.find_subscription(stack.name)
 
     # A run that was creating its resource group has created nothing in it, so a group
     # with resources is somebody else's. Nobody shares a sandbox.
     foreign = []
-    if cloud is Cloud.AZURE:
+    if stack.cloud.is_real:
         groups = takeover.list_new_groups(revealed, subscription)
         foreign = [group for group in groups if operate.run(_is_used(group))]
-    foreign += operate.run(dns_zone.list_foreign(revealed, subscription, cloud))
+    foreign += operate.run(dns_zone.list_foreign(revealed, subscription, stack.cloud))
 
     marked = takeover.mark_unconfirmed(revealed, subscription, foreign)
-    return confirm_marked(pulumi, revealed, marked)
+    return confirm_marked(stack, revealed, marked)
 
 
 def confirm_marked(
-    pulumi: pulumi_cli.Pulumi,
+    stack: Stack,
     export: Mapping[str, Any],
     marked: Mapping[str, Any],
 ) -> int:
     """Write a state with marked resources, and refresh those to see if they exist."""
-    replace_state(pulumi, export, marked)
+    stack.replace_state(export, marked)
     if not takeover.was_interrupted(marked):
         return 0
 
-    if code := refresh(pulumi, takeover.list_unconfirmed(marked)):
+    if code := refresh(stack, takeover.list_unconfirmed(marked)):
         return code
 
-    refreshed = pulumi.read("stack", "export", "--show-secrets")
+    refreshed = stack.whole_export
     restored = takeover.restore_inputs(state.drop_back_references(refreshed))
-    replace_state(pulumi, refreshed, restored)
+    stack.replace_state(refreshed, restored)
     return 0
 
 
@@ -76,29 +72,12 @@ def list_lost_builds(errors: Iterable[pulumi_cli.Error]) -> set[str]:
     }
 
 
-def refresh(pulumi: pulumi_cli.Pulumi, urns: Sequence[str]) -> int:
+def refresh(stack: Stack, urns: Sequence[str]) -> int:
     """Refresh these resources and no others."""
     if not urns:
         return 0
     targets = [f"--target={urn}" for urn in urns]
-    return pulumi.run("refresh", "--yes", "--skip-preview", *targets)
-
-
-def replace_state(
-    pulumi: pulumi_cli.Pulumi,
-    before: Mapping[str, Any],
-    after: Mapping[str, Any],
-) -> None:
-    """Write a state, unless somebody else has written one.
-
-    Pulumi itself refuses while another run holds the lock.
-    """
-    if pulumi.read("stack", "export", "--show-secrets") != before:
-        raise operate.ToolError(
-            f"Another run has just changed the state of stack {pulumi.stack}: "
-            "try again."
-        )
-    pulumi.write(after, "stack", "import")
+    return stack.run("refresh", "--yes", "--skip-preview", *targets)
 
 
 async def _is_used(group: str) -> bool:

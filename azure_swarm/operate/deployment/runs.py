@@ -3,26 +3,28 @@
 import os
 
 from azure_swarm.operate import terminal
-from azure_swarm.operate.cloud import Cloud
 from azure_swarm.operate.stack import pulumi_cli, state
+from azure_swarm.operate.stacks import Stack
 
 
-def select_stack(pulumi: pulumi_cli.Pulumi, cloud: Cloud) -> int:
+def select_stack(stack: Stack) -> int:
     """Select the stack, creating it if there is none, and return Pulumi's exit code."""
-    code = pulumi.run("stack", "select", "--create")
+    code = stack.run("stack", "select", "--create")
 
     # A killed run leaves its lock, and no other run may start.
     lock_folder = None
-    if cloud is Cloud.SANDBOX:
-        lock_folder = pulumi_cli.find_lock_folder(os.environ, pulumi.stack)
+    if not stack.cloud.is_real:
+        lock_folder = pulumi_cli.find_lock_folder(
+            os.environ, stack.project.name, stack.name
+        )
     if code == 0 and pulumi_cli.remove_stale_locks(lock_folder):
         terminal.log("Removed the lock of a run that was killed.")
     return code
 
 
-def choose_unattended_options(pulumi: pulumi_cli.Pulumi) -> list[str]:
+def choose_unattended_options(stack: Stack) -> list[str]:
     """Return the options of `pulumi up` or `destroy` for a run that asks nothing."""
-    if state.has_protected(pulumi.read("stack", "export")):
+    if state.has_protected(stack.public.whole_export):
         # If a protected resource would go, the preview fails before anything changes.
         return ["--yes"]
     # Without protected resources, the preview only takes time.

@@ -6,9 +6,9 @@ from collections.abc import Mapping
 
 from azure_swarm import operate
 from azure_swarm.operate import terminal
-from azure_swarm.operate.cloud import Cloud
 from azure_swarm.operate.health import endpoints, site_checks, site_probes, status
-from azure_swarm.operate.stack import pulumi_cli, state
+from azure_swarm.operate.stack import state
+from azure_swarm.operate.stacks import Stack
 
 # Caddy asks when it starts, and after 1, 3 and 5 minutes. That fails until the proxies serve
 # port 80, which they take from an older proxy one host at a time.
@@ -19,46 +19,46 @@ _PROGRESS_SECONDS = 10.0
 _GOOD_SURVEYS = 4
 
 
-def read_status(pulumi: pulumi_cli.Pulumi) -> status.Status:
-    """Return what the outputs say. Raise a `ToolError` if there are none."""
-    outputs = pulumi.read("stack", "output", "--json")
-    if not outputs:
-        export = pulumi.read("stack", "export")
-        raise operate.ToolError(state.explain_absence(pulumi.stack, outputs, export))
-    return status.make_status(pulumi.stack, outputs)
+def read_status(stack: Stack) -> status.Status:
+    """Return what the outputs say, without secrets. Raise a `ToolError` if none."""
+    return status.make_status(stack.name, stack.public.require_outputs())
 
 
-def wait_and_show(pulumi: pulumi_cli.Pulumi, cloud: Cloud, seconds: float) -> int:
+def wait_and_show(stack: Stack, seconds: float) -> int:
     """Wait until addresses and sites answer, show the outputs, and return the exit code."""
+    return max(_show_cluster(cluster, seconds) for cluster in stack.list_chosen())
+
+
+def _show_cluster(stack: Stack, seconds: float) -> int:
     started = time.monotonic()
-    stack = read_status(pulumi)
-    answers = operate.run(endpoints.wait_for_answers(stack.urls, seconds))
+    outputs = read_status(stack)
+    answers = operate.run(endpoints.wait_for_answers(outputs.urls, seconds))
     waited = time.monotonic() - started
     if waited > 3:
         terminal.log(f"Waited {waited:.0f} s for the load balancer to use the hosts.")
 
     survey = None
-    if stack.sites:
-        desired = state.read_swarm(pulumi.read("stack", "export", "--show-secrets"))
+    if outputs.sites:
         seconds = max(seconds, _SITES_SECONDS)
-        survey = operate.run(_wait_for_sites(stack.sites, desired, cloud, seconds))
+        survey = operate.run(_wait_for_sites(stack, outputs.sites, seconds))
 
+    if stack.cluster:
+        print(f"\nCluster {stack.cluster}:")
     # An update has just compared the swarm with the program, so the outputs are enough.
-    print(status.make_text(stack, answers, state.DesiredSwarm(), None, "", survey))
+    print(status.make_text(outputs, answers, state.DesiredSwarm(), None, "", survey))
     return get_exit_code(answers, survey)
 
 
 async def _wait_for_sites(
+    stack: Stack,
     plan: site_probes.Plan,
-    desired: state.DesiredSwarm,
-    cloud: Cloud,
     seconds: float,
 ) -> site_probes.Survey:
     """Ask until the sites need nothing more or the time is up; return the last survey."""
     started = time.monotonic()
     next_progress = 0.0
     good_surveys = 0
-    survey = await site_probes.take_survey(plan, desired, cloud)
+    survey = await site_probes.take_survey(stack, plan)
     while True:
         missing = site_checks.list_missing(survey)
         good_surveys = 0 if missing else good_surveys + 1

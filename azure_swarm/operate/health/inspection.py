@@ -1,4 +1,4 @@
-"""Asks hosts, managers and endpoints for what `make status` and `make doctor` show.
+"""Asks hosts, managers and endpoints for what `status` and `doctor` show.
 
 It changes nothing.
 """
@@ -15,9 +15,7 @@ from collections.abc import Awaitable, Callable, Iterable, Mapping, Sequence
 from typing import Any
 
 from azure_swarm import operate, ssh
-from azure_swarm.hints import Hints
 from azure_swarm.operate import settings_files
-from azure_swarm.operate.access import connections
 from azure_swarm.operate.health import (
     endpoints,
     jobs,
@@ -33,7 +31,8 @@ from azure_swarm.operate.health.observations import (
     Swarm,
 )
 from azure_swarm.operate.hosts import host_script, power
-from azure_swarm.operate.stack import pulumi_cli, state
+from azure_swarm.operate.stack import state
+from azure_swarm.operate.stacks import Stack
 from azure_swarm.providers import kit
 from azure_swarm.providers.swarm.services import explanations
 from azure_swarm.providers.swarm.transport import waiting
@@ -66,34 +65,23 @@ _NO_PYTHON = (
 )
 
 
-def inspect_swarm(
-    pulumi: pulumi_cli.Pulumi,
-    commands: Hints,
-    connect: connections.Connect = connections.connect,
-) -> tuple[state.DesiredSwarm, Swarm | None, str]:
-    """Return the swarm in the state, the real swarm, and the trouble in words.
+def inspect_swarm(stack: Stack) -> tuple[Swarm | None, str]:
+    """Return the real swarm, and the trouble in words.
 
-    The real swarm is None if no manager describes it. The trouble says which hosts are
+    The swarm is None if no manager describes it. The trouble says which hosts are
     stopped or do not answer.
     """
-    export = pulumi.read("stack", "export", "--show-secrets")
-    outputs = pulumi_cli.read_outputs(pulumi)
-    desired = state.read_swarm(export)
+    desired = stack.swarm
     if not desired.nodes:
-        absence = state.explain_absence(pulumi.stack, outputs, export)
-        return desired, None, absence.rstrip(".")
-    try:
-        access = state.make_access(outputs, export)
-    except operate.ToolError as error:
-        return desired, None, str(error).rstrip(".")
-    stopped = power.find_stopped(export, commands)
+        return None, stack.explain_absence().rstrip(".")
+    stopped = power.find_stopped(stack)
     if stopped.blocks:
-        return desired, None, stopped.advice
+        return None, stopped.advice
 
     async def inspect(hosts: Hosts) -> tuple[Swarm | None, str]:
         inspected = await _query_engines(hosts, desired.managers)
         swarm, error = await _query_swarm(hosts, inspected)
-        observation = Observation(commands, desired, inspected)
+        observation = Observation(stack.hints, desired, inspected)
 
         trouble = [stopped.advice] if stopped.names else []
         for locked in swarm_checks.check_locked(observation):
@@ -102,48 +90,37 @@ def inspect_swarm(
         if swarm is None and observation.expired:
             trouble.append(
                 "The managers were stopped until their certificates expired: "
-                f"run '{commands.make('wake')}'"
+                f"run '{stack.hints.make('wake')}'"
             )
         return swarm, "; ".join(trouble) or error
 
-    swarm, trouble = connect(access, inspect)
-    return desired, swarm, trouble
+    try:
+        return stack.connect(inspect)
+    except operate.ToolError as error:
+        return None, str(error).rstrip(".")
 
 
-def observe(
-    pulumi: pulumi_cli.Pulumi,
-    commands: Hints,
-    connect: connections.Connect = connections.connect,
-) -> Observation:
-    """Collect everything that `make doctor` examines.
+def observe(stack: Stack) -> Observation:
+    """Collect everything that `doctor` examines.
 
     Raise a `ToolError` if the stack has no outputs.
     """
-    outputs = pulumi_cli.read_outputs(pulumi)
-    export = pulumi.read("stack", "export", "--show-secrets")
-    if not outputs:
-        raise operate.ToolError(state.explain_absence(pulumi.stack, outputs, export))
-
-    access = state.make_access(outputs, export)
-    collect = make_collector(commands, outputs, export, access)
-    observation: Observation = connect(access, collect)
-    return observation
+    stack.require_outputs()
+    return stack.connect(make_collector(stack))
 
 
-def make_collector(
-    commands: Hints,
-    outputs: Mapping[str, Any],
-    export: Mapping[str, Any],
-    access: ssh.SshAccess[str],
-) -> Callable[[Hosts], Awaitable[Observation]]:
+def make_collector(stack: Stack) -> Callable[[Hosts], Awaitable[Observation]]:
     """Return the coroutine function that asks the hosts.
 
     Raise a `ToolError` if too many of them are stopped.
     """
-    stopped = power.find_stopped(export, commands)
+    stopped = power.find_stopped(stack)
     if stopped.blocks:
         raise operate.ToolError(f"{stopped.advice}.")
-    desired = state.read_swarm(export)
+    export = stack.export
+    outputs = stack.outputs
+    access = stack.access
+    desired = stack.swarm
     urls = site_probes.list_port_urls(outputs)
     plan = site_probes.find_plan(outputs)
 
@@ -175,7 +152,7 @@ def make_collector(
 
         survey = None
         if plan:
-            survey = await site_probes.take_survey(plan, desired, commands.cloud)
+            survey = await site_probes.take_survey(stack, plan)
         if survey and swarm and site_checks.needs_logs(survey):
             logs |= await _search_site_logs(hosts, swarm.manager)
 
@@ -191,7 +168,7 @@ def make_collector(
                 jump_failure = host_ready.find_failure(access.jump_name, output)
 
         return Observation(
-            commands=commands,
+            commands=stack.hints,
             desired=desired,
             hosts=reported,
             swarm=swarm,
@@ -205,9 +182,11 @@ def make_collector(
             jump_host=access.jump_host or "",
             jump_failure=jump_failure,
             lost_nodes=state.list_lost_nodes(export, outputs),
-            autolock=bool(state.find_unlock_key(outputs, export)),
+            autolock=bool(stack.unlock_key),
             stopped=stopped.names,
-            compose_files=settings_files.list_applications(commands.stack),
+            compose_files=settings_files.list_applications(
+                stack.name, stack.project.folder
+            ),
             now=time.time(),
         )
 

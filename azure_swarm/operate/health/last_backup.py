@@ -1,10 +1,9 @@
-"""The newest backup, for `make status` and `make doctor`."""
+"""The newest backup, for `status` and `doctor`."""
 
 import datetime
 
 from azure_swarm import operate
-from azure_swarm.operate.azure import azure_requests
-from azure_swarm.operate.cloud import Cloud
+from azure_swarm.operate import clouds
 from azure_swarm.operate.health.observations import LastBackup
 from azure_swarm.operate.stack import state
 from azure_swarm.providers import kit
@@ -12,7 +11,7 @@ from azure_swarm.providers.swarm.volumes import snapshots
 from azure_swarm.providers.swarm.volumes.managed_disk import ManagedDisk
 
 
-def find(desired: state.DesiredSwarm, cloud: Cloud) -> LastBackup | None:
+def find(desired: state.DesiredSwarm, cloud: clouds.Cloud) -> LastBackup | None:
     """Return the newest backup that would outlive the environment.
 
     Return None if there is no disk.
@@ -22,7 +21,7 @@ def find(desired: state.DesiredSwarm, cloud: Cloud) -> LastBackup | None:
     disk_id = desired.disk["diskId"]
 
     async def ask_azure() -> LastBackup:
-        async with azure_requests.open_manager(cloud) as azure:
+        async with cloud.open_manager() as azure:
             group_id = snapshots.make_backup_group(snapshots.get_group(disk_id))
             found = await snapshots.list_snapshots(azure, group_id)
             if found:

@@ -21,9 +21,10 @@ import urllib.request
 from collections.abc import Callable, Iterator, Mapping, Sequence
 from typing import Any
 
-from azure_swarm import operate
+from azure_swarm import hints, operate
 from azure_swarm.components import validators
-from azure_swarm.operate import messages, settings_files
+from azure_swarm.operate import messages
+from azure_swarm.operate.stacks import Stack
 from azure_swarm.sandbox import home
 
 _WEB_PORTS = (80, 443)
@@ -83,7 +84,7 @@ def _check_docker(machine: Machine) -> tuple[str, ...]:
 
     found = "is not running" if machine.has_docker else "is missing"
     if machine.user == "root":
-        return found, "make setup"
+        return found, f"{hints.current().program} setup"
     if machine.has_docker:
         return found, "sudo systemctl start docker"
     return found, "sudo apt-get install docker.io"
@@ -198,7 +199,7 @@ def examine(machine: Machine) -> list[Condition]:
 
 
 def make_text(conditions: Sequence[Condition]) -> str:
-    """Return the table that `make doctor` begins with."""
+    """Return the table that `doctor` begins with."""
     rows = []
     for condition in conditions:
         rows.append((condition.name, condition.found))
@@ -207,7 +208,7 @@ def make_text(conditions: Sequence[Condition]) -> str:
     return messages.make_table(("MACHINE", "FOUND"), rows)
 
 
-def read(stack: str) -> Machine:
+def read(stack: Stack) -> Machine:
     """Collect what this user may see of this machine."""
     refusal = None
     engine = {}
@@ -219,7 +220,7 @@ def read(stack: str) -> Machine:
         refusal = error
 
     try:
-        address_space = settings_files.read_all(stack)["addressSpace"]
+        address_space = stack.settings["addressSpace"]
         subnet = ipaddress.IPv4Network(validators.find_host_subnet(address_space))
     except (ValueError, operate.ToolError):
         # An `up` reports broken settings.
@@ -282,7 +283,7 @@ def read(stack: str) -> Machine:
         has_sshd=shutil.which("sshd", path=_PATH) is not None,
         proxies=sorted(proxies),
         ports=sorted(listening.intersection(_WEB_PORTS)),
-        folder=str(settings_files.ROOT),
+        folder=str(stack.project.folder),
     )
 
 

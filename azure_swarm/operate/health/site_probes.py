@@ -7,7 +7,6 @@ asked at once, so a hundred names take about as long as one.
 import asyncio
 import dataclasses
 import http.client
-import os
 import pathlib
 import socket
 import ssl
@@ -17,12 +16,9 @@ from collections.abc import Mapping, Sequence
 from typing import Any
 
 from azure_swarm import sites
-from azure_swarm.operate import settings_files
-from azure_swarm.operate.cloud import Cloud
 from azure_swarm.operate.health import endpoints
-from azure_swarm.operate.stack import state
+from azure_swarm.operate.stacks import Stack
 from azure_swarm.providers.swarm.services import explanations
-from azure_swarm.sandbox import home
 from azure_swarm.sites import rules
 
 PROXY = f"{sites.APPLICATION}_proxy"
@@ -130,14 +126,13 @@ def list_port_urls(outputs: Mapping[str, Any]) -> dict[str, str]:
     return urls
 
 
-async def take_survey(plan: Plan, desired: state.DesiredSwarm, cloud: str) -> Survey:
+async def take_survey(stack: Stack, plan: Plan) -> Survey:
     """Ask DNS and the proxies once."""
-    labels = desired.services.get(CERTIFICATES, {}).get("Labels") or {}
+    labels = stack.swarm.services.get(CERTIFICATES, {}).get("Labels") or {}
     wanted = labels.get(sites.VERSION_LABEL, "")
 
-    if cloud == Cloud.SANDBOX:
-        place = home.find_home(os.environ, settings_files.ROOT)
-        return await ask_proxies(Survey(plan, wanted, authority=place.site_roots))
+    if authority := stack.cloud.find_site_roots():
+        return await ask_proxies(Survey(plan, wanted, authority=authority))
 
     names = sorted({site.name for site in plan.sites if rules.can_certify(site.name)})
     found = await asyncio.gather(*map(_resolve, names))

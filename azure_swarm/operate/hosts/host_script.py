@@ -25,10 +25,10 @@ import urllib.request
 
 LEAVING = "/run/azure-swarm/leaving"
 RESTART_REQUIRED = "/var/run/reboot-required"
-# `make reboot` leaves this file on a host until the host serves again
+# `reboot` leaves this file on a host until the host serves again
 # (azure_swarm/operate/hosts/restarts.py).
 RESTARTING = "/var/lib/azure-swarm/restarting"
-# `make reboot` touches that file this often. An older one was left by an interrupted
+# `reboot` touches that file this often. An older one was left by an interrupted
 # run.
 BEAT_SECONDS = 5.0
 READINESS = "http://{address}:9180/ready/{port}"
@@ -122,7 +122,7 @@ def query_readiness(address: str, port: str) -> str:
 
 
 def report_health(address: str, *ports: str) -> dict[str, object]:
-    """Return what `make doctor` checks."""
+    """Return what `doctor` checks."""
     leaving_since = os.stat(LEAVING).st_mtime if os.path.exists(LEAVING) else 0
     return {
         "leaving_since": leaving_since,
@@ -141,7 +141,7 @@ def query_engine(path: str) -> object:
 
 
 def report_audit() -> dict[str, object]:
-    """Return what `make audit` checks."""
+    """Return what `audit` checks."""
     summaries = query_engine("/containers/json")
     containers = {}
     if isinstance(summaries, list):

@@ -1,4 +1,4 @@
-"""Runs a scheduled job now, for `make restart`."""
+"""Runs a scheduled job now, for `restart`."""
 
 import math
 from collections.abc import Callable

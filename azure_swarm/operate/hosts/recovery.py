@@ -1,6 +1,6 @@
 """Brings a swarm back whose hosts were stopped.
 
-`make wake` uses it, and `make doctor` names its command.
+`wake` uses it, and `doctor` names its command.
 """
 
 import contextlib

@@ -1,4 +1,4 @@
-"""Restarts hosts (`make reboot`) and the tasks of services (`make restart`).
+"""Restarts hosts (`reboot`) and the tasks of services (`restart`).
 
 Hosts restart one at a time, and are drained first.
 
@@ -14,6 +14,7 @@ import dataclasses
 import time
 from collections.abc import Callable, Sequence
 
+from azure_swarm import hints
 from azure_swarm.boot import host_names
 from azure_swarm.engine_api import comparison
 from azure_swarm.engine_api.nodes import LocalState, Role, read_hostname
@@ -113,7 +114,7 @@ async def restart_hosts(
 
 
 class _Run:
-    """One run of `make reboot`. `left_out` maps hosts that are down to the reasons."""
+    """One run of `reboot`. `left_out` maps hosts that are down to the reasons."""
 
     def __init__(
         self,
@@ -154,7 +155,8 @@ class _Run:
             with contextlib.suppress(waiting.DeadlineReached):
                 await waiting.wait_for("another run", probe, seconds=seconds)
                 raise quorum.Refused(
-                    f"Another 'make reboot' works on host '{host}': wait for its end."
+                    f"Another '{hints.current().program} reboot' works on host "
+                    f"'{host}': wait for its end."
                 )
         return boot
 

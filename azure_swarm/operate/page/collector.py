@@ -8,13 +8,11 @@ import time
 from collections.abc import Awaitable, Callable, Mapping
 from typing import Any
 
-from azure_swarm import operate
-from azure_swarm.hints import Hints
-from azure_swarm.operate.access import connections
 from azure_swarm.operate.health import inspection
 from azure_swarm.operate.health.observations import Observation
 from azure_swarm.operate.page import view
-from azure_swarm.operate.stack import pulumi_cli, state
+from azure_swarm.operate.stack import pulumi_cli
+from azure_swarm.operate.stacks import Stack
 from azure_swarm.providers import kit
 from azure_swarm.providers.swarm.transport.hosts import Hosts
 
@@ -31,16 +29,11 @@ _UNREAD_SECONDS = 5.0
 class Collector:
     """Keeps a view of the environment up to date while somebody reads it."""
 
-    def __init__(
-        self,
-        pulumi: pulumi_cli.Pulumi,
-        commands: Hints,
-        connect: connections.Connect,
-    ) -> None:
-        self._pulumi = pulumi
-        self._commands = commands
-        self._connect = connect
-        self._events = pulumi_cli.find_event_log(os.environ, pulumi.stack)
+    def __init__(self, stack: Stack) -> None:
+        self._stack = stack
+        self._events = pulumi_cli.find_event_log(
+            os.environ, stack.project.name, stack.name
+        )
         self._environment: Mapping[str, Any] = {}
         self._read_at = 0.0
         # The last `up` at the time when Pulumi's state was read.
@@ -51,8 +44,8 @@ class Collector:
         self._read_at = time.monotonic()
         run = view.find_run(self._events)
         return {
-            "stack": self._commands.stack,
-            "cloud": self._commands.cloud,
+            "stack": self._stack.name,
+            "cloud": self._stack.cloud.name,
             "up": view.read_up(self._events, run),
             # An `up` changes what is expected. So differences are no cause for worry
             # until the state that it has left is read.
@@ -73,21 +66,13 @@ class Collector:
     def collect(self) -> None:
         """Read Pulumi's state, and ask the hosts until it is old or nobody reads."""
         run = view.find_run(self._events)
+        stack = self._stack
         try:
-            outputs = pulumi_cli.read_outputs(self._pulumi)
-            export = self._pulumi.read("stack", "export", "--show-secrets")
-            # The first `up` has no outputs until it ends.
-            access = state.find_access(export or {})
-            if access is None or not state.list_hosts(export):
-                reason = state.explain_absence(self._pulumi.stack, outputs, export)
-                raise operate.ToolError(reason)
-
-            observe = inspection.make_collector(self._commands, outputs, export, access)
-            make_view = view.Maker(self._pulumi.stack, outputs, export)
-            self._connect(
-                access,
-                lambda hosts: self._follow(hosts, observe, make_view, run),
-            )
+            stack.reload()
+            stack.require_hosts()
+            observe = inspection.make_collector(stack)
+            make_view = view.Maker(stack.name, stack.outputs, stack.export)
+            stack.connect(lambda hosts: self._follow(hosts, observe, make_view, run))
         except Exception as error:
             # Whatever it is, the page must not go on showing what was true before.
             self._environment = {"error": str(error) or type(error).__name__}

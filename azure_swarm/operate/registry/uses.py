@@ -8,9 +8,9 @@ from typing import Any
 
 from azure_swarm import operate
 from azure_swarm.engine_api import names
-from azure_swarm.operate.access import connections
 from azure_swarm.operate.registry import entries
 from azure_swarm.operate.stack import pulumi_cli, state
+from azure_swarm.operate.stacks import Stack
 from azure_swarm.providers import kit
 from azure_swarm.providers.swarm.transport.hosts import Hosts
 from azure_swarm.providers.swarm.transport.swarm_client import SwarmClient
@@ -49,10 +49,10 @@ class Uses:
         return needed
 
 
-def list_settings(stack: pulumi_cli.Pulumi, limit: datetime.datetime) -> list[Any]:
+def list_settings(stack: Stack, limit: datetime.datetime) -> list[Any]:
     """List the settings that a stack has had since a moment. It may go back to those."""
     settings = []
-    for update in pulumi_cli.read_history(stack):
+    for update in pulumi_cli.read_history(stack.pulumi):
         settings.append(update.get("config"))
         if "endTime" not in update:
             # It is still running.
@@ -71,15 +71,15 @@ def may_pull(export: Any, server: str) -> bool:
     return server in json.dumps(export)
 
 
-def list_running(stack: str, export: Any, connect: connections.Connect) -> list[Any]:
-    """List a stack's services with their former specs, and the images of its containers.
+def list_running(stack: Stack) -> list[Any]:
+    """List a cluster's services with their former specs, and the images of its containers.
 
-    The export must show secrets. Raise a `ToolError` unless every host answers.
+    Raise a `ToolError` unless every host answers.
     """
-    host_names = state.list_hosts(export)
+    host_names = state.list_hosts(stack.export)
     if not host_names:
         return []
-    managers = state.read_swarm(export).managers
+    managers = stack.swarm.managers
 
     async def ask(hosts: Hosts) -> list[Any]:
         running = []
@@ -97,9 +97,10 @@ def list_running(stack: str, export: Any, connect: connections.Connect) -> list[
         return running
 
     try:
-        return list(connect(state.make_access({}, export), ask))
+        return stack.connect(ask)
     except kit.ResourceError as error:
         raise operate.ToolError(
-            f"Nothing is deleted until stack {stack} says which images it runs, so "
-            f"use 'make wake' or 'make doctor' with STACK={stack}: {error}"
+            f"Nothing is deleted until stack {stack.name} says which images it runs, so "
+            f"use '{stack.hints.make('wake')}' or '{stack.hints.make('doctor')}': "
+            f"{error}"
         ) from error

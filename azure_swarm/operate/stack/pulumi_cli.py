@@ -19,6 +19,7 @@ from azure_swarm import operate
 from azure_swarm.operate.stack import state
 from azure_swarm.sandbox import home
 
+_OURS = "azure-swarm"
 _PAGE_SIZE = 100
 _VERBS = {
     "create": "created",
@@ -72,9 +73,11 @@ class Report:
 class Pulumi(Protocol):
     """What the commands need from `pulumi`. Every call is about one stack."""
 
-    @property
-    def stack(self) -> str:
-        """The stack's name."""
+    def list_stacks(self) -> list[str]:
+        """List the stacks of the project. Raise a `ToolError` with Pulumi's message."""
+
+    def open_other(self, stack: str) -> "Pulumi":
+        """Return the same for another stack of the project."""
 
     def run(self, *arguments: str) -> int:
         """Run a command on the user's terminal and return its exit code."""
@@ -98,8 +101,22 @@ class Pulumi(Protocol):
 class Cli:
     """`pulumi` as a child process."""
 
-    def __init__(self, stack: str) -> None:
+    def __init__(self, stack: str, project: str = _OURS) -> None:
         self.stack = stack
+        self._project = project
+
+    def list_stacks(self) -> list[str]:
+        """List the stacks of the project. Raise a `ToolError` with Pulumi's message."""
+        command = ["pulumi", "stack", "ls", "--json"]
+        done = subprocess.run(command, capture_output=True, encoding="utf-8")
+        if done.returncode != 0:
+            message = _make_one_line(done.stderr)
+            raise operate.ToolError(f"'pulumi stack ls' failed: {message}")
+        return [stack["name"] for stack in json.loads(done.stdout)]
+
+    def open_other(self, stack: str) -> "Cli":
+        """Return the same for another stack of the project."""
+        return Cli(stack, self._project)
 
     def run(self, *arguments: str) -> int:
         """Run a command on the user's terminal and return its exit code.
@@ -108,13 +125,13 @@ class Cli:
         process waits for that.
         """
         # Pulumi says on stdout that it has created a stack. Send that to stderr, since
-        # the JSON of `make promote` may follow on stdout.
+        # the JSON of `promote` may follow on stdout.
         output = sys.stderr.fileno() if arguments[0] == "stack" else None
         return run_attached(self._command(arguments), os.environ, output)
 
     def run_with_report(self, *arguments: str) -> Report:
         """Like `run`, for a command that changes the stack: report what it did."""
-        path = find_event_log(os.environ, self.stack)
+        path = find_event_log(os.environ, self._project, self.stack)
         path.parent.mkdir(mode=0o700, parents=True, exist_ok=True)
         # Open it for appending: it may be emptied only once we hold the lock.
         with path.open("a") as log:
@@ -253,23 +270,18 @@ def read_history(pulumi: Pulumi) -> Iterator[dict[str, Any]]:
             return
 
 
-def list_stacks() -> list[str]:
-    """List the stacks of the project. Raise a `ToolError` with Pulumi's message."""
-    command = ["pulumi", "stack", "ls", "--json"]
-    done = subprocess.run(command, capture_output=True, encoding="utf-8")
-    if done.returncode != 0:
-        message = _make_one_line(done.stderr)
-        raise operate.ToolError(f"'pulumi stack ls' failed: {message}")
-    return [stack["name"] for stack in json.loads(done.stdout)]
-
-
-def find_event_log(environment: Mapping[str, str], stack: str) -> pathlib.Path:
+def find_event_log(
+    environment: Mapping[str, str],
+    project: str,
+    stack: str,
+) -> pathlib.Path:
     """Return the file with the events of the last run that changed a stack from here.
 
     Pulumi masks secrets in it.
     """
     folder = pathlib.Path(environment.get("PULUMI_HOME") or "~/.pulumi").expanduser()
-    return folder / "azure-swarm" / f"{stack}.events"
+    subfolder = "" if project == _OURS else project
+    return folder / _OURS / subfolder / f"{stack}.events"
 
 
 def is_running(path: pathlib.Path) -> bool:
@@ -400,13 +412,16 @@ def _postpone(
         signal.raise_signal(received[0])
 
 
-def find_lock_folder(environment: Mapping[str, str], stack: str) -> pathlib.Path | None:
+def find_lock_folder(
+    environment: Mapping[str, str],
+    project: str,
+    stack: str,
+) -> pathlib.Path | None:
     """Return the folder of the stack's locks; None unless the backend is local."""
     backend = home.find_backend_folder(environment)
     if backend is None:
         return None
-    folders = (backend / ".pulumi/locks/organization").glob(f"*/{stack}")
-    return min(folders, default=None)
+    return backend / ".pulumi/locks/organization" / project / stack
 
 
 def remove_stale_locks(
@@ -445,11 +460,3 @@ def remove_stale_locks(
     for lock in stale:
         lock.unlink(missing_ok=True)
     return len(stale)
-
-
-def read_outputs(pulumi: Pulumi) -> dict[str, Any]:
-    """Return the stack's outputs, the operator's private key among them.
-
-    That key must not leave this process.
-    """
-    return pulumi.read("stack", "output", "--json", "--show-secrets") or {}

@@ -505,3 +505,14 @@ def conceal(value: Any) -> Any:
     if value.get(_KIND) == _SECRET:
         return "[secret]"
     return {key: conceal(item) for key, item in value.items()}
+
+
+def drop_plaintext(value: Any) -> Any:
+    """Return a state as an export without secrets has it."""
+    if isinstance(value, list):
+        return [drop_plaintext(item) for item in value]
+    if not isinstance(value, dict):
+        return value
+    if value.get(_KIND) == _SECRET:
+        return {_KIND: _SECRET}
+    return {key: drop_plaintext(item) for key, item in value.items()}

@@ -7,10 +7,10 @@ import pytest
 
 from azure_swarm.boot import automation
 from azure_swarm.cli.commands import restart
-from azure_swarm.operate.cloud import Cloud
 from azure_swarm.operate.health import inspection, status, swarm_checks
 from azure_swarm.providers import kit
 from tests import waiting
+from tests.doubles.fake_pulumi import open_stack
 from tests.sandbox.compose import real_engine, real_hosts, real_stack
 from tests.unit.operate.health import test_inspection, test_jobs
 
@@ -50,11 +50,12 @@ class Shop:
         return self.stack.operations
 
     def restart(self, service):
-        return restart.run(self._read_state(), Cloud.SANDBOX, service, self._connect)
+        return restart.run(
+            open_stack(self._read_state(), connect=self._connect), service
+        )
 
     def observe(self):
-        commands = test_inspection.COMMANDS
-        return inspection.observe(self._read_state(), commands, self._connect)
+        return inspection.observe(open_stack(self._read_state(), connect=self._connect))
 
     def _read_state(self):
         node = {"host": "manager-0", "role": "manager"}

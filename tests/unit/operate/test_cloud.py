@@ -4,7 +4,6 @@ import pytest
 
 from azure_swarm.cli import commands
 from azure_swarm.cli import main as command_line
-from azure_swarm.operate.cloud import Cloud
 
 # A new command counts as one that changes the stack, until it is listed here.
 LOOKING = {
@@ -12,10 +11,7 @@ LOOKING = {
     *("context", "context-rm", "exec", "forward", "ssh", "ssh-config"),
 }
 CHANGING = sorted(set(commands.list_names()) - LOOKING)
-OUTSIDE = (
-    "azure-swarm: Pulumi's backend is not the sandbox's: use --cloud azure to work on "
-    "Azure, or put sandbox/run before the command.\n"
-)
+OUTSIDE = "azure-swarm: Pulumi's backend is not the sandbox's: use CLOUD=azure to work on Azure.\n"
 
 
 @pytest.fixture
@@ -23,8 +19,8 @@ def clouds(monkeypatch):
     """The clouds on which commands have run."""
     seen = []
 
-    def run(_pulumi, cloud, **_options):
-        seen.append(cloud)
+    def run(stack, **_options):
+        seen.append(stack.cloud.name)
         return 0
 
     for name in commands.list_names():
@@ -43,7 +39,7 @@ def test_a_change_outside_the_sandbox_must_name_azure(name, clouds, capsys):
 def test_other_commands_say_that_they_are_on_azure(name, clouds, capsys):
     assert command_line.main([name, "--stack", "test"]) == 0
     assert capsys.readouterr().err == "azure: test\n"
-    assert clouds == [Cloud.AZURE]
+    assert clouds == ["azure"]
 
 
 @pytest.mark.parametrize("name", ["down", "status"])
@@ -64,7 +60,7 @@ def test_no_other_backend_counts_as_the_sandbox(
 @pytest.mark.usefixtures("sandbox_shell")
 def test_the_sandbox_needs_no_option(clouds):
     assert command_line.main(["down", "--stack", "test"]) == 0
-    assert clouds == [Cloud.SANDBOX]
+    assert clouds == ["sandbox"]
 
 
 @pytest.mark.usefixtures("sandbox_shell")
@@ -72,6 +68,6 @@ def test_the_sandbox_does_not_count_as_azure(clouds, capsys):
     assert command_line.main(["sleep", "--stack", "test", "--cloud", "azure"]) == 1
     assert capsys.readouterr().err == (
         "azure-swarm: Pulumi's backend is the sandbox's: "
-        "use --cloud azure without sandbox/run, and outside its shell.\n"
+        "leave the sandbox's shell to work on Azure.\n"
     )
     assert clouds == []

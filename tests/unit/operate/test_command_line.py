@@ -38,7 +38,7 @@ def test_broken_settings_do_not_prevent_down_and_url(monkeypatch):
         raise operate.ToolError("Broken.")
 
     monkeypatch.setattr(settings_files, "read", refuse)
-    monkeypatch.setattr(pulumi_cli, "Cli", lambda _stack: make_pulumi())
+    monkeypatch.setattr(pulumi_cli, "Cli", lambda *_: make_pulumi())
 
     assert [
         command_line.main([command, "--stack", "dev"])
@@ -47,7 +47,7 @@ def test_broken_settings_do_not_prevent_down_and_url(monkeypatch):
 
 
 def test_an_error_is_json_if_json_was_requested(monkeypatch, capsys):
-    monkeypatch.setattr(pulumi_cli, "Cli", lambda _stack: make_pulumi(outputs={}))
+    monkeypatch.setattr(pulumi_cli, "Cli", lambda *_: make_pulumi(outputs={}))
 
     assert command_line.main(["status", "--stack", "dev", "--json"]) == 1
     printed = capsys.readouterr()
@@ -58,7 +58,7 @@ def test_an_error_is_json_if_json_was_requested(monkeypatch, capsys):
 def test_commands_that_change_a_stack_name_it_first(command, log, monkeypatch, capsys):
     monkeypatch.setenv("PULUMI_BACKEND_URL", "azblob://team")
     outputs = {"nodes": [], "ingress": {"shop_edge:80": "http://a"}}
-    monkeypatch.setattr(pulumi_cli, "Cli", lambda _stack: make_pulumi(outputs=outputs))
+    monkeypatch.setattr(pulumi_cli, "Cli", lambda *_: make_pulumi(outputs=outputs))
 
     assert command_line.main([command, "--stack", "dev", "--cloud", "azure"]) == 0
     assert capsys.readouterr().err == log
@@ -104,7 +104,7 @@ def test_a_swarm_that_sleeps_is_no_lost_one(stopped, sentence, monkeypatch, caps
         raise absence.NoManager("No manager answers.")
 
     monkeypatch.setattr(commands.load("logs"), "run", run)
-    monkeypatch.setattr(pulumi_cli, "Cli", lambda _stack: test_power.make_stack())
+    monkeypatch.setattr(pulumi_cli, "Cli", lambda *_: test_power.make_stack())
     test_power.replace_switch(monkeypatch).stopped = {stopped}
 
     assert command_line.main(["logs", "--stack", "dev"]) == 1
@@ -116,7 +116,7 @@ def test_a_command_ends_at_ctrl_c_without_a_traceback(monkeypatch):
         def read(self, *arguments):
             raise KeyboardInterrupt
 
-    monkeypatch.setattr(pulumi_cli, "Cli", lambda _stack: Interrupted())
+    monkeypatch.setattr(pulumi_cli, "Cli", lambda *_: Interrupted())
 
     assert command_line.main(["status", "--stack", "dev"]) == 130
 
@@ -139,7 +139,7 @@ def test_an_error_of_the_system_is_a_sentence(error, sentence, monkeypatch, caps
         def read(self, *arguments):
             raise error
 
-    monkeypatch.setattr(pulumi_cli, "Cli", lambda _stack: Broken())
+    monkeypatch.setattr(pulumi_cli, "Cli", lambda *_: Broken())
 
     assert command_line.main(["status", "--stack", "dev"]) == 1
     assert capsys.readouterr().err == f"azure-swarm: {sentence}\n"
@@ -155,9 +155,9 @@ def test_a_missing_pulumi_is_named(monkeypatch, capsys):
 
 
 def test_a_reader_that_has_seen_enough_is_no_error(tmp_path, monkeypatch):
-    (tmp_path / "pulumi").write_text(
-        '#!/bin/sh\necho \'{"ingress": {"a": "http://a"}, "nodes": []}\'\n'
-    )
+    pulumi = make_pulumi(outputs={"ingress": {"a": "http://a"}})
+    export = json.dumps(pulumi.read("stack", "export"))
+    (tmp_path / "pulumi").write_text(f"#!/bin/sh\necho '{export}'\n")
     (tmp_path / "pulumi").chmod(0o755)
     monkeypatch.setenv("PATH", str(tmp_path), prepend=":")
     monkeypatch.delenv("PYTHONUNBUFFERED", raising=False)

@@ -10,8 +10,6 @@ import pytest
 
 from azure_swarm import operate
 from azure_swarm.cli.commands import backup, backups
-from azure_swarm.operate.azure import azure_requests
-from azure_swarm.operate.cloud import Cloud
 from azure_swarm.operate.health import last_backup
 from azure_swarm.operate.stack import state
 from azure_swarm.providers import kit
@@ -19,6 +17,7 @@ from azure_swarm.providers.swarm.transport import resource_manager
 from azure_swarm.providers.swarm.volumes import snapshots
 from azure_swarm.providers.swarm.volumes.managed_disk import ManagedDisk
 from azure_swarm.sandbox import arm, home
+from tests.doubles.fake_pulumi import SANDBOX, open_stack
 from tests.unit.operate.commands.test_clean_registry import make_stack
 from tests.unit.operate.stack import test_state as states
 from tests.unit.sandbox import azure
@@ -71,7 +70,7 @@ def ask(request):
     """Run a coroutine function on the sandbox's resource manager."""
 
     async def main():
-        async with azure_requests.open_manager("sandbox") as manager:
+        async with SANDBOX.open_manager() as manager:
             return await request(manager)
 
     return operate.run(main())
@@ -87,11 +86,11 @@ def add_snapshots(sandbox, group, *names):
 
 
 def test_backups_are_taken_and_listed(stack, capsys):
-    assert run(capsys, backups.run, stack, Cloud.SANDBOX) == []
+    assert run(capsys, backups.run, open_stack(stack)) == []
 
-    (taken,) = run(capsys, backup.run, stack, Cloud.SANDBOX, "")
+    (taken,) = run(capsys, backup.run, open_stack(stack), "")
 
-    assert run(capsys, backups.run, stack, Cloud.SANDBOX) == [taken]
+    assert run(capsys, backups.run, open_stack(stack)) == [taken]
     assert f"{_GROUP}-backups/" in taken["id"]
 
 
@@ -108,11 +107,9 @@ def test_only_older_backups_of_the_stack_are_deleted(sandbox, stack, capsys):
         "prod-20260102-0",
     )
 
-    (taken,) = run(capsys, backup.run, stack, Cloud.SANDBOX, "2")
+    (taken,) = run(capsys, backup.run, open_stack(stack), "2")
 
-    names = [
-        listed["name"] for listed in run(capsys, backups.run, stack, Cloud.SANDBOX)
-    ]
+    names = [listed["name"] for listed in run(capsys, backups.run, open_stack(stack))]
     assert names == [taken["name"], "prod-20260102-0", "prod-for-audit"]
 
 
@@ -136,7 +133,7 @@ def test_a_run_takes_one_snapshot_and_keeps_five(sandbox, stack, capsys):
     ask(take_twice)
 
     newest, *older = [
-        listed["name"] for listed in run(capsys, backups.run, stack, Cloud.SANDBOX)
+        listed["name"] for listed in run(capsys, backups.run, open_stack(stack))
     ]
     assert messages == [
         f"Snapshot {newest} has the volumes as they were before this update."
@@ -147,17 +144,17 @@ def test_a_run_takes_one_snapshot_and_keeps_five(sandbox, stack, capsys):
 def test_backups_are_found_after_the_loss_of_environment_and_state(
     sandbox, stack, capsys
 ):
-    (taken,) = run(capsys, backup.run, stack, Cloud.SANDBOX, "")
+    (taken,) = run(capsys, backup.run, open_stack(stack), "")
     sandbox.delete("ResourceGroup", _GROUP)
 
-    backups.run(make_stack(), Cloud.SANDBOX, False)
+    backups.run(open_stack(make_stack()), False)
 
     assert capsys.readouterr().out.splitlines()[-1] == f"storageSource: {taken['id']}"
 
 
 def test_a_stack_without_a_disk_takes_no_backup():
     with pytest.raises(operate.ToolError, match="is not deployed"):
-        backup.run(make_stack(), Cloud.SANDBOX, "", True)
+        backup.run(open_stack(make_stack()), "", True)
 
 
 def test_a_backup_needs_a_right_on_its_disk(stack, tmp_path, monkeypatch):
@@ -166,11 +163,11 @@ def test_a_backup_needs_a_right_on_its_disk(stack, tmp_path, monkeypatch):
     with pytest.raises(
         resource_manager.RequestRefused, match="disks/beginGetAccess/action"
     ):
-        backup.run(stack, Cloud.SANDBOX, "", True)
+        backup.run(open_stack(stack), "", True)
 
 
 def test_a_disk_from_a_backup_can_go_where_the_present_one_can(sandbox, stack, capsys):
-    (taken,) = run(capsys, backup.run, stack, Cloud.SANDBOX, "")
+    (taken,) = run(capsys, backup.run, open_stack(stack), "")
 
     async def copy(manager):
         restored = ManagedDisk(manager, f"{_DISK}-restore")
@@ -181,7 +178,7 @@ def test_a_disk_from_a_backup_can_go_where_the_present_one_can(sandbox, stack, c
 
 
 def test_a_copy_can_be_asked_for_again_but_not_from_another_source(stack, capsys):
-    (taken,) = run(capsys, backup.run, stack, Cloud.SANDBOX, "")
+    (taken,) = run(capsys, backup.run, open_stack(stack), "")
 
     async def copy(manager):
         restored = ManagedDisk(manager, f"{_DISK}-restore")
@@ -195,7 +192,7 @@ def test_a_copy_can_be_asked_for_again_but_not_from_another_source(stack, capsys
 
 
 def test_what_is_made_from_the_disk_has_its_tags(sandbox, stack, capsys):
-    (taken,) = run(capsys, backup.run, stack, Cloud.SANDBOX, "")
+    (taken,) = run(capsys, backup.run, open_stack(stack), "")
     restored = f"{_DISK}-restore"
 
     ask(
@@ -219,7 +216,7 @@ def test_the_group_of_the_backups_keeps_its_region_and_tags(sandbox, stack, caps
     with pytest.raises(arm.ArmError, match="InvalidResourceGroupLocation"):
         sandbox.update("ResourceGroup", group.id, {**inputs, "location": "westeurope"})
 
-    run(capsys, backup.run, stack, Cloud.SANDBOX, "")
+    run(capsys, backup.run, open_stack(stack), "")
 
     assert sandbox.types["ResourceGroup"].require(group.id).inputs == inputs
 
@@ -236,14 +233,11 @@ def test_a_disk_is_not_smaller_than_its_source(sandbox):
 
 def test_the_last_backup_is_one_that_outlives_the_environment(sandbox, stack, capsys):
     add_snapshots(sandbox, "azure-swarm-prod-net", "before-up-20260101-0")
-    assert (
-        str(last_backup.find(_PROTECTED, Cloud.SANDBOX))
-        == "none: 'make backup' takes one"
-    )
+    assert str(last_backup.find(_PROTECTED, SANDBOX)) == "none: 'make backup' takes one"
 
-    (taken,) = run(capsys, backup.run, stack, Cloud.SANDBOX, "")
+    (taken,) = run(capsys, backup.run, open_stack(stack), "")
 
-    last = last_backup.find(_PROTECTED, Cloud.SANDBOX)
+    last = last_backup.find(_PROTECTED, SANDBOX)
     assert str(last) == f"{taken['name']}, 0 hours old"
     assert last.age < datetime.timedelta(minutes=5)
 
@@ -256,7 +250,7 @@ def test_a_backup_names_the_data_that_it_lacks(sandbox, capsys):
         states.make_resource("swarm:index:Service", name="shop_db", spec=spec),
     )
 
-    assert backup.run(stack, Cloud.SANDBOX, "", False) == 0
+    assert backup.run(open_stack(stack), "", False) == 0
 
     assert "No backup has folder '/srv/pg' of shop_db" in capsys.readouterr().err
 

@@ -179,7 +179,7 @@ def test_a_sandbox_may_be_in_a_folder_of_any_name(machine):
     assert done.returncode == 0, done.stderr
     locks = folder / "state/.pulumi/locks/organization/azure-swarm/dev"
     locks.mkdir(parents=True)
-    assert pulumi_cli.find_lock_folder(inside, "dev") == locks
+    assert pulumi_cli.find_lock_folder(inside, "azure-swarm", "dev") == locks
 
 
 def test_no_command_for_azure_has_the_sandboxs_variables(machine):

@@ -7,9 +7,9 @@ from azure_swarm.arm import catalogue
 from azure_swarm.cli.commands import up
 from azure_swarm.operate import settings_files
 from azure_swarm.operate.azure import dns_zone, operator_role
-from azure_swarm.operate.cloud import Cloud
 from azure_swarm.operate.stack import takeover
 from azure_swarm.providers.swarm.transport import resource_manager
+from tests.doubles.fake_pulumi import AZURE, open_stack
 from tests.unit.components.test_dns import SUBSCRIPTION, ZONE
 from tests.unit.operate.commands.test_commands import make_pulumi
 from tests.unit.operate.stack.test_state import make_resource
@@ -24,7 +24,7 @@ _RECORD_ID = ZONE.replace("dnszones", "dnsZones") + "/A/@"
 @pytest.fixture
 def settings(monkeypatch):
     values = {"sites": "true", "dnsZone": ZONE}
-    monkeypatch.setattr(settings_files, "read", lambda _stack: values)
+    monkeypatch.setattr(settings_files, "read", lambda *_: values)
     monkeypatch.setenv("ARM_SUBSCRIPTION_ID", SUBSCRIPTION)
     return values
 
@@ -55,7 +55,7 @@ def _let_read(answers, roles):
 
 def _find_refusal(export=_EMPTY):
     try:
-        dns_zone.require_usable("dev", export)
+        dns_zone.require_usable(open_stack(make_pulumi(export), AZURE))
     except operate.ToolError as error:
         return str(error)
     return None
@@ -161,7 +161,7 @@ def test_up_stops_before_pulumi_changes_anything(settings, answers, monkeypatch)
     pulumi.run_with_report = pytest.fail
 
     with pytest.raises(operate.ToolError, match="Your role on Azure lacks"):
-        up.run(pulumi, Cloud.AZURE)
+        up.run(open_stack(pulumi, AZURE))
 
 
 def _make_pending(metadata=_MARK):
@@ -182,7 +182,7 @@ def test_a_record_with_the_mark_of_the_stack_or_none_at_all_passes(answer, answe
     answers[_RECORD_ID] = answer
 
     assert (
-        operate.run(dns_zone.list_foreign(_make_pending(), SUBSCRIPTION, "azure")) == []
+        operate.run(dns_zone.list_foreign(_make_pending(), SUBSCRIPTION, AZURE)) == []
     )
 
 
@@ -193,7 +193,7 @@ def test_a_record_without_that_mark_is_refused(properties, answers):
     answers[_RECORD_ID] = {"properties": properties}
 
     with pytest.raises(operate.ToolError) as refused:
-        dns_zone.refuse_foreign(_make_pending(), SUBSCRIPTION, "azure")
+        dns_zone.refuse_foreign(_make_pending(), SUBSCRIPTION, AZURE)
 
     assert str(refused.value) == (
         "The zone has a record for example.org already, which this stack has not "
@@ -206,7 +206,7 @@ def test_a_record_is_not_taken_over_while_azure_does_not_say_whose_it_is(answers
     answers[_RECORD_ID] = 403
 
     with pytest.raises(resource_manager.RequestRefused):
-        dns_zone.refuse_foreign(_make_pending(), SUBSCRIPTION, "azure")
+        dns_zone.refuse_foreign(_make_pending(), SUBSCRIPTION, AZURE)
 
 
 def test_a_record_to_which_a_program_gives_no_mark_is_never_taken_over():

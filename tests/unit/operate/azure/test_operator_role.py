@@ -6,9 +6,9 @@ import pytest
 
 from azure_swarm.cli.commands import up
 from azure_swarm.operate.azure import operator_role
-from azure_swarm.operate.cloud import Cloud
 from azure_swarm.providers.swarm.transport import resource_manager
 from azure_swarm.sandbox import arm, rights
+from tests.doubles.fake_pulumi import AZURE, open_stack
 from tests.unit.operate.commands.test_commands import make_pulumi
 
 _NEW = {
@@ -44,7 +44,7 @@ def older_role(tmp_path, monkeypatch):
 
 
 def test_the_first_line_of_an_update_says_that_the_role_is_older(older_role, capsys):
-    up.run(make_pulumi(), Cloud.AZURE)
+    up.run(open_stack(make_pulumi(), AZURE))
 
     assert capsys.readouterr().err.splitlines()[0] == (
         "Your role on Azure is older than this version, "
@@ -56,7 +56,7 @@ def test_the_first_line_of_an_update_says_that_the_role_is_older(older_role, cap
 
 
 def test_nothing_is_said_about_a_current_role():
-    assert operator_role.find_advice("dev") == ""
+    assert operator_role.find_advice(open_stack(make_pulumi(), AZURE)) == ""
 
 
 @pytest.mark.parametrize("status", [0, 403])
@@ -68,4 +68,4 @@ def test_nothing_is_said_without_a_login_or_about_rights_on_one_group(
 
     monkeypatch.setattr(resource_manager.ResourceManager, "send", refuse)
 
-    assert operator_role.find_advice("dev") == ""
+    assert operator_role.find_advice(open_stack(make_pulumi(), AZURE)) == ""

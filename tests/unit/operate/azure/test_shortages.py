@@ -68,7 +68,7 @@ def test_a_family_without_quota_leads_to_another_family():
         "Azure has no quota for worker-0, Standard_B2als_v2 in westeurope "
         "(OperationNotAllowed). Standard_D2as_v5 is "
         "as large or larger: pulumi config set --path hostSizes.worker-0 "
-        "Standard_D2as_v5 --stack dev, "
+        "Standard_D2as_v5 -s dev, "
         "then make up CLOUD=azure"
     )
 
@@ -110,7 +110,7 @@ def test_other_errors_are_no_missing_capacity(urn, message):
             "westeurope (AllocationFailed). "
             "Standard_D4s_v5 is as large or larger: "
             "pulumi config set --path hostSizes.worker-2 Standard_D4s_v5 "
-            f"--stack prod, {AGAIN}",
+            f"-s prod, {AGAIN}",
         ),
         (
             "manager-0",
@@ -125,7 +125,7 @@ def test_other_errors_are_no_missing_capacity(urn, message):
             "Azure has no capacity for net-jump, Standard_B2ats_v2 in westeurope "
             "(AllocationFailed). Standard_D2as_v5 "
             "is as large or larger: pulumi config set --path jumpSize "
-            f"Standard_D2as_v5 --stack prod, {AGAIN}",
+            f"Standard_D2as_v5 -s prod, {AGAIN}",
         ),
         (
             "registry",
@@ -133,7 +133,7 @@ def test_other_errors_are_no_missing_capacity(urn, message):
             "Azure has no capacity for registry, Standard_B2als_v2 in westeurope "
             "(AllocationFailed). Standard_D2as_v5 "
             "is as large or larger: pulumi config set --path registrySize "
-            f"Standard_D2as_v5 --stack prod, {AGAIN}",
+            f"Standard_D2as_v5 -s prod, {AGAIN}",
         ),
     ],
     ids=["own size", "last size", "jump host", "registry"],

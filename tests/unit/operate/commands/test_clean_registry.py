@@ -10,11 +10,10 @@ import pytest
 
 from azure_swarm import operate
 from azure_swarm.cli.commands import clean_registry
-from azure_swarm.operate.cloud import Cloud
 from azure_swarm.providers import kit
 from azure_swarm.providers.swarm.transport import image_registry
 from tests.doubles import memory_registry, swarm_provider, virtual_time
-from tests.doubles.fake_pulumi import FakePulumi
+from tests.doubles.fake_pulumi import FakePulumi, open_stack
 from tests.unit.operate.stack import test_state as states
 
 _NOW = datetime.datetime(2026, 12, 31, tzinfo=datetime.UTC)
@@ -22,14 +21,14 @@ _NOW = datetime.datetime(2026, 12, 31, tzinfo=datetime.UTC)
 RECORDED = json.loads(pathlib.Path(__file__).with_name("artifacts.json").read_text())
 
 
-def make_stack(*resources, history=None):
+def make_stack(*resources, history=None, name="prod"):
     """Return a stack with the settings of its updates by day, the newest first."""
     export = states.make_export(*resources) if resources else None
     updates = [
         {"endTime": f"{day}T00:00:00.000Z", "config": config}
         for day, config in (history or {}).items()
     ]
-    return FakePulumi(export, history=updates, stack="prod", read_only=True)
+    return FakePulumi(export, history=updates, stack=name, read_only=True)
 
 
 @pytest.fixture(params=[False, True])
@@ -63,8 +62,11 @@ def make_provider(registry):
 
 
 def clean(registry, *stacks, days="30"):
-    own = make_stack(make_provider(registry))
-    return clean_registry.run(own, Cloud.SANDBOX, days, [own, *stacks], _NOW)
+    own = make_stack(make_provider(registry), name="dev")
+    own.others = stacks
+    for other in stacks[1:]:
+        other.stack = f"prod-{stacks.index(other)}"
+    return clean_registry.run(open_stack(own), days, _NOW)
 
 
 def make_running(*digests):
@@ -276,12 +278,12 @@ def test_the_registry_of_others_is_left_alone(registry):
         operate.ToolError,
         match=r"^Stack prod did not create the registry 127.* so it deletes nothing there",
     ):
-        clean_registry.run(pulumi, Cloud.SANDBOX, "30", [pulumi], _NOW)
+        clean_registry.run(open_stack(pulumi), "30", _NOW)
 
 
 def test_without_a_registry_there_is_nothing_to_clean():
     with pytest.raises(operate.ToolError, match=r"^Stack prod is not deployed"):
-        clean_registry.run(make_stack(), Cloud.SANDBOX, "30", [], _NOW)
+        clean_registry.run(open_stack(make_stack()), "30", _NOW)
 
 
 @pytest.mark.parametrize(
@@ -319,7 +321,7 @@ def test_a_registry_that_only_its_host_reaches_is_reached_over_ssh(registry):
         users.append(access.user)
         return operate.run(work(None))
 
-    assert clean_registry.run(pulumi, Cloud.SANDBOX, "30", [pulumi], _NOW, connect) == 0
+    assert clean_registry.run(open_stack(pulumi, connect=connect), "30", _NOW) == 0
     assert users == ["azureuser"]
     assert ("shop/web", old) not in registry.manifests
 
@@ -369,12 +371,12 @@ def _list_hosts():
 def _clean_with_hosts(registry, provider, own=(), other=()):
     """Clean the registry of dev. The resources are those of dev and of prod."""
     dev = FakePulumi(states.make_export(make_provider(registry), *own))
-    stacks = [dev, make_stack(*other)]
+    dev.others = [make_stack(*other)]
 
     def connect(_access, work):
         return virtual_time.run(work(provider.machines))
 
-    clean_registry.run(dev, Cloud.SANDBOX, "30", stacks, _NOW, connect)
+    clean_registry.run(open_stack(dev, connect=connect), "30", _NOW)
 
 
 @pytest.mark.parametrize("replicas", [1, 0])

@@ -22,11 +22,10 @@ from azure_swarm.cli.commands import (
     url,
 )
 from azure_swarm.operate import settings_files
-from azure_swarm.operate.cloud import Cloud
 from azure_swarm.operate.health import endpoints
 from azure_swarm.operate.stack import pulumi_cli
 from azure_swarm.providers.swarm.transport import resource_manager
-from tests.doubles.fake_pulumi import FakePulumi
+from tests.doubles.fake_pulumi import AZURE, SANDBOX, FakePulumi, open_stack
 from tests.unit.operate.health.test_inspection import (
     connect_to,
     make_deployed,
@@ -90,17 +89,17 @@ def machines():
 @pytest.mark.parametrize(
     ("command", "cloud", "expected"),
     [
-        (up.run, Cloud.SANDBOX, ["up --continue-on-error --yes --skip-preview"]),
-        (up.run, Cloud.AZURE, ["up --continue-on-error"]),
-        (preview.run, Cloud.SANDBOX, ["preview"]),
-        (refresh.run, Cloud.SANDBOX, ["refresh --yes --skip-preview"]),
-        (refresh.run, Cloud.AZURE, ["refresh"]),
+        (up.run, SANDBOX, ["up --continue-on-error --yes --skip-preview"]),
+        (up.run, AZURE, ["up --continue-on-error"]),
+        (preview.run, SANDBOX, ["preview"]),
+        (refresh.run, SANDBOX, ["refresh --yes --skip-preview"]),
+        (refresh.run, AZURE, ["refresh"]),
         (
             down.run,
-            Cloud.SANDBOX,
+            SANDBOX,
             ["destroy --yes --skip-preview", "stack rm --yes --preserve-config"],
         ),
-        (down.run, Cloud.AZURE, ["destroy"]),
+        (down.run, AZURE, ["destroy"]),
     ],
 )
 def test_commands_ask_for_confirmation_and_keep_the_stack_only_on_azure(
@@ -108,7 +107,7 @@ def test_commands_ask_for_confirmation_and_keep_the_stack_only_on_azure(
 ):
     pulumi = make_pulumi()
 
-    assert command(pulumi, cloud) == 0
+    assert command(open_stack(pulumi, cloud)) == 0
     assert pulumi.commands == ["stack select --create", *expected]
 
 
@@ -118,7 +117,7 @@ def test_commands_ask_for_confirmation_and_keep_the_stack_only_on_azure(
 def test_a_failure_of_pulumi_ends_the_command_with_its_exit_code(command, failing):
     pulumi = make_pulumi(failing=failing)
 
-    assert command(pulumi, Cloud.SANDBOX) == 7
+    assert command(open_stack(pulumi)) == 7
     assert pulumi.commands[-1].startswith(failing)
 
 
@@ -132,7 +131,7 @@ def test_up_says_that_a_further_host_gets_no_running_task(verbs, said, capsys):
     changes = [pulumi_cli.Change(verb, "swarm:index:SwarmNode::w") for verb in verbs]
     pulumi.run_with_report = lambda *_: pulumi_cli.Report(0, changes=changes)
 
-    assert up.run(pulumi, Cloud.SANDBOX) == 0
+    assert up.run(open_stack(pulumi)) == 0
     assert ("Swarm moves no running task" in capsys.readouterr().out) is said
 
 
@@ -147,7 +146,7 @@ def test_up_fails_if_an_address_does_not_answer(succeeded, code, monkeypatch, ca
     monkeypatch.setattr(endpoints, "wait_for_answers", wait)
     monkeypatch.setitem(OUTPUTS, "ingress", {"db_main:5432": "http://a:5432"})
 
-    assert up.run(make_pulumi(), Cloud.SANDBOX) == code
+    assert up.run(open_stack(make_pulumi())) == code
     assert "answer of http://a:5432" in capsys.readouterr().out
 
 
@@ -162,7 +161,7 @@ def test_up_fails_if_an_address_does_not_answer(succeeded, code, monkeypatch, ca
             "(SkuNotAvailable). "
             "Standard_D2as_v5 is as large or larger: "
             "sandbox/run pulumi config set --path hostSizes.worker-1 "
-            "Standard_D2as_v5 --stack dev, then make up\n",
+            "Standard_D2as_v5 -s dev, then make up\n",
         ),
         (pulumi_cli.Error("urn:m", "no"), ""),
     ],
@@ -171,7 +170,7 @@ def test_up_suggests_the_next_size_for_a_host_without_capacity(error, log, capsy
     pulumi = make_pulumi(failing="up")
     pulumi.errors = [error]
 
-    assert up.run(pulumi, Cloud.SANDBOX) == 7
+    assert up.run(open_stack(pulumi)) == 7
     assert capsys.readouterr().err == log
 
 
@@ -181,7 +180,7 @@ def test_up_builds_an_image_once_more_that_its_push_did_not_find():
     message = "An image does not exist locally with the tag: shop/api"
     pulumi.errors = [pulumi_cli.Error(push, message)]
 
-    assert up.run(pulumi, Cloud.SANDBOX) == 7
+    assert up.run(open_stack(pulumi)) == 7
     assert pulumi.commands[1:] == [
         "up --continue-on-error --yes --skip-preview",
         "refresh --yes --skip-preview "
@@ -193,7 +192,7 @@ def test_up_builds_an_image_once_more_that_its_push_did_not_find():
 def test_up_first_checks_which_pending_creates_exist_on_azure():
     pulumi = make_pulumi(make_export(MACHINE))
 
-    up.run(pulumi, Cloud.SANDBOX)
+    up.run(open_stack(pulumi))
 
     assert pulumi.commands[1:] == [
         "stack import",
@@ -220,7 +219,7 @@ def test_a_group_that_was_being_created_is_ours_if_it_is_empty(
     monkeypatch.setattr(resource_manager.ResourceManager, "send", send)
     pulumi = make_pulumi(make_export(GROUP), failing="refresh")
 
-    down.run(pulumi, Cloud.AZURE)
+    down.run(open_stack(pulumi, AZURE))
 
     assert asked == ["GET /subscriptions/0/resourceGroups/shop/resources"]
     assert (
@@ -235,7 +234,7 @@ def test_a_group_that_was_being_created_is_ours_if_it_is_empty(
 def test_pending_creates_that_find_their_resource_again_are_only_dropped():
     pulumi = make_pulumi(make_export(IMAGE))
 
-    up.run(pulumi, Cloud.SANDBOX)
+    up.run(open_stack(pulumi))
 
     assert pulumi.commands[1:] == [
         "stack import",
@@ -246,14 +245,14 @@ def test_pending_creates_that_find_their_resource_again_are_only_dropped():
 def test_nothing_is_updated_if_that_check_fails():
     pulumi = make_pulumi(make_export(MACHINE), failing="refresh")
 
-    assert up.run(pulumi, Cloud.SANDBOX) == 7
+    assert up.run(open_stack(pulumi)) == 7
     assert pulumi.commands[-1].startswith("refresh")
 
 
 def test_a_preview_leaves_pending_creates_alone():
     pulumi = make_pulumi(make_export(MACHINE))
 
-    preview.run(pulumi, Cloud.SANDBOX)
+    preview.run(open_stack(pulumi))
 
     assert pulumi.commands == ["stack select --create", "preview"]
 
@@ -264,11 +263,11 @@ def test_the_subscription_of_the_settings_wins_over_the_environments(monkeypatch
     )
     pulumi = make_pulumi(make_export(MACHINE), failing="refresh")
 
-    up.run(pulumi, Cloud.AZURE)
+    up.run(open_stack(pulumi, AZURE))
 
-    assert pulumi.read("stack", "export")["deployment"]["resources"][0][
-        "id"
-    ].startswith("/subscriptions/own/")
+    assert pulumi.export["deployment"]["resources"][-1]["id"].startswith(
+        "/subscriptions/own/"
+    )
 
 
 @pytest.mark.parametrize(
@@ -282,7 +281,7 @@ def test_a_preview_refuses_to_delete_protected_resources_before_anything_changes
         {"deployment": {"resources": [{"urn": "urn:g", "type": "g", "protect": True}]}}
     )
 
-    command(pulumi, Cloud.SANDBOX)
+    command(open_stack(pulumi))
 
     assert pulumi.commands[1] == expected
 
@@ -291,7 +290,7 @@ def test_a_refresh_is_refused_if_the_hosts_are_unreachable():
     pulumi = make_pulumi({"deployment": {"resources": [NODE, PROVIDER]}})
 
     with pytest.raises(operate.ToolError) as caught:
-        refresh.run(pulumi, Cloud.AZURE, connect=lambda _way, _work: BLOCKED)
+        refresh.run(open_stack(pulumi, AZURE, lambda _way, _work: BLOCKED))
 
     assert pulumi.commands == ["stack select --create"]
     assert str(caught.value) == (
@@ -311,7 +310,9 @@ def test_a_refresh_continues_if_it_is_forced_or_the_hosts_are_reachable(
     pulumi = make_pulumi({"deployment": {"resources": [NODE, PROVIDER]}})
     monkeypatch.setenv("AZURE_SWARM_FORCE", "")
 
-    assert refresh.run(pulumi, Cloud.SANDBOX, force, lambda _way, _work: error) == 0
+    assert (
+        refresh.run(open_stack(pulumi, connect=lambda _way, _work: error), force) == 0
+    )
     assert pulumi.commands[-1] == "refresh --yes --skip-preview"
     assert os.environ["AZURE_SWARM_FORCE"] == ("1" if force else "")
 
@@ -319,10 +320,10 @@ def test_a_refresh_continues_if_it_is_forced_or_the_hosts_are_reachable(
 @pytest.mark.parametrize(
     "show",
     [
-        lambda pulumi: url.run(pulumi, Cloud.SANDBOX, False),
-        lambda pulumi: status.run(pulumi, Cloud.SANDBOX),
-        lambda pulumi: audit.run(pulumi, Cloud.SANDBOX, False),
-        lambda pulumi: reboot.run(pulumi, Cloud.SANDBOX, ""),
+        lambda pulumi: url.run(open_stack(pulumi), False),
+        lambda pulumi: status.run(open_stack(pulumi)),
+        lambda pulumi: audit.run(open_stack(pulumi), False),
+        lambda pulumi: reboot.run(open_stack(pulumi), ""),
     ],
     ids=["url", "status", "audit", "reboot"],
 )
@@ -332,16 +333,16 @@ def test_an_unfinished_up_is_explained(show):
 
 
 def test_url_says_how_to_reach_a_stack_without_open_ports(capsys):
-    assert url.run(make_pulumi(), Cloud.SANDBOX) == 0
+    assert url.run(open_stack(make_pulumi())) == 0
 
     assert "make forward SERVICE=NAME PORT=NUMBER" in capsys.readouterr().err
 
 
 def test_status_fails_without_a_manager(machines, capsys):
-    assert status.run(make_deployed(), Cloud.SANDBOX, connect=connect_to(machines)) == 0
+    assert status.run(open_stack(make_deployed(), connect=connect_to(machines))) == 0
     machines.kill("manager-0")
 
-    assert status.run(make_deployed(), Cloud.SANDBOX, connect=connect_to(machines)) == 1
+    assert status.run(open_stack(make_deployed(), connect=connect_to(machines))) == 1
     assert "No manager answers" in capsys.readouterr().out
 
 
@@ -359,7 +360,7 @@ def test_a_watched_status_is_refreshed_until_it_is_interrupted(
 
     assert (
         status.run(
-            make_deployed(), Cloud.SANDBOX, watch=True, connect=connect_to(machines)
+            open_stack(make_deployed(), connect=connect_to(machines)), watch=True
         )
         == 0
     )
@@ -372,7 +373,7 @@ def test_a_watched_status_is_refreshed_until_it_is_interrupted(
 def test_a_watched_status_needs_a_terminal(machines):
     with pytest.raises(operate.ToolError, match=r"^WATCH=1 needs a terminal\.$"):
         status.run(
-            make_deployed(), Cloud.SANDBOX, watch=True, connect=connect_to(machines)
+            open_stack(make_deployed(), connect=connect_to(machines)), watch=True
         )
 
 
@@ -386,15 +387,15 @@ def test_the_shell_completes_names_without_generations(capsys):
         "inputs": {"name": "shop_web", "spec": {"TaskTemplate": {}}},
     }
 
-    names.run(
-        make_pulumi({"deployment": {"resources": [*hosts, service]}}), Cloud.SANDBOX
-    )
+    names.run(open_stack(make_pulumi({"deployment": {"resources": [*hosts, service]}})))
 
     assert capsys.readouterr().out.splitlines() == ["HOST=worker-0", "SERVICE=shop_web"]
 
 
 def test_doctor_fails_if_something_is_wrong(machines, capsys):
-    assert doctor.run(make_deployed(), Cloud.SANDBOX, True, connect_to(machines)) == 1
+    assert (
+        doctor.run(open_stack(make_deployed(), connect=connect_to(machines)), True) == 1
+    )
     assert (
         "service shop_web" in json.loads(capsys.readouterr().out)["findings"][0]["what"]
     )
@@ -402,10 +403,17 @@ def test_doctor_fails_if_something_is_wrong(machines, capsys):
 
 def test_doctor_shows_this_machine_even_if_nothing_is_deployed(machines, capsys):
     with pytest.raises(operate.ToolError, match=UNFINISHED):
-        doctor.run(make_deployed({}), Cloud.SANDBOX, False, connect_to(machines))
+        doctor.run(
+            open_stack(make_deployed({}, [IMAGE]), connect=connect_to(machines)), False
+        )
     assert capsys.readouterr().out.startswith("MACHINE ")
 
-    assert doctor.run(make_deployed({}), Cloud.SANDBOX, True, connect_to(machines)) == 1
+    assert (
+        doctor.run(
+            open_stack(make_deployed({}, [IMAGE]), connect=connect_to(machines)), True
+        )
+        == 1
+    )
     report = json.loads(capsys.readouterr().out)
     assert report["machine"][0]["name"] == "Docker"
     assert report["error"].startswith(UNFINISHED)
@@ -415,14 +423,14 @@ def test_a_state_that_lost_the_swarm_is_a_finding_and_explained(machines, capsys
     nodes = [{"name": "manager-0", "role": "manager"}]
     pulumi = make_deployed({"access": ACCESS, "operatorKey": "key", "nodes": nodes}, [])
 
-    assert doctor.run(pulumi, Cloud.AZURE, False, connect_to(machines)) == 1
+    assert doctor.run(open_stack(pulumi, AZURE, connect_to(machines)), False) == 1
     assert capsys.readouterr().out.startswith(
         "1. The state does not contain manager-0, but the outputs do."
     )
     with pytest.raises(
         operate.ToolError, match="has no swarm, but its outputs list 1 node:"
     ):
-        ssh.run(pulumi, Cloud.SANDBOX, "manager-0", "uptime")
+        ssh.run(open_stack(pulumi), "manager-0", "uptime")
 
 
 def test_a_state_that_somebody_else_changes_is_not_overwritten():
@@ -440,5 +448,5 @@ def test_a_state_that_somebody_else_changes_is_not_overwritten():
         operate.ToolError,
         match="Another run has just changed the state of stack dev: try again",
     ):
-        up.run(pulumi, Cloud.SANDBOX)
+        up.run(open_stack(pulumi))
     assert pulumi.commands == ["stack select --create"]

@@ -13,10 +13,9 @@ from azure_swarm.arm import catalogue
 from azure_swarm.cli.commands import fit
 from azure_swarm.components.host import plans
 from azure_swarm.operate import settings_files
-from azure_swarm.operate.cloud import Cloud
-from azure_swarm.operate.hosts import power
 from azure_swarm.providers import kit
 from azure_swarm.providers.swarm.transport.hosts import HostUnreachable
+from tests.doubles.fake_pulumi import AZURE, open_stack
 from tests.unit.operate import samples
 from tests.unit.operate.health import test_inspection
 from tests.unit.operate.hosts import test_power
@@ -142,10 +141,12 @@ def run(monkeypatch, capsys):
             "zones": list(stack.zones),
             **changes,
         }
-        monkeypatch.setattr(settings_files, "read_all", lambda _stack: settings)
+        monkeypatch.setattr(settings_files, "read_all", lambda *_: settings)
         monkeypatch.setattr(settings_files, "read_prices", lambda: PRICES)
         pulumi = test_inspection.make_deployed(resources=list(stack.list_resources()))
-        code = fit.run(pulumi, Cloud.AZURE, as_json, test_inspection.connect_to(stack))
+        code = fit.run(
+            open_stack(pulumi, AZURE, test_inspection.connect_to(stack)), as_json
+        )
         assert pulumi.commands == []
         return code, capsys.readouterr().out
 
@@ -453,15 +454,14 @@ def test_zones_that_are_no_list_are_refused(run):
 
 def test_a_stack_must_be_deployed():
     with pytest.raises(operate.ToolError, match="Stack dev is not deployed: 'make up'"):
-        fit.run(test_inspection.make_deployed({}, []), Cloud.SANDBOX)
+        fit.run(open_stack(test_inspection.make_deployed({}, [])))
 
 
 def test_a_stack_must_be_awake(monkeypatch):
-    switch = test_power.Switch("manager-0")
-    monkeypatch.setattr(power, "choose_switch", lambda _cloud: switch)
+    test_power.replace_switch(monkeypatch).stopped = {"manager-0"}
 
     with pytest.raises(operate.ToolError, match="manager-0 is stopped: 'make wake'"):
-        fit.run(test_power.make_stack(), Cloud.SANDBOX)
+        fit.run(open_stack(test_power.make_stack()))
 
 
 def test_a_thousand_services_take_seconds(ask):

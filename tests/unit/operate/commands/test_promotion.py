@@ -9,9 +9,8 @@ import yaml
 
 from azure_swarm import operate
 from azure_swarm.cli.commands import promote, rollback
-from azure_swarm.operate import settings_files
-from azure_swarm.operate.cloud import Cloud
-from tests.doubles.fake_pulumi import FakePulumi
+from azure_swarm.operate import clouds, projects, settings_files
+from tests.doubles.fake_pulumi import FakePulumi, open_stack
 from tests.unit.stacks import environments
 
 _SERVICES = ("shop_api", "shop_edge", "shop_store", "shop_web")
@@ -73,12 +72,12 @@ class Stack(FakePulumi):
 
     @property
     def file(self):
-        return settings_files.ROOT / f"Pulumi.{self.stack}.yaml"
+        return pathlib.Path.cwd() / f"Pulumi.{self.stack}.yaml"
 
     @property
     def digests(self):
         """The digests in the settings."""
-        return settings_files.read(self.stack, settings_files.ROOT).get("imageDigests")
+        return settings_files.read(self.stack, pathlib.Path.cwd()).get("imageDigests")
 
     def set_digests(self, digest):
         """Write one digest for all services into the settings."""
@@ -115,22 +114,31 @@ class Stack(FakePulumi):
 
 @pytest.fixture(autouse=True)
 def _checkout(tmp_path, monkeypatch):
-    """Let the commands write settings elsewhere. Compose files are relative to the checkout."""
+    """Let the commands write settings elsewhere."""
     for file in environments.ROOT.glob("Pulumi*.yaml"):
         shutil.copy(file, tmp_path)
-    monkeypatch.setattr(settings_files, "ROOT", tmp_path)
-    monkeypatch.delenv("PULUMI_BACKEND_URL", raising=False)
-    monkeypatch.chdir(environments.ROOT)
+    shutil.copytree(environments.ROOT / "examples/shop", tmp_path / "examples/shop")
+    monkeypatch.chdir(tmp_path)
+
+
+def open_here(pulumi, cloud=clouds.Sandbox, source=None):
+    pulumi.others = [source]
+    project = projects.Project(pathlib.Path.cwd())
+    return open_stack(pulumi, cloud(project), project=project)
+
+
+def run_promote(pulumi, source, cloud=clouds.Sandbox, as_json=False):
+    return promote.run(open_here(pulumi, cloud, source), source.stack, as_json)
 
 
 def test_a_promotion_records_the_digests_and_deploys_them(capsys):
     test = Stack("test", make_outputs(_B))
     prod = Stack("prod", make_outputs(_A))
 
-    assert promote.run(prod, Cloud.SANDBOX, test, False) == 0
+    assert run_promote(prod, test) == 0
 
     assert prod.digests == dict.fromkeys(_SERVICES, _B)
-    assert settings_files.read("prod", settings_files.ROOT)["imagesFrom"] == "test"
+    assert settings_files.read("prod", pathlib.Path.cwd())["imagesFrom"] == "test"
     wanted = {
         "azure-swarm:imagesFrom": "test",
         "azure-swarm:imageDigests": prod.digests,
@@ -157,7 +165,7 @@ def test_a_promotion_reads_the_compose_files_with_the_stacks_variables(tmp_path)
     config = {"applications": [f"shop={file}"], "variables": {"COUNT": 2}}
     prod.file.write_text(json.dumps({"config": config}))
 
-    assert promote.run(prod, Cloud.SANDBOX, test, False) == 0
+    assert run_promote(prod, test) == 0
 
     assert prod.digests == {"shop_web": _B}
 
@@ -165,7 +173,7 @@ def test_a_promotion_reads_the_compose_files_with_the_stacks_variables(tmp_path)
 def test_the_plan_says_if_the_newest_images_failed_where_they_come_from(capsys):
     test = Stack("test", make_outputs(_B), make_update("", "failed"), make_update(""))
 
-    promote.run(Stack("prod", make_outputs(_A)), Cloud.SANDBOX, test, False)
+    run_promote(Stack("prod", make_outputs(_A)), test)
 
     assert (
         "The last 'up' of stack test failed, so these are the images of the one before."
@@ -182,7 +190,7 @@ def test_a_plan_that_fails_or_is_refused_changes_nothing(code, answer, monkeypat
     monkeypatch.delenv("PULUMI_SKIP_CONFIRMATIONS", raising=False)
     monkeypatch.setattr("builtins.input", lambda _question: answer)
 
-    assert promote.run(prod, Cloud.AZURE, test, False) == 1
+    assert run_promote(prod, test, clouds.Azure) == 1
 
     assert prod.file.read_text() == before
     assert not any(command.startswith("up") for command in prod.commands)
@@ -198,7 +206,7 @@ def test_settings_that_are_edited_while_the_question_is_open_stay(monkeypatch):
 
     monkeypatch.delenv("PULUMI_SKIP_CONFIRMATIONS", raising=False)
     monkeypatch.setattr("builtins.input", edit)
-    promote.run(prod, Cloud.AZURE, test, False)
+    run_promote(prod, test, clouds.Azure)
 
     assert prod.file.read_text() == "config: {}  # edited"
 
@@ -208,7 +216,7 @@ def test_on_azure_a_plan_is_agreed_to_once(monkeypatch):
     prod = Stack("prod", make_outputs(_A))
     monkeypatch.setattr("builtins.input", lambda _question: "yes")
 
-    assert promote.run(prod, Cloud.AZURE, test, False) == 0
+    assert run_promote(prod, test, clouds.Azure) == 0
 
     assert [command for command in prod.commands if command.startswith("up")] == [
         "up --continue-on-error --yes --skip-preview"
@@ -220,7 +228,7 @@ def test_the_plan_as_json_changes_nothing(capsys):
     prod = Stack("prod", make_outputs(_A))
     before = prod.file.read_text()
 
-    assert promote.run(prod, Cloud.SANDBOX, test, True) == 0
+    assert run_promote(prod, test, as_json=True) == 0
 
     plan = json.loads(capsys.readouterr().out)
     assert plan["images"]["shop_web"] == {
@@ -235,7 +243,7 @@ def test_the_plan_as_json_changes_nothing(capsys):
 def test_what_runs_already_is_not_deployed_again():
     prod = Stack("prod", make_outputs(_A)).set_digests(_A)
 
-    assert promote.run(prod, Cloud.SANDBOX, Stack("test", make_outputs(_A)), False) == 0
+    assert run_promote(prod, Stack("test", make_outputs(_A))) == 0
     assert prod.commands == []
 
 
@@ -255,7 +263,7 @@ def test_what_runs_already_is_not_deployed_again():
 )
 def test_a_source_that_cannot_be_one_is_refused(source, expected):
     with pytest.raises(operate.ToolError, match=expected):
-        promote.run(Stack("prod", make_outputs(_A)), Cloud.SANDBOX, source, False)
+        run_promote(Stack("prod", make_outputs(_A)), source)
 
 
 def test_a_rollback_goes_back_to_what_ran_before_and_names_what_stays(capsys):
@@ -267,7 +275,7 @@ def test_a_rollback_goes_back_to_what_ran_before_and_names_what_stays(capsys):
     ]
     prod = Stack("prod", make_outputs(_B), *history).set_digests(_B)
 
-    assert rollback.run(prod, Cloud.SANDBOX, False) == 0
+    assert rollback.run(open_here(prod), False) == 0
 
     assert prod.digests == dict.fromkeys(_SERVICES, _A)
     output = capsys.readouterr().out
@@ -292,7 +300,7 @@ def test_a_rollback_goes_back_to_what_ran_before_and_names_what_stays(capsys):
 def test_a_rollback_finds_its_way(present, history, expected):
     prod = Stack("prod", make_outputs(present), *history).set_digests(present)
 
-    rollback.run(prod, Cloud.SANDBOX, False)
+    rollback.run(open_here(prod), False)
 
     assert prod.digests == dict.fromkeys(_SERVICES, expected)
 
@@ -304,7 +312,7 @@ def test_a_rollback_knows_the_services_of_today():
     )
     prod = Stack("prod", make_outputs(_B), make_update(_B), before).set_digests(_B)
 
-    rollback.run(prod, Cloud.SANDBOX, False)
+    rollback.run(open_here(prod), False)
 
     assert prod.digests == {
         "shop_api": _B,
@@ -320,4 +328,4 @@ def test_without_an_earlier_promotion_there_is_nothing_to_go_back_to(history):
         operate.ToolError,
         match="Stack prod has run no earlier images that 'make promote' has recorded",
     ):
-        rollback.run(Stack("prod", make_outputs(_A), *history), Cloud.SANDBOX, False)
+        rollback.run(open_here(Stack("prod", make_outputs(_A), *history)), False)

@@ -8,9 +8,9 @@ import asyncio
 import pytest
 
 from azure_swarm.cli.commands import restart, unlock
-from azure_swarm.operate.cloud import Cloud
 from azure_swarm.providers import kit
 from tests.doubles import swarm_provider, virtual_time
+from tests.doubles.fake_pulumi import AZURE, open_stack
 from tests.unit.operate.health import test_inspection, test_jobs
 from tests.unit.operate.hosts import test_power
 from tests.unit.operate.stack.test_state import ACCESS
@@ -54,7 +54,8 @@ def test_all_tasks_are_replaced_and_neither_a_preview_nor_a_refresh_sees_it():
 
     assert (
         restart.run(
-            test_inspection.make_deployed(), Cloud.SANDBOX, "web", connect_to(provider)
+            open_stack(test_inspection.make_deployed(), connect=connect_to(provider)),
+            "web",
         )
         == 0
     )
@@ -78,7 +79,7 @@ def test_the_plan_says_whether_requests_fail(order, mode, endpoint, expected, ca
     provider, _ = deploy(order, mode, EndpointSpec=endpoint)
 
     restart.run(
-        test_inspection.make_deployed(), Cloud.SANDBOX, "web", connect_to(provider)
+        open_stack(test_inspection.make_deployed(), connect=connect_to(provider)), "web"
     )
 
     plan = capsys.readouterr().out.splitlines()[0]
@@ -94,7 +95,7 @@ def test_a_service_that_runs_once_runs_again(capsys):
     provider, _ = deploy("stop-first", ONE, TaskTemplate=template)
 
     code = restart.run(
-        test_inspection.make_deployed(), Cloud.SANDBOX, "web", connect_to(provider)
+        open_stack(test_inspection.make_deployed(), connect=connect_to(provider)), "web"
     )
 
     tasks = provider.swarm.objects.tasks.values()
@@ -109,7 +110,7 @@ def test_a_number_within_the_range_stays():
     provider.swarm.objects.stored["services"][service.id]["Spec"]["Mode"] = TWO
 
     restart.run(
-        test_inspection.make_deployed(), Cloud.SANDBOX, "web", connect_to(provider)
+        open_stack(test_inspection.make_deployed(), connect=connect_to(provider)), "web"
     )
 
     assert len(list_running(provider)) == 2
@@ -138,7 +139,7 @@ def run_job(provider, meanwhile=lambda: None):
         return virtual_time.run(wait(work))
 
     return restart.run(
-        test_inspection.make_deployed(), Cloud.SANDBOX, "cleanup", connect
+        open_stack(test_inspection.make_deployed(), connect=connect), "cleanup"
     )
 
 
@@ -211,7 +212,8 @@ def test_nothing_restarts_on_azure_without_a_yes(monkeypatch):
 
     assert (
         restart.run(
-            test_inspection.make_deployed(), Cloud.AZURE, "web", connect_to(provider)
+            open_stack(test_inspection.make_deployed(), AZURE, connect_to(provider)),
+            "web",
         )
         == 1
     )
@@ -244,7 +246,9 @@ def test_a_key_is_asked_for_only_if_none_fits(recorded, asked, capsys):
     )
     for output in ("Unlocked manager-0, manager-1.\n", "No manager is locked.\n"):
         assert (
-            unlock.run(pulumi, Cloud.SANDBOX, test_inspection.connect_to(machines), ask)
+            unlock.run(
+                open_stack(pulumi, connect=test_inspection.connect_to(machines)), ask
+            )
             == 0
         )
         assert capsys.readouterr().out == output
@@ -262,7 +266,8 @@ def test_after_a_failed_up_the_key_in_the_state_is_newer_than_the_output():
 
     assert (
         unlock.run(
-            pulumi, Cloud.SANDBOX, test_inspection.connect_to(machines), lambda _: ""
+            open_stack(pulumi, connect=test_inspection.connect_to(machines)),
+            lambda _: "",
         )
         == 0
     )

@@ -25,8 +25,8 @@ from azure_swarm.cli.commands import (
 )
 from azure_swarm.operate import settings_files
 from azure_swarm.operate.access import tasks
-from azure_swarm.operate.cloud import Cloud
 from azure_swarm.providers.swarm.transport.swarm_client import SwarmClient
+from tests.doubles.fake_pulumi import AZURE, open_stack
 from tests.unit.operate import samples
 from tests.unit.operate.commands.test_commands import PROVIDER
 from tests.unit.operate.health import test_inspection
@@ -96,7 +96,7 @@ def read_commands(home):
 
 
 def test_a_command_goes_to_the_named_host(home):
-    assert ssh.run(make_stack(), Cloud.SANDBOX, "worker-0", "docker ps") == 0
+    assert ssh.run(open_stack(make_stack()), "worker-0", "docker ps") == 0
 
     words = read_commands(home)[0].split(" ", 3)
     assert (words[:2], words[3]) == (
@@ -111,12 +111,12 @@ def test_a_host_that_sleeps_is_named_when_ssh_fails(home, monkeypatch, capsys):
     write_program(home, "ssh", "exit 255")
     test_power.replace_switch(monkeypatch).stopped = {"worker-0"}
 
-    assert ssh.run(test_power.make_stack(), Cloud.SANDBOX, "worker-0", "true") == 255
+    assert ssh.run(open_stack(test_power.make_stack()), "worker-0", "true") == 255
     assert capsys.readouterr().err == "worker-0 is stopped: 'make wake' starts it.\n"
 
 
 def test_no_key_is_left_when_the_terminal_is_closed(home):
-    (home / "state").write_text(json.dumps(make_stack().read("stack", "export")))
+    (home / "state").write_text(json.dumps(make_stack().export))
     write_program(home, "pulumi", f"cat {home}/state")
     write_program(home, "ssh", f'echo "$2" > {home}/config\nkill -HUP $PPID')
     command = [
@@ -145,11 +145,11 @@ def test_unknown_names_are_refused_with_the_known_ones():
     with pytest.raises(
         operate.ToolError, match=f"^HOST must be one of {HOSTS}; got 'w'.$"
     ):
-        ssh.run(make_stack(), Cloud.SANDBOX, "w", "uptime")
+        ssh.run(open_stack(make_stack()), "w", "uptime")
     with pytest.raises(
         operate.ToolError, match=r"^SERVICE must be one of shop_web; got 'wob'\.$"
     ):
-        logs.run(make_stack(), Cloud.SANDBOX, "wob", "", False, False, deploy())
+        logs.run(open_stack(make_stack(), connect=deploy()), "wob", "", False, False)
 
 
 @pytest.mark.parametrize(
@@ -159,7 +159,7 @@ def test_unknown_names_are_refused_with_the_known_ones():
 def test_a_service_has_logs_before_the_state_has_it(home, given, meant):
     connect = deploy(["shop_web", "new_web", "new_app"])
 
-    logs.run(make_stack(), Cloud.SANDBOX, given, "", False, False, connect)
+    logs.run(open_stack(make_stack(), connect=connect), given, "", False, False)
 
     assert read_commands(home)[0].endswith(f" {meant} 2>&1")
 
@@ -184,13 +184,15 @@ def test_a_task_that_is_not_healthy_yet_has_its_log_shown_once(home, capsys, sou
     write_program(home, "ssh", RUN_HERE)
     write_program(home, "docker", f"case $4 in {sources}) echo '{line}' ;; esac")
 
-    logs.run(make_stack(), Cloud.SANDBOX, "web", "", False, False, deploy_unhealthy())
+    logs.run(
+        open_stack(make_stack(), connect=deploy_unhealthy()), "web", "", False, False
+    )
 
     assert capsys.readouterr().out == f"{line}\n"
 
 
 def test_a_task_that_is_not_healthy_yet_has_a_shell(home):
-    exec.run(make_stack(), Cloud.SANDBOX, "web", "", deploy_unhealthy())
+    exec.run(open_stack(make_stack(), connect=deploy_unhealthy()), "web", "")
 
     assert read_commands(home)[0].endswith(" 1a2b sh")
 
@@ -199,14 +201,14 @@ def test_a_service_that_the_swarm_has_lost_leads_into_no_other_container():
     with pytest.raises(
         operate.ToolError, match=r"^The swarm has no service shop_web: "
     ):
-        exec.run(make_stack(), Cloud.SANDBOX, "web", "", deploy(["shop_api"]))
+        exec.run(open_stack(make_stack(), connect=deploy(["shop_api"])), "web", "")
 
 
 def test_a_service_without_tasks_has_no_shell():
     with pytest.raises(
         operate.ToolError, match=r"^Service shop_web has no running task"
     ):
-        exec.run(make_stack(), Cloud.SANDBOX, "web", "", deploy())
+        exec.run(open_stack(make_stack(), connect=deploy()), "web", "")
 
 
 @pytest.mark.parametrize(
@@ -225,13 +227,7 @@ def test_a_service_without_tasks_has_no_shell():
 def test_no_part_of_a_command_for_a_container_runs_on_its_host(home, command, words):
     write_program(home, "ssh", RUN_HERE)
 
-    exec.run(
-        make_stack(),
-        Cloud.SANDBOX,
-        "web",
-        command,
-        locate_container,
-    )
+    exec.run(open_stack(make_stack(), connect=locate_container), "web", command)
 
     assert (
         home / "commands"
@@ -245,13 +241,7 @@ def test_a_container_has_a_terminal_unless_the_output_goes_elsewhere(
     monkeypatch.setattr("sys.stdin.isatty", lambda: True)
     monkeypatch.setattr("sys.stdout.isatty", lambda: not into_a_file)
 
-    exec.run(
-        make_stack(),
-        Cloud.SANDBOX,
-        "web",
-        "pg_dump",
-        locate_container,
-    )
+    exec.run(open_stack(make_stack(), connect=locate_container), "web", "pg_dump")
 
     assert read_commands(home)[0].endswith(
         f"docker exec --interactive {option}1a2b pg_dump"
@@ -264,7 +254,7 @@ def test_a_port_that_is_none_is_refused(port):
         operate.ToolError,
         match=f"^PORT must be a port of the container, .*; got '{port}'.$",
     ):
-        forward.run(make_stack(), Cloud.SANDBOX, "web", port)
+        forward.run(open_stack(make_stack()), "web", port)
 
 
 @pytest.mark.parametrize("port", ["0", "99999", "0:80", "8080:65536"])
@@ -272,13 +262,13 @@ def test_a_port_out_of_range_is_refused(port):
     with pytest.raises(
         operate.ToolError, match=f"^PORT must be from 1 to 65535; got '{port}'.$"
     ):
-        forward.run(make_stack(), Cloud.SANDBOX, "web", port)
+        forward.run(open_stack(make_stack()), "web", port)
 
 
 @pytest.mark.parametrize("since", ["yesterday", "-5m", "2d"])
 def test_a_time_that_is_none_is_refused(since):
     with pytest.raises(operate.ToolError, match=f"^SINCE must be .*; got '{since}'.$"):
-        logs.run(make_stack(), Cloud.SANDBOX, "web", since, False, False)
+        logs.run(open_stack(make_stack()), "web", since, False, False)
 
 
 def test_logs_name_the_host_that_does_not_answer(home, capsys):
@@ -288,14 +278,14 @@ def test_logs_name_the_host_that_does_not_answer(home, capsys):
     write_program(home, "ssh", f"echo '{logged}'; echo node {node_id} is not available")
     connect = deploy(machines=machines)
 
-    logs.run(make_stack(), Cloud.SANDBOX, "web", "", False, False, connect)
+    logs.run(open_stack(make_stack(), connect=connect), "web", "", False, False)
 
     assert capsys.readouterr().out == f"{logged}\nnode worker-0 is not available\n"
 
 
 @pytest.mark.parametrize("since", ["", "1h30m", "1766484000", "2026-12-23T10:00:00Z"])
 def test_logs_come_from_the_leader(home, since):
-    logs.run(make_stack(), Cloud.SANDBOX, "web", since, True, False, deploy())
+    logs.run(open_stack(make_stack(), connect=deploy()), "web", since, True, False)
 
     wanted = (
         f"docker service logs --timestamps {f'--since {since} ' if since else ''}--follow "
@@ -312,7 +302,7 @@ def test_logs_as_json_name_time_task_and_host(home, capsys):
         "echo '2026-12-23T10:00:00.1Z shop_web.1.0ab@worker-0    | a | \"b\"'\necho",
     )
 
-    logs.run(make_stack(), Cloud.SANDBOX, "web", "", False, True, deploy())
+    logs.run(open_stack(make_stack(), connect=deploy()), "web", "", False, True)
 
     wanted = {
         "time": "2026-12-23T10:00:00.1Z",
@@ -330,7 +320,10 @@ def test_logs_are_sorted_by_time_and_keep_progress_bars(home, capsys):
     (home / "log").write_text(lines, newline="")
     write_program(home, "ssh", f"cat {home}/log; exit 1")
 
-    assert logs.run(make_stack(), Cloud.SANDBOX, "web", "", False, True, deploy()) == 1
+    assert (
+        logs.run(open_stack(make_stack(), connect=deploy()), "web", "", False, True)
+        == 1
+    )
 
     assert [
         json.loads(line)["text"] for line in capsys.readouterr().out.splitlines()
@@ -349,7 +342,7 @@ def test_logs_as_json_have_what_a_service_writes_to_stderr_and_the_rest_is_said(
         "echo 'warning: incomplete log stream: node worker-1 is not available' >&2",
     )
 
-    logs.run(make_stack(), Cloud.SANDBOX, "web", "", follow, True, deploy())
+    logs.run(open_stack(make_stack(), connect=deploy()), "web", "", follow, True)
 
     printed = capfd.readouterr()
     assert [json.loads(line)["text"] for line in printed.out.splitlines()] == [
@@ -367,7 +360,7 @@ def test_logs_fail_if_docker_refuses_the_time(home, as_json):
     write_program(home, "docker", "echo 'invalid value for since' >&2; exit 1")
 
     code = logs.run(
-        make_stack(), Cloud.SANDBOX, "web", "2026-13-45", False, as_json, deploy()
+        open_stack(make_stack(), connect=deploy()), "web", "2026-13-45", False, as_json
     )
 
     assert code == 1
@@ -376,7 +369,7 @@ def test_logs_fail_if_docker_refuses_the_time(home, as_json):
 def test_the_configuration_of_ssh_keeps_what_was_there(home, capsys):
     own = (home / ".ssh/config").read_text()
     for _ in range(2):
-        ssh_config.run(make_stack(), Cloud.SANDBOX)
+        ssh_config.run(open_stack(make_stack()))
 
     names = ("config", "key", "known_hosts")
     files = [home / ".ssh/azure-swarm/azure-swarm-dev" / name for name in names]
@@ -386,7 +379,7 @@ def test_the_configuration_of_ssh_keeps_what_was_there(home, capsys):
     assert {stat.S_IMODE(file.stat().st_mode) for file in files} == {0o600}
     assert capsys.readouterr().out.splitlines()[:1] == ["ssh manager-0.azure-swarm-dev"]
 
-    context_rm.run(make_stack(), Cloud.SANDBOX)
+    context_rm.run(open_stack(make_stack()))
     assert (
         (home / ".ssh/config").read_text(),
         (home / ".ssh/azure-swarm").exists(),
@@ -397,19 +390,19 @@ def test_a_configuration_of_ssh_in_another_encoding_keeps_its_lines(home):
     own = "# Büro\n".encode("latin-1")
     (home / ".ssh/config").write_bytes(own)
 
-    ssh_config.run(make_stack(), Cloud.SANDBOX)
-    ssh_config.update(make_stack())
+    ssh_config.run(open_stack(make_stack()))
+    ssh_config.update(open_stack(make_stack()))
     assert (home / ".ssh/config").read_bytes().endswith(own)
 
-    context_rm.run(make_stack(), Cloud.SANDBOX)
+    context_rm.run(open_stack(make_stack()))
     assert (home / ".ssh/config").read_bytes() == own
 
 
 def test_a_configuration_of_ssh_that_is_gone_stays_away(home):
-    ssh_config.run(make_stack(), Cloud.SANDBOX)
+    ssh_config.run(open_stack(make_stack()))
     (home / ".ssh/config").unlink()
 
-    context_rm.run(make_stack(), Cloud.SANDBOX)
+    context_rm.run(open_stack(make_stack()))
 
     assert list((home / ".ssh").iterdir()) == []
 
@@ -425,14 +418,14 @@ def test_a_docker_context_of_somebody_else_stays(home):
     with pytest.raises(
         operate.ToolError, match="azure-swarm-dev exists already and leads to tcp:"
     ):
-        context.run(make_stack(), Cloud.SANDBOX)
-    ssh_config.run(make_stack(), Cloud.SANDBOX)
-    context_rm.run(make_stack(), Cloud.SANDBOX)
+        context.run(open_stack(make_stack()))
+    ssh_config.run(open_stack(make_stack()))
+    context_rm.run(open_stack(make_stack()))
     assert not (home / "commands").exists()
 
     (home / "engine").write_text("ssh://manager-0.azure-swarm-dev\n")
-    context.run(make_stack(), Cloud.SANDBOX)
-    context_rm.run(make_stack(), Cloud.SANDBOX)
+    context.run(open_stack(make_stack()))
+    context_rm.run(open_stack(make_stack()))
     assert read_commands(home) == ["rm"]
 
 
@@ -441,10 +434,10 @@ def test_without_docker_the_names_can_be_removed(home, monkeypatch):
     (home / "bin/docker").unlink()
 
     with pytest.raises(operate.ToolError, match="The program docker is missing"):
-        context.run(make_stack(), Cloud.SANDBOX)
-    ssh_config.run(make_stack(), Cloud.SANDBOX)
+        context.run(open_stack(make_stack()))
+    ssh_config.run(open_stack(make_stack()))
 
-    context_rm.run(make_stack(), Cloud.SANDBOX)
+    context_rm.run(open_stack(make_stack()))
     assert not (home / ".ssh/azure-swarm").exists()
 
 
@@ -457,9 +450,9 @@ def test_docker_notices_that_a_removed_context_was_selected(home, monkeypatch):
     write_program(
         home, "docker", f'echo "$* ${{DOCKER_HOST-}}" >>{home}/calls\n{answers}'
     )
-    ssh_config.run(make_stack(), Cloud.SANDBOX)
+    ssh_config.run(open_stack(make_stack()))
 
-    context_rm.run(make_stack(), Cloud.SANDBOX)
+    context_rm.run(open_stack(make_stack()))
 
     assert (home / "calls").read_text().splitlines()[
         -1
@@ -469,12 +462,12 @@ def test_docker_notices_that_a_removed_context_was_selected(home, monkeypatch):
 def test_an_up_updates_only_a_configuration_that_exists(home):
     config = home / ".ssh/azure-swarm/azure-swarm-dev/config"
 
-    ssh_config.update(make_stack())
+    ssh_config.update(open_stack(make_stack()))
     assert not config.exists()
 
-    ssh_config.run(make_stack(), Cloud.SANDBOX)
+    ssh_config.run(open_stack(make_stack()))
     config.write_text("")
-    ssh_config.update(make_stack())
+    ssh_config.update(open_stack(make_stack()))
     assert "worker-0" in config.read_text()
 
 
@@ -482,21 +475,21 @@ def test_the_sandbox_leaves_the_names_to_azure_if_both_have_a_stack_that_is_call
     home,
 ):
     known = home / ".ssh/azure-swarm/azure-swarm-dev/known_hosts"
-    ssh_config.run(make_stack_on_azure(), Cloud.SANDBOX)
+    ssh_config.run(open_stack(make_stack_on_azure()))
     before = known.read_text()
 
-    ssh_config.update(make_stack())
-    down.run(make_stack(), Cloud.SANDBOX)
+    ssh_config.update(open_stack(make_stack()))
+    down.run(open_stack(make_stack()))
     assert known.read_text() == before
 
-    down.run(make_stack_on_azure(), Cloud.AZURE)
+    down.run(open_stack(make_stack_on_azure(), AZURE))
     assert not known.exists()
 
 
 def test_a_configuration_that_held_nothing_else_is_deleted(home):
     (home / ".ssh/config").unlink()
-    ssh_config.run(make_stack(), Cloud.SANDBOX)
+    ssh_config.run(open_stack(make_stack()))
 
-    context_rm.run(make_stack(), Cloud.SANDBOX)
+    context_rm.run(open_stack(make_stack()))
 
     assert list((home / ".ssh").iterdir()) == []

@@ -22,7 +22,7 @@ from azure_swarm.operate.stack import state
 from azure_swarm.providers.swarm.transport.hosts import EngineError, HostUnreachable
 from azure_swarm.providers.swarm.types import host_ready
 from tests.doubles import memory_engine, memory_swarm, swarm_provider, virtual_time
-from tests.doubles.fake_pulumi import FakePulumi
+from tests.doubles.fake_pulumi import FakePulumi, open_stack
 from tests.unit.operate import samples
 from tests.unit.operate.stack.test_state import ACCESS
 
@@ -122,12 +122,12 @@ def machines():
 
 
 def observe(machines):
-    return inspection.observe(make_deployed(), COMMANDS, connect_to(machines))
+    return inspection.observe(open_stack(make_deployed(), connect=connect_to(machines)))
 
 
 def test_a_manager_describes_the_swarm(machines):
-    desired, swarm, error = inspection.inspect_swarm(
-        make_deployed(), COMMANDS, connect_to(machines)
+    swarm, error = inspection.inspect_swarm(
+        open_stack(make_deployed(), connect=connect_to(machines))
     )
 
     assert swarm is not None
@@ -136,14 +136,14 @@ def test_a_manager_describes_the_swarm(machines):
         "manager-1",
         "worker-0",
     ]
-    assert (list(desired.services), error) == (["shop_web"], "")
+    assert error == ""
 
 
 def test_without_a_quorum_the_errors_of_all_managers_are_returned(machines):
     machines.kill("manager-0")
 
-    _, swarm, error = inspection.inspect_swarm(
-        make_deployed(), COMMANDS, connect_to(machines)
+    swarm, error = inspection.inspect_swarm(
+        open_stack(make_deployed(), connect=connect_to(machines))
     )
 
     assert swarm is None
@@ -157,8 +157,8 @@ def test_a_locked_manager_is_named_with_the_command_that_unlocks_it(machines):
     machines.all["manager-1"].disk_key = "SWMKEY"
     machines.restart("manager-1")
 
-    _, _, error = inspection.inspect_swarm(
-        make_deployed(), COMMANDS, connect_to(machines)
+    _, error = inspection.inspect_swarm(
+        open_stack(make_deployed(), connect=connect_to(machines))
     )
 
     assert error == "Manager manager-1 is locked: 'make unlock' unlocks it"
@@ -167,8 +167,8 @@ def test_a_locked_manager_is_named_with_the_command_that_unlocks_it(machines):
 def test_managers_that_slept_too_long_are_named_with_the_command_that_helps(machines):
     machines.expire("manager-0", "manager-1")
 
-    _, swarm, error = inspection.inspect_swarm(
-        make_deployed(), COMMANDS, connect_to(machines)
+    swarm, error = inspection.inspect_swarm(
+        open_stack(make_deployed(), connect=connect_to(machines))
     )
 
     assert swarm is None
@@ -179,8 +179,8 @@ def test_managers_that_slept_too_long_are_named_with_the_command_that_helps(mach
 
 
 def test_without_connection_settings_the_swarm_is_unknown(machines):
-    _, swarm, error = inspection.inspect_swarm(
-        make_deployed({"nodes": []}), COMMANDS, connect_to(machines)
+    swarm, error = inspection.inspect_swarm(
+        open_stack(make_deployed({"nodes": []}), connect=connect_to(machines))
     )
 
     assert (swarm, error.partition(",")[0]) == (
@@ -480,6 +480,10 @@ def test_a_jump_host_is_probed_alone(answer, error):
 def test_without_outputs_there_is_no_observation(machines):
     with pytest.raises(
         operate.ToolError,
-        match="The last 'up' of stack dev did not finish and left 4 resources: ",
+        match="The last 'up' of stack dev did not finish and left 1 resource: ",
     ):
-        inspection.observe(make_deployed({}), COMMANDS, connect_to(machines))
+        inspection.observe(
+            open_stack(
+                make_deployed({}, make_resources()[-1:]), connect=connect_to(machines)
+            )
+        )

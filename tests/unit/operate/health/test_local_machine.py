@@ -14,6 +14,7 @@ import pytest
 
 from azure_swarm.operate.health import local_machine
 from azure_swarm.operate.health.local_machine import Condition
+from tests.doubles.fake_pulumi import FakePulumi, open_stack
 
 ENGINE = {
     "ServerVersion": "28.5.1",
@@ -221,7 +222,7 @@ def test_this_machine_is_read_with_its_engine(monkeypatch):
         port = server.getsockname()[1]
         monkeypatch.setattr(local_machine, "_WEB_PORTS", (1, port))
 
-        result = local_machine.read("dev")
+        result = local_machine.read(open_stack(FakePulumi(stack="dev")))
 
     assert (result.refusal, result.engine, result.networks[0]["Name"]) == (
         None,
@@ -236,7 +237,7 @@ def test_this_machine_is_read_with_its_engine(monkeypatch):
 def test_this_machine_is_read_without_an_engine(tmp_path, monkeypatch):
     monkeypatch.setenv("DOCKER_HOST", f"unix://{tmp_path}/none.sock")
 
-    result = local_machine.read("none")
+    result = local_machine.read(open_stack(FakePulumi(stack="none")))
 
     assert isinstance(result.refusal, FileNotFoundError)
     assert (result.engine, result.subnet) == ({}, None)
@@ -248,4 +249,6 @@ def test_a_user_without_a_name_has_a_number(monkeypatch):
 
     monkeypatch.setattr("pwd.getpwuid", find_none)
 
-    assert local_machine.read("dev").user == str(os.getuid())
+    assert local_machine.read(open_stack(FakePulumi(stack="dev"))).user == str(
+        os.getuid()
+    )

@@ -17,9 +17,7 @@ import pytest
 
 from azure_swarm import operate, sites
 from azure_swarm.cli.commands import status, url
-from azure_swarm.hints import Hints
 from azure_swarm.operate import terminal
-from azure_swarm.operate.cloud import Cloud
 from azure_swarm.operate.health import (
     deployed,
     doctor,
@@ -27,9 +25,8 @@ from azure_swarm.operate.health import (
     inspection,
     site_probes,
 )
-from azure_swarm.operate.stack import state
 from tests.doubles import site_proxy, virtual_time
-from tests.doubles.fake_pulumi import FakePulumi
+from tests.doubles.fake_pulumi import AZURE, SANDBOX, FakePulumi, open_stack
 from tests.unit.operate import samples
 from tests.unit.operate.health import test_inspection
 from tests.unit.operate.health.test_endpoints import start_server
@@ -93,14 +90,12 @@ def make_pulumi(proxy, *urls):
     return test_inspection.make_deployed(outputs, resources)
 
 
-def survey(pulumi, cloud=Cloud.AZURE):
+def survey(pulumi, cloud=AZURE):
     plan = site_probes.find_plan(pulumi.outputs)
-    return operate.run(
-        site_probes.take_survey(plan, state.read_swarm(pulumi.export), cloud)
-    )
+    return operate.run(site_probes.take_survey(open_stack(pulumi, cloud), plan))
 
 
-def examine(pulumi, cloud=Cloud.AZURE, logs=None):
+def examine(pulumi, cloud=AZURE, logs=None):
     """Return doctor's findings in a stack that is healthy apart from its sites."""
     if logs is None:
         logs = {file.stem: file.read_text().splitlines() for file in LOGS.iterdir()}
@@ -114,7 +109,7 @@ def test_up_prints_a_curl_command_for_each_site_in_the_sandbox(proxy, dns, capsy
     proxy.certify(SHOP)
     pulumi = make_pulumi(proxy, f"https://{SHOP}", f"http://{BLOG}/a b;{{c}}")
 
-    assert deployed.wait_and_show(pulumi, Cloud.SANDBOX, 0) == 0
+    assert deployed.wait_and_show(open_stack(pulumi), 0) == 0
 
     table, commands = capsys.readouterr().out.split("\n\n")
     assert [line.split("  ")[-1].strip() for line in table.splitlines()] == [
@@ -143,7 +138,7 @@ def test_up_waits_for_the_first_certificate_and_says_so(proxy, monkeypatch, caps
 
     monkeypatch.setattr(terminal, "log", log)
 
-    assert deployed.wait_and_show(make_pulumi(proxy), Cloud.AZURE, 60) == 0
+    assert deployed.wait_and_show(open_stack(make_pulumi(proxy), AZURE), 60) == 0
     assert said[-1].startswith(f"Waiting for the certificate of {SHOP}: ")
     assert capsys.readouterr().out.endswith("60 days left\n")
 
@@ -154,7 +149,7 @@ def test_up_waits_until_all_proxies_have_the_routes(proxy):
     versions = iter(["new"] * 10 + ["old", "new"] * 20)
     proxy.routes = itertools.chain(versions, itertools.repeat("new"))
 
-    assert deployed.wait_and_show(make_pulumi(proxy), Cloud.AZURE, 60) == 0
+    assert deployed.wait_and_show(open_stack(make_pulumi(proxy), AZURE), 60) == 0
     assert list(versions) == []
 
 
@@ -177,7 +172,7 @@ def test_up_fails_if_a_site_does_not_work_in_time(proxy, change, text, capsys):
     proxy.certify(SHOP)
     change(proxy)
 
-    assert deployed.wait_and_show(make_pulumi(proxy), Cloud.AZURE, 0) == 1
+    assert deployed.wait_and_show(open_stack(make_pulumi(proxy), AZURE), 0) == 1
     assert text in capsys.readouterr().out
 
 
@@ -185,7 +180,7 @@ def test_up_does_not_wait_for_a_name_that_leads_elsewhere(proxy, dns, capsys):
     dns[SHOP] = [HERE, "2001:db8::1"]
     pulumi = make_pulumi(proxy, f"https://{SHOP}", f"https://{BLOG}")
 
-    assert deployed.wait_and_show(pulumi, Cloud.AZURE, 60) == 0
+    assert deployed.wait_and_show(open_stack(pulumi, AZURE), 60) == 0
 
     output = capsys.readouterr()
     assert "Waiting" not in output.err
@@ -199,7 +194,7 @@ def test_up_does_not_wait_for_a_name_that_leads_elsewhere(proxy, dns, capsys):
 def test_a_certificate_of_another_authority_is_named_and_no_failure(proxy, capsys):
     proxy.certify(SHOP, issuer="(STAGING) \x1b[2JWannabe\nR11")
 
-    assert deployed.wait_and_show(make_pulumi(proxy), Cloud.AZURE, 0) == 0
+    assert deployed.wait_and_show(open_stack(make_pulumi(proxy), AZURE), 0) == 0
     assert (
         "60 days left, from '(STAGING) Wannabe R11', which this machine does not trust"
         in capsys.readouterr().out
@@ -213,7 +208,7 @@ def test_status_has_the_days_that_a_certificate_has_left(proxy, capsys):
     pulumi = make_pulumi(proxy, f"https://{SHOP}", f"https://{BLOG}")
 
     code = status.run(
-        pulumi, Cloud.SANDBOX, True, connect=test_inspection.connect_to(machines)
+        open_stack(pulumi, connect=test_inspection.connect_to(machines)), True
     )
 
     report = json.loads(capsys.readouterr().out)
@@ -238,7 +233,7 @@ def test_url_lists_the_sites_in_place_of_the_proxies(listed, printed, capsys):
     urls = {"sites_proxy:80": "http://a", "sites_proxy:443": "https://a"}
     outputs = {"ingress": {**urls, "db_main:5432": "http://a:5432"}, "sites": listed}
 
-    url.run(FakePulumi({}, outputs), Cloud.AZURE, True)
+    url.run(open_stack(FakePulumi({}, outputs), AZURE), True)
 
     assert json.loads(capsys.readouterr().out) == {
         "db_main:5432": "http://a:5432",
@@ -269,7 +264,7 @@ def test_doctor_finds_a_name_that_leads_elsewhere(proxy, dns):
 def test_doctor_asks_dns_for_a_site_without_https_only_on_azure(proxy):
     pulumi = make_pulumi(proxy, f"http://{BLOG}")
 
-    assert examine(pulumi, Cloud.SANDBOX) == []
+    assert examine(pulumi, SANDBOX) == []
     assert [finding.what for finding in examine(pulumi)] == [
         f"DNS should have only {HERE} for {BLOG}, but has no address."
     ]
@@ -279,7 +274,7 @@ def test_doctor_quotes_once_why_a_name_has_no_certificate(proxy):
     name = "blocked.example.org"
     pulumi = make_pulumi(proxy, f"https://{name}", f"https://{name}/api")
 
-    (finding,) = examine(pulumi, Cloud.SANDBOX)
+    (finding,) = examine(pulumi, SANDBOX)
 
     assert (finding.what, finding.command) == (f"{name} has no certificate.", RESTART)
     assert finding.lines[0].endswith(f'forbidden by policy: "{name}"')
@@ -405,9 +400,10 @@ def test_the_hosts_search_the_logs_of_both_services(proxy, monkeypatch):
     monkeypatch.setattr(machines, "run", run_in_shell)
 
     observation = inspection.observe(
-        make_pulumi(proxy),
-        Hints("dev", "sandbox"),
-        lambda _access, work: virtual_time.run_in_real_time(work(machines)),
+        open_stack(
+            make_pulumi(proxy),
+            connect=lambda _access, work: virtual_time.run_in_real_time(work(machines)),
+        )
     )
 
     assert (observation.urls, observation.sites.routes) == ({}, {"new"})
@@ -421,9 +417,10 @@ def test_the_logs_of_healthy_sites_are_not_read(proxy):
     machines = test_inspection.make_machines()
 
     observation = inspection.observe(
-        make_pulumi(proxy),
-        Hints("dev", "sandbox"),
-        lambda _access, work: virtual_time.run_in_real_time(work(machines)),
+        open_stack(
+            make_pulumi(proxy),
+            connect=lambda _access, work: virtual_time.run_in_real_time(work(machines)),
+        )
     )
 
     assert observation.sites.certificates[SHOP]
@@ -484,7 +481,7 @@ def test_a_certificate_is_read_through_the_proxy_of_the_environment(proxy, monke
 def test_nobody_expects_a_certificate_that_no_authority_gives(proxy, name, capsys):
     pulumi = make_pulumi(proxy, f"https://{name}")
 
-    assert deployed.wait_and_show(pulumi, Cloud.SANDBOX, 0) == 0
+    assert deployed.wait_and_show(open_stack(pulumi), 0) == 0
     assert "none: no authority certifies it\n\ncurl --noproxy '*' --insecure " in (
         capsys.readouterr().out
     )

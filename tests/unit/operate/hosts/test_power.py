@@ -2,20 +2,19 @@
 
 import asyncio
 import json
+from unittest import mock
 
 import pytest
 
 from azure_swarm import operate
 from azure_swarm.cli import commands
 from azure_swarm.cli.commands import doctor, refresh, sleep, status, up
-from azure_swarm.hints import Hints
-from azure_swarm.operate import messages
-from azure_swarm.operate.cloud import Cloud
+from azure_swarm.operate import clouds, messages, terminal
 from azure_swarm.operate.hosts import power
 from tests.doubles import swarm_provider, virtual_time
+from tests.doubles.fake_pulumi import AZURE, open_stack
 from tests.unit.operate.azure.test_shortages import HOST_URN
 from tests.unit.operate.health.test_inspection import (
-    COMMANDS,
     connect_to,
     make_deployed,
     make_machines,
@@ -23,7 +22,6 @@ from tests.unit.operate.health.test_inspection import (
 from tests.unit.providers.services import test_revival
 
 GROUP = "/subscriptions/sub/resourceGroups/shop"
-AZURE = Hints("dev", "azure")
 JUMP = {
     "type": "pulumi:providers:swarm",
     "inputs": {
@@ -96,7 +94,8 @@ class Switch:
 def replace_switch(monkeypatch):
     """Return the switch of every cloud. No machine is stopped."""
     machines = Switch()
-    monkeypatch.setattr(power, "choose_switch", lambda _cloud: machines)
+    for cloud in (clouds.Azure, clouds.Sandbox):
+        monkeypatch.setattr(cloud, "make_switch", lambda _cloud: machines)
     return machines
 
 
@@ -106,7 +105,7 @@ def switch(monkeypatch):
 
 
 def find(pulumi):
-    return power.find_stopped(pulumi.read("stack", "export"), AZURE)
+    return power.find_stopped(open_stack(pulumi, AZURE))
 
 
 def test_the_advice_names_the_stopped_machines_and_the_command(switch):
@@ -146,8 +145,9 @@ def test_nothing_can_be_changed_without_the_jump_host_or_a_majority_of_managers(
 def wake(machines, *, managers=1, key=""):
     """Run the command, and return what it reports."""
     lines: list[str] = []
-    export = make_stack(managers=managers).read("stack", "export")
-    power.wake(export, COMMANDS, key, lines.append, connect_to(machines))
+    pulumi = make_stack(managers=managers, outputs={"unlockKey": key})
+    with mock.patch.object(terminal, "log", lines.append):
+        power.wake(open_stack(pulumi, connect=connect_to(machines)))
     return lines
 
 
@@ -165,20 +165,17 @@ def list_states(machines):
     return {machine.state for machine in machines.all.values()}
 
 
-def test_managers_start_before_workers_which_wait_for_one_that_answers(switch):
+def test_managers_start_before_workers_which_wait_for_one_that_answers(
+    switch, monkeypatch
+):
     switch.stopped = {"jump", "manager-0", "manager-1", "worker-0", "worker-1"}
 
     def connect(_access, work):
         connect_to(start("manager-0", "manager-1"))(_access, work)
         switch.log.append("the hosts answer")
 
-    started = power.wake(
-        make_stack(managers=2).read("stack", "export"),
-        COMMANDS,
-        "",
-        switch.log.append,
-        connect,
-    )
+    monkeypatch.setattr(terminal, "log", switch.log.append)
+    started = power.wake(open_stack(make_stack(managers=2), connect=connect))
 
     assert started == sorted(switch.stopped)
     assert switch.log == [
@@ -254,7 +251,7 @@ def test_managers_are_unlocked_with_a_key_that_a_failed_up_has_rotated(switch):
     # The stack's outputs are those of the last `up` that succeeded.
     stack = make_stack(swarm, outputs={"nodes": [], "ingress": {}, "unlockKey": "OLD"})
 
-    commands.load("wake").run(stack, Cloud.SANDBOX, connect_to(machines))
+    commands.load("wake").run(open_stack(stack, connect=connect_to(machines)))
 
     assert list_states(machines) == {"active"}
 
@@ -337,7 +334,7 @@ def test_a_task_whose_end_the_managers_learn_late_starts_again(switch):
     def connect(_access, work):
         virtual_time.run(report_late(work))
 
-    power.wake(make_stack().read("stack", "export"), COMMANDS, "", print, connect)
+    power.wake(open_stack(make_stack(), connect=connect))
 
     assert test_revival.list_states(machines) == ["failed", "running"]
 
@@ -345,7 +342,7 @@ def test_a_task_whose_end_the_managers_learn_late_starts_again(switch):
 def test_workers_stop_before_managers_and_the_jump_host(switch):
     switch.stopped = {"worker-0"}
 
-    assert sleep.run(make_stack(), Cloud.SANDBOX) == 0
+    assert sleep.run(open_stack(make_stack())) == 0
     assert switch.log == ["stop worker-1", "stop jump manager-0"]
 
 
@@ -355,7 +352,7 @@ def test_a_worker_that_does_not_stop_keeps_nothing_else_awake(switch):
     with pytest.raises(
         operate.ToolError, match=r"no\. What still runs costs money: 'make sleep'"
     ):
-        sleep.run(make_stack(), Cloud.SANDBOX)
+        sleep.run(open_stack(make_stack()))
 
     assert switch.log == ["stop worker-0 worker-1", "stop jump manager-0"]
 
@@ -367,7 +364,7 @@ def test_a_protected_stack_is_not_stopped(switch):
         operate.ToolError,
         match="Stack dev is protected: set protect to false, then make up",
     ):
-        sleep.run(make_stack(protected), Cloud.SANDBOX)
+        sleep.run(open_stack(make_stack(protected)))
 
     assert switch.log == []
 
@@ -377,7 +374,7 @@ def test_stopping_machines_on_azure_needs_a_yes(switch, monkeypatch, answer, sto
     monkeypatch.delenv("PULUMI_SKIP_CONFIRMATIONS", raising=False)
     monkeypatch.setattr("builtins.input", lambda _question: answer)
 
-    sleep.run(make_stack(), Cloud.AZURE)
+    sleep.run(open_stack(make_stack(), AZURE))
 
     assert len(switch.log) == stops
 
@@ -397,7 +394,7 @@ def test_a_question_without_a_terminal_is_explained(monkeypatch):
 @pytest.mark.parametrize("command", ["wake", "sleep"])
 def test_a_stack_without_machines_is_explained(command):
     with pytest.raises(operate.ToolError, match="Stack dev is not deployed"):
-        commands.load(command).run(make_deployed({}, []), Cloud.SANDBOX)
+        commands.load(command).run(open_stack(make_deployed({}, [])))
 
 
 def test_up_refresh_status_and_doctor_name_the_command_at_once(switch, capsys):
@@ -408,19 +405,19 @@ def test_up_refresh_status_and_doctor_name_the_command_at_once(switch, capsys):
     advice = "manager-0 is stopped: 'make wake' starts it"
 
     with pytest.raises(operate.ToolError, match=advice):
-        up.run(make_stack(), Cloud.SANDBOX)
+        up.run(open_stack(make_stack()))
     with pytest.raises(operate.ToolError, match=advice):
-        refresh.run(make_stack(), Cloud.SANDBOX, connect=connect)
+        refresh.run(open_stack(make_stack(), connect=connect))
     with pytest.raises(operate.ToolError, match=advice):
-        doctor.run(make_stack(), Cloud.SANDBOX, False, connect)
-    assert status.run(make_stack(), Cloud.SANDBOX, connect=connect) == 1
+        doctor.run(open_stack(make_stack(), connect=connect), False)
+    assert status.run(open_stack(make_stack(), connect=connect)) == 1
     assert advice in capsys.readouterr().out
 
 
 def test_up_continues_without_a_stopped_worker(switch, capsys):
     switch.stopped = {"worker-0"}
 
-    assert up.run(make_stack(), Cloud.SANDBOX) == 0
+    assert up.run(open_stack(make_stack())) == 0
     assert "worker-0 is stopped: 'make wake' starts it.\n" in capsys.readouterr().err
 
 
@@ -432,8 +429,8 @@ def test_a_refresh_needs_the_stopped_worker_and_must_be_forced(switch, monkeypat
         operate.ToolError,
         match=r"worker-0 is stopped: .* a refresh cannot say what runs there",
     ):
-        refresh.run(make_stack(), Cloud.SANDBOX)
-    assert refresh.run(make_stack(), Cloud.SANDBOX, force=True) == 0
+        refresh.run(open_stack(make_stack()))
+    assert refresh.run(open_stack(make_stack()), force=True) == 0
 
 
 @pytest.fixture
@@ -488,7 +485,7 @@ def test_azure_lists_the_stopped_machines_of_the_subscription(az):
 
 
 def test_azure_starts_and_deallocates_all_machines_with_one_command(az):
-    switch = power.choose_switch("azure")
+    switch = AZURE.make_switch()
 
     operate.run(switch.start(["a", "b"]))
     operate.run(switch.stop(["a", "b"]))
@@ -509,7 +506,7 @@ def test_azures_cli_only_warns_if_some_machines_do_not_start(az):
     )
 
     with pytest.raises(operate.ToolError) as caught:
-        operate.run(power.choose_switch("azure").start(["a", "b"]))
+        operate.run(AZURE.make_switch().start(["a", "b"]))
 
     assert (
         str(caught.value)
@@ -527,20 +524,14 @@ def test_a_missing_login_stops_only_the_commands_that_need_it(az):
         operate.ToolError,
         match="'az rest --url' failed: Please run 'az login' to setup account",
     ):
-        power.wake(
-            make_stack().read("stack", "export"),
-            AZURE,
-            "",
-            lambda _line: None,
-            connect_to(make_machines()),
-        )
+        power.wake(open_stack(make_stack(), AZURE, connect_to(make_machines())))
 
 
 def test_a_missing_cli_is_named(monkeypatch):
     monkeypatch.setenv("PATH", "/nowhere")
 
     with pytest.raises(operate.ToolError, match="Azure's CLI 'az' must be installed"):
-        operate.run(power.choose_switch("azure").start(["a"]))
+        operate.run(AZURE.make_switch().start(["a"]))
 
 
 def test_a_machine_of_the_users_own_is_neither_stopped_nor_missed(switch):
@@ -551,7 +542,7 @@ def test_a_machine_of_the_users_own_is_neither_stopped_nor_missed(switch):
     }
     stack = make_stack(database)
 
-    sleep.run(stack, Cloud.SANDBOX)
+    sleep.run(open_stack(stack))
     switch.stopped = {"database"}
 
     assert switch.log == ["stop worker-0 worker-1", "stop jump manager-0"]

@@ -13,7 +13,7 @@ from azure_swarm.operate import settings_files
 from azure_swarm.operate.page import server, view
 from azure_swarm.operate.page.collector import Collector
 from azure_swarm.operate.stack import pulumi_cli
-from tests.doubles.fake_pulumi import FakePulumi
+from tests.doubles.fake_pulumi import FakePulumi, open_stack
 from tests.unit.operate import samples
 from tests.unit.operate.health import test_inspection
 from tests.unit.operate.health.test_inspection import Machines, make_machines
@@ -169,7 +169,7 @@ def _pulumi_home(tmp_path, monkeypatch):
 
 def collect(pulumi, machines):
     collector = Collector(
-        pulumi, test_inspection.COMMANDS, test_inspection.connect_to(machines)
+        open_stack(pulumi, connect=test_inspection.connect_to(machines))
     )
     collector.collect()
     return collector.read()
@@ -183,14 +183,16 @@ def test_the_swarm_is_shown_before_the_first_up_has_ended():
 
 def test_the_view_is_settled_unless_an_up_has_run_since_the_state_was_read(tmp_path):
     collector = Collector(
-        make_unfinished(),
-        test_inspection.COMMANDS,
-        test_inspection.connect_to(make_machines()),
+        open_stack(
+            make_unfinished(), connect=test_inspection.connect_to(make_machines())
+        )
     )
     collector.collect()
     before = collector.read()["settled"]
 
-    events = pulumi_cli.find_event_log({"PULUMI_HOME": str(tmp_path)}, "dev")
+    events = pulumi_cli.find_event_log(
+        {"PULUMI_HOME": str(tmp_path)}, "azure-swarm", "dev"
+    )
     events.parent.mkdir()
     write_events(events, end("Service", "shop_web"))
     after = collector.read()["settled"]
@@ -226,7 +228,7 @@ def test_the_swarm_is_shown_again_once_an_error_is_over(monkeypatch):
 
     pulumi = make_unfinished()
     connect = test_inspection.connect_to(make_machines())
-    collector = Collector(pulumi, test_inspection.COMMANDS, connect)
+    collector = Collector(open_stack(pulumi, connect=connect))
     with monkeypatch.context() as trouble:
         trouble.setattr(time, "sleep", lambda _seconds: None)
         trouble.setattr(pulumi, "read", fail)
@@ -262,9 +264,7 @@ def test_tasks_are_followed_while_a_host_does_not_answer():
     vars(machines).update(vars(make_machines()))
     machines.swarm.machines = machines
     machines.collector = Collector(
-        make_unfinished(),
-        test_inspection.COMMANDS,
-        test_inspection.connect_to(machines),
+        open_stack(make_unfinished(), connect=test_inspection.connect_to(machines))
     )
     machines.collector.read()
 

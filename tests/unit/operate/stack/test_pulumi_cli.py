@@ -88,7 +88,9 @@ def test_a_run_without_an_event_log_has_no_errors(pulumi):
 
 
 def test_only_its_owner_reads_an_event_log(pulumi):
-    log = pulumi_cli.find_event_log({"PULUMI_HOME": str(pulumi.parent / "home")}, "dev")
+    log = pulumi_cli.find_event_log(
+        {"PULUMI_HOME": str(pulumi.parent / "home")}, "azure-swarm", "dev"
+    )
     log.parent.mkdir(parents=True)
     log.touch(mode=0o644)
     write(pulumi, 'echo "what the provider logs" > "$3"')
@@ -111,12 +113,16 @@ def test_what_a_provider_says_for_its_authors_is_not_kept(pulumi):
 
     pulumi_cli.Cli("dev").run_with_report("up", "--yes")
 
-    log = pulumi_cli.find_event_log({"PULUMI_HOME": str(pulumi.parent / "home")}, "dev")
+    log = pulumi_cli.find_event_log(
+        {"PULUMI_HOME": str(pulumi.parent / "home")}, "azure-swarm", "dev"
+    )
     assert log.read_text() == f"{other}\n"
 
 
 def test_a_second_run_is_refused_while_the_first_writes_its_event_log(pulumi):
-    log = pulumi_cli.find_event_log({"PULUMI_HOME": str(pulumi.parent / "home")}, "dev")
+    log = pulumi_cli.find_event_log(
+        {"PULUMI_HOME": str(pulumi.parent / "home")}, "azure-swarm", "dev"
+    )
     write(pulumi, 'echo "what the first has done" > "$3"')
     pulumi_cli.Cli("dev").run_with_report("up")
 
@@ -284,7 +290,9 @@ def test_a_half_written_lock_is_removed(locks):
 
 def test_a_backend_on_this_machine_has_a_lock_folder(locks, tmp_path):
     assert (
-        pulumi_cli.find_lock_folder({"PULUMI_BACKEND_URL": f"file://{tmp_path}"}, "dev")
+        pulumi_cli.find_lock_folder(
+            {"PULUMI_BACKEND_URL": f"file://{tmp_path}"}, "azure-swarm", "dev"
+        )
         == locks
     )
 
@@ -294,10 +302,16 @@ def test_the_folder_of_a_backend_may_have_any_name(tmp_path):
     locks.mkdir(parents=True)
     url = f"file://{tmp_path}/C%23 100%25?metadata=skip"
 
-    assert pulumi_cli.find_lock_folder({"PULUMI_BACKEND_URL": url}, "dev") == locks
+    assert (
+        pulumi_cli.find_lock_folder({"PULUMI_BACKEND_URL": url}, "azure-swarm", "dev")
+        == locks
+    )
 
 
 @pytest.mark.parametrize("url", ["https://api.example.com", "azblob://state", ""])
 def test_other_backends_have_none(url):
-    assert pulumi_cli.find_lock_folder({"PULUMI_BACKEND_URL": url}, "dev") is None
+    assert (
+        pulumi_cli.find_lock_folder({"PULUMI_BACKEND_URL": url}, "azure-swarm", "dev")
+        is None
+    )
     assert pulumi_cli.remove_stale_locks(None) == 0

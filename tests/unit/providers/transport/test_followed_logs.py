@@ -5,7 +5,6 @@ import pathlib
 import pytest
 
 from azure_swarm.operate.access import openssh
-from azure_swarm.operate.stack import state
 from tests import waiting
 from tests.doubles import ssh_server
 
@@ -26,9 +25,7 @@ def test_a_command_on_a_host_ends_with_its_reader(tmp_path, monkeypatch):
         (tmp_path / "ssh").chmod(0o755)
         monkeypatch.setenv("PATH", str(tmp_path), prepend=":")
         access = ssh_server.make_access(server)
-        environment = openssh.Environment(
-            "azure-swarm-dev", [ssh_server.HOST], access, state.DesiredSwarm()
-        )
+        environment = openssh.Environment("azure-swarm-dev", [ssh_server.HOST], access)
 
         with pytest.raises(BrokenPipeError):
             openssh.read_lines(

@@ -1,0 +1,191 @@
+"""The stack that a command works on: its settings, its state and its hosts."""
+
+import copy
+import dataclasses
+from collections.abc import Awaitable, Callable
+from typing import Any, TypeVar
+
+from azure_swarm import hints, operate, ssh
+from azure_swarm.operate import clouds, projects, settings_files
+from azure_swarm.operate.access import connections
+from azure_swarm.operate.stack import clusters, pulumi_cli, state
+from azure_swarm.providers.swarm.transport.hosts import Hosts
+
+_T = TypeVar("_T")
+
+
+class Stack:
+    """A stack of a project on a cloud, and the cluster that is meant if it has several.
+
+    It reads the state once, and again after it has let Pulumi change something. Its
+    views, `public` and those of `list_clusters`, share what it has read.
+    """
+
+    def __init__(
+        self,
+        project: projects.Project,
+        name: str,
+        cloud: clouds.Cloud,
+        cluster: str = "",
+        *,
+        pulumi: pulumi_cli.Pulumi | None = None,
+        connect: connections.Connect = connections.connect,
+    ) -> None:
+        self.project = project
+        self.name = name
+        self.cloud = cloud
+        self.cluster = cluster
+        self._pulumi = pulumi
+        self._connect = connect
+        self._shows_secrets = True
+        # The state with its secrets (True), and without them (False).
+        self._exports: dict[bool, Any] = {}
+
+    @property
+    def hints(self) -> hints.Hints:
+        """Writes commands for this stack."""
+        return dataclasses.replace(
+            hints.current(),
+            stack=self.name,
+            cloud=self.cloud.name,
+            cluster=self.cluster,
+        )
+
+    @property
+    def pulumi(self) -> pulumi_cli.Pulumi:
+        """Pulumi. Raise a `ToolError` if its backend belongs to another cloud."""
+        if self._pulumi is None:
+            self.cloud.require_backend()
+            return pulumi_cli.Cli(self.name, self.project.name)
+        return self._pulumi
+
+    @property
+    def settings(self) -> dict[str, Any]:
+        """The settings with their defaults. Raise a `ToolError`."""
+        return settings_files.read_all(self.name, self.project.folder)
+
+    def open_other(self, name: str) -> "Stack":
+        """Return another stack of the project, on the same cloud."""
+        return Stack(
+            self.project,
+            name,
+            self.cloud,
+            self.cluster,
+            pulumi=self.pulumi.open_other(name),
+            connect=self._connect,
+        )
+
+    def run(self, *arguments: str) -> int:
+        """Run Pulumi on the user's terminal and return its exit code."""
+        self._exports.clear()
+        return self.pulumi.run(*arguments)
+
+    def run_with_report(self, *arguments: str) -> pulumi_cli.Report:
+        """Like `run`, but report what Pulumi did."""
+        self._exports.clear()
+        return self.pulumi.run_with_report(*arguments)
+
+    def reload(self) -> Any:
+        """Read the whole state anew, with its secrets, and return it."""
+        self._exports.clear()
+        self._exports[True] = self.pulumi.read("stack", "export", "--show-secrets")
+        return self._exports[True]
+
+    def replace_state(self, before: Any, after: Any) -> None:
+        """Write a whole state, unless somebody else has written one.
+
+        Pulumi itself refuses while another run holds the lock.
+        """
+        if self.reload() != before:
+            raise operate.ToolError(
+                f"Another run has just changed the state of stack {self.name}: "
+                "try again."
+            )
+        self._exports.clear()
+        self.pulumi.write(after, "stack", "import")
+
+    @property
+    def public(self) -> "Stack":
+        """A view without secrets: it needs no passphrase, and may be printed."""
+        view = copy.copy(self)
+        view._shows_secrets = False
+        return view
+
+    def list_clusters(self) -> list["Stack"]:
+        """List a view for each cluster; only one unless there are several."""
+        names = clusters.list_names(self.whole_export)
+        views = []
+        for name in names if len(names) > 1 else [""]:
+            view = copy.copy(self)
+            view.cluster = name
+            views.append(view)
+        return views
+
+    def list_chosen(self) -> list["Stack"]:
+        """List the cluster that the user has named, or else all."""
+        return [self] if self.cluster else self.list_clusters()
+
+    @property
+    def whole_export(self) -> Any:
+        """The state of all clusters; None if there is no such stack."""
+        if self._shows_secrets not in self._exports:
+            if self._shows_secrets:
+                self.reload()
+            elif True in self._exports:
+                self._exports[False] = state.drop_plaintext(self._exports[True])
+            else:
+                self._exports[False] = self.pulumi.read("stack", "export")
+        return self._exports[self._shows_secrets]
+
+    @property
+    def export(self) -> Any:
+        """The state of one cluster. Raise a `ToolError` if it is unclear which."""
+        return clusters.select(self.whole_export, self.cluster)
+
+    @property
+    def outputs(self) -> dict[str, Any]:
+        """The outputs of the cluster, as `pulumi stack output` prints them."""
+        return clusters.read_outputs(self.export)
+
+    @property
+    def swarm(self) -> state.DesiredSwarm:
+        """The nodes and services in the state."""
+        return state.read_swarm(self.export)
+
+    @property
+    def unlock_key(self) -> str:
+        """The swarm's unlock key; empty without autolock."""
+        return state.find_unlock_key(self.outputs, self.export)
+
+    @property
+    def access(self) -> ssh.SshAccess[str]:
+        """The way to the hosts. Raise a `ToolError` if the state has none."""
+        return state.make_access(self.outputs, self.export)
+
+    def connect(self, work: Callable[[Hosts], Awaitable[_T]]) -> _T:
+        """Run `work` on the hosts, close every connection, and return its result."""
+        result: _T = self._connect(self.access, work)
+        return result
+
+    def explain_absence(self) -> str:
+        """Explain why the state lacks what a command needs."""
+        return state.explain_absence(self.name, self.outputs, self.export)
+
+    def require_outputs(self) -> dict[str, Any]:
+        """Return the outputs. Raise a `ToolError` if there are none."""
+        if not self.outputs:
+            raise operate.ToolError(self.explain_absence())
+        return self.outputs
+
+    def require_swarm(self) -> state.DesiredSwarm:
+        """Return the swarm. Raise a `ToolError` if there is none."""
+        if not self.swarm.nodes or not self.outputs:
+            raise operate.ToolError(self.explain_absence())
+        return self.swarm
+
+    def require_hosts(self) -> list[str]:
+        """List the hosts, also during the first `up`. Raise a `ToolError` if none."""
+        hosts = state.list_hosts(self.export)
+        if not hosts or state.find_access(self.export) is None:
+            raise operate.ToolError(self.explain_absence())
+        return hosts
