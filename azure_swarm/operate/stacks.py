@@ -7,11 +7,25 @@ from typing import Any, TypeVar
 
 from azure_swarm import hints, operate, ssh
 from azure_swarm.operate import clouds, projects, settings_files
-from azure_swarm.operate.access import connections
 from azure_swarm.operate.stack import clusters, pulumi_cli, state
 from azure_swarm.providers.swarm.transport.hosts import Hosts
 
 _T = TypeVar("_T")
+
+
+def connect_over_ssh(access: ssh.SshAccess[str], work: Callable[[Hosts], Any]) -> Any:
+    """Run `work` on the hosts, close every connection, and return its result."""
+    # Imported here so that `up` and `url`, which never connect, start sooner.
+    from azure_swarm.providers.swarm.transport import ssh_hosts
+
+    async def main() -> Any:
+        hosts = ssh_hosts.SshHosts(access)
+        try:
+            return await work(hosts)
+        finally:
+            await hosts.close()
+
+    return operate.run(main())
 
 
 class Stack:
@@ -28,8 +42,8 @@ class Stack:
         cloud: clouds.Cloud,
         cluster: str = "",
         *,
-        pulumi: pulumi_cli.Pulumi | None = None,
-        connect: connections.Connect = connections.connect,
+        pulumi: pulumi_cli.Cli | None = None,
+        connect: Callable[[ssh.SshAccess[str], Any], Any] = connect_over_ssh,
     ) -> None:
         self.project = project
         self.name = name
@@ -52,7 +66,7 @@ class Stack:
         )
 
     @property
-    def pulumi(self) -> pulumi_cli.Pulumi:
+    def pulumi(self) -> pulumi_cli.Cli:
         """Pulumi. Raise a `ToolError` if its backend belongs to another cloud."""
         if self._pulumi is None:
             self.cloud.require_backend()
@@ -163,7 +177,7 @@ class Stack:
         return state.make_access(self.outputs, self.export)
 
     def connect(self, work: Callable[[Hosts], Awaitable[_T]]) -> _T:
-        """Run `work` on the hosts, close every connection, and return its result."""
+        """Run `work` on the hosts and return its result."""
         result: _T = self._connect(self.access, work)
         return result
 

@@ -4,7 +4,6 @@ import itertools
 import pathlib
 
 from azure_swarm.operate import clouds, projects, stacks
-from azure_swarm.operate.access import connections
 from azure_swarm.operate.stack import pulumi_cli
 
 PROJECT = projects.Project(pathlib.Path(__file__).resolve().parents[2])
@@ -21,8 +20,8 @@ _EMPTY_OUTPUTS = {
 }
 
 
-def open_stack(pulumi, cloud=SANDBOX, connect=connections.connect, project=PROJECT):
-    """Return what a command gets. Any `pulumi_cli.Pulumi` may be behind it."""
+def open_stack(pulumi, cloud=SANDBOX, connect=stacks.connect_over_ssh, project=PROJECT):
+    """Return what a command gets. `pulumi` may be real, too."""
     return stacks.Stack(project, pulumi.stack, cloud, pulumi=pulumi, connect=connect)
 
 

@@ -237,25 +237,25 @@ class MemoryProject:
         return running
 
     def run(self, *command: str) -> int:
-        """See `pulumi_cli.Pulumi`."""
+        """See `pulumi_cli.Cli`."""
         return self._run(command).returncode
 
     def run_with_report(self, *command: str) -> pulumi_cli.Report:
-        """See `pulumi_cli.Pulumi`."""
+        """See `pulumi_cli.Cli`."""
         return pulumi_cli.Report(self.run(*command))
 
     def read(self, *command: str) -> Any:
-        """See `pulumi_cli.Pulumi`."""
+        """See `pulumi_cli.Cli`."""
         done = self._run(command)
         assert done.returncode == 0, done.stderr
         return json.loads(done.stdout)
 
     def read_plan(self) -> Any:
-        """See `pulumi_cli.Pulumi`."""
+        """See `pulumi_cli.Cli`."""
         raise NotImplementedError
 
     def write(self, data: Any, *command: str) -> None:
-        """See `pulumi_cli.Pulumi`."""
+        """See `pulumi_cli.Cli`."""
         done = self._run(command, json.dumps(data))
         assert done.returncode == 0, done.stderr
 

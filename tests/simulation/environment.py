@@ -129,11 +129,12 @@ def _replace_outside(pulumi: model.Model) -> Iterator[None]:
     the user.
     """
     machines = pulumi.machines
+    switch = world.Switch(machines)
     variables = {"HOME": "/nonexistent", "PATH": os.environ["PATH"], **pulumi.variables}
     with (
         mock.patch.object(ssh_hosts, "SshHosts", return_value=machines),
-        mock.patch.object(
-            clouds.Sandbox, "make_switch", return_value=world.Switch(machines)
+        mock.patch.multiple(
+            clouds.Sandbox, list_stopped=switch.list_stopped, start=switch.start
         ),
         mock.patch.object(operate, "run", virtual_time.run),
         mock.patch.dict(os.environ, variables, clear=True),

@@ -61,7 +61,7 @@ class Model:
         self.changes: list[pulumi_cli.Change] = []
 
     def run(self, *command: str) -> int:
-        """See `pulumi_cli.Pulumi`."""
+        """See `pulumi_cli.Cli`."""
         self.errors = []
         self.changes = []
         if command[0] == "stack":
@@ -89,16 +89,16 @@ class Model:
         return _record(self.plan)
 
     def run_with_report(self, *command: str) -> pulumi_cli.Report:
-        """See `pulumi_cli.Pulumi`."""
+        """See `pulumi_cli.Cli`."""
         return pulumi_cli.Report(self.run(*command), self.errors, self.changes)
 
     def read(self, *command: str) -> Any:
-        """See `pulumi_cli.Pulumi`."""
+        """See `pulumi_cli.Cli`."""
         deployment = {"resources": self.resources, "pending_operations": self.pending}
         return copy.deepcopy({"version": 3, "deployment": deployment})
 
     def read_plan(self) -> Any:
-        """See `pulumi_cli.Pulumi`."""
+        """See `pulumi_cli.Cli`."""
         plans = {}
         for item in self.record():
             goal = {
@@ -117,7 +117,7 @@ class Model:
         return {"resourcePlans": copy.deepcopy(plans)}
 
     def write(self, data: Any, *command: str) -> None:
-        """See `pulumi_cli.Pulumi`."""
+        """See `pulumi_cli.Cli`."""
         deployment = copy.deepcopy(data)["deployment"]
         self.resources = [{**_EMPTY, **entry} for entry in deployment["resources"]]
         self.pending = deployment.get("pending_operations") or []

@@ -280,7 +280,7 @@ class World(memory_swarm.Machines):
 
 
 class Switch:
-    """Starts machines; see `power.Switch`."""
+    """Starts machines; see `clouds.Cloud`."""
 
     def __init__(self, machines: World) -> None:
         self._machines = machines

@@ -27,10 +27,7 @@ _KEEP_IS_CONSENT = (hints.MAKE, "python -m tools.operate")
 def run(stack: Stack, keep: str, as_json: bool) -> int:
     """Take one snapshot of the disk, as of one moment, and name the data that it lacks."""
     if keep and not re.fullmatch("[1-9][0-9]{0,2}", keep):
-        option = stack.hints.option("KEEP")
-        raise operate.ToolError(
-            f"{option} must be a number from 1 to 999; got '{keep}'."
-        )
+        raise operate.OptionError("KEEP", "a number from 1 to 999", keep)
     limit = int(keep) if keep else None
     for name, spec in stack.public.swarm.services.items():
         for home in homes.list_at_risk(spec):
@@ -38,7 +35,7 @@ def run(stack: Stack, keep: str, as_json: bool) -> int:
     disk_id = backups.require_disk(stack.public)["diskId"]
 
     if limit and stack.hints.program not in _KEEP_IS_CONSENT:
-        question = f"Take a backup of stack {stack.name}, and delete all but the newest {limit}?"
+        question = f"Take a backup, and delete all but the newest {limit}?"
         # The result may be JSON.
         with contextlib.redirect_stdout(sys.stderr):
             if not stack.cloud.confirm(question):

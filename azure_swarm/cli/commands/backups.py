@@ -26,7 +26,8 @@ def run(stack: Stack, as_json: bool) -> int:
                 f"Stack {stack.name} has no disk, and its subscription is unknown: "
                 "run 'az login'."
             )
-        group = names.derive_group_name(stack.project.name, stack.name, "net")
+        network = "net" if stack.cluster in ("", "swarm") else f"{stack.cluster}-net"
+        group = names.derive_group_name(stack.project.name, stack.name, network)
         group_id = f"/subscriptions/{subscription}/resourceGroups/{group}"
 
     async def list_backups() -> list[snapshots.Snapshot]:

@@ -32,10 +32,7 @@ def run(stack: Stack, days: str, now: datetime.datetime | None = None) -> int:
     if now is None:
         now = datetime.datetime.now(datetime.UTC)
     if not re.fullmatch("[1-9][0-9]{0,3}", days):
-        option = stack.hints.option("DAYS")
-        raise operate.ToolError(
-            f"{option} must be a number from 1 to 9999; got '{days}'."
-        )
+        raise operate.OptionError("DAYS", "a number from 1 to 9999", days)
     limit = now - datetime.timedelta(days=int(days))
 
     export = stack.export

@@ -13,10 +13,8 @@ COMMAND = Command(announces_stack=True, needs_full_setup=True)
 def run(stack: Stack) -> int:
     """Destroy the resources, and in the sandbox the stack itself. Its settings stay."""
     if stack.cluster:
-        raise operate.ToolError(
-            f"'down' destroys all clusters, so it takes no {stack.hints.option('CLUSTER')}: "
-            f"to destroy {stack.cluster} alone, remove it from the program."
-        )
+        expected = "left out, since 'down' destroys all clusters"
+        raise operate.OptionError("CLUSTER", expected, stack.cluster)
     if code := runs.select_stack(stack):
         return code
     if code := repairs.resolve_interruption(stack):

@@ -25,22 +25,14 @@ _LAST_PORT = 65535
 
 def run(stack: Stack, service: str, port: str) -> int:
     """Forward the port to one of the service's running tasks."""
-    option = stack.hints.option("PORT")
     match = re.fullmatch(r"(?:(\d+):)?(\d+)", port)
     if match is None:
-        raise operate.ToolError(
-            f"{option} must be a port of the container, such as 6379, or 8080:80; "
-            f"got '{port}'."
-        )
-    container_port = match[2]
-    local_port = match[1] or container_port
-    if not all(
-        0 < int(number) <= _LAST_PORT for number in (local_port, container_port)
-    ):
-        raise operate.ToolError(
-            f"{option} must be from 1 to {_LAST_PORT}; got '{port}'."
-        )
+        expected = "a port of the container, such as 6379, or 8080:80"
+        raise operate.OptionError("PORT", expected, port)
+    ports = (match[1] or match[2], match[2])
+    if not all(0 < int(number) <= _LAST_PORT for number in ports):
+        raise operate.OptionError("PORT", f"from 1 to {_LAST_PORT}", port)
 
     environment = openssh.read(stack)
     host, container = tasks.find_container(stack, service)
-    return openssh.forward(environment, host, container, (local_port, container_port))
+    return openssh.forward(environment, host, container, ports)

@@ -31,11 +31,8 @@ _SINCE = re.compile(r"([\d.]+([nuµm]?s|m|h))+|[\d.]+|\d{4}-\d\d-\d\d.*")
 def run(stack: Stack, service: str, since: str, follow: bool, as_json: bool) -> int:
     """Print what all tasks have written, by time; or follow what they write."""
     if since and not _SINCE.fullmatch(since):
-        option = stack.hints.option("SINCE")
-        raise operate.ToolError(
-            f"{option} must be an age such as 10m or 48h, or a time such as "
-            f"2026-12-23T10:00:00Z; got '{since}'."
-        )
+        expected = "an age such as 10m or 48h, or a time such as 2026-12-23T10:00:00Z"
+        raise operate.OptionError("SINCE", expected, since)
     environment = openssh.read(stack)
     location = tasks.locate(stack, service)
 

@@ -6,10 +6,9 @@ The present volume stays on the disk, under another name.
 from collections.abc import Sequence
 from typing import Any
 
-from azure_swarm import operate
+from azure_swarm import hints, operate
 from azure_swarm.cli.commands import Command, Option
 from azure_swarm.engine_api import ApiObject, disk
-from azure_swarm.hints import Hints
 from azure_swarm.operate import terminal
 from azure_swarm.operate.azure import backups
 from azure_swarm.operate.stacks import Stack
@@ -36,13 +35,12 @@ def run(stack: Stack, volume: str, source: str) -> int:
     users = [name for name, volumes in place["services"].items() if volume in volumes]
     if not users:
         known = ", ".join(sorted(disk.collect_volumes(place["services"])))
-        option = stack.hints.option("VOLUME")
-        raise operate.ToolError(f"{option} must be one of {known}; got '{volume}'.")
+        raise operate.OptionError("VOLUME", f"one of {known}", volume)
 
     async def restore(hosts: Hosts) -> int:
         async with stack.cloud.open_manager() as azure:
             found = await backups.list_all(azure, snapshots.get_group(place["diskId"]))
-            backup = _choose(found, source, stack.hints)
+            backup = _choose(found, source)
 
             machine_id = await ManagedDisk(azure, place["diskId"]).find_machine()
             if machine_id.lower() != place["machineId"].lower():
@@ -76,27 +74,20 @@ def run(stack: Stack, volume: str, source: str) -> int:
     return stack.connect(restore)
 
 
-def _choose(
-    found: Sequence[snapshots.Snapshot],
-    source: str,
-    hints: Hints,
-) -> snapshots.Snapshot:
+def _choose(found: Sequence[snapshots.Snapshot], source: str) -> snapshots.Snapshot:
     """Return the snapshot with a name, by default the newest."""
     if not found:
         raise operate.ToolError("There is no backup to restore.")
     chosen = next((backup for backup in found if source in ("", backup.name)), None)
     if chosen is None:
         names = ", ".join(backup.name for backup in found)
-        raise operate.ToolError(
-            f"{hints.option('FROM')} must be one of the backups ({names}); "
-            f"got '{source}'."
-        )
+        raise operate.OptionError("FROM", f"one of the backups ({names})", source)
 
     taken = [backup.name for backup in found if not backup.is_of_update]
     if not source and chosen.is_of_update and taken:
         terminal.log(
             f"An update has taken {chosen.name}, perhaps after the damage; "
-            f"{hints.option('FROM', taken[0])} is the newest backup."
+            f"{hints.current().option('FROM', taken[0])} is the newest backup."
         )
     return chosen
 

@@ -57,7 +57,7 @@ def run(stack: Stack, *, ask: bool = True) -> int:
 
     report = _update(stack, ask=ask and stack.cloud.is_real)
     if report.code != 0:
-        for suggestion in shortages.suggest_sizes(report.errors, stack.hints):
+        for suggestion in shortages.suggest_sizes(stack, report.errors):
             terminal.log(suggestion)
         return report.code
 

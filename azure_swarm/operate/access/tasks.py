@@ -46,9 +46,7 @@ async def require_service(stack: Stack, client: SwarmClient, name: str) -> ApiOb
     matches = [other for other in known if name in (other, other.partition("_")[2])]
     matches = [match for match in matches if match in recorded] or matches
     if len(matches) != 1:
-        choices = ", ".join(known)
-        option = stack.hints.option("SERVICE")
-        raise operate.ToolError(f"{option} must be one of {choices}; got '{name}'.")
+        raise operate.OptionError("SERVICE", f"one of {', '.join(known)}", name)
 
     (full_name,) = matches
     if full_name not in services:

@@ -44,7 +44,7 @@
 - rules: ["5.15"]
   where: anywhere
   why: >-
-    A service that gives up after five attempts would stay down. Swarm waits between attempts, and `make doctor` reports
+    A service that gives up after five attempts would stay down. Swarm waits between attempts, and `doctor` reports
     restart loops.
 - rules: ["7.2"]
   where: anywhere

@@ -11,6 +11,7 @@ from azure_swarm.arm import sizes
 from azure_swarm.boot import host_names
 from azure_swarm.hints import Hints
 from azure_swarm.operate.stack import pulumi_cli, state
+from azure_swarm.operate.stacks import Stack
 
 if TYPE_CHECKING:
     from azure_swarm.stacks import settings
@@ -33,27 +34,29 @@ _REGIONAL_QUOTA = re.compile(
 _REGISTRY = "registry"
 
 
-def suggest_sizes(
-    errors: Sequence[pulumi_cli.Error],
-    commands: Hints,
-) -> Iterator[str]:
+def suggest_sizes(stack: Stack, errors: Sequence[pulumi_cli.Error]) -> Iterator[str]:
     """Yield what to do about each host that Azure had no capacity or quota for."""
     others = [error for error in errors if not _REGIONAL_QUOTA.search(error.message)]
     if len(others) < len(errors):
         yield (
             "Your subscription has no quota left for processors in this region, "
             "whatever the size: ask for more of 'Total Regional vCPUs' on the page "
-            f"Quotas of Azure's portal, then {commands.make('up')}"
+            f"Quotas of Azure's portal, then {stack.hints.make('up')}"
         )
 
     shortages = find_shortages(others)
     if shortages:
         # Imported here because it loads the whole program, which takes seconds.
+        from azure_swarm.components import inputs
         from azure_swarm.operate import environments
 
-        loaded = environments.load_settings(commands.stack)
+        try:
+            loaded = environments.load_settings(stack.name)
+        except inputs.ComponentError:
+            # The program has run, so it has other settings than ours.
+            return
         for name, code in shortages.items():
-            yield suggest_size(name, code, loaded, commands)
+            yield suggest_size(name, code, loaded, stack.hints)
 
 
 def find_shortages(errors: Iterable[pulumi_cli.Error]) -> dict[str, str]:

@@ -74,8 +74,7 @@ def _list_stopped(stack: Stack, machines: Mapping[str, str]) -> list[str]:
     """List the names of the stopped machines. `machines` maps names to ids."""
     if not machines:
         return []
-    switch = stack.cloud.make_switch()
-    stopped_ids = operate.run(switch.list_stopped(list(machines.values())))
+    stopped_ids = operate.run(stack.cloud.list_stopped(list(machines.values())))
     return sorted(name for name in machines if machines[name] in stopped_ids)
 
 
@@ -93,12 +92,7 @@ def wake(stack: Stack) -> list[str]:
 def _wake_cluster(stack: Stack) -> list[str]:
     run = _Run(stack)
     workers = [name for name in run.stopped if name in run.swarm.workers]
-    managers = recovery.Managers(
-        run.swarm.managers,
-        stack.unlock_key,
-        stack.hints,
-        terminal.log,
-    )
+    managers = recovery.Managers(stack)
 
     def ask(work: Callable[[Hosts], Any]) -> bool:
         has_access = state.find_access(stack.export) is not None
@@ -188,7 +182,6 @@ class _Run:
         self.swarm = stack.swarm
         self.stopped = _list_stopped(stack, self.machines)
         self._stack = stack
-        self._switch = stack.cloud.make_switch()
         self._failures: list[str] = []
 
     def attempt(self, work: Callable[[], None]) -> bool:
@@ -205,14 +198,14 @@ class _Run:
         if names:
             terminal.log(f"Starting {', '.join(names)}.")
             ids = [self.machines[name] for name in names]
-            self.attempt(lambda: operate.run(self._switch.start(ids)))
+            self.attempt(lambda: operate.run(self._stack.cloud.start(ids)))
 
     def stop(self, names: Sequence[str]) -> None:
         """Shut machines down."""
         if names:
             terminal.log(f"Stopping {', '.join(names)}.")
             ids = [self.machines[name] for name in names]
-            self.attempt(lambda: operate.run(self._switch.stop(ids)))
+            self.attempt(lambda: operate.run(self._stack.cloud.stop(ids)))
 
     def find_asleep(self) -> Stopped:
         """Return the machines that are still stopped after a failure."""

@@ -4,11 +4,12 @@
 """
 
 import contextlib
-from collections.abc import Callable, Sequence, Set
+from collections.abc import Sequence, Set
 
 from azure_swarm import operate
 from azure_swarm.engine_api.nodes import LocalState
-from azure_swarm.hints import Hints
+from azure_swarm.operate import terminal
+from azure_swarm.operate.stacks import Stack
 from azure_swarm.providers.swarm.membership import unlocking
 from azure_swarm.providers.swarm.services import convergence, revival
 from azure_swarm.providers.swarm.transport import waiting
@@ -46,17 +47,10 @@ def make_renewal_command(address: str) -> str:
 class Managers:
     """The managers of a swarm, and what they need after their hosts have started."""
 
-    def __init__(
-        self,
-        names: Sequence[str],
-        unlock_key: str,
-        commands: Hints,
-        report: Callable[[str], None],
-    ) -> None:
-        self.names = names
-        self._unlock_key = unlock_key
-        self._commands = commands
-        self._report = report
+    def __init__(self, stack: Stack) -> None:
+        self.names = stack.swarm.managers
+        self._unlock_key = stack.unlock_key
+        self._hints = stack.hints
 
     async def await_leader(self, hosts: Hosts, seconds: float) -> None:
         """Unlock the managers, and wait until they have a leader.
@@ -105,11 +99,11 @@ class Managers:
             raise operate.ToolError(
                 "The swarm cannot start, since the certificates of "
                 f"{', '.join(expired)} expired while they were stopped: "
-                f"'{self._commands.make('doctor')}' names the way out."
+                f"'{self._hints.make('doctor')}' names the way out."
             )
 
         (manager,) = expired
-        self._report(
+        terminal.log(
             f"The swarm certificate of {manager} expired while it was stopped: "
             "renewing it."
         )
@@ -147,7 +141,7 @@ class Managers:
         if expired:
             raise operate.ToolError(
                 f"The certificates of {', '.join(expired)} expired while they were "
-                f"stopped: '{self._commands.make('up')}' lets them join "
+                f"stopped: '{self._hints.make('up')}' lets them join "
                 "the swarm again."
             )
 
@@ -183,7 +177,7 @@ class Managers:
         down = await revival.start_again(client, revival.may_have_ended_with_host)
         for service in down:
             name = service["Spec"]["Name"]
-            self._report(f"Starting {name}, which its restart policy has left down.")
+            terminal.log(f"Starting {name}, which its restart policy has left down.")
 
 
 async def _has_reported(client: SwarmClient, host: str, services: Set[str]) -> bool:

@@ -13,7 +13,7 @@ import subprocess
 import sys
 import tempfile
 from collections.abc import Callable, Iterator, Mapping, Sequence
-from typing import IO, Any, Protocol
+from typing import IO, Any
 
 from azure_swarm import operate
 from azure_swarm.operate.stack import state
@@ -70,36 +70,8 @@ class Report:
     ended: int = 0
 
 
-class Pulumi(Protocol):
-    """What the commands need from `pulumi`. Every call is about one stack."""
-
-    def list_stacks(self) -> list[str]:
-        """List the stacks of the project. Raise a `ToolError` with Pulumi's message."""
-
-    def open_other(self, stack: str) -> "Pulumi":
-        """Return the same for another stack of the project."""
-
-    def run(self, *arguments: str) -> int:
-        """Run a command on the user's terminal and return its exit code."""
-
-    def run_with_report(self, *arguments: str) -> Report:
-        """Like `run`, for a command that changes the stack: report what it did."""
-
-    def read(self, *arguments: str) -> Any:
-        """Return the JSON that a command prints, or None if there is no such stack.
-
-        Raise a `ToolError`.
-        """
-
-    def read_plan(self) -> Any:
-        """Return the plan of a preview, with its secrets. Raise a `ToolError`."""
-
-    def write(self, data: Any, *arguments: str) -> None:
-        """Send JSON to a command. Raise a `ToolError` with Pulumi's message."""
-
-
 class Cli:
-    """`pulumi` as a child process."""
+    """`pulumi` as a child process. Every call is about one stack."""
 
     def __init__(self, stack: str, project: str = _OURS) -> None:
         self.stack = stack
@@ -107,12 +79,7 @@ class Cli:
 
     def list_stacks(self) -> list[str]:
         """List the stacks of the project. Raise a `ToolError` with Pulumi's message."""
-        command = ["pulumi", "stack", "ls", "--json"]
-        done = subprocess.run(command, capture_output=True, encoding="utf-8")
-        if done.returncode != 0:
-            message = _make_one_line(done.stderr)
-            raise operate.ToolError(f"'pulumi stack ls' failed: {message}")
-        return [stack["name"] for stack in json.loads(done.stdout)]
+        return [stack["name"] for stack in self.read("stack", "ls", "--json")]
 
     def open_other(self, stack: str) -> "Cli":
         """Return the same for another stack of the project."""
@@ -260,7 +227,7 @@ def _make_one_line(errors: str) -> str:
     return " ".join(errors.split()).removeprefix("error: ")
 
 
-def read_history(pulumi: Pulumi) -> Iterator[dict[str, Any]]:
+def read_history(pulumi: Cli) -> Iterator[dict[str, Any]]:
     """Yield the runs that changed a stack, with their settings, the last one first."""
     for page in itertools.count(1):
         options = ["--page-size", str(_PAGE_SIZE), "--page", str(page)]

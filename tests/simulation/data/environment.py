@@ -29,7 +29,7 @@ class Model(model.Model):
     """`pulumi` for the program with data."""
 
     def run(self, *command: str) -> int:
-        """See `pulumi_cli.Pulumi`. A program that refuses its plan changes nothing."""
+        """See `pulumi_cli.Cli`. A program that refuses its plan changes nothing."""
         try:
             with world.answer_provider(self.machines):
                 return super().run(*command)

@@ -6,12 +6,14 @@ from azure_swarm.arm import sizes
 from azure_swarm.hints import Hints
 from azure_swarm.operate.azure import shortages
 from azure_swarm.operate.stack import pulumi_cli
+from tests.doubles import fake_pulumi
 from tests.unit.stacks import environments
 
 HOST_URN = (
     "urn:pulumi:dev::azure-swarm::azure-swarm:components:ContainerHost$"
     "azure-native:compute:VirtualMachine::"
 )
+STACK = fake_pulumi.open_stack(fake_pulumi.FakePulumi(), fake_pulumi.AZURE)
 AZURE = Hints("prod", "azure")
 AGAIN = "then make up STACK=prod CLOUD=azure"
 
@@ -60,8 +62,7 @@ def make_quota_error(quota):
 
 def test_a_family_without_quota_leads_to_another_family():
     (suggestion,) = shortages.suggest_sizes(
-        [make_quota_error("standardBasv2Family Cores")],
-        Hints("dev", "azure"),
+        STACK, [make_quota_error("standardBasv2Family Cores")]
     )
 
     assert suggestion == (
@@ -76,7 +77,7 @@ def test_a_family_without_quota_leads_to_another_family():
 def test_no_size_is_suggested_if_the_quota_of_the_region_is_used_up():
     errors = [make_quota_error("Total Regional Cores")] * 2
 
-    (suggestion,) = shortages.suggest_sizes(errors, AZURE)
+    (suggestion,) = shortages.suggest_sizes(STACK, errors)
 
     assert "'Total Regional vCPUs'" in suggestion
 
@@ -163,4 +164,4 @@ def test_no_setting_is_suggested_for_a_machine_of_the_users_own():
     urn = "urn:pulumi:dev::shop::azure-native:compute:VirtualMachine::database"
     errors = [pulumi_cli.Error(urn, 'Status=409 Code="SkuNotAvailable"')]
 
-    assert list(shortages.suggest_sizes(errors, AZURE)) == []
+    assert list(shortages.suggest_sizes(STACK, errors)) == []

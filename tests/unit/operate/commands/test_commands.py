@@ -265,9 +265,10 @@ def test_the_subscription_of_the_settings_wins_over_the_environments(monkeypatch
 
     up.run(open_stack(pulumi, AZURE))
 
-    assert pulumi.export["deployment"]["resources"][-1]["id"].startswith(
-        "/subscriptions/own/"
-    )
+    (machine,) = [
+        item for item in pulumi.export["deployment"]["resources"] if "id" in item
+    ]
+    assert machine["id"].startswith("/subscriptions/own/")
 
 
 @pytest.mark.parametrize(

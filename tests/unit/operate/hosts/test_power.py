@@ -95,7 +95,8 @@ def replace_switch(monkeypatch):
     """Return the switch of every cloud. No machine is stopped."""
     machines = Switch()
     for cloud in (clouds.Azure, clouds.Sandbox):
-        monkeypatch.setattr(cloud, "make_switch", lambda _cloud: machines)
+        for method in ("list_stopped", "start", "stop"):
+            monkeypatch.setattr(cloud, method, getattr(machines, method))
     return machines
 
 
@@ -485,10 +486,8 @@ def test_azure_lists_the_stopped_machines_of_the_subscription(az):
 
 
 def test_azure_starts_and_deallocates_all_machines_with_one_command(az):
-    switch = AZURE.make_switch()
-
-    operate.run(switch.start(["a", "b"]))
-    operate.run(switch.stop(["a", "b"]))
+    operate.run(AZURE.start(["a", "b"]))
+    operate.run(AZURE.stop(["a", "b"]))
 
     assert (az / "log").read_text().splitlines() == [
         "vm start --ids a b --output json",
@@ -506,7 +505,7 @@ def test_azures_cli_only_warns_if_some_machines_do_not_start(az):
     )
 
     with pytest.raises(operate.ToolError) as caught:
-        operate.run(AZURE.make_switch().start(["a", "b"]))
+        operate.run(AZURE.start(["a", "b"]))
 
     assert (
         str(caught.value)
@@ -531,7 +530,7 @@ def test_a_missing_cli_is_named(monkeypatch):
     monkeypatch.setenv("PATH", "/nowhere")
 
     with pytest.raises(operate.ToolError, match="Azure's CLI 'az' must be installed"):
-        operate.run(AZURE.make_switch().start(["a"]))
+        operate.run(AZURE.start(["a"]))
 
 
 def test_a_machine_of_the_users_own_is_neither_stopped_nor_missed(switch):
