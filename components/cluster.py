@@ -257,6 +257,60 @@ class Cluster:
                 urls[f"{service}:{port}/udp"] = url
         return urls
 
+    def export(self, built_everywhere: Sequence[str] = ()) -> None:
+        """Export the outputs by which other stacks run this cluster's images.
+
+        A stack has room for those of one cluster. `built_everywhere` names applications
+        whose images each stack builds itself, like those of the sites.
+        """
+        access = self.network.access
+        members = self.swarm.members
+        addresses = {member["name"]: member["privateIp"] for member in members}
+
+        # Operators and other stacks reach a registry of blobs by another address than hosts.
+        server: pulumi.Input[str] = self.registry.server
+        login = self.registry.pull_login
+        forwards: pulumi.Input[dict[str, str]] = {}
+        if isinstance(self.registry, blob_registry.BlobRegistry):
+            login = self.registry.push_login
+            server = login["serveraddress"]
+            forwards = self.registry.forwards
+            addresses.update(self.registry.addresses)
+
+        if self.sites is not None:
+            built_everywhere = [*built_everywhere, sites.APPLICATION]
+        stacks = {}
+        images = {}
+        for name, stack in self.applications.items():
+            stacks[name] = stack.images
+            if name in built_everywhere:
+                continue
+            for service, image in stack.built_images.items():
+                path = image.apply(lambda reference: reference.partition("/")[2])
+                images[service] = pulumi.Output.concat(server, "/", path)
+
+        pulumi.export("nodes", members)
+        pulumi.export("registry", self.registry.server)
+        pulumi.export("ingress", self.urls)
+        pulumi.export("sites", self.sites.served if self.sites else [])
+        pulumi.export("stacks", stacks)
+        pulumi.export("images", images)
+        pulumi.export("registryLogin", pulumi.Output.secret(login))
+        pulumi.export("operatorKey", pulumi.Output.secret(access.operator_private_key))
+        pulumi.export("unlockKey", pulumi.Output.secret(self.swarm.swarm.unlock_key))
+        pulumi.export(
+            "access",
+            {
+                "user": access.user,
+                "caPublicKey": access.ca_public_key,
+                "jumpHost": access.jump_host or "",
+                "jumpName": access.jump_name or "",
+                "proxyCommand": access.proxy_command or "",
+                "forwards": forwards,
+                "addresses": addresses,
+            },
+        )
+
     @property
     def _has_disk(self) -> bool:
         # Once there is a disk, it stays: services may come back to their data.

@@ -1,87 +1,22 @@
-"""The outputs of a stack: for people, for tools/, and for other programs."""
+"""The outputs of a stack: for people, for the commands, and for other stacks."""
 
 from typing import Any
 
 import pulumi
 
-from azure_swarm import sites
 from azure_swarm.components import cluster
-from azure_swarm.components.registry import blob_registry, copied_image
+from azure_swarm.components.registry import copied_image
 from azure_swarm.providers.swarm import sdk
 from azure_swarm.stacks.settings import MONITORING
-
-INGRESS = "ingress"
-SITES = "sites"
-NODES = "nodes"
-REGISTRY = "registry"
-STACKS = "stacks"
-IMAGES = "images"
-REGISTRY_LOGIN = "registryLogin"
-OPERATOR_KEY = "operatorKey"
-UNLOCK_KEY = "unlockKey"
-ACCESS = "access"
 
 
 def export(deployed: cluster.Cluster) -> None:
     """Export the outputs."""
-    access = deployed.network.access
-    members = deployed.swarm.members
-    addresses = {member["name"]: member["privateIp"] for member in members}
-
-    # Operators and other stacks reach a registry of blobs by another address than hosts.
-    registry = deployed.registry
-    server: pulumi.Input[str] = registry.server
-    login = registry.pull_login
-    forwards: pulumi.Input[dict[str, str]] = {}
-    if isinstance(registry, blob_registry.BlobRegistry):
-        server = registry.push_login["serveraddress"]
-        login = registry.push_login
-        forwards = registry.forwards
-        addresses.update(registry.addresses)
-
-    built_in = [MONITORING]
-    served = []
-    if deployed.sites is not None:
-        built_in.append(sites.APPLICATION)
-        for site in deployed.sites.routes.sites:
-            served.append({"url": site.url, "service": site.service})
-
-    stacks = {}
-    images = {}
-    for name, stack in deployed.applications.items():
-        stacks[name] = stack.images
-        if name in built_in:
-            # Each stack builds these images itself.
-            continue
-        for service, image in stack.built_images.items():
-            path = image.apply(lambda reference: reference.partition("/")[2])
-            images[service] = pulumi.Output.concat(server, "/", path)
-
-    pulumi.export(NODES, members)
-    pulumi.export(REGISTRY, registry.server)
-    pulumi.export(INGRESS, deployed.urls)
-    pulumi.export(SITES, served)
-    pulumi.export(STACKS, stacks)
-    pulumi.export(IMAGES, images)
-    pulumi.export(REGISTRY_LOGIN, pulumi.Output.secret(login))
-    pulumi.export(OPERATOR_KEY, pulumi.Output.secret(access.operator_private_key))
-    pulumi.export(UNLOCK_KEY, pulumi.Output.secret(deployed.swarm.swarm.unlock_key))
-    pulumi.export(
-        ACCESS,
-        {
-            "user": access.user,
-            "caPublicKey": access.ca_public_key,
-            "jumpHost": access.jump_host or "",
-            "jumpName": access.jump_name or "",
-            "proxyCommand": access.proxy_command or "",
-            "forwards": forwards,
-            "addresses": addresses,
-        },
-    )
+    deployed.export(built_everywhere=[MONITORING])
 
 
 def read_images(stack: str) -> copied_image.ImageSource:
-    """Return the images that another stack of this project runs.
+    """Return the images that another stack of this project has exported.
 
     A failed `up` changes no outputs (`failures.prevent_deletes`), so they name no image
     that did not work.
@@ -89,12 +24,12 @@ def read_images(stack: str) -> copied_image.ImageSource:
     name = "/".join([pulumi.get_organization(), pulumi.get_project(), stack])
     source = pulumi.StackReference("images-from", stack_name=name)
     # A stack has no outputs until an `up` has succeeded.
-    images = source.get_output(IMAGES).apply(lambda value: value or {})
-    login = source.get_output(REGISTRY_LOGIN).apply(lambda value: value or {})
+    images = source.get_output("images").apply(lambda value: value or {})
+    login = source.get_output("registryLogin").apply(lambda value: value or {})
 
     # The provider leads to a registry that only the other stack's hosts reach. For any
     # other registry, it has no configuration.
-    access = source.get_output(ACCESS).apply(
+    access = source.get_output("access").apply(
         lambda known: known if known and known.get("forwards") else {}
     )
 
@@ -107,7 +42,7 @@ def read_images(stack: str) -> copied_image.ImageSource:
 
     args: sdk.ProviderArgs = {
         "user": read("user"),
-        "operator_private_key": if_needed(source.get_output(OPERATOR_KEY)),
+        "operator_private_key": if_needed(source.get_output("operatorKey")),
         "ca_public_key": read("caPublicKey"),
         "managers": if_needed([]),
         "jump_host": read("jumpHost"),

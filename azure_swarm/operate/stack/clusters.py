@@ -49,7 +49,7 @@ def select(export: Any, name: str) -> Any:
     # Go backwards: a resource comes after its parent and its provider.
     for item in reversed(resources):
         if parts[item["urn"]] in wanted or item["urn"] in needed:
-            needed |= {item.get("parent"), _get_provider(item)}
+            needed |= {item.get("parent"), state.get_provider(item)}
             kept.insert(0, item)
     narrowed = {**export, "deployment": {**export["deployment"], "resources": kept}}
 
@@ -85,10 +85,12 @@ def read_outputs(export: _Export | None) -> dict[str, Any]:
 def _index_swarms(export: _Export | None) -> dict[str, str]:
     """Return the URNs of the `SwarmCluster`s by the name of their cluster."""
     # A `Cluster` is no resource. Its name is at the beginning of those of its parts.
-    networks = {_get_name(item) for item in state.list_ours(export, "ClusterNetwork")}
+    networks = {
+        _get_name(item["urn"]) for item in state.list_ours(export, "ClusterNetwork")
+    }
     swarms = {}
     for swarm in state.list_ours(export, "SwarmCluster"):
-        name = _get_name(swarm)
+        name = _get_name(swarm["urn"])
         stem = name.removesuffix("-swarm")
         swarms[stem if f"{stem}-net" in networks else name] = swarm["urn"]
     return swarms
@@ -96,11 +98,10 @@ def _index_swarms(export: _Export | None) -> dict[str, str]:
 
 def _index_parts(resources: list[_Resource]) -> dict[str, str]:
     """Return by URN the outermost component of ours that a resource is in, or itself."""
-    parts = {}
+    parts: dict[str, str] = {}
     for item in resources:
         urn, parent = item["urn"], item.get("parent", "")
-        is_inside = state.COMPONENT in parent.rpartition("::")[0]
-        parts[urn] = parts[parent] if is_inside else urn
+        parts[urn] = parts[parent] if state.is_ours(parent) else urn
     return parts
 
 
@@ -112,7 +113,7 @@ def _list_on_swarm(
     """List a swarm, the parts that use its provider, and its hosts."""
     found = {swarm}
     for item in resources:
-        if parts.get(_get_provider(item)) == swarm:
+        if parts.get(state.get_provider(item)) == swarm:
             found.add(parts[item["urn"]])
             if item["type"] == "swarm:index:HostReady":
                 found.update(parts[urn] for urn in item.get("dependencies") or ())
@@ -131,13 +132,13 @@ def _list_in_group(
     for item in resources:
         if item["type"] == "pulumi:providers:swarm" and item.get("parent") == swarm:
             needs = item.get("dependencies") or ()
-            networks = {parts[urn].rpartition("::")[2] for urn in needs}
+            networks = {_get_name(parts[urn]) for urn in needs}
 
     groups = tuple(
         f"{item['id']}/".lower()
         for item in resources
         if item["type"] == "azure-native:resources:ResourceGroup"
-        and parts[item["urn"]].rpartition("::")[2] in networks
+        and _get_name(parts[item["urn"]]) in networks
     )
     return {
         parts[item["urn"]]
@@ -197,12 +198,16 @@ def _list_urls(
     swarm: state.DesiredSwarm,
 ) -> Iterator[tuple[str, str]]:
     """List what `Cluster.urls` has."""
-    addresses = state.index_forwarded(export)
+    addresses = {
+        item["urn"]: item.get("outputs", {}).get("address")
+        for item in state.list_ours(export, "Ingress")
+    }
+    forwarded = state.index_forwarded(export)
     for name, spec in swarm.services.items():
         for port in (spec.get("EndpointSpec") or {}).get("Ports") or []:
             protocol = port.get("Protocol", "tcp")
             number = int(port.get("PublishedPort") or 0)
-            address = addresses.get((protocol, number))
+            address = addresses.get(forwarded.get((protocol, number)))
             if address and protocol == "udp":
                 yield f"{name}:{number}/udp", f"udp://{address}:{number}"
             elif address:
@@ -217,10 +222,5 @@ def _find_output(export: _Export | None, kinds: tuple[str, ...], key: str) -> An
     return None
 
 
-def _get_name(resource: _Resource) -> str:
-    return str(resource["urn"].rpartition("::")[2])
-
-
-def _get_provider(resource: _Resource) -> str:
-    """Return the URN of a resource's provider, which the state has with an id."""
-    return str(resource.get("provider", "").rpartition("::")[0])
+def _get_name(urn: str) -> str:
+    return urn.rpartition("::")[2]

@@ -11,7 +11,7 @@ import re
 from collections.abc import Iterable, Mapping, Sequence
 from typing import Any
 
-from azure_swarm import arm, operate, ssh
+from azure_swarm import arm, hints, operate, ssh
 from azure_swarm.arm import catalogue
 from azure_swarm.boot import host_names
 from azure_swarm.operate import messages
@@ -23,11 +23,12 @@ _NODE = "swarm:index:SwarmNode"
 _SERVICE = "swarm:index:Service"
 _READY = "swarm:index:HostReady"
 _PROVIDER = "pulumi:providers:swarm"
+_DOCKER = "pulumi:providers:docker"
 _SWARM = "swarm:index:Swarm"
 _DISK = "swarm:index:AttachedDisk"
 _BALANCER = "azure-native:network:LoadBalancer"
-COMPONENT = "azure-swarm:components:"
-_NETWORK = f"{COMPONENT}ClusterNetwork"
+_COMPONENT = "azure-swarm:components:"
+_NETWORK = f"{_COMPONENT}ClusterNetwork"
 _INTERFACE = "azure-native:network:NetworkInterface"
 # In a URN, "$" separates the type of a resource from that of its parent.
 _OUR_MACHINES = (
@@ -112,18 +113,9 @@ def read_swarm(export: _Export | None) -> DesiredSwarm:
         name: reveal(spec) for name, spec in services.items() if "TaskTemplate" in spec
     }
 
-    pool = []
-    for interface in _list_inputs(export, _INTERFACE):
-        host = interface.get("networkInterfaceName", "").removesuffix("-nic")
-        addresses = interface.get("ipConfigurations") or []
-        if any(address.get("loadBalancerBackendAddressPools") for address in addresses):
-            pool.append(host)
-
-    forwarded = []
-    for balancer in _list_inputs(export, _BALANCER):
-        for rule in balancer.get("loadBalancingRules") or []:
-            if rule.get("protocol") == "Tcp" and "backendPort" in rule:
-                forwarded.append(int(rule["backendPort"]))
+    forwarded = [
+        port for protocol, port in index_forwarded(export) if protocol == "tcp"
+    ]
 
     open_ports = None
     for network in _list_inputs(export, _NETWORK):
@@ -139,29 +131,38 @@ def read_swarm(export: _Export | None) -> DesiredSwarm:
         services=specs,
         disk=find_disk(export),
         is_protected=has_protected(export),
-        pool=[host for host in pool if host in nodes],
+        pool=list(dict(_list_pools(export))),
         forwarded=forwarded,
         allow_data_loss=allow_data_loss,
         open_ports=open_ports,
     )
 
 
-def index_forwarded(export: _Export | None) -> dict[tuple[str, int], str]:
-    """Return the address of our load balancer by protocol and port of its rules.
+def _list_pools(export: _Export | None) -> list[tuple[str, str]]:
+    """List the nodes that get traffic, each with the id of the load balancer's pool."""
+    hosts = [inputs["host"] for inputs in _list_inputs(export, _NODE)]
+    pools = []
+    for interface in _list_inputs(export, _INTERFACE):
+        host = interface.get("networkInterfaceName", "").removesuffix("-nic")
+        if host in hosts:
+            for address in interface.get("ipConfigurations") or []:
+                for pool in address.get("loadBalancerBackendAddressPools") or []:
+                    pools.append((host, pool["id"].lower()))
+    return pools
 
-    That of the registry's host does not count.
-    """
-    addresses = {
-        item["urn"]: reveal(item.get("outputs") or {}).get("address", "")
-        for item in list_ours(export, "Ingress")
-        if f"{COMPONENT}BlobRegistry$" not in item["urn"]
+
+def index_forwarded(export: _Export | None) -> dict[tuple[str, int], str]:
+    """Return the parents of the load balancers in front of nodes, by protocol and port."""
+    used = {
+        pool.partition("/backendaddresspools/")[0] for _, pool in _list_pools(export)
     }
     forwarded = {}
     for item in list_entries(export):
-        if item["type"] == _BALANCER and item.get("parent") in addresses:
+        if item["type"] == _BALANCER and item.get("id", "").lower() in used:
             for rule in item["inputs"].get("loadBalancingRules") or []:
-                key = rule["protocol"].lower(), int(rule["backendPort"])
-                forwarded[key] = addresses[item["parent"]]
+                if "backendPort" in rule:
+                    key = rule["protocol"].lower(), int(rule["backendPort"])
+                    forwarded[key] = item.get("parent", "")
     return forwarded
 
 
@@ -169,6 +170,11 @@ def list_hosts(export: _Export | None) -> list[str]:
     """List all hosts by name, also those that have not joined the swarm yet."""
     resources = _list_inputs(export, _NODE) + _list_inputs(export, _READY)
     return sorted({inputs["host"] for inputs in resources})
+
+
+def is_ours(urn: str) -> bool:
+    """True for one of our components, and for what is in it."""
+    return _COMPONENT in urn.rpartition("::")[0]
 
 
 def is_our_machine(urn: str) -> bool:
@@ -214,10 +220,7 @@ def list_resources(export: _Export | None) -> list[arm.Resource]:
 
 def find_jump_name(export: _Export | None) -> str:
     """Return the jump host's name; empty if the hosts are reached in another way."""
-    connections = _list_connections(export)
-    if not connections:
-        return ""
-    return str(connections[0].get("jumpName") or "")
+    return str(_find_connection(export).get("jumpName") or "")
 
 
 def require_host(name: str, hosts: Iterable[str]) -> str:
@@ -231,7 +234,8 @@ def require_host(name: str, hosts: Iterable[str]) -> str:
     ]
     if len(matches) != 1:
         choices = ", ".join(known)
-        raise operate.ToolError(f"HOST must be one of {choices}; got '{name}'.")
+        option = hints.current().option("HOST")
+        raise operate.ToolError(f"{option} must be one of {choices}; got '{name}'.")
     return matches[0]
 
 
@@ -251,7 +255,8 @@ def explain_absence(
     export: _Export | None,
 ) -> str:
     """Explain why a stack has no outputs, or no hosts."""
-    up = "'make up' with the same STACK and CLOUD"
+    commands = dataclasses.replace(hints.current(), stack=stack, cluster="")
+    up = f"'{commands.make('up')}'"
     if nodes := (outputs or {}).get("nodes"):
         known = messages.count(len(nodes), "node")
         return (
@@ -270,7 +275,7 @@ def explain_absence(
         rest = messages.count(deployed, "resource")
         return (
             f"The last 'up' of stack {stack} did not finish and left {rest}: "
-            f"{up} continues it, 'make down' cleans up."
+            f"{up} continues it, '{commands.make('down')}' cleans up."
         )
     return f"Stack {stack} is not deployed: {up} deploys it."
 
@@ -287,10 +292,12 @@ def list_registry_logins(export: _Export | None) -> list[dict[str, str]]:
 def find_push_login(export: _Export) -> dict[str, str] | None:
     """Return the account that pushes images, in the format of the Engine API.
 
-    The export must show secrets.
+    The export must show secrets. A program's own Docker provider does not count.
     """
-    for inputs in _list_inputs(export, "pulumi:providers:docker"):
-        accounts = reveal(inputs.get("registryAuth")) or "[]"
+    for item in list_entries(export):
+        if item["type"] != _DOCKER or not is_ours(item["urn"]) or item.get("delete"):
+            continue
+        accounts = reveal(item["inputs"].get("registryAuth")) or "[]"
         for account in json.loads(accounts):
             address = account["address"].rpartition("//")[2]
             return {
@@ -307,8 +314,8 @@ def list_forwards(export: _Export) -> dict[str, str]:
     Each maps to the port of a host behind it.
     """
     forwards: dict[str, str] = {}
-    for config in _list_inputs(export, _PROVIDER):
-        forwards.update(reveal(config.get("forwards")) or {})
+    for config in _list_providers(export):
+        forwards.update(config.get("forwards") or {})
     return forwards
 
 
@@ -327,7 +334,7 @@ def make_access(
     if not access or not outputs.get("operatorKey"):
         raise operate.ToolError(
             "The stack has no output 'access', which says how to reach its hosts: "
-            "'make up' adds it."
+            f"'{hints.current().make('up')}' adds it."
         )
     return ssh.read_access({**access, "operatorPrivateKey": outputs["operatorKey"]})
 
@@ -351,30 +358,35 @@ def find_access(export: _Export) -> ssh.SshAccess[str] | None:
 
     This also works after a failed up, which leaves no outputs.
     """
-    connections = _list_connections(export)
-    if not connections:
+    config = _find_connection(export)
+    if not config:
         return None
-    config = reveal(connections[0])
 
     addresses: dict[str, str] = {}
-    for other in map(reveal, _list_inputs(export, _PROVIDER)):
-        # The registry's host has a provider of its own, so add its addresses. But skip
-        # providers for another stack, which may have a host of the same name.
-        if other.get("caPublicKey") == config["caPublicKey"]:
-            addresses |= other.get("addresses") or {}
+    for other in _list_providers(export):
+        addresses |= other.get("addresses") or {}
     return ssh.read_access({**config, "addresses": addresses})
 
 
-def _list_connections(export: _Export | None) -> list[dict[str, Any]]:
-    """List the inputs of the providers that connect to the swarm.
+def _find_connection(export: _Export | None) -> dict[str, Any]:
+    """Return the inputs of the provider that connects to the swarm; empty without one.
 
     The others connect to nothing, or to a registry, which may be another stack's.
     """
-    return [
-        inputs
-        for inputs in _list_inputs(export, _PROVIDER)
-        if inputs.get("user") and not inputs.get("forwards")
-    ]
+    for inputs in _list_inputs(export, _PROVIDER):
+        if inputs.get("user") and not inputs.get("forwards"):
+            return dict(reveal(inputs))
+    return {}
+
+
+def _list_providers(export: _Export) -> list[dict[str, Any]]:
+    """List the inputs of the swarm's provider, and of that for the registry's host.
+
+    Leave out those for another stack, which may have a host of the same name.
+    """
+    authority = _find_connection(export).get("caPublicKey")
+    configs = map(reveal, _list_inputs(export, _PROVIDER))
+    return [config for config in configs if config.get("caPublicKey") == authority]
 
 
 def has_protected(export: _Export | None) -> bool:
@@ -465,9 +477,14 @@ def list_entries(export: _Export | None) -> list[dict[str, Any]]:
     return _deployment(export).get("resources") or []
 
 
+def get_provider(resource: Mapping[str, Any]) -> str:
+    """Return the URN of a resource's provider, which the state has with an id."""
+    return str(resource.get("provider", "").rpartition("::")[0])
+
+
 def list_ours(export: _Export | None, *kinds: str) -> list[dict[str, Any]]:
     """List our components of some kinds, such as Ingress."""
-    types = [f"{COMPONENT}{kind}" for kind in kinds]
+    types = [f"{_COMPONENT}{kind}" for kind in kinds]
     return [item for item in list_entries(export) if item["type"] in types]
 
 

@@ -235,17 +235,14 @@ def _add_managers(resources: list[_Resource]) -> None:
     The wanted ones may not be managers yet. If no manager answered, a host that was
     joining would drop out of the state, and its node would outlive its machine.
     """
-    members: list[str] = []
+    known = _index_urns(resources)
     for resource in resources:
-        if resource["type"] == "swarm:index:Swarm":
+        provider = known.get(state.get_provider(resource))
+        if resource["type"] == "swarm:index:Swarm" and provider:
             outputs = resource.get("outputs") or {}
-            members += outputs.get("addressBook") or []
-
-    for resource in resources:
-        inputs = resource.get("inputs") or {}
-        if resource["type"] == "pulumi:providers:swarm" and inputs.get("managers"):
-            managers = [*inputs["managers"], *members]
-            inputs["managers"] = list(dict.fromkeys(managers))
+            members = outputs.get("addressBook") or []
+            managers = [*provider["inputs"].get("managers", []), *members]
+            provider["inputs"]["managers"] = list(dict.fromkeys(managers))
 
 
 def _make_id(
@@ -400,8 +397,7 @@ def forget(
 
         kept.insert(0, resource)
         needed.add(resource.get("parent", ""))
-        provider_urn, _, _id = resource.get("provider", "").rpartition("::")
-        needed.add(provider_urn)
+        needed.add(state.get_provider(resource))
         needed.update(resource.get("dependencies") or ())
         by_property = resource.get("propertyDependencies") or {}
         for urns in by_property.values():

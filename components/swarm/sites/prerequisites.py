@@ -49,6 +49,8 @@ class Sites(pulumi.ComponentResource):
     """The keys by which the proxies and the service `certificates` know each other."""
     records: list[pulumi.Resource]
     """The records in the DNS zone."""
+    served: list[dict[str, str]]
+    """The `url` and the `service` of each site."""
 
     def __init__(
         self,
@@ -121,7 +123,10 @@ class Sites(pulumi.ComponentResource):
             known: pulumi.Output[str | None]
             known = pulumi.Output.from_input(args["address"].future())
             known.apply(lambda to: pulumi.info(_describe_records(others, to), self))
-        facts = {"names": names, "acmeDirectory": directory}
+        self.served = [
+            {"url": site.url, "service": site.service} for site in self.routes.sites
+        ]
+        facts = {"names": names, "acmeDirectory": directory, "sites": self.served}
         self.register_outputs({**facts, "exposed": self.routes.exposed})
 
     def _warn_of_rate_limit(self, new_names: Collection[str]) -> None:

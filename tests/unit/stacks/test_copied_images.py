@@ -6,7 +6,7 @@ import pytest
 
 from azure_swarm import testing
 from azure_swarm.components import inputs
-from azure_swarm.stacks import outputs, platform, settings
+from azure_swarm.stacks import platform, settings
 from tests.unit.stacks import environments
 
 _COPY = "swarm:index:ImageCopy"
@@ -29,7 +29,7 @@ def _deploy(source, **changes):
     answers = {
         "images-from": {
             "outputs": source,
-            "secretOutputNames": [outputs.REGISTRY_LOGIN],
+            "secretOutputNames": ["registryLogin"],
         }
     }
     return testing.deploy(
@@ -52,7 +52,7 @@ def test_images_come_from_the_other_stack_and_none_is_built():
     deployed = _deploy({"images": _IMAGES, "registryLogin": _LOGIN})
 
     copy = deployed.one(_COPY, "shop_web-copy")
-    server = deployed.outputs[outputs.REGISTRY]
+    server = deployed.outputs["registry"]
     assert copy.inputs["source"] == _IMAGES["shop_web"]
     assert copy.inputs["sourceLogin"] == _LOGIN
     assert copy.inputs["login"]["username"] == "images-push"
@@ -67,7 +67,7 @@ def test_a_digest_that_the_other_stack_no_longer_runs_must_be_in_the_registry():
         imageDigests={"shop_web": _OLD, "shop_api": _NEW},
     )
 
-    server = deployed.outputs[outputs.REGISTRY]
+    server = deployed.outputs["registry"]
     assert (
         deployed.one(_COPY, "shop_web-copy").inputs["source"]
         == f"{server}/shop/web@{_OLD}"
@@ -101,17 +101,17 @@ def test_a_stack_offers_its_images_and_the_login_that_pulls_them():
     exported = environments.deploy_changed("dev", monitoring=True).outputs
 
     # Each stack builds the images of its monitoring itself.
-    assert sorted(exported[outputs.IMAGES]) == [
+    assert sorted(exported["images"]) == [
         "shop_api",
         "shop_edge",
         "shop_store",
         "shop_web",
     ]
     assert (
-        exported[outputs.IMAGES]["shop_web"]
-        == f"{exported[outputs.REGISTRY]}/shop/web@{testing.DIGEST}"
+        exported["images"]["shop_web"]
+        == f"{exported['registry']}/shop/web@{testing.DIGEST}"
     )
-    assert exported[outputs.REGISTRY_LOGIN]["username"] == "images-pull"
+    assert exported["registryLogin"]["username"] == "images-pull"
 
 
 @pytest.mark.parametrize(
@@ -142,16 +142,16 @@ def test_wrong_settings_are_refused(setting, value, expected):
 
 def test_a_registry_that_only_hosts_reach_is_reached_through_the_other_stack():
     offered = environments.deploy_changed("test", registryKind="blob").outputs
-    ((address, end),) = offered[outputs.ACCESS]["forwards"].items()
-    assert offered[outputs.IMAGES]["shop_web"] == f"{address}/shop/web@{testing.DIGEST}"
-    assert offered[outputs.REGISTRY_LOGIN]["serveraddress"] == address
+    ((address, end),) = offered["access"]["forwards"].items()
+    assert offered["images"]["shop_web"] == f"{address}/shop/web@{testing.DIGEST}"
+    assert offered["registryLogin"]["serveraddress"] == address
 
     deployed = _deploy(offered)
 
     connection = deployed.one("pulumi:providers:swarm", "images-from").inputs
     assert (connection["forwards"], connection["jumpHost"]) == (
         {address: end},
-        offered[outputs.ACCESS]["jumpHost"],
+        offered["access"]["jumpHost"],
     )
     assert deployed.one(_COPY, "shop_web-copy").provider == "images-from"
 

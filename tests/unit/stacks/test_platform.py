@@ -5,7 +5,6 @@ import pytest
 from azure_swarm import compose, testing
 from azure_swarm.components.swarm import applications
 from azure_swarm.sandbox import certificates
-from azure_swarm.stacks import outputs
 from tests.unit.components import samples
 from tests.unit.stacks import environments
 
@@ -121,16 +120,16 @@ def test_the_stack_has_every_output():
     exported = environments.deploy_environment("dev").outputs
 
     expected = {
-        outputs.INGRESS,
-        outputs.SITES,
-        outputs.NODES,
-        outputs.REGISTRY,
-        outputs.STACKS,
-        outputs.IMAGES,
-        outputs.REGISTRY_LOGIN,
-        outputs.OPERATOR_KEY,
-        outputs.UNLOCK_KEY,
-        outputs.ACCESS,
+        "ingress",
+        "sites",
+        "nodes",
+        "registry",
+        "stacks",
+        "images",
+        "registryLogin",
+        "operatorKey",
+        "unlockKey",
+        "access",
     }
     names = {
         "ingress",
@@ -151,9 +150,9 @@ def test_only_keys_and_passwords_are_secret():
     deployed = environments.deploy_environment("dev")
 
     assert deployed.secret_outputs == {
-        outputs.OPERATOR_KEY,
-        outputs.UNLOCK_KEY,
-        outputs.REGISTRY_LOGIN,
+        "operatorKey",
+        "unlockKey",
+        "registryLogin",
     }
 
 
@@ -169,7 +168,7 @@ def test_autolock_and_the_rotation_of_its_key_are_settings():
 
 
 def test_the_output_access_has_the_connection_settings_of_the_hosts():
-    access = environments.deploy_environment("dev").outputs[outputs.ACCESS]
+    access = environments.deploy_environment("dev").outputs["access"]
 
     assert access["user"] == "azureuser"
     assert access["jumpName"].startswith("net-jump-")
@@ -180,11 +179,11 @@ def test_the_output_access_has_the_connection_settings_of_the_hosts():
 def test_ingress_maps_service_and_port_to_a_url():
     exported = environments.deploy_environment("dev").outputs
 
-    assert exported[outputs.INGRESS] == {"shop_edge:80": "http://address-of-edge-ip"}
+    assert exported["ingress"] == {"shop_edge:80": "http://address-of-edge-ip"}
 
 
 def test_nodes_list_name_role_address_and_zone():
-    nodes = environments.deploy_environment("prod").outputs[outputs.NODES]
+    nodes = environments.deploy_environment("prod").outputs["nodes"]
 
     assert [(node["role"], node["zone"]) for node in nodes] == [
         ("manager", "1"),
@@ -200,10 +199,10 @@ def test_nodes_list_name_role_address_and_zone():
 def test_stacks_map_services_to_their_pushed_images():
     exported = environments.deploy_environment("dev").outputs
 
-    assert sorted(exported[outputs.STACKS]["shop"]) == ["api", "edge", "store", "web"]
+    assert sorted(exported["stacks"]["shop"]) == ["api", "edge", "store", "web"]
     assert (
-        exported[outputs.STACKS]["shop"]["web"]
-        == f"{exported[outputs.REGISTRY]}/shop/web@{testing.DIGEST}"
+        exported["stacks"]["shop"]["web"]
+        == f"{exported['registry']}/shop/web@{testing.DIGEST}"
     )
 
 
@@ -282,7 +281,7 @@ def test_prod_locks_resources_with_data():
     ] == [
         (
             "registry",
-            f"Microsoft.ContainerRegistry/registries/{deployed.outputs[outputs.REGISTRY].split('.')[0]}",
+            f"Microsoft.ContainerRegistry/registries/{deployed.outputs['registry'].split('.')[0]}",
         ),
         ("volumes", "Microsoft.Compute/disks/volumes"),
     ]
@@ -302,7 +301,7 @@ def test_an_environment_without_applications_has_no_load_balancer():
     deployed = environments.deploy_changed("dev", applications=[])
 
     assert deployed.names("azure-native:network:LoadBalancer") == []
-    assert deployed.outputs[outputs.INGRESS] == deployed.outputs[outputs.STACKS] == {}
+    assert deployed.outputs["ingress"] == deployed.outputs["stacks"] == {}
 
 
 def test_an_example_file_is_replaced_by_a_random_secret(application):
@@ -357,7 +356,7 @@ def test_a_url_has_its_port_unless_it_is_the_default(tmp_path):
         "dev", applications=[f"web={tmp_path / 'compose.yaml'}"]
     )
 
-    assert deployed.outputs[outputs.INGRESS] == {
+    assert deployed.outputs["ingress"] == {
         "web_web:80": "http://address-of-edge-ip",
         "web_web:443": "https://address-of-edge-ip",
         "web_web:8080": "http://address-of-edge-ip:8080",

@@ -59,7 +59,7 @@ def make_provider(registry):
     return states.make_resource(
         "pulumi:providers:docker",
         registryAuth=states.make_secret(json.dumps([account])),
-    )
+    ) | {"urn": "azure-swarm:components:PrivateRegistry$pulumi:providers:docker::one"}
 
 
 def clean(registry, *stacks, days="30"):

@@ -202,10 +202,7 @@ def test_a_stack_that_is_not_deployed_says_so(monkeypatch):
 
     shown = collect(test_inspection.make_deployed({}, []), make_machines())
 
-    assert (
-        shown["error"]
-        == "Stack dev is not deployed: 'make up' with the same STACK and CLOUD deploys it."
-    )
+    assert shown["error"] == "Stack dev is not deployed: 'make up' deploys it."
 
 
 def test_an_unexpected_error_is_shown(monkeypatch):

@@ -5,7 +5,7 @@ from typing import Any
 
 import pytest
 
-from azure_swarm import operate
+from azure_swarm import hints, operate
 from azure_swarm.operate.stack import state
 
 ACCESS = {
@@ -17,7 +17,7 @@ ACCESS = {
 SECRET = {"4dabf18193072939515e22adb298388d": "1b47061264138c4ac30d75fd1eb44270"}
 SUBSCRIPTION = "11111111-2222-3333-4444-555555555555"
 GROUP = f"/subscriptions/{SUBSCRIPTION}/resourceGroups/shop"
-UP = "'make up' with the same STACK and CLOUD"
+UP = "'make up'"
 
 
 def make_export(*resources):
@@ -118,6 +118,16 @@ def test_an_unfinished_up_is_explained_by_its_resources():
         "The last 'up' of stack dev did not finish and left 2 resources: "
         f"{UP} continues it, 'make down' cleans up."
     )
+
+
+def test_the_way_on_is_spelt_as_the_command_was_called(monkeypatch):
+    monkeypatch.setenv(hints.VARIABLE, '{"program": "azure-swarm", "cloud": "azure"}')
+
+    assert state.explain_absence("prod", None, None) == (
+        "Stack prod is not deployed: 'azure-swarm up -s prod --cloud azure' deploys it."
+    )
+    with pytest.raises(operate.ToolError, match=r"^--host must be one of a; got 'b'"):
+        state.require_host("b", ["a"])
 
 
 def test_pending_creates_count_as_resources():
@@ -277,6 +287,18 @@ def test_the_providers_have_the_addresses_of_this_stack():
     assert access.addresses == {"manager-0": "10.80.0.4", "registry": "10.80.0.5"}
 
 
+def test_only_the_registry_of_this_stack_is_forwarded():
+    swarm = {"user": "u", "caPublicKey": "CA"}
+    own = {**swarm, "forwards": {"127.0.0.1:2000": "registry:5000"}}
+    other = {**swarm, "caPublicKey": "X", "forwards": {"127.0.0.1:3": "registry:5000"}}
+    providers = [
+        make_resource("pulumi:providers:swarm", **config)
+        for config in (other, own, swarm)
+    ]
+
+    assert state.list_forwards(make_export(*providers)) == own["forwards"]
+
+
 def test_the_swarm_has_the_unlock_key_of_an_unfinished_up():
     swarm = make_resource("swarm:index:Swarm") | {
         "outputs": {"unlockKey": make_secret("new")}
@@ -364,6 +386,7 @@ def test_hosts_are_asked_only_about_the_ports_that_the_network_opens(open_ports)
 
 
 def test_hosts_are_not_asked_about_a_port_that_stays_closed():
+    pool = f"{GROUP}/loadBalancers/edge/backendAddressPools/hosts"
     ports = [{"PublishedPort": 80}, {"PublishedPort": 5432}]
     spec = {"TaskTemplate": {}, "EndpointSpec": {"Ports": ports}}
     export = make_export(
@@ -372,12 +395,13 @@ def test_hosts_are_not_asked_about_a_port_that_stays_closed():
         make_resource(
             "azure-native:network:NetworkInterface",
             networkInterfaceName="worker-0-nic",
-            ipConfigurations=[{"loadBalancerBackendAddressPools": [{"id": "pool"}]}],
+            ipConfigurations=[{"loadBalancerBackendAddressPools": [{"id": pool}]}],
         ),
         make_resource(
             "azure-native:network:LoadBalancer",
             loadBalancingRules=[{"protocol": "Tcp", "backendPort": 80}],
-        ),
+        )
+        | {"id": f"{GROUP}/loadBalancers/edge"},
     )
 
     assert state.read_swarm(export).published_ports == [80]

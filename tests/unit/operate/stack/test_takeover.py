@@ -201,6 +201,7 @@ def test_the_managers_that_the_swarm_had_are_asked_while_new_ones_may_not_be_man
     provider = make_resource("pulumi:providers:swarm", managers=["manager-0-new"])
     swarm = {
         **make_resource("swarm:index:Swarm"),
+        "provider": f"{provider['urn']}::id",
         "outputs": {"addressBook": ["manager-0-old"]},
     }
 
