@@ -1,12 +1,5 @@
-"""The Pulumi program: settings of the selected stack, then the platform."""
+"""The Pulumi program: the environment that the settings of the selected stack describe."""
 
-from azure_swarm import failures, speed
+from azure_swarm import stacks
 
-# First, since it also shortens the imports below.
-speed.tune()
-
-from azure_swarm.stacks import platform, settings  # noqa: E402
-
-failures.print_alone()
-failures.prevent_deletes()
-platform.deploy(settings.load())
+cluster = stacks.main()

@@ -27,20 +27,22 @@ from collections.abc import Callable, Collection, Iterator, Mapping
 from typing import Any
 
 import pulumi
-import yaml
 from google.protobuf import json_format
 from pulumi.runtime import config, mocks, rpc
 from pulumi.runtime.proto import resource_pb2
 
-from azure_swarm import arm, failures, transformations
+from azure_swarm import arm, failures, pulumi_files, transformations
 from azure_swarm.arm import catalogue
 from azure_swarm.providers import base
 from azure_swarm.providers.swarm import sdk
 
-__all__ = ["DIGEST", "Deployment", "Mocks", "deploy", "unwrap"]
+__all__ = ["DIGEST", "Deployment", "Mocks", "deploy", "deploy_stack", "unwrap"]
 
 DIGEST = "sha256:" + "d" * 64
 _STACK = "pulumi:pulumi:Stack"
+# Only Pulumi can read the images of another stack, so a dry run builds its own. No
+# resource of Azure depends on that.
+_BUILDS = {"imagesFrom": "", "imageDigests": {}}
 
 
 @dataclasses.dataclass
@@ -104,14 +106,16 @@ def deploy(
     modules: contextlib.AbstractContextManager[None] = contextlib.nullcontext()
     if isinstance(program, pathlib.Path):
         folder = program.resolve()
-        project, defaults = _read_project(program)
+        description = pulumi_files.read(folder / "Pulumi.yaml")
+        project = description["name"]
+        defaults = _format_config(pulumi_files.list_declared(description))
         modules = _import_anew(folder)
         program = functools.partial(runpy.run_path, str(folder), run_name="__main__")
     else:
         folder = pathlib.Path.cwd()
 
     configuration = {}
-    for key, value in {**defaults, **(settings or {})}.items():
+    for key, value in [*defaults.items(), *(settings or {}).items()]:
         full_key = key if ":" in key else f"{project}:{key}"
         configuration[full_key] = value
 
@@ -150,6 +154,39 @@ def deploy(
         # leaking into the next run.
         contextvars.Context().run(run)
     return deployment
+
+
+def deploy_stack(
+    folder: pathlib.Path,
+    stack: str,
+    changes: Mapping[str, Any] | None = None,
+) -> Deployment:
+    """Run the program in a folder with the settings of Pulumi.<stack>.yaml, and changes."""
+    sections = pulumi_files.read(folder / f"Pulumi.{stack}.yaml") or {}
+    settings = make_config(sections.get("config") or {}, changes)
+    return deploy(folder, stack=stack, settings=settings)
+
+
+def make_config(
+    settings: Mapping[str, Any],
+    changes: Mapping[str, Any] | None = None,
+) -> dict[str, str]:
+    """Return a stack's settings as a program gets them, with samples for encrypted ones."""
+    plain = {}
+    for key, value in settings.items():
+        if key.endswith("alertmanagerConfig"):
+            plain[key] = pulumi_files.decrypt(value, "{route: {}, receivers: []}")
+        else:
+            plain[key] = pulumi_files.decrypt(value)
+    return _format_config({**plain, **_BUILDS, **(changes or {})})
+
+
+def _format_config(settings: Mapping[str, Any]) -> dict[str, str]:
+    return {
+        key: value if isinstance(value, str) else json.dumps(value)
+        for key, value in settings.items()
+        if value is not None
+    }
 
 
 def _cancel_tasks() -> None:
@@ -193,25 +230,6 @@ def _import_anew(folder: pathlib.Path) -> Iterator[None]:
             if package in sys.modules:
                 # `from package import module` looks there first.
                 vars(sys.modules[package]).pop(short_name, None)
-
-
-def _read_project(folder: pathlib.Path) -> tuple[str, dict[str, str]]:
-    """Return the name of a project and the defaults of its settings."""
-    text = (folder / "Pulumi.yaml").read_text(encoding="utf-8")
-    project = yaml.safe_load(text)
-    entries = project.get("config") or {}
-
-    defaults = {}
-    for key, entry in entries.items():
-        value = entry
-        if isinstance(entry, dict):
-            # The project's own settings have a default; other settings have a value.
-            value = entry.get("value", entry.get("default"))
-        if isinstance(value, str):
-            defaults[key] = value
-        elif value is not None:
-            defaults[key] = json.dumps(value)
-    return project["name"], defaults
 
 
 def _run_and_read_outputs(

@@ -63,7 +63,12 @@ class ClusterInputs(swarm_cluster.SwarmInputs, compose_stack.ServiceInputs):
     """The values of the compose files' secrets, in place of their files: `token` for all
     applications, or `shop_token` for one; default none.
     """
-    public_ports: NotRequired[Sequence[Annotated[str | int, port_lists.check_entry]]]
+    public_ports: NotRequired[
+        Annotated[
+            Sequence[Annotated[str | int, port_lists.check_entry]],
+            inputs.StackDefault((port_lists.AUTO,)),
+        ]
+    ]
     """The published ports that face the internet, such as 80, 53/udp or 40000-40099; all
     others stay closed. Default auto: those without an address such as 127.0.0.1.
     """

@@ -41,6 +41,19 @@ class Hidden(str):
         return "a hidden value"
 
 
+@dataclasses.dataclass(frozen=True)
+class StackDefault:
+    """The default of a stack's setting whose field has none; else it is 0, false or empty.
+
+    It stands among the rules of the field.
+    """
+
+    value: object
+
+    def __call__(self, value: object) -> None:
+        """Accept every value."""
+
+
 class ComponentError(pulumi.RunError):
     """Base of the errors that components raise.
 

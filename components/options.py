@@ -99,6 +99,7 @@ class AccessOptions(inputs.Options):
         validators.not_empty,
         validators.distinct,
         validators.disjoint,
+        inputs.StackDefault(("203.0.113.0/24",)),
     ]
     """SSH is allowed from these networks only."""
     access: Annotated[str, validators.one_of(*AccessKind)] = AccessKind.JUMP

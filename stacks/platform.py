@@ -9,7 +9,7 @@ from azure_swarm.stacks import extras, outputs
 from azure_swarm.stacks.settings import Settings
 
 
-def deploy(settings: Settings) -> None:
+def deploy(settings: Settings) -> cluster.Cluster:
     """Declare an environment: network, hosts, swarm, registry, applications."""
     transformations.drop_version_aliases()
     declared = transformations.collect_resources()
@@ -26,8 +26,17 @@ def deploy(settings: Settings) -> None:
     # Without a name, since a stack has only one.
     deployed = cluster.Cluster("", make_arguments(settings))
     extras.create_extras(settings, deployed)
-    lock.StackLock("stack-lock", declared, protect=settings.cluster["protect"])
+    everything = pulumi.Output.from_input(_wait_for_all(declared))
+    lock.StackLock("stack-lock", everything, protect=settings.cluster["protect"])
     outputs.export(deployed)
+    return deployed
+
+
+async def _wait_for_all(declared: list[pulumi.Resource]) -> list[pulumi.Resource]:
+    """Return the resources once they are registered: the program may still add some."""
+    for resource in declared:
+        await resource.urn.future()
+    return declared
 
 
 def make_arguments(settings: Settings) -> cluster.ClusterArgs:

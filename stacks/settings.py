@@ -1,18 +1,20 @@
 """The settings of a stack: Pulumi config, read once into groups of options, which check themselves.
 
-Every field of a group is a setting: `host_image` is `hostImage` in Pulumi.yaml, which
-has type, meaning and default.
+Every field of a group is a setting, with its type, rule, default and meaning:
+`host_image` is `hostImage` in a stack's file.
 """
 
 import dataclasses
+import difflib
 import pathlib
 import typing
-from collections.abc import Iterable, Iterator, Mapping
+from collections.abc import Iterable, Iterator, Mapping, Sequence
 from typing import Annotated, Any, NotRequired
 
 import pulumi
 import yaml
 
+from azure_swarm import pulumi_files
 from azure_swarm.components import cluster_settings, inputs, validators
 from azure_swarm.components.azure import budget, key_vault, logs
 from azure_swarm.compose import scalars
@@ -21,6 +23,7 @@ from azure_swarm.compose import scalars
 _LONGEST_VALUE = 65_536
 # Messages do not show the values of these settings.
 _HIDDEN = ("registry_accounts", "alertmanager_config", "secrets")
+_EMPTY: dict[Any, type] = {Sequence: tuple, Mapping: dict}
 MONITORING = "monitoring"
 """The application that runs if the setting of this name is on."""
 
@@ -42,9 +45,23 @@ class StackOptions(cluster_settings.CommonOptions):
     """What the stack as a whole has."""
 
     applications: tuple[Annotated[str, validators.application], ...]
-    images_from: Annotated[str, validators.stack]
-    alertmanager_config: Annotated[str, validators.alertmanager_config]
-    lock: bool
+    """The applications, each as name=compose file, relative to the project."""
+    images_from: Annotated[str, validators.stack] = ""
+    """Another stack, such as test; empty to build the images.
+
+    Images are copied from there by their digests, once an `up` has run them there.
+    """
+    alertmanager_config: Annotated[str, validators.alertmanager_config] = ""
+    """Alertmanager's configuration in YAML, which says who gets alerts; nobody if empty.
+
+    It must be encrypted, with `pulumi config set --secret`.
+    """
+    lock: bool = False
+    """Whether Azure refuses to delete the registry and the disk with the volumes
+    (without one, the `storage_host`), whatever tool asks.
+
+    You need the right to create locks.
+    """
 
     @property
     def compose_files(self) -> dict[str, str]:
@@ -116,8 +133,11 @@ def read(config: pulumi.Config, conflicts: Iterable[inputs.Conflict] = ()) -> Se
     for name, kind in inputs.read_hints(Settings).items():
         try:
             with inputs.Checks("Pulumi") as checks:
-                values = {}
+                values = list_defaults(kind)
                 for field, hint in inputs.read_hints(kind).items():
+                    key = cluster_settings.make_key(field)
+                    if field in values and config.get(key) is None:
+                        continue
                     value = _read_value(field, hint, config, checks)
                     if value is not None:
                         values[field] = value
@@ -135,6 +155,33 @@ def read(config: pulumi.Config, conflicts: Iterable[inputs.Conflict] = ()) -> Se
         raise SettingError(error.conflicts) from error
 
 
+def list_defaults(group: type) -> dict[str, Any]:
+    """List the defaults of a group's settings, by field."""
+    defaults = {}
+    for field, hint in inputs.read_hints(group).items():
+        kind, rules = _unwrap(hint)
+        if typing.is_typeddict(group):
+            defaults[field] = _EMPTY.get(typing.get_origin(kind), kind)()
+        for rule in rules:
+            if isinstance(rule, inputs.StackDefault):
+                defaults[field] = rule.value
+
+    for declared in getattr(group, "__dataclass_fields__", {}).values():
+        if declared.default is not dataclasses.MISSING:
+            defaults[declared.name] = declared.default
+        elif declared.default_factory is not dataclasses.MISSING:
+            defaults[declared.name] = declared.default_factory()
+    return defaults
+
+
+def _unwrap(hint: Any) -> tuple[Any, list[Any]]:
+    """Return the type of a field, and its rules."""
+    rules = []
+    while typing.get_origin(hint) in (Annotated, NotRequired):
+        hint, *rules = typing.get_args(hint)
+    return hint, rules
+
+
 def list_keys() -> list[str]:
     """List the keys of all settings."""
     keys = []
@@ -147,12 +194,23 @@ def list_unknown_keys(
     project: str,
     keys: Iterable[str],
 ) -> list[inputs.Conflict]:
-    """List the keys that no setting has: a misspelt one would have no effect."""
+    """List the keys that are neither ours nor the project's: a misspelt one has no effect."""
     prefix = f"{project}:"
     given = {key.removeprefix(prefix) for key in keys if key.startswith(prefix)}
     known = list_keys()
-    expected = f"a setting that Pulumi.yaml declares ({', '.join(known)})"
-    return [inputs.Conflict(key, expected, key) for key in sorted(given - set(known))]
+    # Pulumi's folder need not be the program's. Mocks know none.
+    file = pathlib.Path(pulumi.get_root_directory() or "", "Pulumi.yaml")
+    if not file.exists():
+        file = pathlib.Path(file.name)
+    if given.difference(known) and file.exists():
+        known += pulumi_files.list_declared(pulumi_files.read(file))
+
+    conflicts = []
+    for key in sorted(given.difference(known)):
+        nearest = difflib.get_close_matches(key, known, n=1, cutoff=0)[0]
+        expected = f"a setting, such as {nearest}, or a key that Pulumi.yaml declares"
+        conflicts.append(inputs.Conflict(key, expected, key))
+    return conflicts
 
 
 def _read_value(
@@ -169,9 +227,7 @@ def _read_value(
         checks.require(field, shown, f"at most {_LONGEST_VALUE} characters")
         return None
 
-    kind = hint
-    while typing.get_origin(kind) in (Annotated, NotRequired):
-        kind = typing.get_args(kind)[0]
+    kind, _ = _unwrap(hint)
     getters: dict[Any, Any] = {
         str: config.get,
         int: config.get_int,

@@ -49,14 +49,14 @@ class StackLock(pulumi.ComponentResource):
     def __init__(
         self,
         name: str,
-        resources: Sequence[pulumi.Resource],
+        resources: pulumi.Input[Sequence[pulumi.Resource]],
         opts: pulumi.ResourceOptions | None = None,
         *,
         protect: bool,
     ) -> None:
         protected = bool(protect or (opts and opts.protect))
         own = pulumi.ResourceOptions(
-            depends_on=list(resources) if protected else None,
+            depends_on=pulumi.Output.from_input(resources) if protected else None,
             protect=protected,
         )
         # Without outputs: Pulumi cannot register any if a resource has failed.

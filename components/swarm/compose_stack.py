@@ -53,7 +53,7 @@ class ServiceInputs(TypedDict):
     """The digests of images that run in place of builds, by service such as `shop_web`;
     default none.
     """
-    tcp_keepalive: NotRequired[bool]
+    tcp_keepalive: NotRequired[Annotated[bool, inputs.StackDefault(True)]]
     """Whether services with a virtual address keep idle connections alive, which Docker
     forgets; default yes.
     """

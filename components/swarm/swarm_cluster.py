@@ -103,13 +103,19 @@ class SwarmInputs(TypedDict):
     the one of `sdk.Provider` and `sdk.Swarm` that has an input of its name.
     """
 
-    max_unavailable: NotRequired[Annotated[int, validators.at_least(1)]]
+    max_unavailable: NotRequired[
+        Annotated[int, validators.at_least(1), inputs.StackDefault(4)]
+    ]
     """The number of workers that may leave at the same time; default 4.
 
     A worker also waits until its replacement is ready.
     """
     resolve_image: NotRequired[
-        Annotated[str, validators.one_of("always", "changed", "never")]
+        Annotated[
+            str,
+            validators.one_of("always", "changed", "never"),
+            inputs.StackDefault("always"),
+        ]
     ]
     """When services get the digest that the tag of their image means: at every `up`
     (the default), when their image changes, or never.

@@ -333,15 +333,19 @@ def test_an_invalid_setting_is_refused_with_file_and_key(key, value, refusal):
     assert sentence == f"Pulumi.dev.yaml: azure-swarm:{refusal}"
 
 
-@pytest.mark.parametrize("key", settings.list_keys())
-def test_a_setting_without_a_value_is_refused(key):
-    config = environments.make_config("prod")
-    del config[key]
+def test_the_defaults_are_those_of_pulumi_yaml():
+    config = {"applications": '["shop=examples/shop/compose.yaml"]'}
+    loaded = []
 
-    sentence = environments.refusal_of_settings("prod", config)
+    testing.deploy(lambda: loaded.append(settings.load()), settings=config)
 
-    assert sentence.startswith(f"Pulumi.prod.yaml: azure-swarm:{key} must be ")
-    assert sentence.endswith("; got nothing.")
+    assert loaded == [environments.load_settings("dev")]
+
+
+def test_the_applications_have_no_default():
+    assert environments.refusal_of_settings("prod", {}) == (
+        "Pulumi.prod.yaml: azure-swarm:applications must be a list; got nothing."
+    )
 
 
 @pytest.mark.parametrize(
@@ -469,8 +473,8 @@ def test_a_misspelt_setting_is_refused():
     )
 
     assert sentence == (
-        "Pulumi.dev.yaml: azure-swarm:manager must be a setting that Pulumi.yaml declares "
-        f"({', '.join(settings.list_keys())}); got 'manager'."
+        "Pulumi.dev.yaml: azure-swarm:manager must be a setting, such as managers, "
+        "or a key that Pulumi.yaml declares; got 'manager'."
     )
 
 

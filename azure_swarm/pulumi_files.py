@@ -1,0 +1,48 @@
+"""Reads Pulumi.yaml and Pulumi.<stack>.yaml as Pulumi does."""
+
+import pathlib
+from collections.abc import Mapping
+from typing import Any
+
+from azure_swarm import user_files
+from azure_swarm.compose import documents, scalars
+
+
+def read(file: pathlib.Path) -> Any:
+    """Return what a file says. Raise an `OSError` or a `FileError`."""
+    text = user_files.read(file)
+    values = documents.read_values(text, pathlib.Path(file.name), _resolve)
+    return next(iter(values), None)
+
+
+def _resolve(text: str) -> Any:
+    """Return the value of an unquoted scalar. Pulumi keeps a date as it is written."""
+    value = scalars.resolve(text)
+    return text if isinstance(value, scalars.Timestamp) else value
+
+
+def list_declared(project: Mapping[str, Any]) -> dict[str, Any]:
+    """List the keys that a Pulumi.yaml declares, each with its default or None.
+
+    The project's own keys lose their namespace.
+    """
+    declared = {}
+    for key, entry in (project.get("config") or {}).items():
+        name = key.removeprefix(f"{project['name']}:")
+        declared[name] = entry
+        if isinstance(entry, dict):
+            # The project's own settings have a default; other settings have a value.
+            declared[name] = entry.get("value", entry.get("default"))
+    return declared
+
+
+def decrypt(value: Any, sample: str = "user:password") -> Any:
+    """Return a setting with a sample in place of each encrypted value.
+
+    Only Pulumi can really decrypt them.
+    """
+    if not isinstance(value, dict):
+        return value
+    if "secure" in value:
+        return sample
+    return {key: decrypt(item, sample) for key, item in value.items()}
