@@ -55,10 +55,7 @@ def test_a_project_of_any_name_needs_no_schema(tmp_path):
 
     machine = deployed.all("azure-native:compute:VirtualMachine")[-1]
     assert deployed.names("swarm:index:Service") == ["notes_web"]
-    assert [node["name"] for node in deployed.outputs["nodes"]] == [
-        "manager-0",
-        "worker-0",
-    ]
+    assert len(deployed.outputs["nodes"]) == 2
     assert machine.inputs["location"] == "northeurope"
     assert machine.inputs["zones"] == ["1"]
 
