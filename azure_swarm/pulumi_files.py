@@ -1,15 +1,28 @@
-"""Reads Pulumi.yaml and Pulumi.<stack>.yaml as Pulumi does."""
+"""Reads Pulumi.yaml and Pulumi.<stack>.yaml."""
 
+import contextlib
 import pathlib
 from collections.abc import Mapping
 from typing import Any
 
+import yaml
+
 from azure_swarm import user_files
-from azure_swarm.compose import documents, scalars
+from azure_swarm.compose import documents, errors, scalars
 
 
 def read(file: pathlib.Path) -> Any:
-    """Return what a file says. Raise an `OSError` or a `FileError`."""
+    """Return what a file of any program says. Raise an `OSError` or a `FileError`."""
+    try:
+        return read_strictly(file)
+    except errors.FileError:
+        with contextlib.suppress(yaml.YAMLError):
+            return yaml.safe_load(file.read_bytes())
+        raise
+
+
+def read_strictly(file: pathlib.Path) -> Any:
+    """Like `read`, but refuse what no setting of ours has, such as a number as a key."""
     text = user_files.read(file)
     values = documents.read_values(text, pathlib.Path(file.name), _resolve)
     return next(iter(values), None)
@@ -28,7 +41,7 @@ def list_declared(project: Mapping[str, Any]) -> dict[str, Any]:
     """
     declared = {}
     for key, entry in (project.get("config") or {}).items():
-        name = key.removeprefix(f"{project['name']}:")
+        name = key.removeprefix(f"{project.get('name')}:")
         declared[name] = entry
         if isinstance(entry, dict):
             # The project's own settings have a default; other settings have a value.

@@ -183,7 +183,7 @@ def make_config(
 
 def _format_config(settings: Mapping[str, Any]) -> dict[str, str]:
     return {
-        key: value if isinstance(value, str) else json.dumps(value)
+        key: value if isinstance(value, str) else json.dumps(value, default=str)
         for key, value in settings.items()
         if value is not None
     }

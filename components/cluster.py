@@ -47,21 +47,29 @@ class ClusterInputs(swarm_cluster.SwarmInputs, compose_stack.ServiceInputs):
             Annotated[str, validators.registry], Annotated[str, validators.certificate]
         ]
     ]
-    """By server, the authority in PEM form that hosts trust for another registry; default none."""
+    """By server, the authority in PEM form that hosts trust for another registry, if no
+    public one has signed its certificate; default none.
+    """
     variables: NotRequired[
         Mapping[
             Annotated[str, validators.variable_name],
             Annotated[str | int | pulumi.Output[Any], validators.variable_value],
         ]
     ]
-    """The values of variables in the compose files, such as DOMAIN, which override those
-    in a `.env` file; default none. A value may be a secret or another output.
+    """The values of variables in the compose files, such as DOMAIN, which override
+    those in a `.env` file; default none.
+
+    No preview shows a secret, as from `pulumi config set --secret --path
+    variables.DB_PASSWORD`. A program may also pass other outputs.
     """
     secrets: NotRequired[
         Mapping[str, Annotated[pulumi.Input[str], validators.secret_value]]
     ]
-    """The values of the compose files' secrets, in place of their files: `token` for all
-    applications, or `shop_token` for one; default none.
+    """The values of the compose files' secrets, in place of their files: `token` for
+    all applications, or `shop_token` for one; default none.
+
+    In a stack's file they must be encrypted, with `pulumi config set --secret --path
+    secrets.token`.
     """
     public_ports: NotRequired[
         Annotated[
@@ -69,21 +77,26 @@ class ClusterInputs(swarm_cluster.SwarmInputs, compose_stack.ServiceInputs):
             inputs.StackDefault((port_lists.AUTO,)),
         ]
     ]
-    """The published ports that face the internet, such as 80, 53/udp or 40000-40099; all
-    others stay closed. Default auto: those without an address such as 127.0.0.1.
+    """The published ports that face the internet, such as 80, 53/udp or 40000-40099;
+    default auto, for those without an address such as 127.0.0.1. All others stay
+    closed.
     """
     require_digests: NotRequired[bool]
-    """Whether each image that is not built here must be given with its digest; default no."""
+    """Whether each image that is not built here must be given with its digest, such as
+    redis:8@sha256:…, since a tag can move; default no.
+    """
     storage_disk_gib: NotRequired[Annotated[int, validators.between(0, 32_767)]]
-    """The size of the disk for volumes in GiB, which can only grow; default 0, as large
-    as the disk of a host.
+    """The size of the disk for volumes in GiB, which can only grow; default 0. With 0,
+    it is as large as the disk of a host.
     """
     storage_source: NotRequired[Annotated[str, validators.disk_source]]
-    """The id of a snapshot or a disk whose data the disk for volumes begins with; default none."""
+    """The id of a snapshot or a disk whose data a new disk for volumes begins with;
+    default none. It has no effect once the environment has that disk.
+    """
     protect: NotRequired[bool]
-    """Whether the cluster is protected from `destroy`, and resource group, registry,
-    public address and the hosts with the label `storage` from every deletion, unless
-    volumes are on a disk of their own; default no.
+    """Whether Pulumi refuses to destroy the cluster, and to delete its resource group,
+    registry and public address, and the hosts with the label `storage` while volumes
+    are on their own disks; default no.
     """
 
 

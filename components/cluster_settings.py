@@ -35,12 +35,17 @@ class CommonOptions(inputs.Options, abc.ABC):
     compose_allow_outside: bool = False
     """Whether paths in a compose file may lead out of its folder."""
     registry_server: str = ""
-    """An existing registry for the images that are built here, in place of a new one.
+    """An existing registry for the images that are built here, such as
+    registry.example.org, in place of a new one.
 
     Its account in `registry_accounts` must be able to push.
     """
     registry_accounts: _Accounts = dataclasses.field(default_factory=dict)
-    """The accounts for other registries, as user:password by server."""
+    """The accounts that hosts pull with from other registries, as user:password by
+    server.
+
+    In a stack's file they must be encrypted, with `pulumi config set --secret`.
+    """
     tags: Tags = dataclasses.field(default_factory=dict)
     """Tags of all resources, beside project and environment."""
 

@@ -1,7 +1,7 @@
 """Options that several components share. The options of a single component are in its own file.
 
 A field is declared once, with its type and its rule. Where the program reads it from
-its settings, the key in Pulumi.yaml is the field's name in camelCase.
+its settings, the key is the field's name in camelCase.
 """
 
 import dataclasses
@@ -41,7 +41,7 @@ class NetworkOptions(inputs.Options):
     """Where an environment is, and its addresses."""
 
     location: Annotated[str, validators.location] = "westeurope"
-    """The Azure region; fixed once the resource group exists."""
+    """The Azure region of all resources. It cannot change later."""
     address_space: Annotated[str, validators.address_space] = "10.80.0.0/16"
     """The virtual network's IPv4 network.
 
@@ -50,17 +50,22 @@ class NetworkOptions(inputs.Options):
     subnet_id: Annotated[str, validators.subnet_id] = ""
     """The id of an existing subnet for the hosts.
 
-    No network is created then, and the subnet's owner provides outbound access.
+    No network is created then, and the subnet's owner provides outbound access to the
+    internet. It cannot change later.
     """
     swarm_address_pool: Annotated[str, validators.network] = "10.0.0.0/8"
-    """The IPv4 network that holds the subnets of the swarm's networks.
-
-    This and the next two are fixed once the swarm runs.
+    """The IPv4 network that holds the subnets of the swarm's ingress and overlay
+    networks. It cannot change later.
     """
     swarm_subnet_size: Annotated[int, validators.subnet_size] = 24
-    """The prefix length of these subnets."""
+    """The prefix length of these subnets, from 16 to 29. It cannot change later.
+
+    With 24, a network has 253 addresses for tasks, services and nodes.
+    """
     data_path_port: Annotated[int, validators.data_path_port] = 4789
-    """The UDP port by which hosts exchange the traffic of these networks."""
+    """The UDP port by which hosts exchange the traffic of overlay networks. It cannot
+    change later.
+    """
 
     @property
     def host_subnet(self) -> str:
@@ -101,13 +106,21 @@ class AccessOptions(inputs.Options):
         validators.disjoint,
         inputs.StackDefault(("203.0.113.0/24",)),
     ]
-    """SSH is allowed from these networks only."""
-    access: Annotated[str, validators.one_of(*AccessKind)] = AccessKind.JUMP
-    """jump, bastion or private."""
-    proxy_command: Annotated[str, validators.proxy_command] = ""
-    """A command that connects to a host's SSH, in place of a jump host; %h and %p are replaced.
+    """SSH is allowed from these networks only.
 
-    Implies private.
+    In the sandbox, you connect from 203.0.113.10. On Azure, set your own public
+    address; `preview` prints the command.
+    """
+    access: Annotated[str, validators.one_of(*AccessKind)] = AccessKind.JUMP
+    """How operators reach the hosts: jump (through a small host with a public address),
+    bastion (through Azure Bastion), or private (from inside the network, over peering
+    or a VPN).
+    """
+    proxy_command: Annotated[str, validators.proxy_command] = ""
+    """A command that connects to a host's SSH, in place of a jump host.
+
+    As in OpenSSH, %h and %p stand for the host's name and port. It makes the access
+    private.
     """
     jump_size: Annotated[str, validators.size] = "Standard_B2ats_v2"
     """The jump host's VM size."""
@@ -126,36 +139,49 @@ class HostOptions(inputs.Options):
     """
 
     host_image: Annotated[str, images.rule] = images.DEBIAN
-    """debian-13, debian-12, ubuntu-24.04 or flatcar, each with or without ':version';
-    publisher:offer:sku:version; or the id of your own image.
+    """The hosts' image: debian-13, debian-12, ubuntu-24.04 or flatcar, each with or
+    without ':version'; publisher:offer:sku:version; or the id of your own image, with
+    'flatcar=' in front if it is a Flatcar image. A change replaces every host.
     """
     host_disk_gib: Annotated[int, validators.between(30, 4095)] = 64
-    """The size of the OS disk in GiB."""
+    """The size of the hosts' disks in GiB, at least 30. A change replaces every host."""
     host_disk_type: Annotated[str, validators.one_of(*_DISK_TYPES)] = "StandardSSD_LRS"
-    """StandardSSD_LRS or Premium_LRS."""
+    """The type of all disks, StandardSSD_LRS or Premium_LRS. A change replaces every host."""
     encryption_at_host: bool = False
     """Whether hosts encrypt caches and temporary disks.
 
-    The subscription needs the feature EncryptionAtHost.
+    The subscription needs the feature EncryptionAtHost. A change replaces every host.
     """
     docker_version: Annotated[str, validators.docker_version] = ""
-    """The engine's version from Docker's repository, such as 28.5.1; empty for the
-    distribution's engine.
+    """The engine's version from Docker's repository, such as 28.5.2; empty for the
+    distribution's engine. A change replaces every host.
+
+    docs/azure-reference.md lists the versions that ran, and those that are refused.
     """
     unattended_upgrades: bool = False
-    """Whether hosts install security upgrades by themselves, without a restart."""
+    """Whether hosts install security upgrades by themselves; if false, the image's own
+    upgrades are turned off, too. A change replaces the jump host only.
+
+    They include the distribution's Docker on Debian, but not on Ubuntu. Flatcar
+    upgrades as a whole, with its engine. Only the jump host restarts by itself; for the
+    others, run `reboot`.
+    """
     metadata_for_containers: bool = False
-    """Whether containers reach Azure's metadata service, and with it tokens for the
-    host's identity.
+    """Whether containers reach Azure's metadata service at 169.254.169.254, and with it
+    tokens for the hosts' identity, if they have one.
     """
     monitoring: bool = False
-    """Whether hosts write metrics of engine and swarm to
+    """Whether Prometheus and Alertmanager watch the cluster (docs/monitoring.md).
+
+    With a `Cluster` of your own, hosts only write metrics of engine and swarm to
     `/var/lib/azure-swarm/metrics`, for an exporter.
     """
     host_config: str = ""
-    """The path of your own cloud-config for all hosts but the jump host; empty for none.
+    """The path of your own cloud-config for all hosts but the jump host, relative to
+    the project; empty for none.
 
-    Its files and packages change in place. A change of another key replaces every host.
+    Its write_files and packages change in place. A change of another key, or of
+    Docker's daemon.json, replaces every host (docs/host-config.md).
     """
 
     @functools.cached_property

@@ -6,6 +6,7 @@ The annotations of options and of components' inputs contain them. `inputs.check
 the type first. Pure.
 """
 
+import dataclasses
 import datetime
 import ipaddress
 import itertools
@@ -18,7 +19,7 @@ from collections.abc import Callable, Collection, Mapping, Sequence
 
 import yaml
 
-from azure_swarm import boot, compose
+from azure_swarm import boot, compose, hints
 
 Rule = Callable[[object], str | None]
 
@@ -259,7 +260,7 @@ def application(text: str) -> str | None:
     match = _APPLICATION.fullmatch(text)
     if match is None:
         return (
-            "name=compose file, such as 'shop=examples/shop/compose.yaml', "
+            "name=compose file, such as 'shop=../compose.yaml', "
             "the name of lower-case letters, digits and '-'"
         )
     if not pathlib.Path(match[2]).is_file():
@@ -414,7 +415,8 @@ def reachable_from(prefixes: Sequence[str]) -> str | None:
 def allow_own_address(stack: str) -> str:
     """Return the command that lets this machine's public address reach a stack."""
     address = '"$(curl -4s https://ifconfig.me)/32"'
-    return f"pulumi config set --path 'operatorNetworks[0]' {address} -s {stack}"
+    commands = dataclasses.replace(hints.current(), stack=stack, cloud="azure")
+    return commands.pulumi(f"config set --path 'operatorNetworks[0]' {address}")
 
 
 def find_host_subnet(space: str) -> str:

@@ -2,6 +2,7 @@
 
 import datetime
 import pathlib
+import shutil
 from typing import cast
 
 import pulumi
@@ -9,12 +10,10 @@ import yaml
 
 from azure_swarm.components import cluster
 from azure_swarm.components.azure import budget, key_vault, lock, logs
-from azure_swarm.components.registry import blob_registry
+from azure_swarm.components.registry import blob_registry, build_context
 from azure_swarm.components.swarm import compose_stack
 from azure_swarm.engine_api import automation
 from azure_swarm.stacks.settings import MONITORING, Settings
-
-_MONITORING_FOLDER = "stacks/monitoring"
 
 
 def create_extras(settings: Settings, deployed: cluster.Cluster) -> None:
@@ -85,17 +84,33 @@ def create_extras(settings: Settings, deployed: cluster.Cluster) -> None:
             lock.create_lock(deployed.disk, "volumes", deployed.disk.resource_id)
 
 
+def _gather_monitoring() -> pathlib.Path:
+    """Return a folder with our files of `monitoring`; the project's own take their place."""
+    in_checkout = pathlib.Path("stacks", MONITORING)
+    if in_checkout.is_dir():
+        return in_checkout
+
+    # The state has this path, so it must be the same on every machine.
+    folder = pathlib.Path(build_context.FILES, f"{MONITORING}-{pulumi.get_stack()}")
+    shutil.rmtree(folder, ignore_errors=True)
+    shutil.copytree(pathlib.Path(__file__).with_name(MONITORING), folder)
+    if pathlib.Path(MONITORING).is_dir():
+        shutil.copytree(MONITORING, folder, dirs_exist_ok=True)
+    return folder
+
+
 def _read_monitoring(deployed: cluster.Cluster) -> compose_stack.ComposeFiles:
     """Read the application `monitoring`, with the alerts for jobs if one has a schedule."""
-    files = [f"{_MONITORING_FOLDER}/compose.yaml"]
+    folder = _gather_monitoring()
+    files = [f"{folder}/compose.yaml"]
     if not any(map(automation.awaits_schedule, deployed.specs)):
         return compose_stack.read_compose_files(MONITORING, files)
 
     groups = []
     for name in ("alerts.yml", "job-alerts.yml"):
-        text = pathlib.Path(_MONITORING_FOLDER, name).read_text(encoding="utf-8")
+        text = (folder / name).read_text(encoding="utf-8")
         groups += yaml.safe_load(text)["groups"]
-    files.append(f"{_MONITORING_FOLDER}/jobs.yaml")
+    files.append(f"{folder}/jobs.yaml")
     variables = {"ALERTS": yaml.safe_dump({"groups": groups})}
     return compose_stack.read_compose_files(MONITORING, files, variables)
 

@@ -16,7 +16,7 @@ arguments.
 """
 # Other classes that programs pass to components.
 _DATA = ("ExistingHost", "HostPlan", "ImageSource")
-# Settings have their texts in Pulumi.yaml, and other languages in their SDKs.
+# Settings have their texts in docs/settings.md, and other languages in their SDKs.
 _LEFT_OUT = ("cluster_settings.py", "plan_options.py", "package/*")
 _WRAPPERS = ("Annotated", "NotRequired")
 

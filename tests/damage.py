@@ -2,8 +2,8 @@
 
 import random
 
-from azure_swarm.operate import settings_files
 from azure_swarm.stacks import settings
+from tests import checkout
 from tests.unit.compose import case_files
 
 _PIECES = (
@@ -137,7 +137,7 @@ def make_settings(seed: int) -> str:
     """
     pick = random.Random(seed)
     text = (
-        settings_files.ROOT / f"Pulumi.{pick.choice(('dev', 'test', 'prod'))}.yaml"
+        checkout.ROOT / f"Pulumi.{pick.choice(('dev', 'test', 'prod'))}.yaml"
     ).read_text()
     if seed % 4 == 0:
         return damage(text, seed)

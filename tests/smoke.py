@@ -199,14 +199,14 @@ def prepare(folder: pathlib.Path, base: str, cloud: str) -> environment.Environm
     # A name that nobody else has, since the resource group is named after it.
     stack = f"smoke-{secrets.token_hex(3)}"
     copy = environment.copy_checkout(folder)
-    own = settings_files.read(base)
+    own = settings_files.read(base, environment.CHECKOUT)
     settings = {
         key: value
         for key, value in own.items()
         if key in _TAKEN or key.startswith("azure-native:")
     }
     config = {
-        key if ":" in key else f"{settings_files.PROJECT}:{key}": value
+        key if ":" in key else f"azure-swarm:{key}": value
         for key, value in {**settings, "managers": 1, "workers": 1}.items()
     }
     (copy / f"Pulumi.{stack}.yaml").write_text(yaml.safe_dump({"config": config}))
@@ -384,7 +384,9 @@ def main(arguments: Sequence[str]) -> int:
     options = parser.parse_args(arguments)
     folder = pathlib.Path(tempfile.mkdtemp(prefix="azure-swarm-smoke-"))
     try:
-        settings_files.require_operator(options.stack, options.cloud)
+        settings_files.require_operator(
+            options.stack, options.cloud, environment.CHECKOUT
+        )
         succeeded = run(prepare(folder, options.stack, options.cloud))
     except operate.ToolError as error:
         # They are raised before anything is deployed.

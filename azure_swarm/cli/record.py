@@ -9,16 +9,18 @@ import argparse
 import dataclasses
 import json
 import os
+import pathlib
 import re
 import sys
 from collections.abc import Callable, Sequence
 
+import pulumi
 import yaml
 
 from azure_swarm import arm, operate, policy
 from azure_swarm.arm import catalogue, costs, template
 from azure_swarm.components import inputs
-from azure_swarm.operate import environments, settings_files
+from azure_swarm.operate import environments, projects, settings_files
 
 _COMMAND_LINE = "On the command line: "
 _Resources = Sequence[arm.Resource]
@@ -46,8 +48,9 @@ def print_template(options: argparse.Namespace, resources: _Resources) -> int:
 
 
 def print_costs(options: argparse.Namespace, resources: _Resources) -> int:
-    """Print what the environment costs a month, at the prices of docs/prices.yaml."""
-    prices = settings_files.read_prices()
+    """Print what the environment costs a month, at list prices."""
+    prices = settings_files.read_prices(pathlib.Path())
+    file = settings_files.find_prices(pathlib.Path())
     month_costs = costs.list_costs(resources, prices)
     if options.json:
         source = {key: str(prices[key]) for key in ("currency", "date", "region")}
@@ -65,9 +68,9 @@ def print_costs(options: argparse.Namespace, resources: _Resources) -> int:
     print(costs.format_table({options.stack: month_costs}, prices["currency"]), end="")
     for cost in month_costs:
         if cost.month is None:
-            print(f"docs/prices.yaml has no price for {cost.item}.", file=sys.stderr)
+            print(f"{file} has no price for {cost.item}.", file=sys.stderr)
     print(
-        f"Prices of {prices['date']}, {prices['region']}, from docs/prices.yaml.",
+        f"Prices of {prices['date']}, {prices['region']}, from {file}.",
         file=sys.stderr,
     )
     return 0
@@ -134,14 +137,15 @@ def main(arguments: Sequence[str]) -> int:
     commands.metavar = "|".join(commands.choices)
     options = parser.parse_args(arguments)
 
-    os.chdir(environments.ROOT)
     try:
-        resources = _dry_run(options.stack, options.settings)
+        project = projects.find(pathlib.Path.cwd())
+        os.chdir(project.folder)
+        resources = _dry_run(project, options.stack, options.settings)
         code: int = options.show(options, resources)
         return code
     except (
         operate.ToolError,
-        inputs.ComponentError,
+        pulumi.RunError,
         catalogue.UncoveredTypeError,
     ) as error:
         if getattr(options, "json", False):
@@ -152,7 +156,9 @@ def main(arguments: Sequence[str]) -> int:
         return 130
 
 
-def _dry_run(stack: str, settings: Sequence[str]) -> _Resources:
+def _dry_run(
+    project: projects.Project, stack: str, settings: Sequence[str]
+) -> _Resources:
     """Run the program with changed settings, each of the form key=value.
 
     As in Pulumi's config, a value that is not text is JSON.
@@ -166,14 +172,14 @@ def _dry_run(stack: str, settings: Sequence[str]) -> _Resources:
                 f"got '{setting}'."
             )
         changes[key] = value
-    settings_files.require_declared(_COMMAND_LINE, changes)
+    settings_files.require_declared(_COMMAND_LINE, changes, project.folder)
 
     try:
-        return environments.dry_run(stack, changes).resources
+        return environments.dry_run(project, stack, changes).resources
     except inputs.ComponentError as error:
         # The program blames the stack's file, even for a setting from the command line.
         for key in changes:
-            in_file = f"Pulumi.{stack}.yaml: {environments.PROJECT}:{key}"
+            in_file = f"Pulumi.{stack}.yaml: {project.name}:{key}"
             if re.match(rf"{re.escape(in_file)}\b", str(error)):
                 complaint = str(error).removeprefix(in_file)
                 raise operate.ToolError(f"{_COMMAND_LINE}{key}{complaint}") from error

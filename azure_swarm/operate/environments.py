@@ -1,87 +1,58 @@
-"""Runs an environment's program against mocks, with the settings that Pulumi would pass."""
+"""Runs a project's program against mocks, with the settings that Pulumi would pass."""
 
-import json
+import contextlib
 from collections.abc import Mapping
 from typing import Any
 
-from azure_swarm import testing
-from azure_swarm.components import inputs
-from azure_swarm.operate import settings_files
-from azure_swarm.stacks import platform, settings
-
-ROOT = settings_files.ROOT
-PROJECT = settings_files.PROJECT
-# This repository's own environments, which have golden files. A team may add others.
-STACKS = ("dev", "test", "prod")
-# Only Pulumi can read the images of another stack, so a dry run builds its own. Nothing
-# else in the record depends on that.
-_BUILDS = {"imagesFrom": "", "imageDigests": {}}
+from azure_swarm import hints, operate, testing
+from azure_swarm.operate import projects, settings_files
+from azure_swarm.stacks import settings
 
 
-class StackError(inputs.ComponentError):
-    """There is no environment of that name."""
-
-    def __init__(self, stack: str) -> None:
-        known = ", ".join(list_stacks())
-        super().__init__(
-            f"STACK must be one of {known}, which have a Pulumi.<stack>.yaml; "
-            f"got '{stack}'."
-        )
-
-
-def list_stacks() -> list[str]:
-    """List the environments. Each has a file Pulumi.<stack>.yaml."""
-    return sorted(
-        file.name.removeprefix("Pulumi.").removesuffix(".yaml")
-        for file in ROOT.glob("Pulumi.*.yaml")
-    )
-
-
-def make_config(
+def dry_run(
+    project: projects.Project,
     stack: str,
     changes: Mapping[str, Any] | None = None,
-) -> dict[str, str]:
-    """Return a stack's config: Pulumi.yaml, then Pulumi.<stack>.yaml, then the changes.
+) -> testing.Deployment:
+    """Run the program of a stack. Raise a `ToolError`, or the program's own error."""
+    stacks = project.list_stacks()
+    if stacks and stack not in stacks:
+        raise operate.ToolError(
+            f"{hints.current().option('STACK')} must be one of {', '.join(stacks)}, "
+            f"which have a Pulumi.<stack>.yaml; got '{stack}'."
+        )
 
-    Raise a `StackError`, or a `ToolError` for a file that Pulumi would refuse or ignore
-    in part.
-    """
-    if stack not in list_stacks():
-        raise StackError(stack)
-
-    in_files = settings_files.decrypt(settings_files.read_all(stack, ROOT))
-    config = {**in_files, **_BUILDS, **(changes or {})}
-    return {
-        key: value if isinstance(value, str) else json.dumps(value)
-        for key, value in config.items()
-    }
-
-
-def dry_run(stack: str, changes: Mapping[str, Any] | None = None) -> testing.Deployment:
-    """Run the program of a stack.
-
-    The working directory must be the project's, as compose files are relative to it.
-    """
-    config = make_config(stack, changes)
-    return testing.deploy(
-        lambda: platform.deploy(settings.load()),
-        project=PROJECT,
-        stack=stack,
-        settings=config,
+    if (project.folder / "__main__.py").exists():
+        config = testing.make_config(
+            settings_files.read(stack, project.folder), changes
+        )
+        deployed = testing.deploy(project.folder, stack=stack, settings=config)
+        # Only Pulumi can look into the components of the package for other languages.
+        tokens = {resource.token for resource in deployed.resources}
+        if not any(token.startswith("azure-swarm:index:") for token in tokens):
+            return deployed
+    raise operate.ToolError(
+        "Only a __main__.py that imports azure_swarm runs without Pulumi, and project "
+        f"{project.name} has none: see its resources with "
+        f"'{hints.current().make('preview')}'."
     )
 
 
 def load_settings(
+    project: projects.Project,
     stack: str,
     changes: Mapping[str, Any] | None = None,
 ) -> settings.Settings:
-    """Read the settings of a stack. Raise a `SettingError`."""
+    """Read the settings of a stack. Raise a `ToolError` or a `SettingError`."""
     loaded: list[settings.Settings] = []
-    config = make_config(stack, changes)
-    testing.deploy(
-        lambda: loaded.append(settings.load()),
-        project=PROJECT,
-        stack=stack,
-        settings=config,
+    config = testing.make_config(
+        settings_files.read_all(stack, project.folder), changes
     )
+    with contextlib.chdir(project.folder):
+        testing.deploy(
+            lambda: loaded.append(settings.load()),
+            project=project.name,
+            stack=stack,
+            settings=config,
+        )
     return loaded[0]

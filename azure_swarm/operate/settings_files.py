@@ -1,10 +1,11 @@
 """Reads the settings files.
 
-Pulumi.yaml has the schema and the defaults, and Pulumi.<stack>.yaml a stack's settings.
-Pulumi silently ignores sections and namespaces that it does not know, so misspelt ones
-are refused here.
+Pulumi.<stack>.yaml overrides Pulumi.yaml, and that our defaults. A project runs our
+program if its Pulumi.yaml declares `applications`, and only then are its files checked:
+Pulumi silently ignores sections and namespaces that it does not know.
 """
 
+import dataclasses
 import difflib
 import ipaddress
 import json
@@ -12,19 +13,20 @@ import os
 import pathlib
 import re
 import subprocess
-from collections.abc import Collection, Iterable, Mapping
+from collections.abc import Callable, Collection, Iterable, Mapping
 from typing import Any
 
-import yaml
-
-from azure_swarm import operate, user_files
+from azure_swarm import hints, operate, pulumi_files
 from azure_swarm.components import validators
-from azure_swarm.compose import documents, errors, scalars
+from azure_swarm.compose import errors
+from azure_swarm.operate import projects
 from azure_swarm.sandbox import home
 
 ROOT = pathlib.Path(__file__).resolve().parents[2]
 PROJECT = "azure-swarm"
-_NAMESPACES = (PROJECT, "azure-native", "docker", "pulumi", "swarm")
+_Reader = Callable[[pathlib.Path], Any]
+_PACKAGE = pathlib.Path(__file__).parents[1]
+_PROVIDERS = ("azure-native", "docker", "pulumi", "swarm")
 # The fields of ProjectStack in Pulumi's sdk/go/common/workspace.
 _SECTIONS = (
     "config",
@@ -37,8 +39,8 @@ _SECTIONS = (
 _ENCRYPTED = {"registryAccounts": ("account", "SERVER"), "secrets": ("value", "NAME")}
 # What Pulumi accepts for these types, and what to say about anything else.
 _SCALARS = {
-    "integer": (re.compile(r"[+-]?\d+(\.0)?"), "a whole number"),
-    "boolean": (re.compile(r"true|false"), "true or false"),
+    int: (re.compile(r"[+-]?\d+(\.0)?"), "a whole number"),
+    bool: (re.compile(r"true|false"), "true or false"),
 }
 _TYPES = {
     list: "a list",
@@ -53,117 +55,84 @@ _SANDBOX_OPERATOR = ipaddress.IPv4Address(home.CLIENT_ADDRESS)
 _SANDBOX_NETWORK = "203.0.113.0/24"
 
 
-def read_schema(folder: pathlib.Path = ROOT) -> dict[str, dict[str, Any]]:
-    """Return the schema of the settings."""
-    _, schema = _read_config(folder / "Pulumi.yaml", "the schema of the settings")
-    return schema
+def find_prices(folder: pathlib.Path | None = None) -> pathlib.Path:
+    """Return the project's own file of prices, or else the package's."""
+    own = [folder / "prices.yaml", folder / "docs/prices.yaml"] if folder else []
+    return next(filter(pathlib.Path.exists, own), _PACKAGE / "arm/prices.yaml")
 
 
-def read_prices() -> dict[str, Any]:
-    """Read docs/prices.yaml."""
-    text = (ROOT / "docs/prices.yaml").read_text(encoding="utf-8")
-    prices: dict[str, Any] = yaml.safe_load(text)
-    return prices
+def read_prices(folder: pathlib.Path | None = None) -> dict[str, Any]:
+    """Read the prices. A section in the project's file replaces the package's."""
+    ours = _read_map(find_prices(), "prices", pulumi_files.read)
+    return ours | _read_map(find_prices(folder), "prices", pulumi_files.read)
 
 
-def read(stack: str, folder: pathlib.Path = ROOT) -> dict[str, Any]:
+def runs_our_program(folder: pathlib.Path) -> bool:
+    """Return whether a project's program is `stacks.main`, and so has our settings."""
+    return "applications" in _read_declared(folder)
+
+
+def read(stack: str, folder: pathlib.Path) -> dict[str, Any]:
     """Return the settings of a stack. Raise a `ToolError`.
 
     They come from the stack's file, from an environment of Pulumi ESC that the file
-    names, or from Pulumi Cloud. This project's keys lose their namespace.
+    names, or from Pulumi Cloud. The project's own keys lose their namespace.
     """
-    file = folder / f"Pulumi.{stack}.yaml"
+    project = projects.Project(folder)
+    file = project.find_settings_file(stack)
+    is_ours = runs_our_program(folder)
+    sections: dict[str, Any] = {}
+    config: dict[str, Any] = {}
     if file.exists():
-        sections, config = _read_config(file, f"the settings of stack {stack}")
-        for section in sections:
-            if section not in _SECTIONS:
-                hint = _suggest(_guess(section, _SECTIONS))
-                raise operate.ToolError(
-                    f"{file.name}: {section} must be {_join(_SECTIONS)}{hint}"
-                )
-        if sections.get("environment"):
-            expected = f"{file.name}: environment must be one that Pulumi can open"
-            config = _open(stack, folder, expected)
-    else:
-        expected = (
-            f"{file.name}: the file must exist, unless Pulumi Cloud has the settings"
-        )
+        reader = pulumi_files.read_strictly if is_ours else pulumi_files.read
+        sections, config = _read_config(file, reader)
+    if sections.get("environment"):
+        expected = f"{file.name}: environment must be one that Pulumi can open"
         config = _open(stack, folder, expected)
-        # For a stack without settings, Pulumi answers with the defaults of Pulumi.yaml.
-        # Those would describe another environment.
-        defaults = {}
-        for key, entry in read_schema(folder).items():
-            default = entry["default"]
-            # Pulumi prints numbers and booleans as text.
-            if not isinstance(default, str | list | dict):
-                default = json.dumps(default)
-            defaults[f"{PROJECT}:{key}"] = default
-        if config == defaults:
-            raise operate.ToolError(f"{expected}; it has none.")
+    elif is_ours and not file.exists():
+        config = _open_without_file(stack, project)
 
     settings = {}
     for key, value in config.items():
         namespace, _, name = key.rpartition(":")
         # Pulumi still accepts the older form azure-swarm:config:workers.
         namespace = namespace.removesuffix(":config")
-        # Refuse only near misses: other namespaces may be providers, such as azuread.
-        guess = _guess(namespace, _NAMESPACES, 0.8)
-        if guess and guess != namespace:
-            hint = _suggest(f"{guess}:{name}")
-            raise operate.ToolError(
-                f"{file.name}: {key} must be in the namespace "
-                f"{_join(_NAMESPACES)}{hint}"
-            )
-        if namespace in ("", PROJECT):
-            settings[name] = value
-        else:
-            settings[f"{namespace}:{name}"] = value
+        is_own = namespace in ("", project.name)
+        settings[name if is_own else f"{namespace}:{name}"] = value
 
-    own = {key: value for key, value in settings.items() if ":" not in key}
-    where = f"{file.name}: {PROJECT}:"
-    require_declared(where, own, folder)
-    _require_types(where, own, folder)
-    _require_variables(f"{where}variables", settings.get("variables"))
-    for key, (what, name) in _ENCRYPTED.items():
-        if not _is_encrypted(settings.get(key, {})):
-            raise operate.ToolError(
-                f"{where}{key} must be encrypted; set each {what} with "
-                f"pulumi config set --secret --path '{key}[\"{name}\"]'."
-            )
+    if is_ours:
+        _require_names(file.name, sections, settings, project)
+        _require_values(stack, settings, project)
     return settings
 
 
-def read_all(stack: str, folder: pathlib.Path = ROOT) -> dict[str, Any]:
-    """Return a stack's settings with the schema's defaults. Raise a `ToolError`."""
-    schema = read_schema(folder)
-    defaults = {key: entry["default"] for key, entry in schema.items()}
-    return {**defaults, **read(stack, folder)}
+def read_all(stack: str, folder: pathlib.Path) -> dict[str, Any]:
+    """Return a stack's settings with the defaults; for another program, only ours.
+
+    Raise a `ToolError`.
+    """
+    settings = _read_defaults()
+    if runs_our_program(folder):
+        for given in (_read_declared(folder), read(stack, folder)):
+            settings |= {key: item for key, item in given.items() if item is not None}
+    return settings
 
 
-def replace(file: pathlib.Path, settings: Mapping[str, Any]) -> str:
-    """Return a stack's file with other values for some of this project's settings."""
-    sections, config = _read_config(file, "the settings of a stack")
+def replace(
+    file: pathlib.Path, settings: Mapping[str, Any], folder: pathlib.Path
+) -> str:
+    """Return a stack's file with other values for some of the project's settings."""
+    name = projects.Project(folder).name
+    sections, config = _read_config(file)
     others = {
         key: value
         for key, value in config.items()
         if key.rpartition(":")[2] not in settings
     }
-    replaced = {f"{PROJECT}:{key}": value for key, value in settings.items()}
+    replaced = {f"{name}:{key}": value for key, value in settings.items()}
     sections["config"] = others | replaced
     # JSON is valid YAML.
     return json.dumps(sections)
-
-
-def decrypt(value: Any) -> Any:
-    """Return a setting with a sample in place of each encrypted value.
-
-    Only Pulumi can really decrypt them.
-    """
-    if not isinstance(value, dict):
-        return value
-    if "secure" in value:
-        return "user:password"
-    return {key: decrypt(item) for key, item in value.items()}
 
 
 def _is_encrypted(value: Any) -> bool:
@@ -172,19 +141,20 @@ def _is_encrypted(value: Any) -> bool:
     return "secure" in value or all(map(_is_encrypted, value.values()))
 
 
-def list_applications(stack: str, folder: pathlib.Path = ROOT) -> dict[str, str]:
+def list_applications(stack: str, folder: pathlib.Path) -> dict[str, str]:
     """Return a stack's compose files by application; none if settings are broken."""
     try:
-        value = read_all(stack, folder)["applications"]
+        value = read_all(stack, folder).get("applications", [])
         entries = json.loads(value) if isinstance(value, str) else value
         return dict(entry.split("=", 1) for entry in entries)
     except (AttributeError, TypeError, ValueError, operate.ToolError):
         return {}
 
 
-def find_subscription(stack: str) -> str | None:
+def find_subscription(stack: str, folder: pathlib.Path) -> str | None:
     """Return the subscription that azure-native would use for an empty stack."""
-    if configured := read(stack).get("azure-native:subscriptionId"):
+    settings = _read_declared(folder) | read(stack, folder)
+    if configured := settings.get("azure-native:subscriptionId"):
         return str(configured)
     if variable := os.environ.get("ARM_SUBSCRIPTION_ID"):
         return variable
@@ -202,82 +172,109 @@ def find_subscription(stack: str) -> str | None:
     return done.stdout.strip() or None
 
 
-def require_declared(
-    where: str,
-    keys: Iterable[str],
-    folder: pathlib.Path = ROOT,
-) -> None:
-    """Raise a `ToolError`, beginning with `where`, for a key that the schema lacks."""
-    declared = read_schema(folder)
+def require_declared(where: str, keys: Iterable[str], folder: pathlib.Path) -> None:
+    """Raise a `ToolError`, beginning with `where`, for a key that our program lacks."""
+    if not runs_our_program(folder):
+        return
+    declared = _read_defaults() | _read_declared(folder)
     for key in keys:
         if key not in declared:
             hint = _suggest(_guess(key, declared))
             raise operate.ToolError(
-                f"{where}{key} is not declared in Pulumi.yaml{hint}"
+                f"{where}{key} is no setting, and not declared in Pulumi.yaml{hint}"
             )
 
 
-def _require_types(
-    where: str,
-    settings: Mapping[str, Any],
-    folder: pathlib.Path,
+def _require_names(
+    file: str,
+    sections: Iterable[str],
+    keys: Iterable[str],
+    project: projects.Project,
 ) -> None:
-    """Refuse a value that is not the number or boolean that the schema wants.
-
-    Pulumi refuses it too, but its message does not show the value.
-    """
-    declared = read_schema(folder)
-    for key, value in settings.items():
-        kind = declared[key].get("type")
-        # An encrypted value is a map, and None means the default.
-        if kind not in _SCALARS or isinstance(value, dict | None):
-            continue
-        pattern, expected = _SCALARS[kind]
-        text = str(value)
-        if isinstance(value, bool):
-            text = text.lower()
-        if not pattern.fullmatch(text):
-            raise operate.ToolError(f"{where}{key} must be {expected}; got {text!r}.")
-
-
-def _require_variables(where: str, variables: Any) -> None:
-    """Refuse variables that the program refuses, and 3.0, which it would get as 3."""
-    if not isinstance(variables, dict):
-        return
-    for name, value in variables.items():
-        if expected := validators.variable_value(decrypt(value)):
-            found = errors.show(value)
+    """Refuse misspelt sections, namespaces and keys."""
+    for section in sections:
+        if section not in _SECTIONS:
+            hint = _suggest(_guess(section, _SECTIONS))
             raise operate.ToolError(
-                f"{where}[{name!r}] must be {expected}; got {found}."
+                f"{file}: {section} must be {_join(_SECTIONS)}{hint}"
+            )
+
+    namespaces = (project.name, *_PROVIDERS)
+    for key in keys:
+        namespace, _, name = key.rpartition(":")
+        # Refuse only near misses: other namespaces may be providers, such as azuread.
+        guess = _guess(namespace, namespaces, 0.8)
+        if namespace == "azure-swarm":
+            # The key is copied from our documents, or from a fork.
+            guess = project.name
+        if guess and guess != namespace:
+            raise operate.ToolError(
+                f"{file}: {key} must be in the namespace "
+                f"{_join(namespaces)}; did you mean {guess}:{name}?"
+            )
+
+    own = [key for key in keys if ":" not in key]
+    require_declared(f"{file}: {project.name}:", own, project.folder)
+
+
+def _require_values(
+    stack: str,
+    settings: Mapping[str, Any],
+    project: projects.Project,
+) -> None:
+    """Refuse the values that the program does not get as they are written."""
+    where = f"Pulumi.{stack}.yaml: {project.name}:"
+    # With a schema, Pulumi refuses these too, but does not show the value.
+    for key, default in _read_defaults().items():
+        value = settings.get(key)
+        # An encrypted value is a map, and None means the default.
+        if type(default) not in _SCALARS or isinstance(value, dict | None):
+            continue
+        pattern, kind = _SCALARS[type(default)]
+        text = str(value).lower() if isinstance(value, bool) else str(value)
+        if not pattern.fullmatch(text):
+            raise operate.ToolError(f"{where}{key} must be {kind}; got {text!r}.")
+
+    # The program would get 3.0 as 3.
+    variables = pulumi_files.decrypt(settings.get("variables"))
+    for name, value in variables.items() if isinstance(variables, dict) else ():
+        if expected := validators.variable_value(value):
+            raise operate.ToolError(
+                f"{where}variables[{name!r}] must be {expected}; "
+                f"got {errors.show(value)}."
+            )
+
+    commands = dataclasses.replace(hints.current(), stack=stack)
+    for key, (what, name) in _ENCRYPTED.items():
+        if not _is_encrypted(settings.get(key, {})):
+            command = commands.pulumi(f"config set --secret --path '{key}[\"{name}\"]'")
+            raise operate.ToolError(
+                f"{where}{key} must be encrypted; set each {what} with {command}."
             )
 
 
-def require_operator(stack: str, cloud: str, folder: pathlib.Path = ROOT) -> None:
+def require_operator(stack: str, cloud: str, folder: pathlib.Path) -> None:
     """Refuse operatorNetworks that lock the operator out of a new environment.
 
     Raise a `ToolError`.
     """
+    if not runs_our_program(folder):
+        return
     settings = read_all(stack, folder)
     value = settings["operatorNetworks"]
     try:
         entries = json.loads(value) if isinstance(value, str) else value
         networks = [str(entry) for entry in entries]
+        parsed = [ipaddress.IPv4Network(network) for network in networks]
     except (TypeError, ValueError):
         # The program refuses these itself.
         return
 
-    where = f"Pulumi.{stack}.yaml: {PROJECT}:operatorNetworks"
-    for index, network in enumerate(networks):
-        if expected := validators.operator_network(network):
-            raise operate.ToolError(
-                f"{where}[{index}] must be {expected}; got '{network}'."
-            )
-
+    where = f"Pulumi.{stack}.yaml: {projects.Project(folder).name}:operatorNetworks"
     # Private hosts are reached from inside their network, which always has access.
     if settings["access"] == "private":
         return
     if cloud == "sandbox":
-        parsed = map(ipaddress.IPv4Network, networks)
         if not any(_SANDBOX_OPERATOR in network for network in parsed):
             raise operate.ToolError(
                 f"{where} must contain {_SANDBOX_OPERATOR}, "
@@ -294,30 +291,53 @@ def require_operator(stack: str, cloud: str, folder: pathlib.Path = ROOT) -> Non
             )
 
 
+def _read_defaults() -> dict[str, Any]:
+    """Return our defaults from a generated file: the program takes seconds to import."""
+    return dict(json.loads((_PACKAGE / "stacks/defaults.json").read_bytes()))
+
+
+def _read_declared(folder: pathlib.Path) -> dict[str, Any]:
+    """Return the keys that Pulumi.yaml declares, each with its default or None."""
+    sections, config = _read_config(folder / projects.FILE)
+    return pulumi_files.list_declared({**sections, "config": config})
+
+
 def _read_config(
     file: pathlib.Path,
-    content: str,
+    reader: _Reader = pulumi_files.read,
 ) -> tuple[dict[str, Any], dict[str, Any]]:
-    """Return the sections of a file, and the settings in its section config.
+    """Return the sections of a file, and the settings in its section config."""
+    sections = _read_map(file, "the section config", reader)
+    config = sections.get("config")
+    return sections, _require_map(file.name, "config", "a map of settings", config)
 
-    `content` says what the file should hold, for the error if it is missing.
-    """
-    name = file.name
+
+def _read_map(file: pathlib.Path, content: str, reader: _Reader) -> dict[str, Any]:
     try:
-        text = user_files.read(file)
-        values = documents.read_values(text, pathlib.Path(name), _resolve)
-        document = next(iter(values), None)
+        document = reader(file)
     except OSError as error:
         reason = (error.strerror or str(error)).lower()
         raise operate.ToolError(
-            f"{name}: the file must exist, with {content}; {reason}."
+            f"{file.name}: the file must exist, with {content}; {reason}."
         ) from error
     except errors.FileError as error:
         raise operate.ToolError(str(error)) from error
+    return _require_map(file.name, "the file", f"a map with {content}", document)
 
-    sections = _require_map(name, "the file", "a map with the section config", document)
-    config = _require_map(name, "config", "a map of settings", sections.get("config"))
-    return sections, config
+
+def _open_without_file(stack: str, project: projects.Project) -> dict[str, Any]:
+    """Return the settings that Pulumi Cloud has for a stack."""
+    expected = f"Pulumi.{stack}.yaml: the file must exist, unless Pulumi Cloud has the settings"
+    config = _open(stack, project.folder, expected)
+    # For a stack without settings, Pulumi answers with the defaults of Pulumi.yaml.
+    # Those would describe another environment.
+    declared = _read_declared(project.folder)
+    for key, value in config.items():
+        default = declared.get(key.removeprefix(f"{project.name}:"))
+        # Pulumi prints numbers and booleans as text.
+        if value not in (default, json.dumps(default)):
+            return config
+    raise operate.ToolError(f"{expected}; it has none.")
 
 
 def _open(stack: str, folder: pathlib.Path, expected: str) -> dict[str, Any]:
@@ -351,12 +371,6 @@ def _open(stack: str, folder: pathlib.Path, expected: str) -> dict[str, Any]:
         else:
             config[key] = entry.get("objectValue", entry.get("value"))
     return config
-
-
-def _resolve(text: str) -> Any:
-    """Return the value of an unquoted scalar. Pulumi keeps a date as it is written."""
-    value = scalars.resolve(text)
-    return text if isinstance(value, scalars.Timestamp) else value
 
 
 def _require_map(file: str, what: str, expected: str, value: Any) -> dict[str, Any]:

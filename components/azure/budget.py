@@ -24,13 +24,15 @@ class BudgetOptions(inputs.Options):
     """A monthly budget. Azure only sends e-mails about it, and stops nothing."""
 
     monthly_budget: Annotated[int, validators.between(0, _LARGEST_AMOUNT)] = 0
-    """The amount, in the subscription's currency; 0 for no budget."""
+    """The monthly budget in the subscription's currency; 0 for none. It stops nothing."""
     budget_contacts: Annotated[
         tuple[Annotated[str, validators.mail_address], ...],
         validators.distinct,
         validators.at_most(_MOST_CONTACTS, "e-mail addresses"),
     ] = ()
-    """The e-mail addresses that Azure writes to."""
+    """The e-mail addresses that Azure writes to when 80% of the budget is spent, and
+    when the forecast exceeds it.
+    """
 
     def list_conflicts(self) -> Iterator[inputs.Conflict]:
         """List a budget without e-mail addresses, which Azure refuses."""

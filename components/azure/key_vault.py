@@ -21,14 +21,16 @@ class VaultOptions(inputs.Options):
     """The key vault for the generated secrets."""
 
     secret_expiry: Annotated[str, validators.day] = ""
-    """The day by which the secrets are to be renewed, such as 2027-11-30; there is no
-    vault if empty.
+    """The day by which the operator's SSH key and the registry's password are to be
+    renewed, such as 2027-11-30. A key vault keeps both for your team; none if empty.
     """
     key_vault_name: Annotated[str, validators.vault_name] = ""
-    """The name, unique in all of Azure.
+    """The key vault's name, unique in all of Azure.
 
     If empty, it is derived from the subscription, the stack and its SSH authority when
-    the vault is created, and an existing vault keeps its name.
+    the vault is created, and an existing vault keeps its name. Azure reserves the name
+    of a deleted vault for 90 days, so an environment that is created again derives
+    another one.
     """
 
 

@@ -20,7 +20,9 @@ class LogOptions(inputs.Options):
     """A Log Analytics workspace for the diagnostics of Azure's resources."""
 
     log_retention_days: Annotated[int, validators.log_retention] = 0
-    """How long the workspace keeps logs, 30 to 730 days; 0 for no workspace."""
+    """How many days a Log Analytics workspace keeps the logs of registry, network and
+    load balancer, from 30 to 730; 0 for no workspace.
+    """
 
 
 @dataclasses.dataclass(frozen=True, kw_only=True)

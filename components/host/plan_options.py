@@ -34,25 +34,37 @@ class PlanOptions(inputs.Options):
     managers: Annotated[int, validators.manager_count] = 1
     """The number of managers; 1, 3, 5 or 7."""
     workers: Annotated[int, validators.between(0, _MOST_WORKERS)] = 2
-    """The number of workers. With 0, managers run the services."""
+    """The number of workers, at most 1000. With 0, managers run the services."""
     manager_size: Annotated[str, validators.size] = plans.SIZE
     """The VM size of managers."""
     worker_size: Annotated[str, validators.size] = plans.SIZE
     """The VM size of workers."""
     host_sizes: _Sizes = dataclasses.field(default_factory=dict)
-    """VM sizes of single hosts, by name, such as worker-2."""
+    """VM sizes of single hosts, by name, such as worker-2. A change replaces that host."""
     host_labels: dict[str, _Labels] = dataclasses.field(default_factory=dict)
-    """Node labels of single hosts, by name."""
+    """Node labels of single hosts, by name, such as {worker-1: {db: "true"}}, for
+    constraints such as node.labels.db == true. A change replaces no host.
+    """
     zones: Zones = ()
     """The availability zones that hosts are spread over."""
     availability_sets: bool = False
-    """Whether availability sets keep hosts apart where there are no zones."""
+    """Whether availability sets keep hosts apart where there are no zones. A change
+    replaces every host.
+    """
     fault_domains: Annotated[int, validators.between(1, 3)] = 2
-    """The fault domains of an availability set; some regions have 3."""
+    """The fault domains of an availability set; some regions have 3. A change replaces
+    every host.
+    """
     drained_hosts: Annotated[tuple[str, ...], validators.distinct] = ()
-    """Hosts that take no tasks, such as worker-1."""
+    """Hosts that take no tasks, such as worker-1. Their tasks move first, and no
+    request is lost.
+    """
     storage_host: str = "manager-0"
-    """The host with the disk that volumes are on."""
+    """The host with the disk that volumes are on; it has the node label storage=true.
+
+    After a change, the disk moves, and its services stop meanwhile. With several
+    managers, choose a worker.
+    """
 
     @property
     def hosts(self) -> list[plans.HostPlan]:

@@ -39,14 +39,14 @@ class RegistryOptions(inputs.Options):
 
     registry_kind: Annotated[str, validators.one_of(*RegistryKind)] = RegistryKind.ACR
     """acr for Azure Container Registry, or blob for a registry on a host of its own
-    that keeps images as blobs.
+    that keeps its images in a storage account (docs/registry.md).
     """
     registry_size: Annotated[str, validators.size] = plans.SIZE
-    """The VM size of that host."""
+    """The VM size of the registry's host, if `registry_kind` is blob."""
     registry_sku: Annotated[str, validators.one_of("Basic", "Standard", "Premium")] = (
         "Basic"
     )
-    """Basic, Standard or Premium, for acr."""
+    """The tier of an acr: Basic, Standard or Premium."""
     registry_name: Annotated[str, validators.registry_name] = ""
     """The name of an acr, unique in all of Azure.
 
@@ -54,7 +54,7 @@ class RegistryOptions(inputs.Options):
     registry is created, and an existing registry keeps its name.
     """
     registry_rotation: str = ""
-    """Any string; a change gives both accounts a new password."""
+    """Any text. A change gives the registry's accounts new passwords, and restarts no task."""
 
     @property
     def has_host(self) -> bool:

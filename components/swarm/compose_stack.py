@@ -46,16 +46,22 @@ class ServiceInputs(TypedDict):
     """How services run. Each is a setting, and an input of `Cluster` and of `ComposeStack`."""
 
     mirrored_images: NotRequired[Sequence[Annotated[str, validators.image_pattern]]]
-    """Which images of other registries nodes pull from copies in the private one, such
-    as docker.io/*; default none.
+    """Which images of other registries nodes pull from copies in the private one:
+    patterns of full names, such as `*` or `docker.io/library/redis`; default none.
+
+    An image with only a tag is copied for the hosts' processor, one with a digest
+    whole. The preview says what tags mean, which have moved, and how large the copies
+    are.
     """
     image_digests: NotRequired[Mapping[str, Annotated[str, validators.digest]]]
-    """The digests of images that run in place of builds, by service such as `shop_web`;
-    default none.
+    """The digests of images that run in place of builds, by service, such as {shop_web:
+    "sha256:…"}; default none. `promote` and `rollback` write them.
     """
     tcp_keepalive: NotRequired[Annotated[bool, inputs.StackDefault(True)]]
-    """Whether services with a virtual address keep idle connections alive, which Docker
-    forgets; default yes.
+    """Whether tasks send a keepalive over connections that are idle for 10 minutes, if
+    their program uses keepalive; default yes.
+
+    Docker forgets a connection to a service's virtual address after 15.
     """
 
 

@@ -108,7 +108,8 @@ class SwarmInputs(TypedDict):
     ]
     """The number of workers that may leave at the same time; default 4.
 
-    A worker also waits until its replacement is ready.
+    A worker leaves only when its replacement is ready, and at least as many workers
+    stay as leave.
     """
     resolve_image: NotRequired[
         Annotated[
@@ -117,17 +118,29 @@ class SwarmInputs(TypedDict):
             inputs.StackDefault("always"),
         ]
     ]
-    """When services get the digest that the tag of their image means: at every `up`
-    (the default), when their image changes, or never.
+    """When services get the digest that the tag of their image means, as in `docker
+    stack deploy`; default always.
+
+    always: at every `up`; changed: when the image in the file changes; never: each node
+    pulls what the tag means at that moment, and tasks are placed without regard to the
+    image's platforms. A tag that has not moved costs no pull if your machine reaches
+    the registry. Copies of `mirrored_images` always follow their tag.
     """
     allow_data_loss: NotRequired[Annotated[Sequence[str], validators.distinct]]
     """The data that a change may take from its service: names of volumes, such as
     shop_data, and paths of folders on hosts, such as /srv/pg; default none.
+
+    A change that takes other data is refused, for example if it replaces the host
+    (docs/data.md).
     """
     autolock: NotRequired[bool]
-    """Whether managers need a key after a restart; default no. The next `up` unlocks them."""
+    """Whether managers need a key after a restart, so that a copy of their disks does
+    not give away the swarm's secrets; default no.
+
+    `up` and `unlock` unlock them. The key is in Pulumi's state.
+    """
     token_rotation: NotRequired[str]
-    """Any string; a change rotates the join tokens and the unlock key."""
+    """Any text, such as a date. A change rotates the join tokens and the key of `autolock`."""
 
 
 class SwarmClusterArgs(SwarmInputs):

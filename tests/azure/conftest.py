@@ -2,10 +2,10 @@
 
 import pytest
 
-from azure_swarm.operate import environments
+from tests import checkout
 
 
 @pytest.fixture(autouse=True)
 def project_folder(monkeypatch):
     """Make the project's folder the working directory, as Pulumi does."""
-    monkeypatch.chdir(environments.ROOT)
+    monkeypatch.chdir(checkout.ROOT)

@@ -12,12 +12,11 @@ import pytest
 import yaml
 
 from azure_swarm.arm import template
-from azure_swarm.operate import environments as stacks
 from tests import judges
 from tests.unit.stacks import environments
 
 _SKIPS: list[dict[str, Any]] = yaml.safe_load(
-    (stacks.ROOT / "tools/policy/skips.yaml").read_text(encoding="utf-8")
+    (environments.ROOT / "tools/policy/skips.yaml").read_text(encoding="utf-8")
 )
 _ENVIRONMENTS = ("test", "prod", "everything")
 # prod with a secret in its machines' user-data.
@@ -39,7 +38,7 @@ def templates(tmp_path_factory):
     """Return a folder with the templates."""
     folder = tmp_path_factory.mktemp("templates")
     with pytest.MonkeyPatch.context() as patch:
-        patch.chdir(stacks.ROOT)
+        patch.chdir(environments.ROOT)
         for name in _ENVIRONMENTS:
             text = template.format_template(environments.deploy_judged(name).resources)
             (folder / f"{name}.json").write_text(text, encoding="utf-8")

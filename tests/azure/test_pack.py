@@ -11,8 +11,8 @@ from google.protobuf import empty_pb2, struct_pb2
 from pulumi.runtime.proto import analyzer_pb2, analyzer_pb2_grpc
 
 from azure_swarm import arm, policy
-from azure_swarm.operate import environments
 from tests import judges
+from tests.unit.stacks import environments
 
 _UNKNOWN = "04da6b54-80e4-46f7-96ec-b56ff0331ba9"
 
@@ -50,7 +50,7 @@ def _run_pack(python, stack):
 
 @functools.cache
 def _list_resources():
-    return arm.sort(environments.dry_run("prod").resources)
+    return arm.sort(environments.deploy_environment("prod").resources)
 
 
 def _find(token):

@@ -8,7 +8,7 @@ from azure_swarm import compose, testing
 from azure_swarm.components import inputs
 from azure_swarm.operate import ToolError, settings_files
 from azure_swarm.stacks import settings
-from tests import damage, limits
+from tests import checkout, damage, limits
 from tests.client import conftest
 
 _SEEDS = range(conftest.SEED, conftest.SEED + conftest.CASES)
@@ -40,9 +40,7 @@ def _load_settings(folder):
         key: value if isinstance(value, str) else json.dumps(value)
         for key, value in values.items()
     }
-    testing.deploy(
-        settings.load, project=settings_files.PROJECT, stack="dev", settings=config
-    )
+    testing.deploy(settings.load, stack="dev", settings=config)
 
 
 def test_damaged_compose_files_are_loaded_or_refused(tmp_path):
@@ -62,9 +60,7 @@ def test_damaged_compose_files_are_loaded_or_refused(tmp_path):
 
 
 def test_damaged_settings_are_loaded_or_refused(tmp_path):
-    (tmp_path / "Pulumi.yaml").write_text(
-        (settings_files.ROOT / "Pulumi.yaml").read_text()
-    )
+    (tmp_path / "Pulumi.yaml").write_text((checkout.ROOT / "Pulumi.yaml").read_text())
     faults = []
     for seed in _SEEDS:
         (tmp_path / "Pulumi.dev.yaml").write_text(damage.make_settings(seed))

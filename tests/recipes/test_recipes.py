@@ -33,10 +33,10 @@ def _run(folder, *command):
 @pytest.mark.parametrize(
     ("recipe", "most_files", "generator"),
     [
-        ("component", 5, "tests.goldens"),
+        ("component", 4, "tests.goldens"),
         ("service-option", 3, "azure_swarm.compose.reference docs/compose.md"),
         ("registry", 2, ""),
-        ("setting", 2, ""),
+        ("setting", 1, "tests.goldens"),
     ],
 )
 def test_an_example_works_and_changes_few_files(

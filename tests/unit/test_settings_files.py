@@ -2,17 +2,17 @@
 
 import pytest
 
-from azure_swarm import operate
+from azure_swarm import hints, operate, pulumi_files
 from azure_swarm.operate import settings_files
+from tests import checkout
+from tests.unit.stacks import environments, team
 
 SECTIONS = "config, encryptedkey, encryptionsalt, environment or secretsprovider"
 NAMESPACES = "azure-swarm, azure-native, docker, pulumi or swarm"
 
 
 def write(folder, text):
-    (folder / "Pulumi.yaml").write_text(
-        (settings_files.ROOT / "Pulumi.yaml").read_text()
-    )
+    (folder / "Pulumi.yaml").write_text((checkout.ROOT / "Pulumi.yaml").read_text())
     (folder / "Pulumi.dev.yaml").write_bytes(text.encode("latin-1"))
     return folder
 
@@ -33,7 +33,7 @@ def find_operator_refusal(cloud, folder):
 
 @pytest.mark.parametrize("stack", ["dev", "test", "prod"])
 def test_the_repositorys_files_are_valid(stack):
-    assert "managers" in settings_files.read(stack)
+    assert "managers" in settings_files.read(stack, checkout.ROOT)
 
 
 @pytest.mark.parametrize(
@@ -65,7 +65,8 @@ def test_an_account_in_clear_text_is_refused(accounts, tmp_path):
         tmp_path, f"config:\n  azure-swarm:registryAccounts: {accounts}\n"
     ) == (
         "Pulumi.dev.yaml: azure-swarm:registryAccounts must be encrypted; set each account with "
-        "pulumi config set --secret --path 'registryAccounts[\"SERVER\"]'."
+        "sandbox/run pulumi config set --secret "
+        "--path 'registryAccounts[\"SERVER\"]' -s dev."
     )
 
 
@@ -93,9 +94,7 @@ def test_a_dry_run_has_a_sample_in_place_of_an_encrypted_account(tmp_path):
         "v1:abc}\n  azure-swarm:workers: 2\n"
     )
 
-    assert settings_files.decrypt(
-        settings_files.read("dev", write(tmp_path, text))
-    ) == {
+    assert pulumi_files.decrypt(settings_files.read("dev", write(tmp_path, text))) == {
         "registryAccounts": {"r.example.org": "user:password"},
         "workers": 2,
     }
@@ -121,11 +120,11 @@ def test_a_date_is_a_string_as_in_pulumi(tmp_path):
         ),
         (
             "config:\n  azure-swarm:worker: 1\n",
-            "azure-swarm:worker is not declared in Pulumi.yaml; did you mean workers?",
+            "azure-swarm:worker is no setting, and not declared in Pulumi.yaml; did you mean workers?",
         ),
         (
             "config:\n  azure-swarm:qqq: 1\n",
-            "azure-swarm:qqq is not declared in Pulumi.yaml.",
+            "azure-swarm:qqq is no setting, and not declared in Pulumi.yaml.",
         ),
         (
             "config:\n  azure-swarm:workers: two\n",
@@ -269,10 +268,13 @@ def test_on_azure_somebody_must_reach_the_hosts(text, tmp_path):
 @pytest.mark.parametrize(
     "network", ["2001:db8::1/32", "20.1.2.3/24", "20.1.2.3", "nonsense"]
 )
-def test_a_network_that_azure_would_refuse_is_named(network, tmp_path):
+def test_a_network_that_azure_would_refuse_is_left_to_the_program(network, tmp_path):
     text = f"config: {{azure-swarm:operatorNetworks: ['{network}']}}\n"
 
-    assert find_operator_refusal("azure", write(tmp_path, text)) == (
+    assert find_operator_refusal("azure", write(tmp_path, text)) == ""
+    assert environments.refusal_of_settings(
+        "dev", environments.make_config("dev", operatorNetworks=[network])
+    ) == (
         "Pulumi.dev.yaml: azure-swarm:operatorNetworks[0] must be an IPv4 network "
         "such as '10.80.0.0/16'; "
         f"got '{network}'."
@@ -310,3 +312,81 @@ def test_other_networks_are_accepted(cloud, text, tmp_path):
 )
 def test_compose_files_are_listed_by_application(text, files, tmp_path):
     assert settings_files.list_applications("dev", write(tmp_path, text)) == files
+
+
+def test_a_stack_overrides_its_project_and_that_our_defaults(tmp_path):
+    folder = team.create_project(tmp_path, prod="{notes:workers: 5, notes:bucket: b}")
+
+    settings = settings_files.read_all("prod", folder)
+
+    assert settings["workers"] == 5
+    assert settings["bucket"] == "b"
+    assert settings["location"] == "northeurope"
+    assert settings["addressSpace"] == "10.80.0.0/16"
+
+
+@pytest.mark.parametrize(
+    ("setting", "end"),
+    [
+        ("notes:worker: 1", "not declared in Pulumi.yaml; did you mean workers?"),
+        ("notes:buckt: b", "not declared in Pulumi.yaml; did you mean bucket?"),
+        ("note:workers: 1", "or swarm; did you mean notes:workers?"),
+        ("azure-swarm:workers: 1", "or swarm; did you mean notes:workers?"),
+        ("notes:workers: two", "notes:workers must be a whole number; got 'two'."),
+    ],
+)
+def test_the_file_of_a_team_is_checked_without_a_schema(setting, end, tmp_path):
+    folder = team.create_project(tmp_path, prod=f"{{{setting}}}")
+
+    with pytest.raises(operate.ToolError) as raised:
+        settings_files.read("prod", folder)
+
+    assert str(raised.value).endswith(end)
+
+
+def test_an_installed_command_allows_an_address_by_itself(tmp_path, monkeypatch):
+    folder = team.create_project(tmp_path)
+    monkeypatch.setenv(hints.VARIABLE, '{"program": "azure-swarm"}')
+
+    with pytest.raises(operate.ToolError) as raised:
+        settings_files.require_operator("prod", "azure", folder)
+
+    assert str(raised.value).endswith(
+        "run: azure-swarm pulumi config set --path 'operatorNetworks[0]' "
+        '"$(curl -4s https://ifconfig.me)/32" -s prod --cloud azure'
+    )
+
+
+def test_a_copy_of_a_file_has_the_namespace_of_its_project(tmp_path):
+    folder = team.create_project(tmp_path, prod="{notes:workers: 1}")
+
+    text = settings_files.replace(folder / "Pulumi.prod.yaml", {"workers": 2}, folder)
+
+    assert text == '{"config": {"notes:workers": 2}}'
+
+
+@pytest.mark.parametrize("stack", ["dev", "without-a-file"])
+def test_another_program_has_our_defaults_and_is_refused_nothing(stack, tmp_path):
+    (tmp_path / "Pulumi.yaml").write_text(
+        "name: shop\nruntime: nodejs\nconfig: {ports: {default: {80: web}}}"
+    )
+    (tmp_path / "Pulumi.dev.yaml").write_text(
+        "config: {shop:workers: many, shop:secrets: open, shops:ports: {80: web}}"
+    )
+
+    settings_files.read(stack, tmp_path)
+    settings_files.require_operator(stack, "azure", tmp_path)
+
+    assert settings_files.read_all(stack, tmp_path)["workers"] == 2
+    assert settings_files.list_applications(stack, tmp_path) == {}
+
+
+@pytest.mark.parametrize("name", ["prices.yaml", "docs/prices.yaml"])
+def test_the_prices_of_a_project_replace_ours_by_section(name, tmp_path):
+    (tmp_path / "docs").mkdir()
+    (tmp_path / name).write_text("perHour: {Standard_B1s: 0.25}")
+
+    assert settings_files.read_prices(tmp_path) == {
+        **settings_files.read_prices(),
+        "perHour": {"Standard_B1s": 0.25},
+    }

@@ -11,7 +11,6 @@ import pytest
 
 from azure_swarm import arm, testing, transformations
 from azure_swarm.arm import catalogue
-from azure_swarm.operate import environments as stacks
 from tests.unit.stacks import environments
 
 _VERSION_ALIAS = pulumi.Alias(type_="azure-native:compute/v20240301:VirtualMachine")
@@ -19,7 +18,7 @@ _NAME_ALIAS = pulumi.Alias(name="before")
 _TAGGED = {token for token, type_ in catalogue.TYPES.items() if type_.takes_tags}
 
 
-@pytest.mark.parametrize("stack", stacks.STACKS)
+@pytest.mark.parametrize("stack", environments.STACKS)
 def test_every_resource_that_supports_tags_has_project_and_environment(stack):
     resources = arm.list_azure(environments.deploy_environment(stack).resources)
 

@@ -12,9 +12,9 @@ import pytest
 
 from azure_swarm import compose, operate, user_files
 from azure_swarm.operate import settings_files
-from tests import limits
+from tests import checkout, limits
 
-ROOT = settings_files.ROOT
+ROOT = checkout.ROOT
 
 
 @pytest.fixture(autouse=True)
@@ -62,6 +62,7 @@ def test_a_compose_file_that_is_a_pipe_is_refused(pipe):
 
 
 def test_settings_in_a_pipe_are_refused(tmp_path):
+    (tmp_path / "Pulumi.yaml").write_text("name: notes")
     os.mkfifo(tmp_path / "Pulumi.dev.yaml")
 
     with pytest.raises(

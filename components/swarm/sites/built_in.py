@@ -54,23 +54,37 @@ class SiteOptions(inputs.Options):
     """Host names and HTTPS for the services that have Traefik's labels."""
 
     sites: bool = False
-    """Whether the cluster's own proxies serve them on ports 80 and 443."""
+    """Whether services with Traefik's labels are served under their host names on ports
+    80 and 443, with certificates that renew themselves (docs/sites.md).
+    """
     sites_email: Annotated[str, validators.optional(validators.mail_address)] = ""
-    """The address of the account with the certificate authority; empty for none."""
+    """The e-mail address of the account with the certificate authority; empty for none."""
     acme_directory: Annotated[str, _DIRECTORY] = (
         "https://acme-v02.api.letsencrypt.org/directory"
     )
-    """The certificate authority."""
+    """The ACME directory of the authority that issues the sites' certificates.
+
+    You agree to its terms. The sandbox always uses its own test authority.
+    """
     acme_authority: Annotated[str, validators.optional(validators.certificate)] = ""
-    """In PEM form, who has signed that directory's own certificate; empty if it is public."""
+    """In PEM form, who has signed the certificate of `acme_directory` itself; empty if
+    it is public.
+    """
     dns_zone: Annotated[str, dns.check_zone] = ""
-    """The id of an Azure DNS zone that gets a record for each name in it; empty for none."""
+    """The id of an existing Azure DNS zone, where each name of a site gets a record
+    with the load balancer's address. If empty, the preview lists the records for you to
+    set.
+    """
     sites_timeout_seconds: Annotated[int, validators.between(0, _DAY)] = 60
-    """How long a client may take to send a request with its body; 0 for no limit."""
+    """How long a client of a site may take to send a request with its body, such as an
+    upload; 0 for no limit.
+    """
     trusted_proxies: tuple[Annotated[str, _check_proxy_network], ...] = ()
-    """The networks of a CDN or another proxy in front, whose X-Forwarded headers count."""
+    """The networks of a CDN or another proxy in front of the sites, such as
+    198.51.100.0/24. Only their X-Forwarded-For and similar headers count.
+    """
     traefik_version: Annotated[str, _VERSION] = "3.7.20"
-    """The version of Traefik's official image."""
+    """The version of Traefik's official image: 3.7.0, or a later one of Traefik 3."""
 
     def list_unused(self) -> list[str]:
         """List the fields that are set although `sites` is off."""

@@ -12,8 +12,7 @@ import pulumi_azure_native as azure_native
 import pytest
 
 from azure_swarm.arm import catalogue, images
-from azure_swarm.operate import environments
-from tests import goldens
+from tests import checkout, goldens
 
 _GROUP = catalogue.make_group_id("g")
 _SHARED = catalogue.make_group_id("shared")
@@ -163,7 +162,7 @@ def test_the_role_has_no_wildcard_and_assigns_no_roles():
 
 
 def test_the_guide_registers_every_provider():
-    guide = (environments.ROOT / "docs/azure.md").read_text(encoding="utf-8")
+    guide = (checkout.ROOT / "docs/azure.md").read_text(encoding="utf-8")
     (words,) = re.findall(r"for provider in (.+?); do az provider register", guide)
 
     registered = subprocess.run(

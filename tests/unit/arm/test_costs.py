@@ -6,7 +6,6 @@ import pytest
 
 from azure_swarm import arm
 from azure_swarm.arm import catalogue, costs, sizes
-from azure_swarm.operate import environments as stacks
 from azure_swarm.operate import settings_files
 from tests.unit.stacks import environments
 
@@ -83,11 +82,13 @@ def test_the_documents_have_the_costs_of_every_environment():
         stack: costs.list_costs(
             environments.deploy_environment(stack).resources, prices
         )
-        for stack in stacks.STACKS
+        for stack in environments.STACKS
     }
 
-    reference = (stacks.ROOT / "docs/azure-reference.md").read_text(encoding="utf-8")
-    guide = (stacks.ROOT / "docs/azure.md").read_text(encoding="utf-8")
+    reference = (environments.ROOT / "docs/azure-reference.md").read_text(
+        encoding="utf-8"
+    )
+    guide = (environments.ROOT / "docs/azure.md").read_text(encoding="utf-8")
     assert costs.format_table(listed, prices["currency"]) in reference
     assert (
         f"`dev` costs about {sum(cost.month for cost in listed['dev']):.0f} USD a month"

@@ -6,7 +6,6 @@ import collections
 import pytest
 
 from azure_swarm.arm import catalogue, offers, sizes
-from azure_swarm.operate import environments as stacks
 from azure_swarm.operate import settings_files
 from azure_swarm.sandbox.types import compute
 from tests import smoke
@@ -154,13 +153,13 @@ def make_row(name, machines):
 
 
 def test_the_guide_has_the_quotas_that_every_environment_needs():
-    settings = settings_files.read_all("dev")
+    settings = settings_files.read_all("dev", environments.ROOT)
     rows = [
         make_row(
             "make smoke", [machine.size for machine in smoke.list_machines(settings)]
         )
     ]
-    for stack in stacks.STACKS:
+    for stack in environments.STACKS:
         resources = environments.deploy_environment(stack).resources
         machines = [
             item.inputs for item in resources if item.token == catalogue.MACHINE
@@ -171,6 +170,6 @@ def test_the_guide_has_the_quotas_that_every_environment_needs():
             )
         )
 
-    assert "\n".join(rows) in (stacks.ROOT / "docs/azure.md").read_text(
+    assert "\n".join(rows) in (environments.ROOT / "docs/azure.md").read_text(
         encoding="utf-8"
     )

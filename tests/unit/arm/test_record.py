@@ -9,7 +9,7 @@ import yaml
 from azure_swarm import operate, policy
 from azure_swarm.arm import catalogue, template
 from azure_swarm.cli import record as record
-from azure_swarm.operate import environments, settings_files
+from azure_swarm.operate import settings_files
 from tests.unit.stacks import environments as deployed
 
 _EVERY_COMMAND = pytest.mark.parametrize(
@@ -20,23 +20,17 @@ _EVERY_COMMAND = pytest.mark.parametrize(
 @pytest.fixture
 def project(tmp_path, monkeypatch):
     """Return a project with a fourth environment, which has no applications."""
-    for file in environments.ROOT.glob("Pulumi*.yaml"):
+    for file in [*deployed.ROOT.glob("Pulumi*.yaml"), deployed.ROOT / "__main__.py"]:
         shutil.copy(file, tmp_path)
     (tmp_path / "Pulumi.staging.yaml").write_text(
         "config:\n  azure-swarm:applications: []\n", encoding="utf-8"
     )
-    monkeypatch.setattr(environments, "ROOT", tmp_path)
     monkeypatch.chdir(tmp_path)
     return tmp_path
 
 
-@pytest.mark.usefixtures("project")
-def test_each_file_of_settings_is_an_environment():
-    assert environments.list_stacks() == ["dev", "prod", "staging", "test"]
-
-
 def test_every_environment_with_golden_files_exists():
-    assert set(environments.STACKS) <= set(environments.list_stacks())
+    assert set(deployed.STACKS) <= set(deployed.PROJECT.list_stacks())
 
 
 @_EVERY_COMMAND
@@ -89,7 +83,10 @@ def test_settings_can_be_changed_on_the_command_line(capsys):
     [
         ("managers=2", "managers must be 1, 3, 5 or 7; got 2."),
         ("workers=-1", "workers must be a whole number from 0 to 1000; got -1."),
-        ("worker=2", "worker is not declared in Pulumi.yaml; did you mean workers?"),
+        (
+            "worker=2",
+            "worker is no setting, and not declared in Pulumi.yaml; did you mean workers?",
+        ),
         ("workers", "a setting must be KEY=VALUE, such as workers=5; got 'workers'."),
         ("operatorNetworks=[7]", "operatorNetworks[0] must be a string; got 7."),
     ],
@@ -102,7 +99,10 @@ def test_a_bad_setting_on_the_command_line_is_not_blamed_on_a_file(
 
 
 def test_settings_of_azure_native_keep_their_namespace(monkeypatch):
-    settings = {**settings_files.read("dev"), "azure-native:location": "northeurope"}
+    settings = {
+        **settings_files.read("dev", deployed.ROOT),
+        "azure-native:location": "northeurope",
+    }
     monkeypatch.setattr(settings_files, "read", lambda *_: settings)
 
     assert record.main(["list", "--stack", "dev", "applications=[]"]) == 0

@@ -10,7 +10,6 @@ import yaml
 
 from azure_swarm import arm, testing
 from azure_swarm.arm import catalogue
-from azure_swarm.operate import environments as stacks
 from tests import goldens
 from tests.unit.stacks import environments
 
@@ -27,7 +26,7 @@ def _read_snapshot(stack):
     return resources
 
 
-@pytest.mark.parametrize("stack", stacks.STACKS)
+@pytest.mark.parametrize("stack", environments.STACKS)
 def test_the_golden_snapshot_is_current(stack):
     golden = (goldens.SNAPSHOTS / f"{stack}.yaml").read_text(encoding="utf-8")
     text = arm.format_snapshot(

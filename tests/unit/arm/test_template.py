@@ -10,7 +10,6 @@ import yaml
 
 from azure_swarm import arm, boot
 from azure_swarm.arm import catalogue, expressions, template
-from azure_swarm.operate import environments as stacks
 from tests import goldens
 from tests.unit.arm import evaluator
 from tests.unit.stacks import environments
@@ -21,7 +20,7 @@ _PARAMETERS: dict[str, Any] = {
     "vaultOperatorSshKeyValue": "operator-private",
     "vaultRegistryPasswordValue": "pass-word",
 }
-_EVERY_STACK = pytest.mark.parametrize("stack", stacks.STACKS)
+_EVERY_STACK = pytest.mark.parametrize("stack", environments.STACKS)
 
 
 def _list_resources(stack):
@@ -64,7 +63,7 @@ def _normalize(body):
     return json.dumps(copy, sort_keys=True)
 
 
-@pytest.mark.parametrize("stack", [*stacks.STACKS, "everything"])
+@pytest.mark.parametrize("stack", [*environments.STACKS, "everything"])
 def test_a_template_sends_the_same_bodies_as_the_program(stack):
     resources = template.list_resources(_list_resources(stack))
     own_names = {

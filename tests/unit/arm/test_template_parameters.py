@@ -8,7 +8,6 @@ from typing import Any
 import pytest
 
 from azure_swarm.arm import template
-from azure_swarm.operate import environments as stacks
 from tests.unit.arm import evaluator
 from tests.unit.stacks import environments
 
@@ -131,7 +130,7 @@ def test_a_template_without_vault_and_budget_has_no_parameters_for_them():
     )
 
 
-@pytest.mark.parametrize("stack", stacks.STACKS)
+@pytest.mark.parametrize("stack", environments.STACKS)
 def test_only_the_operators_key_and_networks_are_required(stack):
     parameters = _make(stack)["parameters"]
 

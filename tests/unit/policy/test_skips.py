@@ -10,14 +10,15 @@ import yaml
 
 from azure_swarm import policy
 from azure_swarm.arm import catalogue
-from azure_swarm.operate import audit, environments
+from azure_swarm.operate import audit
+from tests import checkout
 from tests.unit.operate import samples
 
 _TABLE = yaml.safe_load(
     pathlib.Path(__file__).with_name("thirty-rules.yaml").read_text(encoding="utf-8")
 )
 _SKIPS = yaml.safe_load(
-    (environments.ROOT / "tools/policy/skips.yaml").read_text(encoding="utf-8")
+    (checkout.ROOT / "tools/policy/skips.yaml").read_text(encoding="utf-8")
 )
 _SKIPPED = [id_ for skip in _SKIPS for id_ in skip["ids"]]
 # As the descriptions of rules write them: CKV_AZURE_1, 149, MCSB PV-4, CIS Docker 5.3, 5.31.

@@ -6,12 +6,18 @@ import functools
 from collections.abc import Callable, Mapping
 from typing import Any
 
+import yaml
+
 from azure_swarm import testing
-from azure_swarm.operate import environments, settings_files
+from azure_swarm.operate import environments, projects, settings_files
 from azure_swarm.stacks import platform, settings
+from tests import checkout
 from tests.unit.components import samples
 
-ROOT = environments.ROOT
+ROOT = checkout.ROOT
+PROJECT = projects.Project(ROOT)
+# This repository's own environments, which have golden files. A team may add others.
+STACKS = ("dev", "test", "prod")
 
 # The options that prod does not use.
 _EVERYTHING: Mapping[str, Any] = {
@@ -47,22 +53,22 @@ _HOSTS: Mapping[str, Mapping[str, Any]] = {
 _REGISTRIES: Mapping[str, Mapping[str, Any]] = {
     "a registry of blobs": {"registryKind": "blob"}
 }
-JUDGED = (*environments.STACKS, "everything", *_HOSTS, *_REGISTRIES)
+JUDGED = (*STACKS, "everything", *_HOSTS, *_REGISTRIES)
 
 
 def read_schema() -> dict[str, dict[str, Any]]:
     """Return the schema of the settings."""
-    return settings_files.read_schema()
+    return yaml.safe_load((ROOT / "Pulumi.yaml").read_bytes())["config"]
 
 
 def make_config(stack: str, **changes: Any) -> dict[str, str]:
     """Return the config of a stack with changed settings."""
-    return environments.make_config(stack, changes)
+    return testing.make_config(settings_files.read_all(stack, ROOT), changes)
 
 
 def load_settings(stack: str, **changes: Any) -> settings.Settings:
     """Load the settings of a stack, with changes."""
-    return environments.load_settings(stack, changes)
+    return environments.load_settings(PROJECT, stack, changes)
 
 
 def refusal_of_settings(stack: str, config: dict[str, str]) -> str:
@@ -73,12 +79,12 @@ def refusal_of_settings(stack: str, config: dict[str, str]) -> str:
 @functools.cache
 def deploy_environment(stack: str) -> testing.Deployment:
     """Deploy a stack with its own settings, once for all tests."""
-    return environments.dry_run(stack)
+    return environments.dry_run(PROJECT, stack)
 
 
 def deploy_changed(stack: str, **changes: Any) -> testing.Deployment:
     """Deploy a stack with changed settings."""
-    return environments.dry_run(stack, changes)
+    return environments.dry_run(PROJECT, stack, changes)
 
 
 @functools.cache

@@ -3,8 +3,8 @@
 import base64
 import datetime
 
-from azure_swarm import arm
-from tests.unit.stacks import environments
+from azure_swarm import arm, testing
+from tests.unit.stacks import environments, team
 
 _BUDGET = "azure-native:consumption:Budget"
 _SETTING = "azure-native:monitor:DiagnosticSetting"
@@ -128,3 +128,31 @@ def _list_rules(deployment):
     return deployment.one("azure-native:network:NetworkSecurityGroup").inputs[
         "securityRules"
     ]
+
+
+def _find_tags(deployed):
+    """Return the hashes that name the images of the monitoring."""
+    images = deployed.all("azure-swarm:components:ContainerImage")
+    return {image.name: image.inputs["content"] for image in images}
+
+
+def test_a_team_has_the_monitoring_of_a_checkout(tmp_path):
+    folder = team.create_project(tmp_path, prod="{notes:monitoring: true}")
+
+    tags = _find_tags(testing.deploy_stack(folder, "prod"))
+
+    assert len(tags) == 3
+    assert tags == _find_tags(_deploy(monitoring=True))
+
+
+def test_a_file_of_a_team_replaces_ours_until_it_is_removed(tmp_path):
+    folder = team.create_project(tmp_path, prod="{notes:monitoring: true}")
+    (folder / "monitoring").mkdir()
+    (folder / "monitoring/alerts.yml").write_text("groups: []")
+
+    own = _find_tags(testing.deploy_stack(folder, "prod"))
+    (folder / "monitoring/alerts.yml").unlink()
+    ours = _find_tags(testing.deploy_stack(folder, "prod"))
+
+    assert own != ours
+    assert ours == _find_tags(_deploy(monitoring=True))

@@ -5,12 +5,13 @@ import pytest
 
 from azure_swarm import testing
 from azure_swarm.stacks import settings
+from tests import settings_page
 from tests.unit.stacks import environments
 
 _SIZE = "an Azure size such as 'Standard_B2als_v2'"
 _NETWORK = "an IPv4 network such as '10.80.0.0/16'"
 _FILE = (
-    "name=compose file, such as 'shop=examples/shop/compose.yaml', "
+    "name=compose file, such as 'shop=../compose.yaml', "
     "the name of lower-case letters, digits and '-'"
 )
 _X64 = "a size with x64 processors (no letter p), like the image"
@@ -18,6 +19,16 @@ _SUBNET_ID = (
     "/subscriptions/aaaaaaaa-0000-0000-0000-000000000000/resourceGroups/shared/providers/Microsoft.Network/"
     "virtualNetworks/corp/subnets/swarm"
 )
+
+
+def test_the_generated_files_are_current():
+    project = (environments.ROOT / "Pulumi.yaml").read_text()
+    defaults = (environments.ROOT / "stacks/defaults.json").read_text()
+    page = (environments.ROOT / "docs/settings.md").read_text()
+
+    assert project == settings_page.write_project(project), "Run make goldens."
+    assert defaults == settings_page.write_defaults(), "Run make goldens."
+    assert page == settings_page.write_page(), "Run make goldens."
 
 
 def test_the_schema_declares_every_setting():
