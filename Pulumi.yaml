@@ -217,7 +217,7 @@ config:
   imageDigests:
     type: object
     description: >-
-      The digests of images that run in place of builds, by service, such as {shop_web: "sha256:…"}. `promote` and
+      The digests (sha256:…) of images that run in place of builds, by service such as `shop_web`. `promote` and
       `rollback` write them.
     default: {}
   tcpKeepalive:

@@ -26,6 +26,7 @@ def deploy(settings: Settings) -> cluster.Cluster:
     # Without a name, since a stack has only one.
     deployed = cluster.Cluster("", make_arguments(settings))
     extras.create_extras(settings, deployed)
+    everything: pulumi.Output[list[pulumi.Resource]]
     everything = pulumi.Output.from_input(_wait_for_all(declared))
     lock.StackLock("stack-lock", everything, protect=settings.cluster["protect"])
     outputs.export(deployed)

@@ -17,6 +17,7 @@ import yaml
 from azure_swarm import pulumi_files
 from azure_swarm.components import cluster_settings, inputs, validators
 from azure_swarm.components.azure import budget, key_vault, logs
+from azure_swarm.components.package import component
 from azure_swarm.compose import scalars
 
 # Every valid value is shorter. Aliases make a value of gigabytes from a file of a few lines.
@@ -158,19 +159,16 @@ def read(config: pulumi.Config, conflicts: Iterable[inputs.Conflict] = ()) -> Se
 def list_defaults(group: type) -> dict[str, Any]:
     """List the defaults of a group's settings, by field."""
     defaults = {}
-    for field, hint in inputs.read_hints(group).items():
-        kind, rules = _unwrap(hint)
-        if typing.is_typeddict(group):
-            defaults[field] = _EMPTY.get(typing.get_origin(kind), kind)()
+    for field in component.list_fields(group).values():
+        kind, rules = _unwrap(field.hint)
+        if field.default is None:
+            # A TypedDict has no defaults.
+            defaults[field.name] = _EMPTY.get(typing.get_origin(kind), kind)()
+        elif field.default is not dataclasses.MISSING:
+            defaults[field.name] = field.default
         for rule in rules:
             if isinstance(rule, inputs.StackDefault):
-                defaults[field] = rule.value
-
-    for declared in getattr(group, "__dataclass_fields__", {}).values():
-        if declared.default is not dataclasses.MISSING:
-            defaults[declared.name] = declared.default
-        elif declared.default_factory is not dataclasses.MISSING:
-            defaults[declared.name] = declared.default_factory()
+                defaults[field.name] = rule.value
     return defaults
 
 

@@ -54,8 +54,8 @@ class ServiceInputs(TypedDict):
     are.
     """
     image_digests: NotRequired[Mapping[str, Annotated[str, validators.digest]]]
-    """The digests of images that run in place of builds, by service, such as {shop_web:
-    "sha256:…"}; default none. `promote` and `rollback` write them.
+    """The digests (sha256:…) of images that run in place of builds, by service such as
+    `shop_web`; default none. `promote` and `rollback` write them.
     """
     tcp_keepalive: NotRequired[Annotated[bool, inputs.StackDefault(True)]]
     """Whether tasks send a keepalive over connections that are idle for 10 minutes, if
