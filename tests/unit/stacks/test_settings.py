@@ -5,12 +5,13 @@ import pytest
 
 from azure_swarm import testing
 from azure_swarm.stacks import settings
+from tests import settings_page
 from tests.unit.stacks import environments
 
 _SIZE = "an Azure size such as 'Standard_B2als_v2'"
 _NETWORK = "an IPv4 network such as '10.80.0.0/16'"
 _FILE = (
-    "name=compose file, such as 'shop=examples/shop/compose.yaml', "
+    "name=compose file, such as 'shop=../compose.yaml', "
     "the name of lower-case letters, digits and '-'"
 )
 _X64 = "a size with x64 processors (no letter p), like the image"
@@ -18,6 +19,16 @@ _SUBNET_ID = (
     "/subscriptions/aaaaaaaa-0000-0000-0000-000000000000/resourceGroups/shared/providers/Microsoft.Network/"
     "virtualNetworks/corp/subnets/swarm"
 )
+
+
+def test_the_generated_files_are_current():
+    project = (environments.ROOT / "Pulumi.yaml").read_text()
+    defaults = (environments.ROOT / "stacks/defaults.json").read_text()
+    page = (environments.ROOT / "docs/settings.md").read_text()
+
+    assert project == settings_page.write_project(project), "Run make goldens."
+    assert defaults == settings_page.write_defaults(), "Run make goldens."
+    assert page == settings_page.write_page(), "Run make goldens."
 
 
 def test_the_schema_declares_every_setting():
@@ -333,15 +344,19 @@ def test_an_invalid_setting_is_refused_with_file_and_key(key, value, refusal):
     assert sentence == f"Pulumi.dev.yaml: azure-swarm:{refusal}"
 
 
-@pytest.mark.parametrize("key", settings.list_keys())
-def test_a_setting_without_a_value_is_refused(key):
-    config = environments.make_config("prod")
-    del config[key]
+def test_the_defaults_are_those_of_pulumi_yaml():
+    config = {"applications": '["shop=examples/shop/compose.yaml"]'}
+    loaded = []
 
-    sentence = environments.refusal_of_settings("prod", config)
+    testing.deploy(lambda: loaded.append(settings.load()), settings=config)
 
-    assert sentence.startswith(f"Pulumi.prod.yaml: azure-swarm:{key} must be ")
-    assert sentence.endswith("; got nothing.")
+    assert loaded == [environments.load_settings("dev")]
+
+
+def test_the_applications_have_no_default():
+    assert environments.refusal_of_settings("prod", {}) == (
+        "Pulumi.prod.yaml: azure-swarm:applications must be a list; got nothing."
+    )
 
 
 @pytest.mark.parametrize(
@@ -469,8 +484,8 @@ def test_a_misspelt_setting_is_refused():
     )
 
     assert sentence == (
-        "Pulumi.dev.yaml: azure-swarm:manager must be a setting that Pulumi.yaml declares "
-        f"({', '.join(settings.list_keys())}); got 'manager'."
+        "Pulumi.dev.yaml: azure-swarm:manager must be a setting, such as managers, "
+        "or a key that Pulumi.yaml declares; got 'manager'."
     )
 
 
