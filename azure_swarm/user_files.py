@@ -11,7 +11,7 @@ import pathlib
 import stat
 from collections.abc import Callable
 
-__all__ = ["edit", "is_file", "read"]
+__all__ = ["edit", "is_file", "read", "write_private"]
 
 _MOST_BYTES = 1024**2
 # The paths that a shell passes in place of `<(command)`.
@@ -79,3 +79,16 @@ def edit(file: pathlib.Path, change: Callable[[bytes], bytes]) -> None:
             file.unlink()
     finally:
         temporary.unlink(missing_ok=True)
+
+
+def write_private(path: pathlib.Path, content: bytes) -> None:
+    """Write a file that only its owner can read.
+
+    Other processes see the old content or the new, never a part.
+    """
+    temporary = path.with_suffix(f".{os.getpid()}")
+    flags = os.O_WRONLY | os.O_CREAT | os.O_TRUNC
+    descriptor = os.open(temporary, flags, 0o600)
+    with open(descriptor, "wb") as file:
+        file.write(content)
+    temporary.replace(path)

@@ -14,9 +14,10 @@ import urllib.parse
 from collections.abc import Awaitable, Iterable, Mapping
 from typing import Any, TypeVar
 
+from azure_swarm import user_files
 from azure_swarm.providers import kit
 from azure_swarm.sandbox import arm, certificates
-from azure_swarm.sandbox.home import SUBSCRIPTION, Home, write_private
+from azure_swarm.sandbox.home import SUBSCRIPTION, Home
 from azure_swarm.sandbox.store import Record
 from azure_swarm.sandbox.types.disks import Disk, OperationFailed, Snapshot
 from azure_swarm.sandbox.types.dns import RecordSet
@@ -66,7 +67,7 @@ class Endpoint(http.server.ThreadingHTTPServer):
         certificate = place.folder / "ca/endpoint.pem"
         if not certificate.exists():
             pair = certificates.make_server_certificate(place.folder / "ca", address)
-            write_private(certificate, b"".join(pair))
+            user_files.write_private(certificate, b"".join(pair))
         context.load_cert_chain(certificate)
         # The handshake happens in the thread of the connection.
         self.socket = context.wrap_socket(

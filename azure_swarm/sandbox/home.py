@@ -104,12 +104,12 @@ class Home:
         }
 
 
-def find_home(environment: Mapping[str, str], checkout: pathlib.Path) -> Home:
-    """Read DOCKER_HOST and the variables that sandbox/run describes.
+def find_home(environment: Mapping[str, str], project: pathlib.Path) -> Home:
+    """Read DOCKER_HOST and the variables that `environment` describes.
 
-    The default folder is `.sandbox` in the checkout.
+    Outside of a sandbox's environment, the folder is `.sandbox` in the project.
     """
-    location = environment.get("SANDBOX_HOME") or checkout / ".sandbox"
+    location = environment.get("SANDBOX_HOME") or project / ".sandbox"
     folder = pathlib.Path(location).absolute()
 
     prefix = environment.get("SANDBOX_PREFIX")
@@ -135,16 +135,3 @@ def find_backend_folder(environment: Mapping[str, str]) -> pathlib.Path | None:
         return None
     quoted_path = url.removeprefix("file://").partition("?")[0]
     return pathlib.Path(os.path.expanduser(urllib.parse.unquote(quoted_path)))
-
-
-def write_private(path: pathlib.Path, content: bytes) -> None:
-    """Write a file that only its owner can read.
-
-    Other processes see the old content or the new, never a part.
-    """
-    temporary = path.with_suffix(f".{os.getpid()}")
-    flags = os.O_WRONLY | os.O_CREAT | os.O_TRUNC
-    descriptor = os.open(temporary, flags, 0o600)
-    with open(descriptor, "wb") as file:
-        file.write(content)
-    temporary.replace(path)

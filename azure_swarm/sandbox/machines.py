@@ -15,6 +15,7 @@ from typing import Any
 
 import yaml
 
+from azure_swarm import hints
 from azure_swarm.providers import kit
 from azure_swarm.sandbox import arm, disks
 from azure_swarm.sandbox.images import names
@@ -158,9 +159,11 @@ def expected_image(reference: Mapping[str, Any]) -> str | None:
         return None
     first_value = next(iter(reference.values()), "none")
     image = reference.get("offer") or first_value
+    commands = hints.current()
     return (
         f"{' or '.join(names.HOSTS)} in the sandbox; got {image!r} "
-        "(`make record` and `make arm` work with other images, too)"
+        f"(`{commands.make('record')}` and `{commands.make('arm')}` "
+        "work with other images, too)"
     )
 
 

@@ -2,21 +2,17 @@
 
 An older version encrypted them with the user's PULUMI_CONFIG_PASSPHRASE. Pulumi prefers
 that variable to the sandbox's own file, but the variable is meant for Azure.
-`python -m azure_swarm.sandbox.passphrase FOLDER` writes its value into the file if the sandbox
-needs it.
 """
 
 import base64
 import hashlib
-import os
 import pathlib
 import re
-import sys
 
 from cryptography import exceptions
 from cryptography.hazmat.primitives.ciphers import aead
 
-from azure_swarm.sandbox import home
+from azure_swarm import user_files
 
 _SALT = re.compile(r"^encryptionsalt: (\S+)$", re.MULTILINE)
 
@@ -42,7 +38,7 @@ def _fits(passphrase: str, encryption_salt: str) -> bool:
     return plain == b"pulumi"
 
 
-def main(folder: pathlib.Path) -> None:
+def choose(folder: pathlib.Path, users: str) -> None:
     """Write the passphrase that fits into the file, and leave a note that it does."""
     file = folder / "passphrase"
     settings = "\n".join(
@@ -52,12 +48,8 @@ def main(folder: pathlib.Path) -> None:
     salts = _SALT.findall(settings)
 
     own = file.read_text("utf-8").strip()
-    for passphrase in (own, os.environ["PULUMI_CONFIG_PASSPHRASE"]):
+    for passphrase in (own, users):
         if not salts or any(_fits(passphrase, salt) for salt in salts):
-            home.write_private(file, f"{passphrase}\n".encode())
+            user_files.write_private(file, f"{passphrase}\n".encode())
             (folder / "passphrase-fits").touch()
             return
-
-
-if __name__ == "__main__":
-    main(pathlib.Path(sys.argv[1]))

@@ -45,7 +45,6 @@ async def _get_client_config(_arguments: kit.Plain) -> kit.Plain:
 
 
 if __name__ == "__main__":
-    checkout = pathlib.Path(__file__).resolve().parents[2]
     record_only = os.environ.get("SANDBOX_RECORD_ONLY") == "1"
-    plugin = make_plugin(find_home(os.environ, checkout), record_only=record_only)
+    plugin = make_plugin(find_home(os.environ, pathlib.Path()), record_only=record_only)
     server.serve(plugin, sys.argv[1:])

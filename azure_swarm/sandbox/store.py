@@ -14,8 +14,8 @@ import json
 import pathlib
 from collections.abc import Iterator
 
+from azure_swarm import user_files
 from azure_swarm.providers import kit
-from azure_swarm.sandbox import home
 
 
 @dataclasses.dataclass(frozen=True)
@@ -83,7 +83,7 @@ class Store:
             yield records
             plain = [dataclasses.asdict(record) for record in records.values()]
             content = json.dumps(plain, indent=1)
-            home.write_private(self._path, content.encode())
+            user_files.write_private(self._path, content.encode())
 
     def _read(self) -> dict[str, Record]:
         try:

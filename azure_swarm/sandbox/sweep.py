@@ -3,8 +3,8 @@
 This removes the containers, networks and volumes with the sandbox's label, and its
 packet filter. It also deletes the records of resources, the names that deleted ones
 keep, and the accounts of registries, so the next `up` creates all again; keys and
-Pulumi's state stay. SANDBOX_HOME and SANDBOX_PREFIX select the sandbox, as for
-sandbox/run. Each removed object is printed.
+Pulumi's state stay. SANDBOX_PROJECT, SANDBOX_HOME and SANDBOX_PREFIX select the
+sandbox. Each removed object is printed.
 """
 
 import argparse
@@ -16,7 +16,7 @@ import sys
 from collections.abc import Mapping
 
 from azure_swarm.providers import kit
-from azure_swarm.sandbox import arm, balancers, disks
+from azure_swarm.sandbox import arm, balancers, disks, environment
 from azure_swarm.sandbox.home import Home, find_home
 from azure_swarm.sandbox.images import names
 from azure_swarm.sandbox.local_engine import LocalEngine
@@ -104,10 +104,11 @@ async def run(
         await engine.remove_container(name)
 
 
-async def _main(home: Home) -> int:
-    engine = LocalEngine(home.docker_socket)
+def run_for(project: pathlib.Path) -> int:
+    """Sweep the sandbox of a project, print what it had, and return the exit code."""
+    home = find_home(environment.locate(os.environ, project), project)
     try:
-        for line in await sweep(home, engine):
+        for line in asyncio.run(sweep(home, LocalEngine(home.docker_socket))):
             print(line)
     except kit.ResourceError as error:
         print(error, file=sys.stderr)
@@ -122,6 +123,4 @@ if __name__ == "__main__":
         formatter_class=argparse.RawDescriptionHelpFormatter,
     )
     parser.parse_args()
-    checkout = pathlib.Path(__file__).resolve().parents[2]
-    status = asyncio.run(_main(find_home(os.environ, checkout)))
-    sys.exit(status)
+    sys.exit(run_for(environment.find_project()))

@@ -1,6 +1,6 @@
 # shellcheck shell=sh
 # Functions and variables for the set-up scripts, which set $root and then read this file. All messages go to stderr, so
-# that the stdout of a make target is only its result.
+# that the stdout of a command is only its result.
 
 say() {
     printf '%s\n' "$*" >&2
@@ -22,9 +22,15 @@ fail() {
     exit 1
 }
 
-# Go, pip, Pulumi and Docker's client need a home. Users without one, such as services, get one in the checkout.
+# Go, pip, Pulumi and Docker's client need a home. Users without one, such as services, get one in the checkout or
+# in the cache.
 if [ ! -d "${HOME:-}" ] || [ ! -w "$HOME" ]; then
-    export HOME="$root/.home"
+    if [ -L "$root/azure_swarm/components" ]; then
+        export HOME="$root/.home"
+    else
+        [ -n "${AZURE_SWARM_CACHE:-}" ] || fail "HOME=${HOME:-} cannot be written to: set it or AZURE_SWARM_CACHE to a folder that can."
+        export HOME="$AZURE_SWARM_CACHE/home"
+    fi
 fi
 cache=${AZURE_SWARM_CACHE:-${XDG_CACHE_HOME:-$HOME/.cache}/azure-swarm}
 mkdir -p "$HOME" "$cache/locks" 2>/dev/null ||
@@ -79,7 +85,7 @@ lock() {
 # hold DESCRIPTOR [LOCK_NB]: lock an open file until nobody has it open. With LOCK_NB, fail instead of waiting. macOS has no
 # program for this.
 hold() {
-    python3 -c "import fcntl; fcntl.flock($1, fcntl.LOCK_EX | fcntl.${2:-LOCK_EX})"
+    "${AZURE_SWARM_PYTHON:-python3}" -c "import fcntl; fcntl.flock($1, fcntl.LOCK_EX | fcntl.${2:-LOCK_EX})"
 }
 
 # make_work FOLDER: create $work, a temporary folder in FOLDER, and remove it when the script ends. Hold a lock:

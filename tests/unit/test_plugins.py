@@ -14,7 +14,7 @@ import pytest
 from pulumi.runtime import settings
 from pulumi.runtime.proto import resource_pb2_grpc
 
-from azure_swarm import plugins
+from azure_swarm import hints, plugins
 
 
 class RefusingMonitor:
@@ -40,7 +40,7 @@ def test_each_provider_is_asked_for_although_the_one_before_it_refuses(monkeypat
 def home(tmp_path, monkeypatch):
     """Return Pulumi's own folder, while azure-swarm is installed as from its wheel."""
     monkeypatch.setenv("PULUMI_HOME", str(tmp_path))
-    monkeypatch.setattr(plugins, "_PACKAGE", tmp_path)
+    monkeypatch.setattr(hints, "IS_CHECKOUT", False)
     return tmp_path
 
 

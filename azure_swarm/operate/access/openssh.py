@@ -18,7 +18,6 @@ from azure_swarm import operate, ssh, user_files
 from azure_swarm.boot import host_names
 from azure_swarm.operate import settings_files
 from azure_swarm.operate.stack import pulumi_cli, state
-from azure_swarm.sandbox import home
 
 
 @dataclasses.dataclass(frozen=True)
@@ -44,13 +43,13 @@ class Environment:
         folder.mkdir(mode=0o700, parents=True, exist_ok=True)
 
         key = self.access.operator_private_key.rstrip("\n") + "\n"
-        home.write_private(folder / "key", key.encode())
+        user_files.write_private(folder / "key", key.encode())
 
         known_hosts = ssh.make_known_hosts(self.access.ca_public_key) + "\n"
-        home.write_private(folder / "known_hosts", known_hosts.encode())
+        user_files.write_private(folder / "known_hosts", known_hosts.encode())
 
         config = ssh.make_config(self.access, self.domain, self.hosts, folder)
-        home.write_private(folder / "config", config.encode())
+        user_files.write_private(folder / "config", config.encode())
         return folder / "config"
 
 

@@ -17,25 +17,23 @@ SALT = "v1:ZRSpazywuRA=:v1:NT6rD3K1+1cLbMcD:jQnJoOGexfHlmwV+bjlu3Xi/F7ozgg=="
     ],
 )
 def test_a_sandbox_keeps_the_passphrase_that_fits_its_secrets(
-    tmp_path, monkeypatch, own, users, kept
+    tmp_path, own, users, kept
 ):
     (tmp_path / "project").mkdir()
     (tmp_path / "project/Pulumi.dev.yaml").write_text(
         f"config: {{}}\nencryptionsalt: {SALT}\n"
     )
     (tmp_path / "passphrase").write_text(f"{own}\n")
-    monkeypatch.setenv("PULUMI_CONFIG_PASSPHRASE", users)
 
-    passphrase.main(tmp_path)
+    passphrase.choose(tmp_path, users)
 
     assert (tmp_path / "passphrase").read_text() == f"{kept}\n"
     assert (tmp_path / "passphrase-fits").exists() is (kept == "for-azure")
 
 
-def test_a_sandbox_without_secrets_keeps_its_own(tmp_path, monkeypatch):
+def test_a_sandbox_without_secrets_keeps_its_own(tmp_path):
     (tmp_path / "passphrase").write_text("random\n")
-    monkeypatch.setenv("PULUMI_CONFIG_PASSPHRASE", "for-azure")
 
-    passphrase.main(tmp_path)
+    passphrase.choose(tmp_path, "for-azure")
 
     assert (tmp_path / "passphrase").read_text() == "random\n"

@@ -68,4 +68,4 @@ def test_a_shell_reads_the_users_files_before_the_sandboxs(tmp_path, command):
         text=True,
     )
 
-    assert done.stdout == "--rcfile azure_swarm/sandbox/shell.bash\n"
+    assert done.stdout == f"--rcfile {ROOT}/azure_swarm/sandbox/shell.bash\n"

@@ -29,8 +29,8 @@ ABSENT = {
 }
 # These extend what the machine has.
 EXTENDED = {"PATH", "no_proxy", "NO_PROXY"}
-# With these, users choose a sandbox and its engine, also outside of its shell.
-CHOSEN = {"DOCKER_HOST", "SANDBOX_HOME", "SANDBOX_PROJECT"}
+# With these, users choose a sandbox, its engine and its pace, also outside of its shell.
+CHOSEN = {"DOCKER_HOST", "PULUMI_PARALLEL", "SANDBOX_HOME", "SANDBOX_PROJECT"}
 FOREIGN = "of-azure"
 
 Variables = dict[str, str]
@@ -158,6 +158,39 @@ def test_another_project_has_a_sandbox_of_its_own_outside_its_folder(machine, tm
 
     assert first["SANDBOX_HOME"] == again["SANDBOX_HOME"] != second["SANDBOX_HOME"]
     assert list(projects[0].iterdir()) == []
+
+
+def test_the_folder_of_a_sandbox_is_that_of_the_releases(machine):
+    inside = machine.read("sandbox/run", "env", "-0", SANDBOX_PROJECT="/usr/share")
+
+    assert inside["SANDBOX_HOME"] == (
+        f"{machine.folder}/.local/state/azure-swarm/share-932947986"
+    )
+
+
+def test_entering_again_changes_nothing(machine, tmp_path):
+    chosen = {"SANDBOX_PROJECT": str(tmp_path), "SANDBOX_PREFIX": "mine"}
+    once = machine.read("sandbox/run", "env", "-0", **chosen)
+
+    twice = machine.read("sandbox/run", "sandbox/run", "env", "-0", **chosen)
+
+    assert twice == once
+
+
+def test_a_missing_command_is_named(machine):
+    done = machine.run("sandbox/run", "plumi")
+
+    assert done.returncode == 127
+    assert done.stderr == "azure-swarm: plumi: No such file or directory.\n"
+
+
+def test_the_help_needs_no_virtual_environment(tmp_path):
+    checkout.copy(tmp_path)
+
+    text = subprocess.check_output([tmp_path / "sandbox/run", "--help"], text=True)
+
+    assert "SANDBOX_RECORD_ONLY" in text
+    assert not (tmp_path / ".venv").exists()
 
 
 def test_a_sandbox_that_another_project_has_stays_but_not_in_git(machine, tmp_path):

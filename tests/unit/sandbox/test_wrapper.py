@@ -1,7 +1,5 @@
 """The sandbox's wrapper around pulumi: signals, and the configuration that it copies back."""
 
-import importlib.machinery
-import importlib.util
 import os
 import pathlib
 import signal
@@ -10,7 +8,9 @@ import subprocess
 import pytest
 import yaml
 
-_WRAPPER = pathlib.Path(__file__).parents[3] / "azure_swarm/sandbox/bin/pulumi"
+from azure_swarm.sandbox import wrapper as module
+
+_BIN = module.SANDBOX / "bin"
 
 
 @pytest.fixture(autouse=True)
@@ -25,22 +25,17 @@ def _same_handlers():
 
 @pytest.fixture
 def wrapper(tmp_path, monkeypatch):
-    """The script as a module, with its own checkout and home."""
+    """The module, with its own checkout and home."""
     monkeypatch.setenv("SANDBOX_HOME", str(tmp_path / "home"))
     monkeypatch.setenv("SANDBOX_PULUMI", str(tmp_path / "pulumi"))
     monkeypatch.setenv("PULUMI_BACKEND_URL", f"file://{tmp_path}/home/state")
     monkeypatch.setattr("sys.argv", ["pulumi"])
-    monkeypatch.setattr("sys.dont_write_bytecode", True)
-    loader = importlib.machinery.SourceFileLoader("wrapper", str(_WRAPPER))
-    spec = importlib.util.spec_from_loader("wrapper", loader)
-    assert spec is not None
-    module = importlib.util.module_from_spec(spec)
-    loader.exec_module(module)
+    monkeypatch.setenv("SANDBOX_PROJECT", str(tmp_path / "checkout"))
+    (tmp_path / "pulumi").touch()
     (tmp_path / "home").mkdir()
     (tmp_path / "checkout").mkdir()
     (tmp_path / "checkout/Pulumi.dev.yaml").write_text("config: {}\n")
-    monkeypatch.setattr(module, "PROJECT_FOLDER", tmp_path / "checkout")
-    monkeypatch.setattr(module, "SANDBOX", tmp_path / "checkout/sandbox")
+    monkeypatch.setattr(module, "SANDBOX", tmp_path / "checkout/azure_swarm/sandbox")
     return module
 
 
@@ -166,7 +161,7 @@ def test_a_last_line_without_a_newline_stays_a_line(wrapper, tmp_path):
 def test_an_edit_during_a_command_stays(wrapper, tmp_path, monkeypatch):
     file = tmp_path / "checkout/Pulumi.dev.yaml"
 
-    def edit_twice(project):
+    def edit_twice(project, _environment):
         file.write_text("config: {a: 1}\n")
         # Any other command brings the first edit into the mirror.
         wrapper.synchronize(project)
@@ -324,7 +319,7 @@ def test_the_program_of_another_project_runs_in_its_own_folder(wrapper, text, ma
     ],
 )
 def test_a_package_outside_the_project_is_found_from_the_mirror(wrapper, section):
-    mirror = wrapper.PROJECT_FOLDER / ".sandbox/project"
+    mirror = wrapper.get_original() / ".sandbox/project"
 
     text = wrapper.with_packages(f"{section}\nmain: ../program\n", mirror)
 
@@ -332,6 +327,14 @@ def test_a_package_outside_the_project_is_found_from_the_mirror(wrapper, section
         "packages": {"near": "./near", "far": "../../../far"},
         "main": "../program",
     }
+
+
+def test_a_virtual_environment_above_the_project_is_found_from_the_mirror(wrapper):
+    mirror = wrapper.get_original() / ".sandbox/project"
+
+    text = wrapper.with_packages("runtime:\n  options: {virtualenv: ../env}\n", mirror)
+
+    assert yaml.safe_load(text)["runtime"]["options"]["virtualenv"] == "../../../env"
 
 
 def test_a_stack_finds_a_compose_file_beside_the_checkout(wrapper, tmp_path):
@@ -438,7 +441,7 @@ def test_a_state_that_the_users_shell_has_chosen_is_refused(
 
 
 def test_only_the_sandboxs_pulumi_may_use_the_stand_in_for_azure():
-    plugin = _WRAPPER.with_name("pulumi-resource-azure-native")
+    plugin = _BIN / "pulumi-resource-azure-native"
 
     variables = {**os.environ, "SANDBOX_PULUMI": "/usr/bin/pulumi"}
     done = subprocess.run(

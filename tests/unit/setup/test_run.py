@@ -5,12 +5,13 @@ Small scripts act as parts.
 
 import os
 import pathlib
-import runpy
 import shutil
 import signal
 import subprocess
 
 import pytest
+
+from azure_swarm import setup
 
 SETUP = pathlib.Path(__file__).resolve().parents[3] / "tools/setup"
 SECONDS = 60
@@ -37,12 +38,16 @@ class Checkout:
         self.temporary = folder / "temporary"
         (folder / "tools/setup").mkdir(parents=True)
         self.temporary.mkdir()
-        for name in ("run", "lib.sh"):
-            shutil.copy(SETUP / name, folder / "tools/setup")
+        (folder / "azure_swarm/setup").mkdir(parents=True)
+        for name in ("tools/setup/run", "azure_swarm/__init__.py"):
+            shutil.copy(SETUP.parents[1] / name, folder / name)
+        for name in ("azure_swarm/setup/__init__.py", "azure_swarm/setup/lib.sh"):
+            shutil.copy(SETUP.parents[1] / name, folder / name)
 
     def add(self, name, body):
         """Add a part with one step."""
-        self.write(f"tools/setup/{name}", PART.format(name=name, body=body))
+        folder = "tools" if name == "venv" else "azure_swarm"
+        self.write(f"{folder}/setup/{name}", PART.format(name=name, body=body))
 
     def write(self, name, text):
         """Write a program."""
@@ -119,26 +124,29 @@ def test_parts_run_in_parallel(checkout):
 
 def test_a_slow_part_is_reported(checkout, monkeypatch):
     checkout.add("venv", "read -r _ <over")
-    setup = runpy.run_path(str(checkout.folder / "tools/setup/run"))
     messages: list[str] = []
 
-    def record(text):
+    def record(text, file):
         messages.append(text)
         if len(messages) == 1:
             (checkout.folder / "over").write_text("\n")
 
-    monkeypatch.setitem(setup["follow"].__globals__, "SECONDS", 0.01)
-    monkeypatch.setitem(setup["follow"].__globals__, "say", record)
-    handlers = {number: signal.getsignal(number) for number in setup["ENDINGS"]}
+    monkeypatch.setattr(setup, "_SECONDS", 0.01)
+    monkeypatch.setattr(setup, "print", record, raising=False)
 
-    try:
-        code = setup["main"](["venv"])
-    finally:
-        for number, handler in handlers.items():
-            signal.signal(number, handler)
+    code = setup.provide(["venv"], {"venv": checkout.folder / "tools/setup/venv"})
 
     assert code == 0
     assert messages[0] == "  still running after 0 s: venv"
+
+
+def test_the_caller_gets_its_signal_handlers_back():
+    before = [signal.getsignal(number) for number in signal.valid_signals()]
+
+    code = setup.provide(["part"], {"part": "false"})
+
+    assert code == 1
+    assert [signal.getsignal(number) for number in signal.valid_signals()] == before
 
 
 def test_a_failing_part_shows_its_output_and_ends_the_others(checkout):

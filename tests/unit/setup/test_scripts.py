@@ -6,11 +6,12 @@ import subprocess
 import sys
 
 import pytest
+import yaml
 
 CHECKOUT = pathlib.Path(__file__).resolve().parents[3]
 # The commands that the scripts need. Tests add others to PATH.
 COMMANDS = (
-    "sh", "cat", "chmod", "cut", "date", "dirname", "ln", "mkdir", "mkfifo", "mktemp", "mv", "readlink", "rm",
+    "sh", "cat", "chmod", "cut", "date", "dirname", "env", "ln", "mkdir", "mkfifo", "mktemp", "mv", "readlink", "rm",
     "sed", "setsid", "sha256sum", "sleep", "sort", "tail", "touch", "uname",
 )  # fmt: skip
 
@@ -24,13 +25,10 @@ class Machine:
         self._cache = folder / "cache"
         self.bin.mkdir()
         self.checkout.mkdir()
-        shutil.copytree(
-            CHECKOUT / "tools",
-            self.checkout / "tools",
-            ignore=shutil.ignore_patterns("__pycache__"),
-        )
-        for name in ("requirements.txt", "Pulumi.yaml"):
-            shutil.copy(CHECKOUT / name, self.checkout)
+        for name in ("tools/setup", "azure_swarm/setup"):
+            shutil.copytree(CHECKOUT / name, self.checkout / name)
+        (self.checkout / "azure_swarm/components").symlink_to("../components")
+        shutil.copy(CHECKOUT / "requirements.txt", self.checkout)
         for name in COMMANDS:
             (self.bin / name).symlink_to(str(shutil.which(name)))
         (self.bin / "python3").symlink_to(pathlib.Path(sys.executable).resolve())
@@ -54,7 +52,8 @@ class Machine:
         }
         # With CDPATH, `cd` prints where it went.
         environment["CDPATH"] = "."
-        command = [f"tools/setup/{script}", *arguments]
+        folder = "azure_swarm" if script == "docker" else "tools"
+        command = [f"{folder}/setup/{script}", *arguments]
         return subprocess.run(
             command, cwd=self.checkout, env=environment, capture_output=True, text=True
         )
@@ -194,6 +193,30 @@ def test_a_user_without_a_home_gets_one_in_the_checkout(home, machine):
     assert done.stdout.startswith(
         f"{machine.checkout}/.home/.cache/azure-swarm/toolchain/"
     )
+
+
+def test_nothing_is_written_beside_an_installed_package(machine):
+    (machine.checkout / "azure_swarm/components").unlink()
+
+    refused = machine.run("toolchain", "--print", AZURE_SWARM_CACHE="")
+    done = machine.run("toolchain", "--print")
+
+    assert refused.stderr == (
+        "azure-swarm: HOME=/nowhere cannot be written to: "
+        "set it or AZURE_SWARM_CACHE to a folder that can.\n"
+    )
+    assert done.returncode == 0
+    assert not (machine.checkout / ".home").exists()
+
+
+def test_the_project_accepts_the_same_oldest_pulumi(machine):
+    machine.add("pulumi", "echo v3.0.0")
+    machine.add("pulumi-language-python", "exit 1")
+    project = yaml.safe_load((CHECKOUT / "Pulumi.yaml").read_text())
+
+    oldest = project["requiredPulumiVersion"].removeprefix(">=")
+
+    assert f"is older than {oldest}," in machine.run("toolchain").stderr
 
 
 def test_a_read_only_cache_is_refused(machine):

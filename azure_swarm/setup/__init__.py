@@ -1,0 +1,170 @@
+"""Installs what the commands need on this machine, and makes the variables that find it.
+
+A checkout runs this before it has a virtual environment, with whatever Python it finds.
+"""
+
+import contextlib
+import hashlib
+import os
+import pathlib
+import queue
+import re
+import signal
+import subprocess
+import sys
+import tempfile
+import threading
+import time
+from collections.abc import Mapping, Sequence
+from typing import Any
+
+_FOLDER = pathlib.Path(__file__).resolve().parent
+SCRIPTS = {
+    "toolchain": _FOLDER / "toolchain",
+    "docker": _FOLDER / "docker",
+    "images": _FOLDER.parent / "sandbox/images/build",
+}
+# After this long without news, print which parts are still running.
+_SECONDS = 8
+_ENDINGS = {signal.SIGINT, signal.SIGTERM, signal.SIGHUP}
+_VIRTUALENV = re.compile(r"""^[^#\n]*\bvirtualenv"?: *["']?([^"'#,}\n]+)""", re.M)
+
+
+def provide(parts: Sequence[str], scripts: Mapping[str, pathlib.Path] = SCRIPTS) -> int:
+    """Install the parts that are missing, in parallel, and return the exit code.
+
+    If one fails, or on Ctrl-C, all of them end.
+    """
+    # The queue gets the names of parts that have ended, and the signals that end this
+    # process. So no signal takes effect before a part that has just started is known.
+    news: queue.SimpleQueue[Any] = queue.SimpleQueue()
+    running: dict[str, subprocess.Popen[bytes]] = {}
+
+    def wait(part: str) -> None:
+        running[part].wait()
+        news.put(part)
+
+    with contextlib.ExitStack() as stack:
+        for ending in _ENDINGS:
+            handler = signal.signal(ending, lambda number, _frame: news.put(number))
+            stack.callback(signal.signal, ending, handler)
+        # Removing this folder also removes what interrupted parts leave in it.
+        temporary = stack.enter_context(tempfile.TemporaryDirectory())
+        for part in dict.fromkeys(parts):
+            running[part] = subprocess.Popen(
+                [scripts[part]],
+                stdin=subprocess.DEVNULL,
+                env=dict(
+                    os.environ, TMPDIR=temporary, AZURE_SWARM_PYTHON=sys.executable
+                ),
+                start_new_session=True,
+            )
+            stack.callback(_end, running[part])
+            threading.Thread(target=wait, args=[part], daemon=True).start()
+
+        started = time.monotonic()
+        while running:
+            try:
+                received = news.get(timeout=_SECONDS)
+            except queue.Empty:
+                seconds = time.monotonic() - started
+                names = ", ".join(running)
+                print(
+                    f"  still running after {seconds:.0f} s: {names}", file=sys.stderr
+                )
+                continue
+            if received in _ENDINGS:
+                return 128 + int(received)
+            if running.pop(received).returncode != 0:
+                return 1
+    return 0
+
+
+def _end(process: subprocess.Popen[bytes]) -> None:
+    """End a part and all its processes. The part removes its temporary files itself."""
+    if process.poll() is None:
+        with contextlib.suppress(ProcessLookupError):
+            os.killpg(process.pid, signal.SIGTERM)
+        process.wait()
+
+
+def find_toolchain() -> pathlib.Path:
+    """Return the folder that has `pulumi`, or will have it after `provide`."""
+    return pathlib.Path(ask_scripts(os.environ)["toolchain"])
+
+
+def make_environment(
+    environment: Mapping[str, str],
+    project: pathlib.Path,
+) -> dict[str, str]:
+    """Return the variables with which Pulumi works on Azure, with the user's own login."""
+    variables = {**environment, "CLOUD": "azure"}
+    variables = prepare(variables, project, ask_scripts(variables))
+    if variables.keys() & {"DOCKER_CONTEXT", "DOCKER_HOST"}:
+        return variables
+
+    # Builds follow `docker context use`, but not to a manager of a swarm. The name of
+    # such a context is the domain of its hosts.
+    inspect = "docker context inspect -f '{{.Name}} {{.Endpoints.docker.Host}}'"
+    done = subprocess.run(inspect, shell=True, env=variables, capture_output=True)
+    name, _, engine = os.fsdecode(done.stdout).strip().partition(" ")
+    if name.startswith("azure-swarm-") or engine.endswith(f".{name}"):
+        variables["DOCKER_HOST"] = "unix:///var/run/docker.sock"
+    return variables
+
+
+def ask_scripts(environment: Mapping[str, str]) -> dict[str, str]:
+    """Return the folders and variables that the scripts use, by their names there."""
+    command = [str(SCRIPTS["toolchain"]), "--variables"]
+    done = subprocess.run(command, env=environment, stdout=subprocess.PIPE)
+    if done.returncode != 0:
+        # The script has said why.
+        sys.exit(done.returncode)
+    return dict(line.split("=", 1) for line in os.fsdecode(done.stdout).splitlines())
+
+
+def prepare(
+    environment: Mapping[str, str],
+    project: pathlib.Path,
+    used: Mapping[str, str],
+) -> dict[str, str]:
+    """Let Pulumi find the swarm provider, and return the variables for both clouds.
+
+    `used` is what `ask_scripts` returns.
+    """
+    # Not above, where an old Python must get as far as its refusal.
+    from azure_swarm import hints, plugins
+
+    number = hashlib.sha256(bytes(project)).hexdigest()[:12]
+    variables = {
+        # Most steps wait for a host or a container, but Pulumi's default is four for
+        # each processor of this machine.
+        "PULUMI_PARALLEL": "64",
+        **environment,
+        **{name: used[name] for name in used if name.lower().endswith("_proxy")},
+        # Without this, Python reads UTF-8 in the encoding of the user's locale.
+        "PYTHONUTF8": "1",
+        # `pulumi stack output` prints them; `--suppress-outputs=false` shows them.
+        "PULUMI_OPTION_SUPPRESS_OUTPUTS": "true",
+        plugins.OWN_PROVIDER: f"{used['cache']}/providers/{project.name}-{number}",
+    }
+    put_first(variables, used["toolchain"])
+
+    # A language host that we built uses the first Python on PATH.
+    file = project / "Pulumi.yaml"
+    named = _VIRTUALENV.search(os.fsdecode(file.read_bytes()) if file.exists() else "")
+    virtualenv = os.path.normpath(project / (named[1].strip() if named else ".venv"))
+    if named or os.path.isdir(virtualenv):
+        variables["VIRTUAL_ENV"] = virtualenv
+        put_first(variables, f"{virtualenv}/bin")
+
+    # `refresh` and `down` run no program, which would do this.
+    if not hints.IS_CHECKOUT:
+        plugins.install(variables)
+    return variables
+
+
+def put_first(variables: dict[str, str], folder: str) -> None:
+    """Move a folder to the front of PATH."""
+    folders = variables.get("PATH", os.defpath).split(":")
+    variables["PATH"] = ":".join(dict.fromkeys([folder, *folders]))
