@@ -7,6 +7,7 @@ kit.ResourceError
 import asyncio
 import dataclasses
 import datetime
+import functools
 import re
 from collections.abc import Iterable, Mapping
 from typing import Any, ClassVar
@@ -22,6 +23,7 @@ LOCK_TOKEN = "azure-native:authorization:ManagementLockByScope"
 DELETED = "deleted.json"
 """The file in the sandbox's folder with the deleted resources that keep their names."""
 GROUP_PATH = f"/subscriptions/{SUBSCRIPTION}/resourceGroups/{{resourceGroupName}}"
+PROVIDERS = f"{GROUP_PATH}/providers/"
 # How many days a deleted resource of a type keeps its name
 # (https://learn.microsoft.com/azure/key-vault/general/soft-delete-overview,
 # https://learn.microsoft.com/rest/api/loganalytics/workspaces/delete).
@@ -48,13 +50,15 @@ def change_not_allowed(path: str) -> ArmError:
     return ArmError(409, "PropertyChangeNotAllowed", text)
 
 
-def string(description: str, *, required: bool = False) -> kit.Property:
-    """Return a property of type string."""
-    return kit.Property("string", description, required=required)
-
+string = functools.partial(kit.Property, "string")
+boolean = functools.partial(kit.Property, "boolean")
+integer = functools.partial(kit.Property, "integer")
+number = functools.partial(kit.Property, "number")
+array = functools.partial(kit.Property, "array")
+mapping = functools.partial(kit.Property, "object")
 
 GROUP = string("The resource group's name.", required=True)
-SKU = kit.Property("object", "The tier.")
+SKU = mapping("The tier.")
 
 
 def tracked_resource(name_input: str) -> dict[str, kit.Property]:
@@ -63,7 +67,7 @@ def tracked_resource(name_input: str) -> dict[str, kit.Property]:
         "resourceGroupName": GROUP,
         name_input: string("The name.", required=True),
         "location": string("The region.", required=True),
-        "tags": kit.Property("object", "Tags."),
+        "tags": mapping("Tags."),
     }
 
 
@@ -313,6 +317,8 @@ class ArmType(azure_native.AzureNativeType):
 
         It is safe to call this again.
         """
+        if self.in_docker:
+            await self._driver.create_server(record)
 
     async def exists(self, record: Record) -> bool:
         """True if the network or container exists, or if the type needs none."""

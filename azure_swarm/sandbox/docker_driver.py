@@ -26,6 +26,7 @@ from azure_swarm.sandbox import (
     sweep,
     topology,
 )
+from azure_swarm.sandbox.driver import Driver
 from azure_swarm.sandbox.home import (
     ACME_ADDRESS,
     CLIENT_ADDRESS,
@@ -49,7 +50,7 @@ _START_SECONDS = 110
 _STOP_SECONDS = 60
 
 
-class DockerDriver:
+class DockerDriver(Driver):
     """`Driver` on the Docker engine of this machine."""
 
     def __init__(self, home: Home, store: Store) -> None:
@@ -89,7 +90,6 @@ class DockerDriver:
         }
 
     async def create_subnet(self, record: Record) -> bool:
-        """Create the bridge network. Return False if it overlaps with another network."""
         address_range = {
             "Subnet": str(addresses.range_of(record)),
             "Gateway": addresses.gateway_of(record),
@@ -115,7 +115,6 @@ class DockerDriver:
         inputs: kit.Plain,
         interface: Record,
     ) -> None:
-        """Boot a machine. First remove the container and disk that a killed one left."""
         user_data = machines.decode_user_data(inputs)
         engine = machines.read_engine(record.name, user_data)
         await self.remove(record)
@@ -158,8 +157,13 @@ class DockerDriver:
         load = machines.render_image_load(image, names.REGISTRY)
         await self._engine.execute(container.name, load)
 
-    async def create_registry(self, record: Record) -> None:
-        """Start the registry unless it is running, without accounts."""
+    async def create_server(self, record: Record) -> None:
+        if record.token == topology.REGISTRY:
+            await self._create_registry(record)
+        else:
+            await self._create_storage(record)
+
+    async def _create_registry(self, record: Record) -> None:
         address = record.facts["address"]
         port = balancers.listen_port(packet_filter.REGISTRY_PORT)
         files = registries.make_files(address, port, self._certify(address))
@@ -171,8 +175,7 @@ class DockerDriver:
             ready=registries.ANSWERS,
         )
 
-    async def create_storage(self, record: Record) -> None:
-        """Start a storage account unless it is running."""
+    async def _create_storage(self, record: Record) -> None:
         address = record.facts["address"]
         environment = storage_accounts.make_environment(
             record.name,
@@ -190,7 +193,6 @@ class DockerDriver:
         )
 
     async def create_blob_container(self, record: Record, name: str) -> None:
-        """Create a container in a storage account, unless it exists."""
         script = storage_accounts.render_container(name)
         await self._engine.execute(self._name(record), script)
 
@@ -314,7 +316,6 @@ class DockerDriver:
         await self._engine.execute(name, wait)
 
     async def prepare_boot(self, record: Record) -> None:
-        """Let a stopped machine boot with the disks that it has by now."""
         name = self._name(record)
         container = await self._engine.find(f"/containers/{name}/json")
         script = Topology(self._store.list_all()).script_of(record)
@@ -322,7 +323,6 @@ class DockerDriver:
             await self._engine.put_files(name, {machines.FILTER: script.encode()})
 
     async def exists(self, record: Record) -> bool:
-        """True if the network or machine exists, or the registry is running."""
         name = self._name(record)
         if record.token == topology.SUBNET:
             return await self._engine.find(f"/networks/{name}") is not None
@@ -343,10 +343,8 @@ class DockerDriver:
         boots = (self._boot(name, machines.BOOTING) for name in containers)
         failures = await _run_all(boots)
 
-        registry_records = self._store.list_of(topology.REGISTRY)
-        await asyncio.gather(*map(self.create_registry, registry_records))
-        storage_records = self._store.list_of(topology.STORAGE)
-        await asyncio.gather(*map(self.create_storage, storage_records))
+        for token in topology.SERVERS:
+            await asyncio.gather(*map(self.create_server, self._store.list_of(token)))
         await self.reconcile()
         if failures:
             raise failures[0]
@@ -363,7 +361,6 @@ class DockerDriver:
             raise failures[0]
 
     async def remove(self, record: Record) -> None:
-        """Remove the network, or the container and its volume."""
         name = self._name(record)
         if record.token == topology.SUBNET:
             await self._engine.remove(f"/networks/{name}")

@@ -1,23 +1,21 @@
-"""The interface between Azure's types and this machine.
-
-A driver creates what resources need to run.
-
-`DockerDriver` (azure_swarm/sandbox/docker_driver.py) creates networks and containers. `NullDriver`
-creates nothing, for previews of environments that are too large for this machine.
-"""
+"""The interface between Azure's types and this machine."""
 
 from collections.abc import Iterable
-from typing import Protocol
 
 from azure_swarm.providers import kit
 from azure_swarm.sandbox.store import Record
 
 
-class Driver(Protocol):
-    """Creates subnets, machines and registries, and connects them."""
+class Driver:
+    """Creates subnets, machines and registries, and connects them.
+
+    Only `DockerDriver` does so. This class creates nothing (SANDBOX_RECORD_ONLY=1): a
+    resource exists once it is recorded.
+    """
 
     async def create_subnet(self, record: Record) -> bool:
         """Create a subnet's network. Return False if another network has its range."""
+        return True
 
     async def create_machine(
         self,
@@ -27,11 +25,8 @@ class Driver(Protocol):
     ) -> None:
         """Create and start a machine, after removing what an earlier one left."""
 
-    async def create_registry(self, record: Record) -> None:
-        """Create and start a registry unless it is running."""
-
-    async def create_storage(self, record: Record) -> None:
-        """Create and start a storage account unless it is running."""
+    async def create_server(self, record: Record) -> None:
+        """Create and start a registry or a storage account, unless it is running."""
 
     async def create_blob_container(self, record: Record, name: str) -> None:
         """Create a container in a storage account, unless it exists."""
@@ -52,56 +47,10 @@ class Driver(Protocol):
 
     async def exists(self, record: Record) -> bool:
         """True if the resource's network or machine exists, or its server runs."""
+        return True
 
     async def remove(self, record: Record) -> None:
         """Remove a resource's network, or its container and volume."""
 
     async def reconcile(self) -> None:
         """Make packet filters, registry accounts and load balancers match the store."""
-
-
-class NullDriver:
-    """Creates nothing (SANDBOX_RECORD_ONLY=1): a resource exists once it is recorded."""
-
-    async def create_subnet(self, record: Record) -> bool:
-        return True
-
-    async def create_machine(
-        self,
-        record: Record,
-        inputs: kit.Plain,
-        interface: Record,
-    ) -> None:
-        return
-
-    async def create_registry(self, record: Record) -> None:
-        return
-
-    async def create_storage(self, record: Record) -> None:
-        return
-
-    async def create_blob_container(self, record: Record, name: str) -> None:
-        return
-
-    async def copy_disk(
-        self,
-        source: Record,
-        target: Record,
-        machine: Record | None,
-    ) -> None:
-        return
-
-    async def stop_machines(self, ids: Iterable[str]) -> None:
-        return
-
-    async def prepare_boot(self, record: Record) -> None:
-        return
-
-    async def exists(self, record: Record) -> bool:
-        return True
-
-    async def remove(self, record: Record) -> None:
-        return
-
-    async def reconcile(self) -> None:
-        return

@@ -108,7 +108,7 @@ def enter(environment: Mapping[str, str], project: pathlib.Path) -> dict[str, st
     for private in (folder, folder / "state", folder / "pulumi", plugins):
         private.mkdir(mode=0o700, parents=True, exist_ok=True)
     if folder == project / ".sandbox" and not (folder / ".gitignore").exists():
-        (folder / ".gitignore").write_text("*\n")
+        user_files.write_private(folder / ".gitignore", b"*\n")
     # The sandbox has its own selected stack, and shares downloaded plugins.
     with contextlib.suppress(FileExistsError):
         (folder / "pulumi/plugins").symlink_to(plugins)
@@ -117,7 +117,7 @@ def enter(environment: Mapping[str, str], project: pathlib.Path) -> dict[str, st
     users = environment.get("PULUMI_CONFIG_PASSPHRASE")
     if not file.exists() or not file.stat().st_size:
         user_files.write_private(file, f"{secrets.token_urlsafe(24)}\n".encode())
-        (folder / "passphrase-fits").touch()
+        (folder / "passphrase-fits").touch(0o600)
     elif users is not None and not (folder / "passphrase-fits").exists():
         from azure_swarm.sandbox import passphrase
 

@@ -51,5 +51,5 @@ def choose(folder: pathlib.Path, users: str) -> None:
     for passphrase in (own, users):
         if not salts or any(_fits(passphrase, salt) for salt in salts):
             user_files.write_private(file, f"{passphrase}\n".encode())
-            (folder / "passphrase-fits").touch()
+            (folder / "passphrase-fits").touch(0o600)
             return

@@ -10,7 +10,7 @@ import sys
 from azure_swarm.providers import kit
 from azure_swarm.providers.kit import provider, server
 from azure_swarm.sandbox.docker_driver import DockerDriver
-from azure_swarm.sandbox.driver import NullDriver
+from azure_swarm.sandbox.driver import Driver
 from azure_swarm.sandbox.endpoint import Endpoint
 from azure_swarm.sandbox.home import SUBSCRIPTION, Home, find_home
 from azure_swarm.sandbox.store import Store
@@ -23,7 +23,7 @@ _VERSION = "3.29.0"
 def make_plugin(home: Home, *, record_only: bool = False) -> provider.Plugin:
     """Return the provider of a sandbox."""
     store = Store(home.folder / "resources.json")
-    driver = NullDriver() if record_only else DockerDriver(home, store)
+    driver = Driver() if record_only else DockerDriver(home, store)
     types = make_types(store, driver, home)
     tokens = ", ".join(sorted(covered.token for covered in types))
     return provider.Plugin(

@@ -19,6 +19,7 @@ out. A checkout's does so only if a stack names a file such as ../app/compose.ya
 Options such as --file take paths from where you are.
 """
 
+import argparse
 import contextlib
 import fcntl
 import functools
@@ -300,18 +301,10 @@ def run(project: pathlib.Path, environment: dict[str, str]) -> int:
 
 def create_stack(project: pathlib.Path) -> None:
     """Create the stack that the command names, if it has settings and no state."""
-    words = []
-    for word in sys.argv[1:]:
-        if word.startswith("--stack="):
-            words += word.split("=", 1)
-        else:
-            words.append(word)
-
-    name = ""
-    for option, value in itertools.pairwise(words):
-        if option in ("-s", "--stack"):
-            name = value
-            break
+    words = sys.argv[1:]
+    parser = argparse.ArgumentParser(add_help=False, allow_abbrev=False)
+    parser.add_argument("-s", "--stack", nargs="?")
+    name = parser.parse_known_args(words)[0].stack
 
     stacks = project.parent / "state/.pulumi/stacks"
     has_state = name and any(stacks.glob(f"*/{name}.json"))

@@ -25,7 +25,7 @@ fail() {
 # Go, pip, Pulumi and Docker's client need a home. Users without one, such as services, get one in the checkout or
 # in the cache.
 if [ ! -d "${HOME:-}" ] || [ ! -w "$HOME" ]; then
-    if [ -L "$root/azure_swarm/components" ]; then
+    if [ -e "$root/tools/setup/run" ]; then
         export HOME="$root/.home"
     else
         [ -n "${AZURE_SWARM_CACHE:-}" ] || fail "HOME=${HOME:-} cannot be written to: set it or AZURE_SWARM_CACHE to a folder that can."
@@ -121,16 +121,31 @@ _apt_install() (
     apt-get -q -y -o DPkg::Lock::Timeout=300 install --no-install-recommends "$@" 8>&- 9>&-
 ) 8>"$cache/locks/apt"
 
-# unpack NAME PACKAGE...: unpack Debian packages and those that they need into $work/NAME. Nothing is installed, so this needs
-# no root. Call make_work first.
+# provide_unpacked NAME WHAT PACKAGE...: unpack Debian packages and those that they need in the cache, once, and print the
+# path of the command NAME that the script's own `write_command` adds to $work/NAME. Nothing is installed, so this needs no root.
+provide_unpacked() {
+    name=$1 what=$2
+    shift 2
+    # The package's libraries must match this release of the system.
+    folder=$cache/$name/$(digest </etc/os-release | cut -c 1-16)
+    [ -e "$folder" ] || lock "$name"
+    if [ ! -e "$folder" ]; then
+        mkdir -p "$cache/$name"
+        make_work "$cache/$name"
+        step "Unpacking $what for the tests" unpack "$@"
+        write_command
+        chmod +x "$work/$name/$name"
+        mv "$work/$name" "$folder"
+    fi
+    echo "$folder/$name"
+}
+
 unpack() {
-    unpacked=$work/$1
-    shift
     mkdir -p "$work/lists/partial" "$work/cache/archives/partial" &&
         apt_in_work update &&
         apt_in_work --yes --download-only --no-install-recommends install "$@" &&
         for archive in "$work"/cache/archives/*.deb; do
-            dpkg-deb --extract "$archive" "$unpacked" || return
+            dpkg-deb --extract "$archive" "$work/$name" || return
         done
 }
 

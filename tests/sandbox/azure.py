@@ -25,7 +25,7 @@ from pulumi.runtime.proto import provider_pb2
 from azure_swarm.providers import kit
 from azure_swarm.providers.swarm.types import registry_password
 from azure_swarm.sandbox import certificates, home
-from azure_swarm.sandbox.driver import NullDriver
+from azure_swarm.sandbox.driver import Driver
 from azure_swarm.sandbox.images import names
 from azure_swarm.sandbox.store import Store
 from azure_swarm.sandbox.types import make_types
@@ -99,7 +99,7 @@ class Azure:
         self.outside_prefix = f"{space}.128/25"
         self._tokens = {
             type(covered).__name__: covered.token
-            for covered in make_types(Store(place.folder), NullDriver(), place)
+            for covered in make_types(Store(place.folder), Driver(), place)
         }
 
     @property

@@ -328,7 +328,7 @@ class Store(store.Store):
         return self._records
 
 
-class _Driver(driver.NullDriver):
+class _Driver(driver.Driver):
     """Boots the machines of the world."""
 
     def __init__(self, world: World) -> None:

@@ -13,24 +13,17 @@ class StorageAccount(arm.ArmType):
     """A storage account: Azurite, which accepts only tokens of the metadata service."""
 
     token = topology.STORAGE
-    path = arm.GROUP_PATH + "/providers/Microsoft.Storage/storageAccounts/{accountName}"
+    path = arm.PROVIDERS + "Microsoft.Storage/storageAccounts/{accountName}"
     in_docker = True
     inputs = {
         **arm.tracked_resource("accountName"),
         "kind": arm.string("StorageV2.", required=True),
-        "sku": kit.Property(
-            "object",
-            "Fixed at creation; without effect here.",
-            required=True,
-        ),
-        "allowSharedKeyAccess": kit.Property("boolean", "Whether keys are accepted."),
-        "allowBlobPublicAccess": kit.Property(
-            "boolean",
-            "Whether anonymous clients are.",
-        ),
-        "allowCrossTenantReplication": kit.Property("boolean", "Without effect here."),
+        "sku": arm.mapping("Fixed at creation; without effect here.", required=True),
+        "allowSharedKeyAccess": arm.boolean("Whether keys are accepted."),
+        "allowBlobPublicAccess": arm.boolean("Whether anonymous clients are."),
+        "allowCrossTenantReplication": arm.boolean("Without effect here."),
         "minimumTlsVersion": arm.string("Without effect here."),
-        "enableHttpsTrafficOnly": kit.Property("boolean", "Whether TLS is required."),
+        "enableHttpsTrafficOnly": arm.boolean("Whether TLS is required."),
     }
     covered_values = {
         "kind": "StorageV2",
@@ -45,7 +38,7 @@ class StorageAccount(arm.ArmType):
     )
     outputs = {
         **arm.ArmType.outputs,
-        "primaryEndpoints": kit.Property("object", "blob: the URL of its blobs."),
+        "primaryEndpoints": arm.mapping("blob: the URL of its blobs."),
     }
 
     def validate(self, record: Record, inputs: kit.Plain, old: Record | None) -> None:
@@ -65,14 +58,6 @@ class StorageAccount(arm.ArmType):
     def allocate(self, record: Record, inputs: kit.Plain) -> kit.Plain:
         address = addresses.take_public(self._store, self._home.address_block, record)
         return {"address": address}
-
-    async def provision(
-        self,
-        record: Record,
-        inputs: kit.Plain,
-        old: Record | None,
-    ) -> None:
-        await self._driver.create_storage(record)
 
     def describe(self, record: Record) -> kit.Plain:
         url = f"https://{record.facts['address']}/{record.name}/"
@@ -114,8 +99,8 @@ class UserAssignedIdentity(arm.ArmType):
 
     token = "azure-native:managedidentity:UserAssignedIdentity"
     path = (
-        arm.GROUP_PATH
-        + "/providers/Microsoft.ManagedIdentity/userAssignedIdentities/{resourceName}"
+        arm.PROVIDERS
+        + "Microsoft.ManagedIdentity/userAssignedIdentities/{resourceName}"
     )
     inputs = arm.tracked_resource("resourceName")
     outputs = {

@@ -34,23 +34,16 @@ class AvailabilitySet(arm.ArmType):
     """An availability set, without effect: all machines run on this computer."""
 
     token = "azure-native:compute:AvailabilitySet"
-    path = (
-        arm.GROUP_PATH
-        + "/providers/Microsoft.Compute/availabilitySets/{availabilitySetName}"
-    )
+    path = arm.PROVIDERS + "Microsoft.Compute/availabilitySets/{availabilitySetName}"
     inputs = {
         **arm.tracked_resource("availabilitySetName"),
-        "platformFaultDomainCount": kit.Property("integer", "Racks.", required=True),
-        "platformUpdateDomainCount": kit.Property(
-            "integer",
+        "platformFaultDomainCount": arm.integer("Racks.", required=True),
+        "platformUpdateDomainCount": arm.integer(
             "Groups that Azure restarts in turn.",
             required=True,
         ),
-        "sku": kit.Property("object", "name: Aligned.", required=True),
-        "virtualMachines": kit.Property(
-            "array",
-            "The machines in the set; Azure maintains it.",
-        ),
+        "sku": arm.mapping("name: Aligned.", required=True),
+        "virtualMachines": arm.array("The machines in the set; Azure maintains it."),
     }
     covered_values = {"sku": {"name": "Aligned"}}
     in_use = (
@@ -85,32 +78,25 @@ class VirtualMachine(arm.ArmType):
     """A Linux machine with one interface."""
 
     token = topology.MACHINE
-    path = arm.GROUP_PATH + "/providers/Microsoft.Compute/virtualMachines/{vmName}"
+    path = arm.PROVIDERS + "Microsoft.Compute/virtualMachines/{vmName}"
     in_docker = True
     # It contains the host's private key.
     secret = "osProfile.customData"
     inputs = {
         **arm.tracked_resource("vmName"),
-        "zones": kit.Property("array", "One availability zone."),
-        "availabilitySet": kit.Property("object", "id; without effect here."),
-        "hardwareProfile": kit.Property("object", "vmSize.", required=True),
-        "networkProfile": kit.Property("object", "networkInterfaces.", required=True),
-        "osProfile": kit.Property(
-            "object",
-            "Names, keys and custom data.",
-            required=True,
-        ),
-        "storageProfile": kit.Property("object", "Image and OS disk.", required=True),
-        "securityProfile": kit.Property("object", "Without effect here."),
-        "identity": kit.Property(
-            "object",
-            "userAssignedIdentities: who its programs can act as.",
-        ),
-        "diagnosticsProfile": kit.Property("object", "Without effect here."),
+        "zones": arm.array("One availability zone."),
+        "availabilitySet": arm.mapping("id; without effect here."),
+        "hardwareProfile": arm.mapping("vmSize.", required=True),
+        "networkProfile": arm.mapping("networkInterfaces.", required=True),
+        "osProfile": arm.mapping("Names, keys and custom data.", required=True),
+        "storageProfile": arm.mapping("Image and OS disk.", required=True),
+        "securityProfile": arm.mapping("Without effect here."),
+        "identity": arm.mapping("userAssignedIdentities: who its programs can act as."),
+        "diagnosticsProfile": arm.mapping("Without effect here."),
     }
     outputs = {
         **arm.ArmType.outputs,
-        "identity": kit.Property("object", "userAssignedIdentities by id."),
+        "identity": arm.mapping("userAssignedIdentities by id."),
     }
 
     def check(self, inputs: kit.Plain, old_inputs: kit.Plain) -> kit.CheckResult:

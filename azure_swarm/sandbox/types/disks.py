@@ -106,15 +106,14 @@ class Snapshot(_Copied):
     """A snapshot of a disk. Only requests of our own create one."""
 
     token = topology.SNAPSHOT
-    path = arm.GROUP_PATH + "/providers/Microsoft.Compute/snapshots/{snapshotName}"
+    path = arm.PROVIDERS + "Microsoft.Compute/snapshots/{snapshotName}"
     inputs = {
         **arm.tracked_resource("snapshotName"),
-        "creationData": kit.Property(
-            "object",
+        "creationData": arm.mapping(
             "createOption and sourceResourceId.",
             required=True,
         ),
-        "incremental": kit.Property("boolean", "Without effect here."),
+        "incremental": arm.boolean("Without effect here."),
         "networkAccessPolicy": arm.string("Without effect here."),
         "publicNetworkAccess": arm.string("Without effect here."),
     }
@@ -127,20 +126,16 @@ class Disk(_Copied):
     """
 
     token = topology.DISK
-    path = arm.GROUP_PATH + "/providers/Microsoft.Compute/disks/{diskName}"
+    path = arm.PROVIDERS + "Microsoft.Compute/disks/{diskName}"
     inputs = {
         **arm.tracked_resource("diskName"),
-        "sku": kit.Property("object", "name, such as StandardSSD_LRS."),
-        "zones": kit.Property(
-            "array",
-            "The zone of its machines; none for a zone-redundant disk.",
-        ),
-        "creationData": kit.Property(
-            "object",
+        "sku": arm.mapping("name, such as StandardSSD_LRS."),
+        "zones": arm.array("The zone of its machines; none for a zone-redundant disk."),
+        "creationData": arm.mapping(
             "createOption, and sourceResourceId of a copy.",
             required=True,
         ),
-        "diskSizeGB": kit.Property("integer", "The size."),
+        "diskSizeGB": arm.integer("The size."),
         "networkAccessPolicy": arm.string("Without effect here."),
         "publicNetworkAccess": arm.string("Without effect here."),
     }

@@ -19,8 +19,8 @@ class RecordSet(arm.ArmType):
 
     token = "azure-native:dns:RecordSet"
     path = (
-        arm.GROUP_PATH
-        + "/providers/Microsoft.Network/dnsZones/{zoneName}"
+        arm.PROVIDERS
+        + "Microsoft.Network/dnsZones/{zoneName}"
         + "/{recordType}/{relativeRecordSetName}"
     )
     needs_group = False
@@ -29,9 +29,9 @@ class RecordSet(arm.ArmType):
         "zoneName": arm.string("The zone's name.", required=True),
         "recordType": arm.string("A.", required=True),
         "relativeRecordSetName": arm.string("The name in the zone.", required=True),
-        "ttl": kit.Property("number", "The seconds in caches.", required=True),
-        "aRecords": kit.Property("array", "ipv4Address of each."),
-        "metadata": kit.Property("object", "What other types have as tags."),
+        "ttl": arm.number("The seconds in caches.", required=True),
+        "aRecords": arm.array("ipv4Address of each."),
+        "metadata": arm.mapping("What other types have as tags."),
     }
     covered_values = {"recordType": "A"}
 

@@ -9,21 +9,15 @@ class PublicIPAddress(arm.ArmType):
     """A static address of sku Standard. It is in 127.0.0.0/8, local to this machine."""
 
     token = "azure-native:network:PublicIPAddress"
-    path = (
-        arm.GROUP_PATH
-        + "/providers/Microsoft.Network/publicIPAddresses/{publicIpAddressName}"
-    )
+    path = arm.PROVIDERS + "Microsoft.Network/publicIPAddresses/{publicIpAddressName}"
     inputs = {
         **arm.tracked_resource("publicIpAddressName"),
-        "sku": kit.Property("object", "name: Standard."),
+        "sku": arm.mapping("name: Standard."),
         "publicIPAllocationMethod": arm.string("Static."),
         "publicIPAddressVersion": arm.string("IPv4."),
         # azure-native sends a change as an update, which Azure refuses.
-        "zones": kit.Property("array", "Availability zones."),
-        "natGateway": kit.Property(
-            "object",
-            "The NAT gateway that uses it; Azure maintains it.",
-        ),
+        "zones": arm.array("Availability zones."),
+        "natGateway": arm.mapping("The NAT gateway that uses it; Azure maintains it."),
     }
     covered_values = {"publicIPAddressVersion": "IPv4"}
     outputs = {**arm.ArmType.outputs, "ipAddress": arm.string("The address.")}
@@ -86,22 +80,18 @@ class LoadBalancer(arm.ArmType):
     """
 
     token = topology.BALANCER
-    path = (
-        arm.GROUP_PATH + "/providers/Microsoft.Network/loadBalancers/{loadBalancerName}"
-    )
+    path = arm.PROVIDERS + "Microsoft.Network/loadBalancers/{loadBalancerName}"
     inputs = {
         **arm.tracked_resource("loadBalancerName"),
-        "sku": kit.Property("object", "name: Standard."),
-        "frontendIPConfigurations": kit.Property(
-            "array",
+        "sku": arm.mapping("name: Standard."),
+        "frontendIPConfigurations": arm.array(
             "A public address, or a private one and its subnet.",
         ),
-        "backendAddressPools": kit.Property(
-            "array",
+        "backendAddressPools": arm.array(
             "Pools; interfaces name the pools that they are in.",
         ),
-        "probes": kit.Property("array", "HTTP and TCP probes."),
-        "loadBalancingRules": kit.Property("array", "TCP and UDP rules."),
+        "probes": arm.array("HTTP and TCP probes."),
+        "loadBalancingRules": arm.array("TCP and UDP rules."),
     }
     defaults = {
         "frontendIPConfigurations": [],
@@ -111,8 +101,8 @@ class LoadBalancer(arm.ArmType):
     }
     outputs = {
         **arm.ArmType.outputs,
-        "frontendIPConfigurations": kit.Property("array", "With ids."),
-        "backendAddressPools": kit.Property("array", "With ids."),
+        "frontendIPConfigurations": arm.array("With ids."),
+        "backendAddressPools": arm.array("With ids."),
     }
 
     def validate(self, record: Record, inputs: kit.Plain, old: Record | None) -> None:
@@ -199,27 +189,22 @@ class NetworkInterface(arm.ArmType):
     """
 
     token = topology.INTERFACE
-    path = (
-        arm.GROUP_PATH
-        + "/providers/Microsoft.Network/networkInterfaces/{networkInterfaceName}"
-    )
+    path = arm.PROVIDERS + "Microsoft.Network/networkInterfaces/{networkInterfaceName}"
     inputs = {
         **arm.tracked_resource("networkInterfaceName"),
-        "ipConfigurations": kit.Property("array", "One configuration.", required=True),
-        "networkSecurityGroup": kit.Property(
-            "object",
+        "ipConfigurations": arm.array("One configuration.", required=True),
+        "networkSecurityGroup": arm.mapping(
             "The id of a security group, if the subnet has none.",
         ),
-        "enableIPForwarding": kit.Property(
-            "boolean",
+        "enableIPForwarding": arm.boolean(
             "Whether it forwards packets to other hosts.",
         ),
-        "enableAcceleratedNetworking": kit.Property("boolean", "Without effect here."),
+        "enableAcceleratedNetworking": arm.boolean("Without effect here."),
     }
     covered_values = {"enableIPForwarding": False}
     outputs = {
         **arm.ArmType.outputs,
-        "ipConfigurations": kit.Property("array", "With the private address."),
+        "ipConfigurations": arm.array("With the private address."),
     }
 
     def validate(self, record: Record, inputs: kit.Plain, old: Record | None) -> None:

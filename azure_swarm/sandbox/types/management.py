@@ -75,18 +75,11 @@ class Budget(ExtensionType):
     inputs = {
         "scope": arm.string("The id of the resource or group.", required=True),
         "budgetName": arm.string("The name.", required=True),
-        "amount": kit.Property("number", "The amount.", required=True),
+        "amount": arm.number("The amount.", required=True),
         "category": arm.string("Cost.", required=True),
         "timeGrain": arm.string("Monthly.", required=True),
-        "timePeriod": kit.Property(
-            "object",
-            "startDate, the first of a month.",
-            required=True,
-        ),
-        "notifications": kit.Property(
-            "object",
-            "Whom Azure notifies at which threshold.",
-        ),
+        "timePeriod": arm.mapping("startDate, the first of a month.", required=True),
+        "notifications": arm.mapping("Whom Azure notifies at which threshold."),
     }
     covered_values = {"category": "Cost", "timeGrain": "Monthly"}
 
@@ -112,19 +105,13 @@ class Workspace(arm.ArmType):
     """A Log Analytics workspace, which receives nothing here."""
 
     token = "azure-native:operationalinsights:Workspace"
-    path = (
-        arm.GROUP_PATH
-        + "/providers/Microsoft.OperationalInsights/workspaces/{workspaceName}"
-    )
+    path = arm.PROVIDERS + "Microsoft.OperationalInsights/workspaces/{workspaceName}"
     inputs = {
         **arm.tracked_resource("workspaceName"),
         "sku": arm.SKU,
-        "retentionInDays": kit.Property(
-            "integer",
-            "How long the workspace keeps logs.",
-        ),
-        "workspaceCapping": kit.Property("object", "dailyQuotaGb."),
-        "features": kit.Property("object", "disableLocalAuth."),
+        "retentionInDays": arm.integer("How long the workspace keeps logs."),
+        "workspaceCapping": arm.mapping("dailyQuotaGb."),
+        "features": arm.mapping("disableLocalAuth."),
         "publicNetworkAccessForIngestion": arm.string("Without effect here."),
         "publicNetworkAccessForQuery": arm.string("Without effect here."),
     }
@@ -157,8 +144,8 @@ class DiagnosticSetting(ExtensionType):
         ),
         "name": arm.string("The name.", required=True),
         "workspaceId": arm.string("The id of a workspace.", required=True),
-        "logs": kit.Property("array", "Categories of logs."),
-        "metrics": kit.Property("array", "Categories of metrics."),
+        "logs": arm.array("Categories of logs."),
+        "metrics": arm.array("Categories of metrics."),
     }
 
     def validate(self, record: Record, inputs: kit.Plain, old: Record | None) -> None:

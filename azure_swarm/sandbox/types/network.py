@@ -13,22 +13,12 @@ class VirtualNetwork(arm.ArmType):
     """An address space; its subnets are separate resources."""
 
     token = "azure-native:network:VirtualNetwork"
-    path = (
-        arm.GROUP_PATH
-        + "/providers/Microsoft.Network/virtualNetworks/{virtualNetworkName}"
-    )
+    path = arm.PROVIDERS + "Microsoft.Network/virtualNetworks/{virtualNetworkName}"
     inputs = {
         **arm.tracked_resource("virtualNetworkName"),
-        "addressSpace": kit.Property(
-            "object",
-            "addressPrefixes in CIDR form.",
-            required=True,
-        ),
-        "enableDdosProtection": kit.Property(
-            "boolean",
-            "Whether Azure absorbs floods.",
-        ),
-        "enableVmProtection": kit.Property("boolean", "Without effect, on Azure too."),
+        "addressSpace": arm.mapping("addressPrefixes in CIDR form.", required=True),
+        "enableDdosProtection": arm.boolean("Whether Azure absorbs floods."),
+        "enableVmProtection": arm.boolean("Without effect, on Azure too."),
         "privateEndpointVNetPolicies": arm.string("Without effect here."),
     }
     covered_values = {"enableDdosProtection": False, "enableVmProtection": False}
@@ -66,10 +56,9 @@ class Subnet(arm.ArmType):
         "virtualNetworkName": arm.string("The network's name.", required=True),
         "subnetName": arm.string("The name.", required=True),
         "addressPrefix": arm.string("The range in CIDR form.", required=True),
-        "networkSecurityGroup": kit.Property("object", "The id of a security group."),
-        "natGateway": kit.Property("object", "The id of a NAT gateway."),
-        "defaultOutboundAccess": kit.Property(
-            "boolean",
+        "networkSecurityGroup": arm.mapping("The id of a security group."),
+        "natGateway": arm.mapping("The id of a NAT gateway."),
+        "defaultOutboundAccess": arm.boolean(
             "Whether hosts reach the internet without a NAT gateway.",
             required=True,
         ),
@@ -183,12 +172,12 @@ class NetworkSecurityGroup(arm.ArmType):
 
     token = "azure-native:network:NetworkSecurityGroup"
     path = (
-        arm.GROUP_PATH
-        + "/providers/Microsoft.Network/networkSecurityGroups/{networkSecurityGroupName}"
+        arm.PROVIDERS
+        + "Microsoft.Network/networkSecurityGroups/{networkSecurityGroupName}"
     )
     inputs = {
         **arm.tracked_resource("networkSecurityGroupName"),
-        "securityRules": kit.Property("array", "The rules."),
+        "securityRules": arm.array("The rules."),
     }
     defaults = {"securityRules": []}
     in_use = (
@@ -249,13 +238,13 @@ class NatGateway(arm.ArmType):
     """A NAT gateway: hosts on a subnet without one do not reach the internet."""
 
     token = topology.GATEWAY
-    path = arm.GROUP_PATH + "/providers/Microsoft.Network/natGateways/{natGatewayName}"
+    path = arm.PROVIDERS + "Microsoft.Network/natGateways/{natGatewayName}"
     inputs = {
         **arm.tracked_resource("natGatewayName"),
         "sku": arm.SKU,
-        "publicIpAddresses": kit.Property("array", "Ids of public addresses."),
-        "idleTimeoutInMinutes": kit.Property("integer", "4 to 120."),
-        "zones": kit.Property("array", "Availability zones."),
+        "publicIpAddresses": arm.array("Ids of public addresses."),
+        "idleTimeoutInMinutes": arm.integer("4 to 120."),
+        "zones": arm.array("Availability zones."),
     }
     in_use = (
         400,
@@ -280,14 +269,12 @@ class BastionHost(arm.ArmType):
     """Azure Bastion, which the sandbox does not have: previews refuse it too."""
 
     token = "azure-native:network:BastionHost"
-    path = (
-        arm.GROUP_PATH + "/providers/Microsoft.Network/bastionHosts/{bastionHostName}"
-    )
+    path = arm.PROVIDERS + "Microsoft.Network/bastionHosts/{bastionHostName}"
     inputs = {
         **arm.tracked_resource("bastionHostName"),
         "sku": arm.SKU,
-        "enableTunneling": kit.Property("boolean", "Whether az opens tunnels."),
-        "ipConfigurations": kit.Property("array", "Subnet and public address."),
+        "enableTunneling": arm.boolean("Whether az opens tunnels."),
+        "ipConfigurations": arm.array("Subnet and public address."),
     }
 
     def check(self, inputs: kit.Plain, old_inputs: kit.Plain) -> kit.CheckResult:

@@ -29,10 +29,10 @@ class Vault(arm.ArmType):
     """A key vault. A deleted one keeps its name."""
 
     token = "azure-native:keyvault:Vault"
-    path = arm.GROUP_PATH + "/providers/Microsoft.KeyVault/vaults/{vaultName}"
+    path = arm.PROVIDERS + "Microsoft.KeyVault/vaults/{vaultName}"
     inputs = {
         **arm.tracked_resource("vaultName"),
-        "properties": kit.Property("object", "Tenant, sku, firewall.", required=True),
+        "properties": arm.mapping("Tenant, sku, firewall.", required=True),
     }
     taken = (
         409,
@@ -81,8 +81,7 @@ class VaultSecret(arm.ArmType):
         "resourceGroupName": arm.GROUP,
         "vaultName": arm.string("The vault's name.", required=True),
         "secretName": arm.string("The name.", required=True),
-        "properties": kit.Property(
-            "object",
+        "properties": arm.mapping(
             "Value, content type, attributes.",
             required=True,
             secret=True,
@@ -97,31 +96,19 @@ class Registry(arm.ArmType):
     """A container registry: Debian's docker-registry with TLS, an account per token."""
 
     token = topology.REGISTRY
-    path = (
-        arm.GROUP_PATH
-        + "/providers/Microsoft.ContainerRegistry/registries/{registryName}"
-    )
+    path = arm.PROVIDERS + "Microsoft.ContainerRegistry/registries/{registryName}"
     in_docker = True
     inputs = {
         **arm.tracked_resource("registryName"),
-        "sku": kit.Property(
-            "object",
-            "name: Basic, Standard or Premium.",
-            required=True,
-        ),
-        "adminUserEnabled": kit.Property(
-            "boolean",
-            "Whether there is an account with all rights.",
-        ),
+        "sku": arm.mapping("name: Basic, Standard or Premium.", required=True),
+        "adminUserEnabled": arm.boolean("Whether there is an account with all rights."),
         "zoneRedundancy": arm.string("Fixed at creation; without effect here."),
-        "networkRuleSet": kit.Property(
-            "object",
+        "networkRuleSet": arm.mapping(
             "Which networks reach it, with Premium. Here, all do after a while.",
         ),
         "networkRuleBypassOptions": arm.string("Without effect here."),
         "publicNetworkAccess": arm.string("Whether the internet can reach it."),
-        "anonymousPullEnabled": kit.Property(
-            "boolean",
+        "anonymousPullEnabled": arm.boolean(
             "Whether images can be pulled without an account.",
         ),
     }
@@ -180,14 +167,6 @@ class Registry(arm.ArmType):
             facts["opens"] = int(time.time()) + _RULE_SECONDS
         return facts
 
-    async def provision(
-        self,
-        record: Record,
-        inputs: kit.Plain,
-        old: Record | None,
-    ) -> None:
-        await self._driver.create_registry(record)
-
     def describe(self, record: Record) -> kit.Plain:
         """Return the login server: an address that the operator and the hosts reach."""
         return {"loginServer": record.facts["address"]}
@@ -205,11 +184,7 @@ class ScopeMap(arm.ArmType):
         "resourceGroupName": arm.GROUP,
         "registryName": arm.string("The registry's name.", required=True),
         "scopeMapName": arm.string("The name.", required=True),
-        "actions": kit.Property(
-            "array",
-            "Such as repositories/*/content/read.",
-            required=True,
-        ),
+        "actions": arm.array("Such as repositories/*/content/read.", required=True),
         "description": arm.string("For people."),
     }
 
@@ -239,7 +214,7 @@ class Token(arm.ArmType):
         "tokenName": arm.string("The name, with which clients log in.", required=True),
         "scopeMapId": arm.string("The scope map.", required=True),
         "status": arm.string("enabled or disabled."),
-        "credentials": kit.Property("object", "The passwords to keep, by name."),
+        "credentials": arm.mapping("The passwords to keep, by name."),
     }
 
     def validate(self, record: Record, inputs: kit.Plain, old: Record | None) -> None:

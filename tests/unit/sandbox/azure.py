@@ -9,7 +9,7 @@ import pytest
 
 from azure_swarm.providers import kit
 from azure_swarm.sandbox import arm, home
-from azure_swarm.sandbox.driver import Driver, NullDriver
+from azure_swarm.sandbox.driver import Driver
 from azure_swarm.sandbox.store import Store
 from azure_swarm.sandbox.types import make_types
 from tests.doubles import virtual_time
@@ -66,9 +66,7 @@ class Azure:
         place = home.Home(
             folder, "azsw-test", "/nowhere", tuple(unavailable_sizes.split())
         )
-        types = make_types(
-            Store(folder / "resources.json"), driver or NullDriver(), place
-        )
+        types = make_types(Store(folder / "resources.json"), driver or Driver(), place)
         self.types: dict[str, arm.ArmType] = {
             type(covered).__name__: covered for covered in types
         }

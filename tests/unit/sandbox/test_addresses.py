@@ -8,7 +8,7 @@ import pytest
 
 from azure_swarm.providers import kit
 from azure_swarm.sandbox import addresses, topology
-from azure_swarm.sandbox.driver import NullDriver
+from azure_swarm.sandbox.driver import Driver
 from azure_swarm.sandbox.store import Record
 from tests.unit.sandbox.azure import ADDRESS, CONTEXT, INTERFACE, SUBNET, Azure
 
@@ -71,7 +71,7 @@ def test_a_subnet_has_the_requested_range_or_else_an_unrouted_one(route, first, 
     assert next(addresses.list_ranges("10.80.1.0/24")) == first
 
 
-class CrowdedDriver(NullDriver):
+class CrowdedDriver(Driver):
     """Other Docker networks use all ranges but one."""
 
     def __init__(self, free):

@@ -6,7 +6,7 @@ import pytest
 
 from azure_swarm.providers import kit
 from azure_swarm.sandbox import arm
-from azure_swarm.sandbox.driver import NullDriver
+from azure_swarm.sandbox.driver import Driver
 from tests.unit.sandbox.azure import (
     ADDRESS,
     ARM_GROUP,
@@ -121,12 +121,12 @@ def test_an_uncovered_value_is_refused_with_the_covered_one(azure):
     ]
 
 
-class InterruptedBoot(NullDriver):
+class InterruptedBoot(Driver):
     async def create_machine(self, record, inputs, interface):
         raise asyncio.CancelledError
 
 
-class InterruptedReconcile(NullDriver):
+class InterruptedReconcile(Driver):
     async def reconcile(self):
         raise asyncio.CancelledError
 

@@ -150,7 +150,7 @@ def test_a_disk_leaves_a_zone_that_is_down(records, monkeypatch):
     async def stop(_driver, ids):
         stopped.extend(ids)
 
-    monkeypatch.setattr(driver.NullDriver, "stop_machines", stop)
+    monkeypatch.setattr(driver.Driver, "stop_machines", stop)
 
     async def scenario(disk):
         await disk.attach(_OLD)

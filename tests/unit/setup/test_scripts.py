@@ -27,7 +27,6 @@ class Machine:
         self.checkout.mkdir()
         for name in ("tools/setup", "azure_swarm/setup"):
             shutil.copytree(CHECKOUT / name, self.checkout / name)
-        (self.checkout / "azure_swarm/components").symlink_to("../components")
         shutil.copy(CHECKOUT / "requirements.txt", self.checkout)
         for name in COMMANDS:
             (self.bin / name).symlink_to(str(shutil.which(name)))
@@ -196,7 +195,7 @@ def test_a_user_without_a_home_gets_one_in_the_checkout(home, machine):
 
 
 def test_nothing_is_written_beside_an_installed_package(machine):
-    (machine.checkout / "azure_swarm/components").unlink()
+    (machine.checkout / "tools/setup/run").unlink()
 
     refused = machine.run("toolchain", "--print", AZURE_SWARM_CACHE="")
     done = machine.run("toolchain", "--print")
