@@ -10,7 +10,7 @@ import sys
 from azure_swarm.providers import kit
 from azure_swarm.providers.kit import provider, server
 from azure_swarm.sandbox.docker_driver import DockerDriver
-from azure_swarm.sandbox.driver import NullDriver
+from azure_swarm.sandbox.driver import Driver
 from azure_swarm.sandbox.endpoint import Endpoint
 from azure_swarm.sandbox.home import SUBSCRIPTION, Home, find_home
 from azure_swarm.sandbox.store import Store
@@ -23,7 +23,7 @@ _VERSION = "3.29.0"
 def make_plugin(home: Home, *, record_only: bool = False) -> provider.Plugin:
     """Return the provider of a sandbox."""
     store = Store(home.folder / "resources.json")
-    driver = NullDriver() if record_only else DockerDriver(home, store)
+    driver = Driver() if record_only else DockerDriver(home, store)
     types = make_types(store, driver, home)
     tokens = ", ".join(sorted(covered.token for covered in types))
     return provider.Plugin(
@@ -45,7 +45,6 @@ async def _get_client_config(_arguments: kit.Plain) -> kit.Plain:
 
 
 if __name__ == "__main__":
-    checkout = pathlib.Path(__file__).resolve().parents[2]
     record_only = os.environ.get("SANDBOX_RECORD_ONLY") == "1"
-    plugin = make_plugin(find_home(os.environ, checkout), record_only=record_only)
+    plugin = make_plugin(find_home(os.environ, pathlib.Path()), record_only=record_only)
     server.serve(plugin, sys.argv[1:])
