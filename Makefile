@@ -1,43 +1,35 @@
-# The commands of azure-swarm. Each one first installs what it needs, which takes milliseconds if nothing is missing.
+# The commands of azure-swarm for this checkout, and those for its developers. Each one first installs what it needs, which
+# takes milliseconds if nothing is missing.
 #   STACK=dev|test|prod   the environment; any other with a Pulumi.<stack>.yaml works too
 #   CLOUD=sandbox|azure   where it runs
 STACK ?= dev
 CLOUD ?= sandbox
-# How many resources Pulumi works on at a time. Most steps wait for a host or a container, but Pulumi's default is four
-# for each processor of this machine.
+# For tests, as the commands set them for themselves.
 export PULUMI_PARALLEL ?= 64
-# Without this, Python reads UTF-8 in the encoding of the user's locale.
 export PYTHONUTF8 := 1
-# Builds for Azure follow `docker context use`, but not to the managers of a swarm, whose contexts `make context` creates.
-# The sandbox is on this machine's own engine.
-ifndef DOCKER_CONTEXT
-ifeq ($(if $(filter azure,$(CLOUD)),$(filter-out azure-swarm-%,$(shell docker context inspect -f '{{.Name}}' 2>&1))),)
+ifeq ($(CLOUD)$(DOCKER_CONTEXT),sandbox)
 export DOCKER_HOST ?= unix:///var/run/docker.sock
-endif
 endif
 # `make up refresh` is meant in this order, also with -j. Only the suites of tests run in parallel.
 ifeq ($(filter test-suites,$(MAKECMDGOALS)),)
 .NOTPARALLEL:
 endif
 
-# Each file in this folder is a command; its __init__.py says how to write one.
-command_folder := azure_swarm/cli/commands
-command_files := $(filter-out %/__init__.py,$(sort $(wildcard $(command_folder)/*.py)))
-full_setup_files := $(shell grep -l needs_full_setup=True $(command_files))
-internal_files := $(shell grep -l is_internal=True $(command_files))
-# $(call targets_of,azure_swarm/cli/commands/context_rm.py) is context-rm.
-targets_of = $(subst _,-,$(basename $(notdir $(1))))
+# Each file in this folder is a command: context_rm.py is `make context-rm`. tools/make.py leaves out the same ones.
+command_files := $(wildcard azure_swarm/cli/commands/[a-z]*.py)
+commands := $(filter-out completion compose init pulumi sandbox setup sweep,$(subst _,-,$(basename $(notdir $(command_files)))))
 
-# The help begins with what a newcomer needs first.
-first_files := $(patsubst %,$(command_folder)/%.py,up preview status down)
-list_targets := awk -f tools/help.awk $(first_files) $(filter-out $(first_files) $(internal_files),$(command_files)) Makefile
+# $(call typed,YES) is the variable's value if it is on the command line. In the environment it may mean something else.
+typed = $(if $(filter command,$(origin $(1))),$($(1)))
 
 # People type the variables that the help names. Others may be meant for a program, so only those that look like one of
 # ours are refused.
-settings := STACK CLOUD $(shell $(list_targets) | grep -oE '[[:upper:]]+=' | tr -d =)
-others := $(foreach name,$(filter-out $(settings),$(.VARIABLES)),$(if $(filter command,$(origin $(name))),'$(name)'))
-misspelt := $(if $(others),$(shell python3 tools/setup/misspelt.py $(others) -- $(settings)))
+names := $(foreach name,$(filter-out STACK CLOUD,$(.VARIABLES)),$(if $(filter command,$(origin $(name))),$(name)))
+ifneq ($(strip $(names)),)
+settings := $(shell python3 -m tools.make help | grep -oE '[[:upper:]]+=' | tr -d =)
+misspelt := $(shell python3 tools/setup/misspelt.py $(patsubst %,'%',$(filter-out $(settings),$(names))) -- $(settings))
 $(if $(misspelt),$(error $(misspelt)))
+endif
 
 # As it was typed: make would expand the $HOME of a command itself. The make of macOS (3.81) needs two lines.
 override CMD := $(value CMD)
@@ -64,7 +56,6 @@ flag = $(if $(filter-out 0 no No NO false False FALSE,$($(1))),$(2))
 python := .venv/bin/python
 packages := $(wildcard __main__.py azure_swarm sandbox tools plugin)
 
-# On Azure the commands run plain `pulumi` with your own backend and login. Docker still builds the images here.
 setup_sandbox := tools/setup/run
 setup_azure := tools/setup/run venv toolchain docker
 run_sandbox := sandbox/run
@@ -73,19 +64,18 @@ run_azure := env PULUMI_OPTION_SUPPRESS_OUTPUTS=true VIRTUAL_ENV="$(CURDIR)/.ven
 	PATH="$(CURDIR)/.venv/bin:$$(tools/setup/toolchain --print):$$PATH"
 
 .DEFAULT_GOAL := help
-.PHONY: $(call targets_of,$(command_files)) help setup completion record arm policy cost goldens check unit test smoke test-ci \
-	test-long test-all test-edits test-suites test-kernel test-day-two test-engines test-disasters fuzz simulate bench mutants \
-	lock audit-deps
+.PHONY: $(commands) help setup completion goldens check unit test smoke test-ci test-long test-all test-edits test-suites \
+	test-kernel test-day-two test-engines test-disasters fuzz simulate bench mutants lock audit-deps
 
-# All commands. With --make-variables, each one takes its options from its variables: HOST=worker-0 is --host worker-0.
-$(call targets_of,$(full_setup_files)): setup
-$(call targets_of,$(command_files)):
-	@$(if $(filter $@,$(call targets_of,$(full_setup_files) $(internal_files))),,tools/setup/run venv toolchain)
-	@$(run_$(CLOUD)) $(python) -m tools.operate $@ --stack $(STACK) --cloud $(CLOUD) --make-variables
+# In a new clone, install the Python packages at the same time as the rest, and not before it.
+up preview: $(if $(wildcard .venv),,setup)
+$(commands):
+	@$(if $(filter names,$@),,tools/setup/run venv)
+	@STACK='$(STACK)' CLOUD=$(CLOUD) CLUSTER='$(call typed,CLUSTER)' YES='$(call typed,YES)' $(python) -m tools.make $@
 
+##@ Start
 help: ## Show this help
-	@echo "make TARGET [STACK=dev|test|prod] [CLOUD=sandbox|azure]; the defaults are STACK=dev CLOUD=sandbox"
-	@$(list_targets)
+	@python3 -m tools.make help
 
 setup: ## Install what is missing on this machine, and do nothing else
 	@$(setup_$(CLOUD))
@@ -93,22 +83,11 @@ setup: ## Install what is missing on this machine, and do nothing else
 completion: ## Print a file for bash that completes targets, STACK, HOST and SERVICE: eval "$(make completion)"
 	@cat tools/completion.bash
 
-record: ## Print the resources that the program declares, without secrets (AZURE=1: only Azure's; JSON=1: as JSON)
-	@tools/setup/run venv
-	@$(python) -m tools.record list --stack $(STACK) $(call flag,AZURE,--azure) $(call flag,JSON,--json)
+##@ Deploy
+smoke: setup ## Take a small environment from `up` to `down` under load; on Azure it asks before it spends money
+	@$(run_$(CLOUD)) $(python) -m tests.smoke --stack $(STACK) --cloud $(CLOUD)
 
-arm: ## Print the stack's ARM template (stderr says how to deploy it)
-	@tools/setup/run venv
-	@$(python) -m tools.record template --stack $(STACK)
-
-policy: ## Check the resources that the program declares against the rules of tools/policy/
-	@tools/setup/run venv
-	@$(python) -m tools.record policy --stack $(STACK)
-
-cost: ## Print the stack's monthly cost, from the prices in docs/prices.yaml (JSON=1: as JSON)
-	@tools/setup/run venv
-	@$(python) -m tools.record cost --stack $(STACK) $(call flag,JSON,--json)
-
+##@ For developers of azure-swarm
 goldens: ## Rewrite the golden records and templates
 	@tools/setup/run venv
 	@$(python) -m tests.goldens
@@ -125,9 +104,6 @@ unit: ## Run the unit tests
 
 test: check setup ## Run `check` and `smoke` on your machine (5 to 10 minutes)
 	@$(python) -m tests.smoke
-
-smoke: setup ## Take a small environment from `up` to `down` under load; on Azure it asks before it spends money
-	@$(run_$(CLOUD)) $(python) -m tests.smoke --stack $(STACK) --cloud $(CLOUD)
 
 test-ci: test ## Run `test` and the other test suites, without the long proofs (about an hour)
 	@$(MAKE) --no-print-directory -j 2 test-edits test-suites marked='not long'
@@ -148,7 +124,7 @@ test-edits:
 # These tests wait about half of their time, so run three files in parallel.
 test-suites:
 	@env -u MAKEFLAGS $(python) -m pytest -p tests.progress -m '$(marked)' -n 3 --dist loadfile --no-loadscope-reorder \
-		tests/e2e tests/setup tests/sandbox tests/languages tests/client tests/azure tests/apps tests/page tests/recipes
+		tests/installed tests/e2e tests/setup tests/sandbox tests/languages tests/client tests/azure tests/apps tests/page tests/recipes
 
 test-kernel: ## Test the sandbox on an ordinary kernel in a virtual machine (4 to 10 minutes)
 	@tools/setup/run venv images

@@ -26,6 +26,7 @@ class Metadata(MetadataHookInterface):
         metadata["keywords"] = project.keywords
         metadata["readme"] = {"text": project.readme, "content-type": "text/markdown"}
         metadata["requires-python"] = project.requires_python
+        metadata["scripts"] = project.scripts
         metadata["version"] = whole.version
 
 

@@ -1,11 +1,40 @@
-"""`python -m tools.operate`, an older name of `azure-swarm`."""
+"""`python -m tools.operate`, an older name of `azure-swarm` for the checkout.
 
+Its cloud is that of Pulumi's backend: scripts have put `sandbox/run` before it.
+"""
+
+import os
 import sys
 
+import tools
+from azure_swarm import hints, operate
 from azure_swarm.cli import commands, main
+from azure_swarm.operate import terminal
+from azure_swarm.sandbox import home
 
-__all__ = ["commands"]
+
+def choose_cloud(command: commands.Command) -> str:
+    """Return the cloud of a command without `--cloud`. A change must name Azure."""
+    if home.find_home(os.environ, tools.CHECKOUT).is_backend(os.environ):
+        return "sandbox"
+    if command.announces_stack:
+        raise operate.ToolError(
+            "Pulumi's backend is not the sandbox's: use --cloud azure to work on "
+            "Azure, or put sandbox/run before the command."
+        )
+    terminal.log("Pulumi's backend is not the sandbox's, so this looks at Azure.")
+    return "azure"
+
+
+def make_caller() -> main.Caller:
+    """Return how this module calls the commands."""
+    return main.Caller(
+        "python -m tools.operate",
+        hint_program=hints.MAKE,
+        folder=tools.find_project(),
+        choose_cloud=choose_cloud,
+    )
+
 
 if __name__ == "__main__":
-    main.end_on_signals()
-    sys.exit(main.main(sys.argv[1:]))
+    sys.exit(main.main(sys.argv[1:], make_caller()))

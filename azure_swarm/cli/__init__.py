@@ -1,1 +1,5 @@
-"""The command `azure-swarm`. Open main.py first; each command is a file in commands/."""
+"""The command `azure-swarm`.
+
+launcher.py starts the version that the project pins, main.py reads the command line,
+and running.py prepares a stack. Each command is a file in commands/.
+"""

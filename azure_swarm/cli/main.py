@@ -1,95 +1,131 @@
-"""The command line behind the Makefile.
+"""Runs one command, and turns what goes wrong into a sentence and an exit code.
 
-For example: `python -m tools.operate up --stack dev --cloud azure`.
+What the help does not need is imported after it.
 """
 
-import argparse
+import dataclasses
+import json
 import os
 import pathlib
+import select
 import signal
 import sys
-from collections.abc import Mapping, Sequence
+from collections.abc import Callable, Mapping, Sequence
+from typing import Any
 
-from azure_swarm.cli import commands, running
-from azure_swarm.operate import clouds, projects, terminal
-from azure_swarm.operate.stacks import Stack
-
-# The Makefile ends its command lines with this. Without it, HOST or FORCE in somebody's
-# environment mean nothing.
-_MAKE_VARIABLES = "--make-variables"
+import azure_swarm
+from azure_swarm import hints, operate
+from azure_swarm.cli import commands, parsing
+from azure_swarm.operate import terminal
 
 
-def main(arguments: Sequence[str]) -> int:
+@dataclasses.dataclass(frozen=True)
+class Caller:
+    """How the user has called us. Only the older names in a checkout need more than `program`."""
+
+    program: str
+    hint_program: str = ""
+    """What hints begin with, if not with `program`."""
+    folder: pathlib.Path | None = None
+    """The project; by default the one of the working folder."""
+    names: Mapping[str, str] | None = None
+    """The commands by the words that call them; by default all."""
+    choose_cloud: Callable[[commands.Command], str] = lambda _command: ""
+    """Returns the cloud of a command without `--cloud`; empty for the default."""
+
+
+def main(arguments: Sequence[str], caller: Caller) -> int:
     """Run one command and return its exit code.
 
     1 means a problem or an error, which `--json` prints as `{"error": ...}`; 2 an
     unknown command or option; 130 that the user pressed Ctrl-C. More than 128 stands
     for a signal.
     """
-    # Each command has a parser of its own, which refuses the options of others.
-    parser = argparse.ArgumentParser(
-        prog="python -m tools.operate",
-        description=__doc__,
-    )
-    parsers = parser.add_subparsers(
-        dest="command",
-        required=True,
-        metavar="COMMAND",
-    )
-    for name in commands.list_names():
-        module = commands.load(name)
-        summary = (module.__doc__ or "").partition("\n")[0]
-        own = parsers.add_parser(name, help=summary, description=summary)
-        own.add_argument(
-            "--stack",
-            required=True,
-            help="an environment with a Pulumi.<stack>.yaml",
+    names = caller.names or {name: name for name in commands.list_names()}
+    word, *rest = arguments or ["--help"]
+    if word == "help":
+        word, *rest = [*rest[:1], "--help"]
+    if word in ("-h", "--help"):
+        print(parsing.make_help(caller.program, names))
+        return 0
+    if word == "--version":
+        print(f"azure-swarm {azure_swarm.__version__}{_describe_origin()}")
+        return 0
+    if word not in names:
+        terminal.log(
+            f"azure-swarm: {parsing.explain_unknown(caller.program, word, names)}"
         )
-        own.add_argument(
-            "--cloud",
-            choices=["azure", "sandbox"],
-            help="azure, or sandbox for a command that sandbox/run starts",
-        )
-        for option in module.COMMAND.options:
-            option.add_to(own)
+        return 2
 
-    options = vars(parser.parse_args(expand_variables(arguments, os.environ)))
-    name = options.pop("command")
-    command: commands.Command = commands.load(name).COMMAND
-    project = projects.find(pathlib.Path.cwd())
-    sandbox = clouds.Sandbox(project)
-    named = options.pop("cloud")
-    # Only somebody who names Azure changes a stack there.
-    is_found = not (
-        named or command.announces_stack or sandbox.home.is_backend(os.environ)
-    )
-    cloud = clouds.Azure(project) if named == "azure" or is_found else sandbox
-    stack = Stack(project, options.pop("stack"), cloud)
-    if is_found:
-        terminal.log(f"azure: {stack.name}")
-    return running.run(name, stack, options)
+    _, command = commands.describe(names[word])
+    parser = parsing.make_parser(caller.program, word, names[word])
+    options = parsing.parse(parser, command, rest)
 
+    from azure_swarm.arm.catalogue import UncoveredTypeError
+    from azure_swarm.providers.kit import ResourceError
 
-def expand_variables(
-    arguments: Sequence[str],
-    variables: Mapping[str, str],
-) -> list[str]:
-    """Replace a final `--make-variables` by options: JSON=1 becomes `--json`.
-
-    Variables that the command does not take are ignored.
-    """
-    words = list(arguments)
-    if len(words) < 2 or words[-1] != _MAKE_VARIABLES:
-        return words
-
-    words.pop()
-    command: commands.Command = commands.load(words[0]).COMMAND
-    for option in command.options:
-        words += option.make_arguments(variables.get(option.variable, ""))
-    return words
+    _end_on_signals()
+    try:
+        code = _run(names[word], command, options, caller)
+        # Flush here, where a broken pipe is handled. At exit, Python would report it.
+        sys.stdout.flush()
+        return code
+    except (
+        operate.ToolError,
+        ResourceError,
+        UncoveredTypeError,
+        OSError,
+        EOFError,
+    ) as error:
+        if isinstance(error, BrokenPipeError) and _lost_reader():
+            # Otherwise Python would report at exit what it could not write.
+            os.dup2(os.open(os.devnull, os.O_WRONLY), sys.stdout.fileno())
+            return 0
+        return terminal.report(error, as_json=bool(options.get("as_json")))
+    except KeyboardInterrupt:
+        return 130
 
 
-def end_on_signals() -> None:
+def _run(
+    name: str,
+    command: commands.Command,
+    options: dict[str, Any],
+    caller: Caller,
+) -> int:
+    from azure_swarm.operate import projects
+
+    hints.Hints(program=caller.hint_program or caller.program).publish()
+    run: Callable[..., int] = commands.load(name).run
+    if command.scope is commands.Scope.NOTHING:
+        return run(**options)
+
+    project = projects.find(caller.folder or pathlib.Path.cwd())
+    if command.scope is commands.Scope.PROJECT:
+        return run(project, **options)
+
+    from azure_swarm.cli import running
+
+    options["cloud"] = options["cloud"] or caller.choose_cloud(command)
+    return running.run(name, project, options)
+
+
+def _describe_origin() -> str:
+    """Return the commit that this was installed from: many have the same number."""
+    packages = pathlib.Path(azure_swarm.__file__).parents[1]
+    for file in packages.glob("azure_swarm*.dist-info/direct_url.json"):
+        if commit := json.loads(file.read_bytes()).get("vcs_info", {}).get("commit_id"):
+            return f" ({commit[:12]})"
+    return ""
+
+
+def _lost_reader() -> bool:
+    """True if the reader of the output has seen enough, as in `logs | head`."""
+    poll = select.poll()
+    poll.register(sys.stdout, 0)
+    return any(event & select.POLLERR for _, event in poll.poll(0))
+
+
+def _end_on_signals() -> None:
     """Let a closed terminal and `timeout` end this process as an error does.
 
     So it leaves nothing behind. With `nohup`, it goes on without a terminal.

@@ -1,73 +1,59 @@
-"""Runs a command on a stack: what must happen first, and how an error is told."""
+"""Runs a command on a stack, after all that must happen first."""
 
-import json
 import os
-import select
-import sys
-from collections.abc import Mapping
+import re
 from typing import Any
 
-from azure_swarm import hints, operate
+from azure_swarm import hints, operate, setup
 from azure_swarm.cli import commands
-from azure_swarm.operate import settings_files, terminal
+from azure_swarm.operate import clouds, projects, settings_files, terminal
 from azure_swarm.operate.hosts import power
 from azure_swarm.operate.stacks import Stack
-from azure_swarm.providers import kit
 
 
-def run(name: str, stack: Stack, options: Mapping[str, Any]) -> int:
-    """Run a command with its options, and return its exit code.
-
-    1 means a problem or an error, which `--json` prints as `{"error": ...}`; 130 that
-    the user pressed Ctrl-C.
-    """
+def run(name: str, project: projects.Project, options: dict[str, Any]) -> int:
+    """Enter the cloud, install what is missing, and run a command with its options."""
     module = commands.load(name)
     command: commands.Command = module.COMMAND
-    folder = stack.project.folder
-    try:
-        stack.cloud.require_backend()
-        if command.announces_stack:
-            terminal.log(f"{stack.cloud.name}: {stack.name}")
-        if command.needs_settings:
-            settings_files.read(stack.name, folder)
-        if command.deploys and not stack.cloud.is_real:
-            # On Azure, the program checks this itself, and only for a new environment.
-            settings_files.require_operator(stack.name, stack.cloud.name, folder)
+    stack_name = _require_name(options.pop("stack"))
+    cloud = clouds.choose(options.pop("cloud"), project, stack_name)
+    stack = Stack(project, stack_name, cloud, options.pop("cluster"))
 
-        with power.explain_silence(stack):
-            code: int = module.run(stack, **options)
-        # Flush here, where a broken pipe is handled. At exit, Python would report it.
-        sys.stdout.flush()
+    variables = cloud.make_environment(os.environ)
+    os.environ.clear()
+    os.environ.update(variables)
+    if options.pop("yes", False):
+        os.environ["PULUMI_SKIP_CONFIRMATIONS"] = "true"
+    os.chdir(project.folder)
+    stack.hints.publish()
+    cloud.require_backend()
+
+    parts = ["toolchain"] if command.needs_pulumi else []
+    if command.needs_docker:
+        parts.append("docker" if cloud.is_real else "images")
+    if code := setup.provide(parts):
         return code
-    except (operate.ToolError, kit.ResourceError, OSError, EOFError) as error:
-        if isinstance(error, BrokenPipeError) and _lost_reader():
-            # Otherwise Python would report at exit what it could not write.
-            os.dup2(os.open(os.devnull, os.O_WRONLY), sys.stdout.fileno())
-            return 0
-        if options.get("as_json"):
-            print(json.dumps({"error": _explain(error)}))
-        print(f"azure-swarm: {_explain(error)}", file=sys.stderr)
-        return 1
-    except KeyboardInterrupt:
-        return 130
+
+    if command.announces_stack:
+        terminal.log(f"{cloud.name}: {stack.name}")
+    if command.needs_settings:
+        settings_files.read(stack.name, project.folder)
+    if command.deploys and not cloud.is_real:
+        # On Azure, the program checks this itself, and only for a new environment.
+        settings_files.require_operator(stack.name, cloud.name, project.folder)
+
+    with power.explain_silence(stack):
+        return int(module.run(stack, **options))
 
 
-def _lost_reader() -> bool:
-    """True if the reader of the output has seen enough, as in `logs | head`."""
-    poll = select.poll()
-    poll.register(sys.stdout, 0)
-    return any(event & select.POLLERR for _, event in poll.poll(0))
-
-
-def _explain(error: Exception) -> str:
-    """Return an error as a sentence."""
-    if isinstance(error, EOFError):
-        return "This needs an answer: run it in a terminal."
-    if isinstance(error, FileNotFoundError) and error.filename == "pulumi":
-        setup = f"{hints.current().program} setup"
-        return f"The program pulumi is missing: '{setup}' installs it."
-    if isinstance(error, OSError) and error.strerror:
-        if error.filename:
-            return f"{error.filename}: {error.strerror}."
-        return f"{error.strerror}."
-    return str(error)
+def _require_name(stack: str) -> str:
+    """Refuse what is no stack's name. It becomes a part of the names of files."""
+    if re.fullmatch(r"\w[\w.-]*", stack, re.ASCII):
+        return stack
+    advice = ""
+    if "/" in stack:
+        advice = "; choose its organization with 'pulumi org set-default'"
+    raise operate.ToolError(
+        f"{hints.current().option('STACK')} must be a name, such as prod{advice}; "
+        f"got '{stack}'."
+    )

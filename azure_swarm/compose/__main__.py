@@ -32,9 +32,11 @@ _DIFF_REFUSED = 2
 _DEFAULT_ENGINE = 26
 
 
-def main(arguments: Sequence[str]) -> int:
+def main(
+    arguments: Sequence[str], program: str = "python -m azure_swarm.compose"
+) -> int:
     """Run one command and return its exit status."""
-    parser = _make_parser()
+    parser = _make_parser(program)
     options = parser.parse_args(arguments)
     if options.as_deployed and (options.env_file or options.profile):
         option = "--env-file" if options.env_file else "--profile"
@@ -49,9 +51,9 @@ def main(arguments: Sequence[str]) -> int:
     return run(options)
 
 
-def _make_parser() -> argparse.ArgumentParser:
+def _make_parser(program: str) -> argparse.ArgumentParser:
     parser = argparse.ArgumentParser(
-        prog="python -m azure_swarm.compose",
+        prog=program,
         description=(
             "Show compose files as the objects that docker stack deploy makes of them."
         ),

@@ -3,7 +3,6 @@
 Open stacks.py first: every command gets a `Stack`.
 """
 
-import asyncio
 from collections.abc import Coroutine
 from typing import Any, TypeVar
 
@@ -26,6 +25,9 @@ class OptionError(ToolError):
 
 def run(coroutine: Coroutine[Any, Any, _T]) -> _T:
     """Run a coroutine to its end."""
+    # Imported here because the help would wait for it.
+    import asyncio
+
     # asyncio.run would remove the thread's event loop, and loading the program's
     # settings needs that loop.
     with asyncio.Runner(loop_factory=asyncio.new_event_loop) as runner:

@@ -6,14 +6,14 @@ import json
 import os
 import pathlib
 import re
-from collections.abc import AsyncIterator, Sequence
+from collections.abc import AsyncIterator, Mapping, Sequence
 from typing import TYPE_CHECKING, Protocol
 
-from azure_swarm import hints, operate
+from azure_swarm import hints, operate, setup
 from azure_swarm.arm import catalogue
 from azure_swarm.operate import messages, projects, settings_files
 from azure_swarm.providers.swarm.transport.resource_manager import ResourceManager
-from azure_swarm.sandbox import certificates, home, local_engine, store
+from azure_swarm.sandbox import certificates, environment, home, local_engine, store
 
 if TYPE_CHECKING:
     from azure_swarm.sandbox import docker_driver
@@ -30,11 +30,14 @@ _PARTIAL = "Encountered more than one exception."
 
 
 class Cloud(Protocol):
-    """What the commands need from a cloud. The process has its environment already."""
+    """What the commands need from a cloud."""
 
     name: str
     is_real: bool
     """False if nothing there is worth protecting, so that nobody is asked."""
+
+    def make_environment(self, variables: Mapping[str, str]) -> dict[str, str]:
+        """Return the variables for working there. All other methods need them set."""
 
     def require_backend(self) -> None:
         """Raise a `ToolError` if Pulumi's backend belongs to the other cloud."""
@@ -72,6 +75,9 @@ class Azure:
 
     def __init__(self, project: projects.Project) -> None:
         self._project = project
+
+    def make_environment(self, variables: Mapping[str, str]) -> dict[str, str]:
+        return setup.make_environment(variables, self._project.folder)
 
     def require_backend(self) -> None:
         if Sandbox(self._project).home.is_backend(os.environ):
@@ -173,6 +179,15 @@ class Sandbox:
         """Where the sandbox lives."""
         return home.find_home(os.environ, self._project.folder)
 
+    def has_stack(self, name: str) -> bool:
+        """True if somebody has worked on a stack here."""
+        variables = environment.locate(os.environ, self._project.folder)
+        stacks = pathlib.Path(variables["SANDBOX_HOME"], "state/.pulumi/stacks")
+        return any(stacks.glob(f"*/{name}.json"))
+
+    def make_environment(self, variables: Mapping[str, str]) -> dict[str, str]:
+        return environment.enter(variables, self._project.folder)
+
     def require_backend(self) -> None:
         if not self.home.is_backend(os.environ):
             azure = hints.current().option("CLOUD", "azure")
@@ -245,3 +260,26 @@ class Sandbox:
 
     def find_site_roots(self) -> pathlib.Path | None:
         return self.home.site_roots
+
+
+def choose(name: str, project: projects.Project, stack: str) -> Cloud:
+    """Return the cloud of a name; for none, the sandbox. Raise a `ToolError`."""
+    sandbox = Sandbox(project)
+    option = hints.current().option("CLOUD")
+    if name == Azure.name:
+        return Azure(project)
+    if name not in ("", Sandbox.name):
+        raise operate.ToolError(f"{option} must be sandbox or azure; got '{name}'.")
+
+    # Such a program may work on existing hosts, for which the sandbox is no stand-in.
+    if (
+        name
+        or settings_files.runs_our_program(project.folder)
+        or sandbox.has_stack(stack)
+    ):
+        return sandbox
+    raise operate.ToolError(
+        f"Project {project.name} has a program of its own, so say where stack {stack} "
+        f"is: {option} sandbox on this machine, or {option} azure for your own login "
+        "and state."
+    )

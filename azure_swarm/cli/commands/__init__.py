@@ -1,22 +1,46 @@
-"""One file for each command: `clean_registry.py` is `make clean-registry`.
+"""One file for each command: `clean_registry.py` is `azure-swarm clean-registry`.
 
-The Makefile and the command line find the files by themselves. Each file has:
+The command line and the Makefile find the files by themselves. Each file has:
 
-- a docstring, whose first line is the help and names the command's variables;
+- a docstring, which is its help and ends with examples;
 - `COMMAND`, which declares the options and what must happen first;
-- `run(stack, ...)`, which gets each option by name and returns the exit code.
+- `run`, which gets what the command works on and each option by name, and returns the
+  exit code.
 
 In make, each option is the variable of the same name: `--host` is HOST.
 """
 
 import argparse
+import ast
 import dataclasses
+import enum
 import importlib
-import pkgutil
+import pathlib
 import types
-from collections.abc import Callable, Sequence
+from collections.abc import Sequence
 
-_OFF = ("0", "no", "No", "NO", "false", "False", "FALSE")
+_FOLDER = pathlib.Path(__file__).parent
+
+
+class Subject(enum.StrEnum):
+    """The headings of the help, in their order."""
+
+    START = "Start"
+    DEPLOY = "Deploy"
+    LOOK = "Look"
+    ENTER = "Go inside"
+    DATA = "Keep data"
+    MAINTAIN = "Maintain"
+    PLAN = "Plan, without deploying"
+    TOOLS = "Use other tools"
+
+
+class Scope(enum.Enum):
+    """What `run` gets before the options."""
+
+    NOTHING = enum.auto()
+    PROJECT = enum.auto()
+    STACK = enum.auto()
 
 
 @dataclasses.dataclass(frozen=True)
@@ -28,8 +52,8 @@ class Option:
     default: str = ""
     parameter: str | None = None
     """The parameter of `run`, if it has another name than the flag."""
-    convert: Callable[[str], object] = str
-    """Turns the text into what `run` gets."""
+    is_positional: bool = False
+    """Whether the flag may be left out, as in `ssh worker-0`."""
 
     @property
     def variable(self) -> str:
@@ -38,20 +62,23 @@ class Option:
 
     def add_to(self, parser: argparse.ArgumentParser) -> None:
         """Let a parser accept the option."""
+        parameter = self.parameter or self.variable.lower()
+        flags = [self.flag, "-s"] if self.flag == "--stack" else [self.flag]
         parser.add_argument(
-            self.flag,
-            dest=self.parameter,
-            type=self.convert,
+            *flags,
+            dest=parameter,
             default=self.default,
-            help=self.help,
+            metavar=self.variable,
+            help=f"the same as {self.variable}" if self.is_positional else self.help,
         )
-
-    def make_arguments(self, value: str) -> list[str]:
-        """Return the arguments that stand for a value of the variable."""
-        if value.startswith("-"):
-            # As a word of its own, argparse would take it for another option.
-            return [f"{self.flag}={value}"]
-        return [self.flag, value] if value else []
+        if self.is_positional:
+            parser.add_argument(
+                parameter,
+                nargs="?",
+                default=argparse.SUPPRESS,
+                metavar=self.variable,
+                help=self.help,
+            )
 
 
 class Switch(Option):
@@ -66,39 +93,56 @@ class Switch(Option):
             help=self.help,
         )
 
-    def make_arguments(self, value: str) -> list[str]:
-        """Return the flag, unless the variable is empty, 0, no or false."""
-        is_on = any(word not in _OFF for word in value.split())
-        return [self.flag] if is_on else []
+
+JSON = Switch("--json", "print the result, or an error, as JSON", parameter="as_json")
+PLAN = Switch("--json", "only print the plan, as JSON", parameter="as_json")
+SERVICE = Option("--service", "the service, such as web", is_positional=True)
+HOST = Option("--host", "the host, such as worker-0", is_positional=True)
+CMD = Option("--cmd", "a command to run instead of a shell; or write it after --")
+STACK = Option("--stack", "the environment, such as prod; default: dev", "dev")
 
 
-JSON = Switch("--json", "print the result as JSON", parameter="as_json")
-"""With this switch, errors are printed as JSON too."""
-
-
-@dataclasses.dataclass(frozen=True, kw_only=True)
+@dataclasses.dataclass(frozen=True)
 class Command:
     """The options of a command, and what must happen before it runs."""
 
+    subject: Subject
     options: Sequence[Option] = ()
+    scope: Scope = Scope.STACK
+    words: str = ""
+    """The name of further words in the help, if `run` takes any as `words`."""
     announces_stack: bool = False
     """For commands that change a stack: print cloud and stack first, so that a
-    forgotten CLOUD=azure shows at once, and work on Azure only if it is named."""
+    forgotten `--cloud azure` shows at once, and take `--yes`."""
     needs_settings: bool = False
     """Refuse broken settings. Only commands that run the program read them."""
     deploys: bool = False
     """In the sandbox, refuse settings that would lock the operator out."""
-
-    # The Makefile has no Python yet when it needs these two. It greps for `name=True`.
-    needs_full_setup: bool = False
-    """Run `make setup` first. Other commands install only the venv and Pulumi."""
-    is_internal: bool = False
-    """Install nothing first, and leave the command out of `make help`."""
+    needs_pulumi: bool = True
+    """Install Pulumi first, if it is missing."""
+    needs_docker: bool = False
+    """Set up Docker first, and for the sandbox its images."""
 
 
 def list_names() -> list[str]:
     """List the commands in alphabetical order."""
-    return [module.name.replace("_", "-") for module in pkgutil.iter_modules(__path__)]
+    return sorted(file.stem.replace("_", "-") for file in _FOLDER.glob("[a-z]*.py"))
+
+
+def describe(name: str) -> tuple[str, Command]:
+    """Return the docstring and the `COMMAND` of a command, without importing it.
+
+    The imports of a command take ten times as long as the whole help. So `COMMAND` may
+    use only the names of this module.
+    """
+    file = _FOLDER / f"{name.replace('-', '_')}.py"
+    module = ast.parse(file.read_bytes())
+    for statement in module.body:
+        match statement:
+            case ast.Assign(targets=[ast.Name("COMMAND")], value=value):
+                command = eval(compile(ast.Expression(value), file, "eval"))
+                return ast.get_docstring(module) or "", command
+    raise LookupError(f"{file} must assign COMMAND.")
 
 
 def load(name: str) -> types.ModuleType:

@@ -1,10 +1,14 @@
-"""Check the hosts against the rules of docker-bench-security (JSON=1: as JSON)."""
+"""Check the hosts against the rules of docker-bench-security.
 
-from azure_swarm.cli.commands import JSON, Command
+Examples:
+    azure-swarm audit -s prod --cloud azure
+"""
+
+from azure_swarm.cli.commands import JSON, Command, Subject
 from azure_swarm.operate import audit
 from azure_swarm.operate.stacks import Stack
 
-COMMAND = Command(options=[JSON])
+COMMAND = Command(Subject.MAINTAIN, options=[JSON])
 
 
 def run(stack: Stack, as_json: bool = False) -> int:

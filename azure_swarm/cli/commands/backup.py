@@ -1,11 +1,16 @@
-"""Take a snapshot of the disk for volumes (KEEP=14: delete all but the newest 14; JSON=1)."""
+"""Take a snapshot of the disk with the volumes.
+
+Examples:
+    azure-swarm backup
+    azure-swarm backup --keep 14 -s prod --cloud azure --yes
+"""
 
 import contextlib
 import re
 import sys
 
 from azure_swarm import hints, operate
-from azure_swarm.cli.commands import JSON, Command, Option
+from azure_swarm.cli.commands import JSON, Command, Option, Subject
 from azure_swarm.engine_api import homes
 from azure_swarm.operate import terminal
 from azure_swarm.operate.azure import backups
@@ -13,6 +18,7 @@ from azure_swarm.operate.stacks import Stack
 from azure_swarm.providers.swarm.volumes import snapshots
 
 COMMAND = Command(
+    Subject.DATA,
     options=[
         Option("--keep", "how many backups to keep; the older ones are deleted"),
         JSON,

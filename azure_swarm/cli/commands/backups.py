@@ -1,13 +1,17 @@
-"""List the snapshots of the volumes (JSON=1)."""
+"""List the snapshots of the volumes.
+
+Examples:
+    azure-swarm backups -s prod --cloud azure
+"""
 
 from azure_swarm import operate
-from azure_swarm.cli.commands import JSON, Command
+from azure_swarm.cli.commands import JSON, Command, Subject
 from azure_swarm.operate.azure import backups
 from azure_swarm.operate.stack import state
 from azure_swarm.operate.stacks import Stack
 from azure_swarm.providers.swarm.volumes import snapshots
 
-COMMAND = Command(options=[JSON])
+COMMAND = Command(Subject.DATA, options=[JSON])
 
 
 def run(stack: Stack, as_json: bool) -> int:

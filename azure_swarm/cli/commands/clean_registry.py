@@ -1,7 +1,10 @@
-"""Delete images that no stack runs and that are older than DAYS=30 from the private registry.
+"""Delete old images that no stack runs from the private registry.
 
 Azure has policies for old images, too. They do not know what runs, and services pull by
 digest (docs/adr/images.md).
+
+Examples:
+    azure-swarm clean-registry --days 90
 """
 
 import collections
@@ -10,7 +13,7 @@ import re
 from collections.abc import Sequence
 
 from azure_swarm import operate
-from azure_swarm.cli.commands import Command, Option
+from azure_swarm.cli.commands import Command, Option, Subject
 from azure_swarm.operate import messages, terminal
 from azure_swarm.operate.access import forwarding
 from azure_swarm.operate.registry import entries, repositories, retention, uses
@@ -19,7 +22,8 @@ from azure_swarm.operate.stacks import Stack
 from azure_swarm.providers.swarm.transport import image_registry
 
 COMMAND = Command(
-    options=[Option("--days", "how old images must be", default="30")],
+    Subject.MAINTAIN,
+    options=[Option("--days", "how old images must be; default: 30", default="30")],
     announces_stack=True,
 )
 

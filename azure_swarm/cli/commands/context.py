@@ -1,11 +1,15 @@
-"""Create a docker context for the swarm, and let `ssh` know its hosts."""
+"""Create a docker context for the swarm, and let `ssh` know its hosts.
+
+Examples:
+    azure-swarm context -s test
+"""
 
 from azure_swarm import operate
-from azure_swarm.cli.commands import Command
+from azure_swarm.cli.commands import Command, Subject
 from azure_swarm.operate.access import docker_contexts, openssh
 from azure_swarm.operate.stacks import Stack
 
-COMMAND = Command()
+COMMAND = Command(Subject.TOOLS)
 
 
 def run(stack: Stack) -> int:

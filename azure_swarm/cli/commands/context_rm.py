@@ -1,12 +1,16 @@
-"""Undo `context` and `ssh-config`, and delete the key."""
+"""Undo `context` and `ssh-config`, and delete the key.
+
+Examples:
+    azure-swarm context-rm -s test
+"""
 
 import shutil
 
-from azure_swarm.cli.commands import Command
+from azure_swarm.cli.commands import Command, Subject
 from azure_swarm.operate.access import docker_contexts, openssh
 from azure_swarm.operate.stacks import Stack
 
-COMMAND = Command()
+COMMAND = Command(Subject.TOOLS)
 
 
 def run(stack: Stack) -> int:

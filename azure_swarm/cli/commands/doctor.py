@@ -1,16 +1,20 @@
-"""Show what is wrong with this machine and the stack, why, and how to fix it (JSON=1: as JSON)."""
+"""Show what is wrong with this machine and the stack, and how to fix it.
+
+Examples:
+    azure-swarm doctor -s prod --cloud azure
+"""
 
 import dataclasses
 import json
 
 from azure_swarm import operate
-from azure_swarm.cli.commands import JSON, Command
+from azure_swarm.cli.commands import JSON, Command, Subject
 from azure_swarm.operate import terminal
 from azure_swarm.operate.health import doctor, inspection, last_backup, local_machine
 from azure_swarm.operate.stacks import Stack
 from azure_swarm.providers import kit
 
-COMMAND = Command(options=[JSON])
+COMMAND = Command(Subject.LOOK, options=[JSON])
 
 
 def run(stack: Stack, as_json: bool = False) -> int:

@@ -1,13 +1,18 @@
-"""Destroy the stack."""
+"""Destroy the stack.
+
+Examples:
+    azure-swarm down
+    azure-swarm down -s test --cloud azure
+"""
 
 from azure_swarm import operate
-from azure_swarm.cli.commands import Command, context_rm
+from azure_swarm.cli.commands import Command, Subject, context_rm
 from azure_swarm.operate.access import openssh
 from azure_swarm.operate.deployment import repairs, runs
 from azure_swarm.operate.stack import state
 from azure_swarm.operate.stacks import Stack
 
-COMMAND = Command(announces_stack=True, needs_full_setup=True)
+COMMAND = Command(Subject.DEPLOY, announces_stack=True, needs_docker=True)
 
 
 def run(stack: Stack) -> int:

@@ -1,18 +1,18 @@
-"""Open a shell in a container: SERVICE=web (CMD='command': run it instead)."""
+"""Open a shell in a container of a service.
+
+Examples:
+    azure-swarm exec web
+    azure-swarm exec web -- cat /etc/resolv.conf
+"""
 
 import re
 import shlex
 
-from azure_swarm.cli.commands import Command, Option
+from azure_swarm.cli.commands import CMD, SERVICE, Command, Subject
 from azure_swarm.operate.access import openssh, tasks
 from azure_swarm.operate.stacks import Stack
 
-COMMAND = Command(
-    options=[
-        Option("--service", "the service, such as web"),
-        Option("--cmd", "the command to run there instead of a shell"),
-    ]
-)
+COMMAND = Command(Subject.ENTER, options=[SERVICE, CMD])
 
 # An image may have no shell, so only these commands get one: those with characters
 # that a shell acts on, with an assignment, or with a builtin that is not a program.

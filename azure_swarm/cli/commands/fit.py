@@ -1,17 +1,21 @@
-"""Show what services need, and the cheapest workers that outlast a lost host or zone (JSON=1)."""
+"""Show what services need, and the cheapest workers that are enough.
+
+Examples:
+    azure-swarm fit -s prod --cloud azure
+"""
 
 import json
 
 from azure_swarm import operate
 from azure_swarm.arm import catalogue
-from azure_swarm.cli.commands import JSON, Command
+from azure_swarm.cli.commands import JSON, Command, Subject
 from azure_swarm.operate import settings_files
 from azure_swarm.operate.fit import measurement, needs, report, workers
 from azure_swarm.operate.health import inspection
 from azure_swarm.operate.stack import state
 from azure_swarm.operate.stacks import Stack
 
-COMMAND = Command(options=[JSON], needs_settings=True)
+COMMAND = Command(Subject.MAINTAIN, options=[JSON], needs_settings=True)
 
 
 def run(stack: Stack, as_json: bool = False) -> int:

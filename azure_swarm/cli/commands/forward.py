@@ -1,23 +1,29 @@
-"""Make a private port of a service answer here until Ctrl-C: SERVICE=store PORT=6379 (or 8080:80).
+"""Make a private port of a service answer here, until Ctrl-C.
 
 The port is a container's. With 8080:80, its port 80 answers at port 8080 here.
+
+Examples:
+    azure-swarm forward db 5432
+    azure-swarm forward web 8080:80
 """
 
 import re
 
 from azure_swarm import operate
-from azure_swarm.cli.commands import Command, Option
+from azure_swarm.cli.commands import SERVICE, Command, Option, Subject
 from azure_swarm.operate.access import openssh, tasks
 from azure_swarm.operate.stacks import Stack
 
 COMMAND = Command(
+    Subject.ENTER,
     options=[
-        Option("--service", "the service, such as web"),
+        SERVICE,
         Option(
             "--port",
             "the container's port, such as 6379, or 8080:80 for another one here",
+            is_positional=True,
         ),
-    ]
+    ],
 )
 
 _LAST_PORT = 65535

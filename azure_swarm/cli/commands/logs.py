@@ -1,4 +1,9 @@
-"""Print a service's output: SERVICE=web (SINCE=10m: what is newer, FOLLOW=1: go on, JSON=1)."""
+"""Print what a service writes.
+
+Examples:
+    azure-swarm logs web --since 10m
+    azure-swarm logs web --follow
+"""
 
 import contextlib
 import json
@@ -7,18 +12,19 @@ import shlex
 from collections.abc import Callable
 
 from azure_swarm import operate
-from azure_swarm.cli.commands import JSON, Command, Option, Switch
+from azure_swarm.cli.commands import JSON, SERVICE, Command, Option, Subject, Switch
 from azure_swarm.operate import terminal
 from azure_swarm.operate.access import openssh, tasks
 from azure_swarm.operate.stacks import Stack
 
 COMMAND = Command(
+    Subject.LOOK,
     options=[
-        Option("--service", "the service, such as web"),
+        SERVICE,
         Option("--since", "how old the output may be, such as 10m"),
         Switch("--follow", "continue with what is written next"),
         JSON,
-    ]
+    ],
 )
 
 # Docker's notation: 2026-12-23T10:00:00.123456789Z shop_web.1.0abc@worker-0    | text

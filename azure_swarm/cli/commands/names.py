@@ -1,11 +1,15 @@
-"""Print the hosts and services for the shell's completion, such as HOST=worker-0."""
+"""Print the hosts and services, for a shell's completion.
+
+Examples:
+    azure-swarm names -s test
+"""
 
 from azure_swarm.boot import host_names
-from azure_swarm.cli.commands import Command
+from azure_swarm.cli.commands import Command, Subject
 from azure_swarm.operate.stack import state
 from azure_swarm.operate.stacks import Stack
 
-COMMAND = Command(is_internal=True)
+COMMAND = Command(Subject.TOOLS, needs_pulumi=False)
 
 
 def run(stack: Stack) -> int:

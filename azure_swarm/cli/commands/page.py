@@ -1,15 +1,19 @@
-"""Show the stack in a browser, live, until Ctrl-C."""
+"""Show the stack in a browser, live, until Ctrl-C.
+
+Examples:
+    azure-swarm page -s prod --cloud azure
+"""
 
 import contextlib
 import threading
 
-from azure_swarm.cli.commands import Command
+from azure_swarm.cli.commands import Command, Subject
 from azure_swarm.operate import terminal
 from azure_swarm.operate.page import server
 from azure_swarm.operate.page.collector import Collector
 from azure_swarm.operate.stacks import Stack
 
-COMMAND = Command()
+COMMAND = Command(Subject.LOOK)
 
 
 def run(stack: Stack) -> int:

@@ -1,13 +1,15 @@
-"""Show what `up` would change."""
+"""Show what `up` would change.
 
-from azure_swarm.cli.commands import Command
+Examples:
+    azure-swarm preview -s prod --cloud azure
+"""
+
+from azure_swarm.cli.commands import Command, Subject
 from azure_swarm.operate.deployment import runs
 from azure_swarm.operate.stacks import Stack
 
 COMMAND = Command(
-    announces_stack=True,
-    needs_settings=True,
-    needs_full_setup=True,
+    Subject.DEPLOY, announces_stack=True, needs_settings=True, needs_docker=True
 )
 
 

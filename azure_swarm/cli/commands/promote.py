@@ -1,4 +1,8 @@
-"""Run the images that another stack runs: FROM=test TO=prod (JSON=1: only print the plan)."""
+"""Run the images that another stack runs, without a build.
+
+Examples:
+    azure-swarm promote --from test -s prod --cloud azure
+"""
 
 import json
 import pathlib
@@ -7,25 +11,21 @@ from collections.abc import Mapping
 from typing import Any
 
 from azure_swarm import operate
-from azure_swarm.cli.commands import JSON, Command, Option, up
+from azure_swarm.cli.commands import PLAN, Command, Option, Subject, up
 from azure_swarm.operate import settings_files, terminal
 from azure_swarm.operate.deployment import promotion, runs
 from azure_swarm.operate.stacks import Stack
 
-# The Makefile passes TO as the stack.
 COMMAND = Command(
+    Subject.DEPLOY,
     options=[
-        Option(
-            "--from",
-            "the stack whose images to run",
-            parameter="source",
-        ),
-        JSON,
+        Option("--from", "the stack whose images to run", parameter="source"),
+        PLAN,
     ],
     announces_stack=True,
     needs_settings=True,
     deploys=True,
-    needs_full_setup=True,
+    needs_docker=True,
 )
 
 

@@ -1,18 +1,20 @@
-"""Restart the hosts that need it after upgrades, drained and one at a time (HOST=name: only it)."""
+"""Restart the hosts that need it, drained and one at a time.
+
+Examples:
+    azure-swarm reboot
+    azure-swarm reboot worker-0
+"""
 
 from collections.abc import Sequence
 
-from azure_swarm.cli.commands import Command, Option
+from azure_swarm.cli.commands import HOST, Command, Subject
 from azure_swarm.operate import terminal
 from azure_swarm.operate.hosts import restarts
 from azure_swarm.operate.stack import state
 from azure_swarm.operate.stacks import Stack
 from azure_swarm.providers.swarm.transport.hosts import Hosts
 
-COMMAND = Command(
-    options=[Option("--host", "the host, such as worker-0")],
-    announces_stack=True,
-)
+COMMAND = Command(Subject.MAINTAIN, options=[HOST], announces_stack=True)
 
 
 def run(stack: Stack, host: str = "") -> int:

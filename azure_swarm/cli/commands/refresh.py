@@ -1,10 +1,14 @@
-"""Update Pulumi's state to what exists (FORCE=1: even if the hosts are unreachable)."""
+"""Update Pulumi's state to what exists.
+
+Examples:
+    azure-swarm refresh -s prod --cloud azure
+"""
 
 import contextlib
 import os
 
 from azure_swarm import operate
-from azure_swarm.cli.commands import Command, Switch
+from azure_swarm.cli.commands import Command, Subject, Switch
 from azure_swarm.operate.access import forwarding
 from azure_swarm.operate.deployment import repairs, runs
 from azure_swarm.operate.health import inspection
@@ -15,10 +19,11 @@ from azure_swarm.providers import kit
 from azure_swarm.providers.swarm.transport.hosts import Hosts
 
 COMMAND = Command(
+    Subject.DEPLOY,
     options=[Switch("--force", "remove resources even if their hosts are unreachable")],
     announces_stack=True,
     needs_settings=True,
-    needs_full_setup=True,
+    needs_docker=True,
 )
 
 

@@ -1,6 +1,10 @@
-"""Replace the tasks of a service by new ones, without losing a request: SERVICE=web."""
+"""Replace the tasks of a service, without losing a request.
 
-from azure_swarm.cli.commands import Command, Option
+Examples:
+    azure-swarm restart web
+"""
+
+from azure_swarm.cli.commands import SERVICE, Command, Subject
 from azure_swarm.engine_api import ApiObject, automation
 from azure_swarm.operate import terminal
 from azure_swarm.operate.access import tasks
@@ -9,10 +13,7 @@ from azure_swarm.operate.stacks import Stack
 from azure_swarm.providers.swarm.transport.hosts import Hosts
 from azure_swarm.providers.swarm.transport.swarm_client import SwarmClient
 
-COMMAND = Command(
-    options=[Option("--service", "the service, such as web")],
-    announces_stack=True,
-)
+COMMAND = Command(Subject.MAINTAIN, options=[SERVICE], announces_stack=True)
 
 
 def run(stack: Stack, service: str) -> int:

@@ -1,13 +1,16 @@
-"""Bring a volume back from a snapshot: VOLUME=shop_data, and FROM=… for another than the newest.
+"""Bring a volume back from a snapshot.
 
 The present volume stays on the disk, under another name.
+
+Examples:
+    azure-swarm restore shop_data
 """
 
 from collections.abc import Sequence
 from typing import Any
 
 from azure_swarm import hints, operate
-from azure_swarm.cli.commands import Command, Option
+from azure_swarm.cli.commands import Command, Option, Subject
 from azure_swarm.engine_api import ApiObject, disk
 from azure_swarm.operate import terminal
 from azure_swarm.operate.azure import backups
@@ -21,9 +24,12 @@ from azure_swarm.providers.swarm.volumes.host_disk import COPY_LUN, HostDisk
 from azure_swarm.providers.swarm.volumes.managed_disk import ManagedDisk
 
 COMMAND = Command(
+    Subject.DATA,
     options=[
-        Option("--volume", "the volume, such as shop_data"),
-        Option("--from", "the backup to restore", parameter="source"),
+        Option("--volume", "the volume, such as shop_data", is_positional=True),
+        Option(
+            "--from", "the backup to restore; default: the newest", parameter="source"
+        ),
     ],
     announces_stack=True,
 )

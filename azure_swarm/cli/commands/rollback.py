@@ -1,19 +1,24 @@
-"""Run the images that ran before the present ones (JSON=1: only print the plan, as JSON)."""
+"""Run the images that ran before the present ones.
+
+Examples:
+    azure-swarm rollback -s prod --cloud azure
+"""
 
 from collections.abc import Collection, Mapping
 from typing import Any
 
 from azure_swarm import operate
-from azure_swarm.cli.commands import JSON, Command, promote
+from azure_swarm.cli.commands import PLAN, Command, Subject, promote
 from azure_swarm.operate.deployment import promotion
 from azure_swarm.operate.stacks import Stack
 
 COMMAND = Command(
-    options=[JSON],
+    Subject.DEPLOY,
+    options=[PLAN],
     announces_stack=True,
     needs_settings=True,
     deploys=True,
-    needs_full_setup=True,
+    needs_docker=True,
 )
 
 

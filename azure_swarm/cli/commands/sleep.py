@@ -1,11 +1,15 @@
-"""Stop all hosts of the stack; their data stays."""
+"""Stop all hosts; their data stays.
 
-from azure_swarm.cli.commands import Command
+Examples:
+    azure-swarm sleep -s test --cloud azure
+"""
+
+from azure_swarm.cli.commands import Command, Subject
 from azure_swarm.operate import messages
 from azure_swarm.operate.hosts import power
 from azure_swarm.operate.stacks import Stack
 
-COMMAND = Command(announces_stack=True)
+COMMAND = Command(Subject.MAINTAIN, announces_stack=True)
 
 
 def run(stack: Stack) -> int:

@@ -1,18 +1,18 @@
-"""Open a shell on a host: HOST=worker-0 (CMD='command': run it with this input and output)."""
+"""Open a shell on a host.
 
-from azure_swarm.cli.commands import Command, Option
+Examples:
+    azure-swarm ssh worker-0
+    azure-swarm ssh worker-0 -- df -h
+"""
+
+from azure_swarm.cli.commands import CMD, HOST, Command, Subject
 from azure_swarm.operate import terminal
 from azure_swarm.operate.access import openssh
 from azure_swarm.operate.hosts import power
 from azure_swarm.operate.stack import state
 from azure_swarm.operate.stacks import Stack
 
-COMMAND = Command(
-    options=[
-        Option("--host", "the host, such as worker-0"),
-        Option("--cmd", "the command to run there instead of a shell"),
-    ]
-)
+COMMAND = Command(Subject.ENTER, options=[HOST, CMD])
 
 # The exit code with which ssh itself fails.
 _NOT_CONNECTED = 255

@@ -1,10 +1,14 @@
-"""Let `ssh`, `scp` and editors know the hosts."""
+"""Let `ssh`, `scp` and editors know the hosts.
 
-from azure_swarm.cli.commands import Command
+Examples:
+    azure-swarm ssh-config -s test
+"""
+
+from azure_swarm.cli.commands import Command, Subject
 from azure_swarm.operate.access import openssh
 from azure_swarm.operate.stacks import Stack
 
-COMMAND = Command()
+COMMAND = Command(Subject.TOOLS)
 
 
 def run(stack: Stack) -> int:

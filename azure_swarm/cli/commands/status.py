@@ -1,4 +1,9 @@
-"""Show nodes, services, tasks, quorum, drift and addresses (WATCH=1: refresh in place, JSON=1)."""
+"""Show nodes, services, tasks, quorum, drift and addresses.
+
+Examples:
+    azure-swarm status --watch
+    azure-swarm status -s prod --cloud azure --json
+"""
 
 import contextlib
 import dataclasses
@@ -8,7 +13,7 @@ import sys
 import time
 
 from azure_swarm import operate
-from azure_swarm.cli.commands import JSON, Command, Switch
+from azure_swarm.cli.commands import JSON, Command, Subject, Switch
 from azure_swarm.operate import terminal
 from azure_swarm.operate.health import (
     deployed,
@@ -22,7 +27,9 @@ from azure_swarm.operate.health import (
 from azure_swarm.operate.stacks import Stack
 from azure_swarm.providers import kit
 
-COMMAND = Command(options=[JSON, Switch("--watch", "refresh in place, until Ctrl-C")])
+COMMAND = Command(
+    Subject.LOOK, options=[JSON, Switch("--watch", "refresh in place, until Ctrl-C")]
+)
 
 _REFRESH_SECONDS = 2.0
 _MOVE_TO_TOP = "\033[H"

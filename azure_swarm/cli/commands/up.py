@@ -1,11 +1,16 @@
-"""Create or update the stack, and show what runs."""
+"""Create or update the stack, and show what runs.
+
+Examples:
+    azure-swarm up
+    azure-swarm up -s prod --cloud azure
+"""
 
 import dataclasses
 import time
 from collections.abc import Sequence
 
 from azure_swarm import operate
-from azure_swarm.cli.commands import Command, ssh_config
+from azure_swarm.cli.commands import Command, Subject, ssh_config
 from azure_swarm.operate import messages, terminal
 from azure_swarm.operate.azure import dns_zone, operator_role, shortages
 from azure_swarm.operate.deployment import repairs, runs
@@ -15,10 +20,11 @@ from azure_swarm.operate.stack import pulumi_cli, state, takeover
 from azure_swarm.operate.stacks import Stack
 
 COMMAND = Command(
+    Subject.DEPLOY,
     announces_stack=True,
     needs_settings=True,
     deploys=True,
-    needs_full_setup=True,
+    needs_docker=True,
 )
 
 _ANSWER_SECONDS = 60.0

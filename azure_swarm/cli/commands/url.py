@@ -1,13 +1,17 @@
-"""Print the addresses of the applications (JSON=1: as JSON)."""
+"""Print the addresses of the applications.
+
+Examples:
+    azure-swarm url --json
+"""
 
 import json
 
-from azure_swarm.cli.commands import JSON, Command
+from azure_swarm.cli.commands import JSON, Command, Subject
 from azure_swarm.operate import terminal
 from azure_swarm.operate.health import deployed
 from azure_swarm.operate.stacks import Stack
 
-COMMAND = Command(options=[JSON])
+COMMAND = Command(Subject.LOOK, options=[JSON])
 
 
 def run(stack: Stack, as_json: bool = False) -> int:

@@ -1,12 +1,16 @@
-"""Start the hosts that are stopped, and show what runs."""
+"""Start the hosts that are stopped, and show what runs.
 
-from azure_swarm.cli.commands import Command
+Examples:
+    azure-swarm wake -s test --cloud azure
+"""
+
+from azure_swarm.cli.commands import Command, Subject
 from azure_swarm.operate import terminal
 from azure_swarm.operate.health import deployed
 from azure_swarm.operate.hosts import power
 from azure_swarm.operate.stacks import Stack
 
-COMMAND = Command(announces_stack=True)
+COMMAND = Command(Subject.MAINTAIN, announces_stack=True)
 
 # Longer than after an `up`: hosts that wake must first start their containers.
 _ANSWER_SECONDS = 300.0

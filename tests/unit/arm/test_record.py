@@ -1,6 +1,8 @@
 """The commands that show what an environment consists of, without deploying it."""
 
+import dataclasses
 import json
+import pathlib
 import shutil
 
 import pytest
@@ -8,13 +10,20 @@ import yaml
 
 from azure_swarm import operate, policy
 from azure_swarm.arm import catalogue, template
-from azure_swarm.cli import record as record
 from azure_swarm.operate import settings_files
+from tests import command_line
 from tests.unit.stacks import environments as deployed
+from tools import record
 
 _EVERY_COMMAND = pytest.mark.parametrize(
     "command", ["list", "template", "cost", "policy"]
 )
+
+
+def run(words):
+    """Run `python -m tools.record` for the project in the working folder."""
+    caller = dataclasses.replace(record.CALLER, folder=None)
+    return command_line.main(words, pathlib.Path.cwd(), caller=caller)
 
 
 @pytest.fixture
@@ -36,7 +45,7 @@ def test_every_environment_with_golden_files_exists():
 @_EVERY_COMMAND
 @pytest.mark.usefixtures("project")
 def test_a_command_accepts_an_environment_that_a_team_added(command, capsys):
-    code = record.main([command, "--stack", "staging"])
+    code = run([command, "--stack", "staging"])
 
     # Its machines have no encryption at host, like those of dev, but only dev may break a rule.
     assert code == (1 if command == "policy" else 0)
@@ -46,7 +55,7 @@ def test_a_command_accepts_an_environment_that_a_team_added(command, capsys):
 @_EVERY_COMMAND
 @pytest.mark.usefixtures("project")
 def test_an_unknown_environment_is_refused_in_one_sentence(command, capsys):
-    assert record.main([command, "--stack", "live"]) == 1
+    assert run([command, "--stack", "live"]) == 1
     assert capsys.readouterr() == (
         "",
         "azure-swarm: STACK must be one of dev, prod, staging, test, "
@@ -55,7 +64,7 @@ def test_an_unknown_environment_is_refused_in_one_sentence(command, capsys):
 
 
 def test_settings_can_be_changed_on_the_command_line(capsys):
-    code = record.main(
+    code = run(
         [
             "list",
             "--stack",
@@ -94,7 +103,7 @@ def test_settings_can_be_changed_on_the_command_line(capsys):
 def test_a_bad_setting_on_the_command_line_is_not_blamed_on_a_file(
     word, sentence, capsys
 ):
-    assert record.main(["list", "--stack", "dev", word]) == 1
+    assert run(["list", "--stack", "dev", word]) == 1
     assert capsys.readouterr().err == f"azure-swarm: On the command line: {sentence}\n"
 
 
@@ -105,7 +114,7 @@ def test_settings_of_azure_native_keep_their_namespace(monkeypatch):
     }
     monkeypatch.setattr(settings_files, "read", lambda *_: settings)
 
-    assert record.main(["list", "--stack", "dev", "applications=[]"]) == 0
+    assert run(["list", "--stack", "dev", "applications=[]"]) == 0
 
 
 def test_a_broken_file_is_refused_in_one_sentence(capsys, monkeypatch):
@@ -114,27 +123,27 @@ def test_a_broken_file_is_refused_in_one_sentence(capsys, monkeypatch):
 
     monkeypatch.setattr(settings_files, "read", refuse)
 
-    assert record.main(["list", "--stack", "dev"]) == 1
+    assert run(["list", "--stack", "dev"]) == 1
     assert capsys.readouterr().err == "azure-swarm: Pulumi.dev.yaml: it is broken.\n"
 
 
 def test_the_json_list_has_the_content_of_the_yaml_list(capsys):
-    assert record.main(["list", "--json", "--azure", "applications=[]"]) == 0
+    assert run(["list", "--json", "--azure", "applications=[]"]) == 0
     resources = json.loads(capsys.readouterr().out)
 
-    assert record.main(["list", "--azure", "applications=[]"]) == 0
+    assert run(["list", "--azure", "applications=[]"]) == 0
     assert resources == yaml.safe_load(capsys.readouterr().out)
 
 
 def test_with_json_an_error_is_json_too(capsys):
-    assert record.main(["list", "--json", "managers=2"]) == 1
+    assert run(["list", "--json", "managers=2"]) == 1
     assert json.loads(capsys.readouterr().out)["error"].endswith(
         "must be 1, 3, 5 or 7; got 2."
     )
 
 
 def test_template_prints_the_template_and_the_commands_that_deploy_it(capsys):
-    assert record.main(["template", "--stack", "test"]) == 0
+    assert run(["template", "--stack", "test"]) == 0
 
     printed = capsys.readouterr()
     assert json.loads(printed.out) == template.make_template(
@@ -150,10 +159,7 @@ def test_template_prints_the_template_and_the_commands_that_deploy_it(capsys):
 
 
 def test_cost_prints_the_costs_and_the_date_of_the_prices(capsys):
-    assert (
-        record.main(["cost", "--stack", "dev", "access=bastion", "applications=[]"])
-        == 0
-    )
+    assert run(["cost", "--stack", "dev", "access=bastion", "applications=[]"]) == 0
 
     printed = capsys.readouterr()
     assert "| NAT gateway | 32.85 (1) |" in printed.out
@@ -163,9 +169,7 @@ def test_cost_prints_the_costs_and_the_date_of_the_prices(capsys):
 
 def test_a_size_without_a_price_is_a_line(capsys):
     assert (
-        record.main(
-            ["cost", "--stack", "dev", "jumpSize=Standard_D2s_v7", "applications=[]"]
-        )
+        run(["cost", "--stack", "dev", "jumpSize=Standard_D2s_v7", "applications=[]"])
         == 0
     )
 
@@ -177,7 +181,7 @@ def test_a_size_without_a_price_is_a_line(capsys):
 
 
 def test_cost_can_print_json(capsys):
-    assert record.main(["cost", "--json", "--stack", "dev"]) == 0
+    assert run(["cost", "--json", "--stack", "dev"]) == 0
     summary = json.loads(capsys.readouterr().out)
 
     assert (summary["stack"], summary["currency"]) == ("dev", "USD")
@@ -193,7 +197,7 @@ def test_a_breach_fails_except_in_dev(stack, code, monkeypatch, capsys):
     )
     monkeypatch.setattr(policy, "find_breaches", lambda _: [breach])
 
-    assert record.main(["policy", "--stack", stack, "applications=[]"]) == code
+    assert run(["policy", "--stack", stack, "applications=[]"]) == code
     assert capsys.readouterr() == (
         "[odd-managers] swarm: The number of managers must be 1, 3, 5 or 7; there are 2.\n",
         f"Rules: 34; breaches in {stack}: 1.\n",

@@ -8,12 +8,12 @@ import pytest
 import yaml
 
 from azure_swarm import testing
-from azure_swarm.cli import record as record
 from azure_swarm.components import cluster, options
 from azure_swarm.components.host import present
 from azure_swarm.components.swarm import port_lists
 from azure_swarm.components.swarm.sites import built_in
 from azure_swarm.policy import network
+from tests import command_line
 from tests.unit.components import samples
 from tests.unit.stacks import environments
 
@@ -286,7 +286,7 @@ def test_an_open_database_fails_no_stack_that_passed_the_policy(tmp_path, capsys
     file.write_text(yaml.safe_dump({"services": {"cache": service}}))
     change = f'applications=["app={file}"]'
 
-    code = record.main(["policy", "--stack", "test", change])
+    code = command_line.main(["policy", "--stack", "test", change])
 
     assert capsys.readouterr().out.startswith("[no-databases-on-the-internet] Close")
     assert code == 0

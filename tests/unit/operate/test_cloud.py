@@ -1,73 +1,125 @@
 """No command takes a state on Azure for the sandbox's, where nothing asks."""
 
+import os
+
 import pytest
 
 from azure_swarm.cli import commands
-from azure_swarm.cli import main as command_line
+from tests import command_line
+from tools import operate as older
 
+ALL = [
+    name
+    for name in commands.list_names()
+    if commands.describe(name)[1].scope is commands.Scope.STACK
+]
 # A new command counts as one that changes the stack, until it is listed here.
 LOOKING = {
     *("audit", "backups", "doctor", "fit", "logs", "names", "page", "status", "url"),
     *("context", "context-rm", "exec", "forward", "ssh", "ssh-config"),
+    # Pulumi itself asks on both clouds.
+    *("pulumi", "setup"),
 }
-CHANGING = sorted(set(commands.list_names()) - LOOKING)
-OUTSIDE = "azure-swarm: Pulumi's backend is not the sandbox's: use CLOUD=azure to work on Azure.\n"
+CHANGING = sorted(set(ALL) - LOOKING)
+TEAM = "azblob://team"
 
 
 @pytest.fixture
-def clouds(monkeypatch):
-    """The clouds on which commands have run."""
+def runs(tmp_path, monkeypatch):
+    """The clouds and the variables of the commands that have run.
+
+    The user is logged in to the team's states.
+    """
     seen = []
 
     def run(stack, **_options):
-        seen.append(stack.cloud.name)
+        seen.append((stack.cloud.name, dict(os.environ)))
         return 0
 
-    for name in commands.list_names():
+    monkeypatch.setenv("SANDBOX_HOME", str(tmp_path / "sandbox"))
+    monkeypatch.setenv("PULUMI_BACKEND_URL", TEAM)
+    monkeypatch.delenv("PULUMI_SKIP_CONFIRMATIONS", raising=False)
+    for name in ALL:
         monkeypatch.setattr(commands.load(name), "run", run)
     return seen
 
 
-@pytest.mark.parametrize("name", CHANGING)
-def test_a_change_outside_the_sandbox_must_name_azure(name, clouds, capsys):
-    assert command_line.main([name, "--stack", "test"]) == 1
-    assert capsys.readouterr().err == OUTSIDE
-    assert clouds == []
+def run_older(*words):
+    return command_line.main(words, caller=older.make_caller())
 
 
-@pytest.mark.parametrize("name", sorted(LOOKING))
-def test_other_commands_say_that_they_are_on_azure(name, clouds, capsys):
-    assert command_line.main([name, "--stack", "test"]) == 0
+@pytest.mark.parametrize("name", ALL)
+def test_a_command_enters_the_sandbox_unless_azure_is_named(name, runs, tmp_path):
+    assert command_line.main([name, "-s", "test"]) == 0
+
+    ((cloud, variables),) = runs
+    assert cloud == "sandbox"
+    assert variables["PULUMI_BACKEND_URL"].startswith(f"file://{tmp_path}/sandbox/")
+
+
+@pytest.mark.parametrize(("words", "skips"), [([], None), (["--yes"], "true")])
+def test_on_azure_only_yes_answers_the_questions(words, skips, runs, capsys):
+    assert command_line.main(["down", "-s", "test", "--cloud", "azure", *words]) == 0
+
+    ((cloud, variables),) = runs
+    assert (cloud, variables["PULUMI_BACKEND_URL"]) == ("azure", TEAM)
+    assert variables.get("PULUMI_SKIP_CONFIRMATIONS") == skips
     assert capsys.readouterr().err == "azure: test\n"
-    assert clouds == ["azure"]
 
 
-@pytest.mark.parametrize("name", ["down", "status"])
-@pytest.mark.parametrize(
-    "backend",
-    ["", "azblob://team", "file://~", "file://{home}", "file://{home}/state-of-prod"],
-)
-def test_no_other_backend_counts_as_the_sandbox(
-    name, backend, sandbox_shell, clouds, monkeypatch, capsys
-):
-    monkeypatch.setenv("PULUMI_BACKEND_URL", backend.format(home=sandbox_shell))
+def test_the_sandbox_does_not_count_as_azure(runs, tmp_path, monkeypatch, capsys):
+    monkeypatch.setenv("PULUMI_BACKEND_URL", f"file://{tmp_path}/sandbox/state")
 
-    assert command_line.main([name, "--stack", "test", "--cloud", "sandbox"]) == 1
-    assert capsys.readouterr().err == OUTSIDE
-    assert clouds == []
+    assert command_line.main(["sleep", "-s", "test", "--cloud", "azure"]) == 1
 
-
-@pytest.mark.usefixtures("sandbox_shell")
-def test_the_sandbox_needs_no_option(clouds):
-    assert command_line.main(["down", "--stack", "test"]) == 0
-    assert clouds == ["sandbox"]
-
-
-@pytest.mark.usefixtures("sandbox_shell")
-def test_the_sandbox_does_not_count_as_azure(clouds, capsys):
-    assert command_line.main(["sleep", "--stack", "test", "--cloud", "azure"]) == 1
     assert capsys.readouterr().err == (
         "azure-swarm: Pulumi's backend is the sandbox's: "
         "leave the sandbox's shell to work on Azure.\n"
     )
-    assert clouds == []
+    assert runs == []
+
+
+def test_a_program_of_its_own_names_its_cloud_until_the_sandbox_has_the_stack(
+    runs, tmp_path, capsys
+):
+    """Its hosts may be real ones, which the sandbox would change without a question."""
+    (tmp_path / "Pulumi.yaml").write_text("name: hosts\nruntime: python\n")
+
+    assert command_line.main(["down"], tmp_path) == 1
+    assert "say where stack dev is: --cloud sandbox" in capsys.readouterr().err
+    assert runs == []
+
+    state = tmp_path / "sandbox/state/.pulumi/stacks/hosts/dev.json"
+    state.parent.mkdir(parents=True)
+    state.touch()
+    assert command_line.main(["down"], tmp_path) == 0
+
+
+@pytest.mark.parametrize("name", CHANGING)
+def test_the_older_name_changes_nothing_outside_the_sandbox(name, runs, capsys):
+    assert run_older(name, "--stack", "test") == 1
+
+    assert "use --cloud azure to work on Azure" in capsys.readouterr().err
+    assert runs == []
+
+
+@pytest.mark.parametrize(
+    "backend", ["", TEAM, "file://~", "file://{home}", "file://{home}/state-of-prod"]
+)
+def test_the_older_name_looks_at_azure_for_any_other_backend(
+    backend, runs, tmp_path, monkeypatch, capsys
+):
+    monkeypatch.setenv("PULUMI_BACKEND_URL", backend.format(home=tmp_path / "sandbox"))
+
+    assert run_older("status", "--stack", "test") == 0
+
+    assert capsys.readouterr().err.endswith("so this looks at Azure.\n")
+    assert runs[0][0] == "azure"
+
+
+def test_the_older_name_needs_no_option_in_the_sandbox(runs, tmp_path, monkeypatch):
+    monkeypatch.setenv("PULUMI_BACKEND_URL", f"file://{tmp_path}/sandbox/state")
+
+    assert run_older("down", "--stack", "test") == 0
+
+    assert runs[0][0] == "sandbox"

@@ -3,6 +3,8 @@
 import inspect
 import json
 import os
+import re
+import shlex
 import subprocess
 import sys
 
@@ -10,15 +12,19 @@ import pytest
 
 from azure_swarm import operate
 from azure_swarm.cli import commands
-from azure_swarm.cli import main as command_line
 from azure_swarm.operate import settings_files
 from azure_swarm.operate.stack import pulumi_cli
 from azure_swarm.providers.swarm.transport import absence
+from tests import checkout, command_line
 from tests.doubles.fake_pulumi import FakePulumi
 from tests.unit.operate.commands.test_commands import make_pulumi
 from tests.unit.operate.hosts import test_power
+from tools import make
 
-pytestmark = pytest.mark.usefixtures("sandbox_shell")
+
+@pytest.fixture(autouse=True)
+def own_sandbox(tmp_path, monkeypatch):
+    monkeypatch.setenv("SANDBOX_HOME", str(tmp_path))
 
 
 def test_up_in_the_sandbox_needs_the_network_of_its_operator(monkeypatch, capsys):
@@ -64,18 +70,129 @@ def test_commands_that_change_a_stack_name_it_first(command, log, monkeypatch, c
     assert capsys.readouterr().err == log
 
 
+@pytest.fixture
+def calls(monkeypatch):
+    """The options with which commands have run. They must fit the real functions."""
+    seen = []
+
+    def replace(module):
+        signature = inspect.signature(module.run)
+
+        def run(*arguments, **options):
+            seen.append(signature.bind(*arguments, **options).arguments)
+            return 0
+
+        monkeypatch.setattr(module, "run", run)
+
+    for name in commands.list_names():
+        replace(commands.load(name))
+    return seen
+
+
 @pytest.mark.parametrize("name", commands.list_names())
-def test_a_command_takes_the_options_that_it_declares(name, monkeypatch):
-    module = commands.load(name)
-    signature = inspect.signature(module.run)
+def test_the_examples_of_a_command_are_command_lines(name, calls):
+    docstring, declared = commands.describe(name)
+    examples = re.findall(r"^    azure-swarm ([^>\n]+)", docstring, re.MULTILINE)
 
-    def run(*arguments, **options):
-        signature.bind(*arguments, **options)
-        return 0
+    codes = [command_line.main(shlex.split(example)) for example in examples]
 
-    monkeypatch.setattr(module, "run", run)
+    assert examples
+    assert codes == [0] * len(examples) == [0] * len(calls)
+    assert declared == commands.load(name).COMMAND
 
-    assert command_line.main([name, "--stack", "dev"]) == 0
+
+@pytest.mark.parametrize(
+    ("line", "expected"),
+    [
+        ("logs web", {"service": "web"}),
+        ("logs --service web", {"service": "web"}),
+        ("forward db -s test 5432", {"service": "db", "port": "5432"}),
+        ("exec web -s test -- ls -s 'a b'", {"service": "web", "cmd": "ls -s 'a b'"}),
+        ("ssh worker-0 -- 'ls | wc'", {"host": "worker-0", "cmd": "ls | wc"}),
+        ("pulumi up -s test --yes --help", {"words": ["up", "--yes", "--help"]}),
+        ("pulumi config set k -- -s", {"words": ["config", "set", "k", "--", "-s"]}),
+        ("sandbox ls -s -h /", {"words": ["ls", "-s", "-h", "/"]}),
+        ("cost workers=5 -s prod", {"stack": "prod", "words": ["workers=5"]}),
+    ],
+)
+def test_words_become_options(line, expected, calls):
+    assert command_line.main(shlex.split(line)) == 0
+
+    assert expected.items() <= calls[0].items()
+
+
+@pytest.mark.parametrize(
+    ("line", "code", "sentence"),
+    [
+        ("staus", 2, "The first word must be a command; got 'staus': did you mean status?"),
+        ("-s prod up", 2, "The first word must be a command; got '-s': 'azure-swarm --help' lists them."),
+        ("up --cloud aws", 1, "--cloud must be sandbox or azure; got 'aws'."),
+        ("up -s ..", 1, "-s must be a name, such as prod; got '..'."),
+        ("up -s acme/prod", 1, "-s must be a name, such as prod; choose its organization with 'pulumi org set-default'; got 'acme/prod'."),
+    ],
+)  # fmt: skip
+def test_a_mistake_gets_one_sentence(line, code, sentence, calls, capsys):
+    assert command_line.main(line.split()) == code
+
+    assert capsys.readouterr() == ("", f"azure-swarm: {sentence}\n")
+    assert calls == []
+
+
+@pytest.mark.parametrize("start", ["", "src/app", "deploy"])
+def test_the_project_is_found_from_anywhere_in_a_repository(start, calls, tmp_path):
+    (tmp_path / "src/app").mkdir(parents=True)
+    (tmp_path / "deploy").mkdir()
+    (tmp_path / "deploy/Pulumi.yaml").write_text("name: notes")
+
+    assert command_line.main(["cost"], tmp_path / start) == 0
+
+    assert calls[0]["project"].folder == tmp_path / "deploy"
+
+
+def test_without_a_project_the_way_on_is_init(tmp_path, capsys):
+    assert command_line.main(["up"], tmp_path) == 1
+
+    assert capsys.readouterr().err.endswith(
+        "run 'azure-swarm init' beside your compose file.\n"
+    )
+
+
+@pytest.mark.parametrize(
+    ("program", "hint"),
+    [
+        ("azure-swarm", "'azure-swarm up -s prod'"),
+        ("python -m azure_swarm", "'python -m azure_swarm up -s prod'"),
+        ("make", "'make up STACK=prod'"),
+    ],
+)
+def test_a_hint_is_spelt_as_the_command_was(program, hint, monkeypatch, capsys):
+    monkeypatch.setattr(pulumi_cli, "Cli", lambda *_: FakePulumi())
+
+    command_line.main(["status", "-s", "prod"], program=program)
+
+    assert hint in capsys.readouterr().err
+
+
+@pytest.mark.parametrize("words", [[], ["--help"], ["up", "--help"], ["help", "logs"]])
+def test_the_help_loads_no_command_and_has_no_colour_in_a_pipe(words):
+    command = [sys.executable, "-X", "importtime", "-m", "azure_swarm", *words]
+
+    done = subprocess.run(command, cwd=checkout.ROOT, capture_output=True, text=True)
+
+    assert done.stdout.startswith("usage: python -m azure_swarm ")
+    assert "\033" not in done.stdout
+    assert re.findall(r"\| +(asyncio|pulumi|cryptography)$", done.stderr, re.M) == []
+
+
+@pytest.mark.parametrize(("variable", "has_colour"), [("", True), ("1", False)])
+def test_the_help_has_colour_on_a_terminal(variable, has_colour, monkeypatch, capsys):
+    monkeypatch.setenv("NO_COLOR", variable)
+    monkeypatch.setenv("TERM", "xterm")
+    monkeypatch.setattr(sys.stdout, "isatty", lambda: True)
+
+    command_line.main(["--help"])
+
+    assert ("\033[" in capsys.readouterr().out) is has_colour
 
 
 def test_a_command_refuses_the_options_of_others(capsys):
@@ -85,17 +202,15 @@ def test_a_command_refuses_the_options_of_others(capsys):
     assert "unrecognized arguments: --host worker-0" in capsys.readouterr().err
 
 
-def test_the_value_of_a_variable_may_begin_with_a_dash(monkeypatch, capsys):
-    monkeypatch.setenv("SINCE", "-5m")
-
-    assert command_line.main(["logs", "--stack", "dev", "--make-variables"]) == 1
+def test_the_value_of_a_variable_may_begin_with_a_dash(capsys):
+    assert command_line.main(make.make_arguments("logs", {"SINCE": "-5m"})) == 1
     assert capsys.readouterr().err.endswith("; got '-5m'.\n")
 
 
 @pytest.mark.parametrize(
     ("stopped", "sentence"),
     [
-        ("manager-0", "manager-0 is stopped: 'make wake' starts it."),
+        ("manager-0", "manager-0 is stopped: 'azure-swarm wake' starts it."),
         ("worker-0", "No manager answers."),
     ],
 )
@@ -145,28 +260,40 @@ def test_an_error_of_the_system_is_a_sentence(error, sentence, monkeypatch, caps
     assert capsys.readouterr().err == f"azure-swarm: {sentence}\n"
 
 
-def test_a_missing_pulumi_is_named(monkeypatch, capsys):
-    monkeypatch.setenv("PATH", "/nowhere")
+@pytest.mark.parametrize(
+    ("line", "parts"),
+    [
+        ("status", ["toolchain"]),
+        ("up", ["toolchain", "images"]),
+        ("up --cloud azure", ["toolchain", "docker"]),
+        ("names", []),
+    ],
+)
+def test_a_command_first_installs_what_it_needs(line, parts, calls):
+    provided = []
 
-    assert command_line.main(["status", "--stack", "dev"]) == 1
-    assert capsys.readouterr().err.startswith(
-        "azure-swarm: The program pulumi is missing: "
+    code = command_line.main(
+        line.split(), provide=lambda some: provided.append(some) or 7
     )
+
+    assert (code, provided, calls) == (7, [parts], [])
 
 
 def test_a_reader_that_has_seen_enough_is_no_error(tmp_path, monkeypatch):
     pulumi = make_pulumi(outputs={"ingress": {"a": "http://a"}})
     export = json.dumps(pulumi.read("stack", "export"))
-    (tmp_path / "pulumi").write_text(f"#!/bin/sh\necho '{export}'\n")
-    (tmp_path / "pulumi").chmod(0o755)
-    monkeypatch.setenv("PATH", str(tmp_path), prepend=":")
+    (tmp_path / "bin").mkdir()
+    for name in ("pulumi", "pulumi-language-python"):
+        (tmp_path / "bin" / name).write_text(f"#!/bin/sh\necho '{export}'\n")
+        (tmp_path / "bin" / name).chmod(0o755)
+    monkeypatch.setenv("PATH", str(tmp_path / "bin"), prepend=":")
     monkeypatch.delenv("PYTHONUNBUFFERED", raising=False)
     reader, writer = os.pipe()
     os.close(reader)
 
-    command = [sys.executable, "-m", "tools.operate", "url", "--stack", "dev"]
+    command = [sys.executable, "-m", "azure_swarm", "url", "--stack", "dev"]
     done = subprocess.run(
-        command, cwd=settings_files.ROOT, stdout=writer, stderr=subprocess.PIPE
+        command, cwd=checkout.ROOT, stdout=writer, stderr=subprocess.PIPE
     )
 
     assert (done.returncode, done.stderr) == (0, b"")

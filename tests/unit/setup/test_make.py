@@ -14,17 +14,17 @@ import sys
 import pytest
 
 from azure_swarm.cli import commands
-from azure_swarm.cli import main as command_line
 from tests.upgrade import offers
+from tools import make
 
 ROOT = pathlib.Path(__file__).parents[3]
 # Variables of the make that runs these tests.
 MAKE = ("MAKEFLAGS", "MAKELEVEL", "MFLAGS", "MAKEOVERRIDES")
-# Prints what follows `-m tools.operate`, and the variables that an option could have.
+# Prints what follows `-m tools.make`, and the variables that an option could have.
 PRINT_CALL = """
 import json, os, sys
 variables = {name: value for name, value in os.environ.items() if name.isalpha()}
-print(json.dumps([sys.argv[3:], variables]))
+print(json.dumps([sys.argv[3], variables]))
 """
 
 
@@ -38,15 +38,14 @@ class Checkout:
         shutil.copy(ROOT / "Makefile", folder)
         (folder / "tools/setup").mkdir(parents=True)
         shutil.copy(ROOT / "tools/setup/misspelt.py", folder / "tools/setup")
-        shutil.copy(ROOT / "tools/help.awk", folder / "tools")
-        shutil.copytree(
-            ROOT / "azure_swarm/cli/commands", folder / "azure_swarm/cli/commands"
-        )
+        for name in ("tools/__init__.py", "tools/make.py"):
+            shutil.copy(ROOT / name, folder / name)
+        shutil.copytree(ROOT / "azure_swarm/cli", folder / "azure_swarm/cli")
+        shutil.copy(ROOT / "azure_swarm/hints.py", folder / "azure_swarm")
+        (folder / "azure_swarm/__init__.py").touch()
         for stack in ("dev", "prod"):
             (folder / f"Pulumi.{stack}.yaml").touch()
         self.write("tools/setup/run", "")
-        self.write("tools/setup/toolchain", "echo /nowhere")
-        self.write("sandbox/run", 'exec "$@"')
         self.write(
             ".venv/bin/python", f"{sys.executable} -Sc '{PRINT_CALL}' \"$@\" >>notes"
         )
@@ -55,8 +54,8 @@ class Checkout:
         """Return the command lines so far, with variables turned into options."""
         lines = []
         for call in self.notes.read_text().splitlines():
-            words = command_line.expand_variables(*json.loads(call))
-            lines.append(" ".join(words) + "\n")
+            words = make.make_arguments(*json.loads(call))
+            lines.append(" ".join(words).replace("=", " ") + "\n")
         return "".join(lines)
 
     def write(self, name, body):
@@ -126,32 +125,33 @@ def test_another_cloud_is_refused(checkout):
     assert checkout.notes.read_text() == ""
 
 
-def test_make_alone_lists_every_target():
+def test_make_alone_lists_the_targets_of_users_and_of_developers():
     done = subprocess.run(["make"], cwd=ROOT, capture_output=True, text=True)
 
-    targets = {line.split()[0] for line in done.stdout.splitlines()[1:]}
-    assert {
-        "up",
-        "preview",
-        "refresh",
-        "down",
-        "status",
-        "url",
-        "test",
-        "check",
-        "bench",
-        "mutants",
-        "help",
-    } <= targets
+    users, developers = (
+        set(re.findall(r"^  ([a-z-]+)", part, re.MULTILINE))
+        for part in done.stdout.split("For developers")
+    )
+    assert {"up", "preview", "refresh", "down", "status", "url", "help"} <= users
+    assert {"test", "check", "bench", "mutants"} <= developers
+
+
+def test_every_target_of_the_help_exists(checkout):
+    done = checkout.make("--dry-run", *offers.read_help(checkout.folder))
+
+    assert done.returncode == 0, done.stderr
 
 
 def test_a_new_file_is_a_command_with_help_and_variables(checkout):
     file = checkout.folder / "azure_swarm/cli/commands/drain_host.py"
-    file.write_text('"""Move all tasks away (GRACE=10: wait so long)."""\n')
+    file.write_text(
+        '"""Move all tasks away."""\n'
+        'COMMAND = Command(Subject.MAINTAIN, [Option("--grace", "seconds")])\n'
+    )
 
     shown = offers.read_help(checkout.folder)
 
-    assert shown["drain-host"] == "Move all tasks away (GRACE=10: wait so long)"
+    assert shown["drain-host"] == "Move all tasks away (GRACE=…)"
     assert "did you mean GRACE?" in checkout.make("drain-host", "GRAEC=5").stderr
     assert checkout.make("drain-host", "GRACE=5").returncode == 0
 
@@ -159,16 +159,16 @@ def test_a_new_file_is_a_command_with_help_and_variables(checkout):
 def test_the_help_of_a_command_names_the_variables_of_its_options():
     named = offers.read_make_targets(ROOT, [])
 
-    for name in commands.list_names():
+    for name in named.keys() & commands.list_names() - {"completion"}:
         variables = {option.variable for option in commands.load(name).COMMAND.options}
-        assert named.get(name, set()) - {"TO"} == variables, name
+        assert named[name] - {"TO"} == variables - {"STACK"}, name
 
 
 @pytest.mark.parametrize(
     ("target", "expected"),
-    [("up", "[]\n"), ("down", "[]\n"), ("wake", "[venv toolchain]\n"), ("names", "")],
+    [("up", "[venv]\n"), ("wake", "[venv]\n"), ("names", "")],
 )
-def test_a_command_first_installs_what_it_needs(checkout, target, expected):
+def test_a_command_first_installs_the_python_packages(checkout, target, expected):
     checkout.write("tools/setup/run", 'echo "[$*]"')
 
     assert checkout.make(target).stdout == expected
@@ -177,13 +177,17 @@ def test_a_command_first_installs_what_it_needs(checkout, target, expected):
 def test_a_command_ignores_the_variables_of_others(checkout):
     checkout.make("url", "HOST=worker-0", "JSON=1", FORCE="1")
 
-    assert checkout.read_commands() == "url --stack dev --cloud sandbox --json\n"
+    assert checkout.read_commands() == "url --json --stack dev --cloud sandbox\n"
 
 
-def test_variables_mean_nothing_without_make():
-    words = ["refresh", "--stack", "dev"]
+def test_only_the_command_line_answers_questions_and_chooses_a_cluster(checkout):
+    checkout.make("down", YES="1", CLUSTER="east")
+    checkout.make("down", "YES=1", "CLUSTER=east")
 
-    assert command_line.expand_variables(words, {"FORCE": "1"}) == words
+    assert checkout.read_commands().splitlines() == [
+        "down --stack dev --cloud sandbox",
+        "down --stack dev --cloud sandbox --cluster east --yes",
+    ]
 
 
 @pytest.mark.parametrize("value", ["0", "no", "No", "false", "False", "FALSE", ""])
@@ -198,7 +202,7 @@ def test_a_flag_can_be_off(checkout, value):
 def test_a_flag_can_be_on(checkout, value):
     checkout.make("refresh", f"FORCE={value}")
 
-    assert checkout.read_commands() == "refresh --stack dev --cloud sandbox --force\n"
+    assert checkout.read_commands() == "refresh --force --stack dev --cloud sandbox\n"
 
 
 @pytest.mark.parametrize(
@@ -242,32 +246,10 @@ def test_python_reads_utf_8_in_every_locale(checkout):
     assert checkout.notes.read_text() == "1\n"
 
 
-@pytest.mark.parametrize(
-    ("cloud", "context", "engine"),
-    [
-        ("azure", "rootless", ""),
-        ("azure", "azure-swarm-prod", "unix:///var/run/docker.sock"),
-        ("sandbox", "rootless", "unix:///var/run/docker.sock"),
-    ],
-)
-def test_images_are_built_where_the_user_builds_but_never_on_a_manager(
-    checkout, monkeypatch, cloud, context, engine
-):
-    monkeypatch.delenv("DOCKER_HOST", raising=False)
-    checkout.write("bin/docker", f"echo {context}")
-    checkout.write(".venv/bin/python", 'echo "$DOCKER_HOST" >>notes')
-
-    checkout.make(
-        "up", f"CLOUD={cloud}", PATH=f"{checkout.folder}/bin:{os.environ['PATH']}"
-    )
-
-    assert checkout.notes.read_text() == f"{engine}\n"
-
-
 def test_a_command_reaches_the_host_as_it_was_typed(checkout):
     checkout.make("ssh", "CMD=echo $HOSTNAME")
 
-    assert checkout.read_commands().endswith("--cmd echo $HOSTNAME\n")
+    assert checkout.read_commands().startswith("ssh --cmd echo $HOSTNAME --stack")
 
 
 def test_the_makefile_has_nothing_that_the_make_of_macos_lacks():

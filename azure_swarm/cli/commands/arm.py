@@ -1,0 +1,28 @@
+"""Print the stack's ARM template, and on stderr how to deploy it.
+
+Examples:
+    azure-swarm arm -s prod > prod.json
+"""
+
+from collections.abc import Sequence
+
+from azure_swarm.arm import template
+from azure_swarm.cli import dry_runs
+from azure_swarm.cli.commands import STACK, Command, Scope, Subject
+from azure_swarm.operate import projects, terminal
+
+COMMAND = Command(
+    Subject.PLAN,
+    options=[STACK],
+    scope=Scope.PROJECT,
+    words="[SETTING=VALUE...]",
+)
+
+
+def run(project: projects.Project, stack: str, words: Sequence[str]) -> int:
+    """Print the Azure part of what the program declares."""
+    resources = dry_runs.list_resources(project, stack, words)
+    print(template.format_template(resources), end="")
+    for line in template.make_commands(resources, f"{stack}.json"):
+        terminal.log(line)
+    return 0

@@ -1,0 +1,93 @@
+"""Print a script that lets bash or zsh complete commands, options and names.
+
+Examples:
+    azure-swarm completion bash >> ~/.bashrc
+    azure-swarm completion zsh >> ~/.zshrc
+"""
+
+import contextlib
+import itertools
+import pathlib
+import re
+import subprocess
+import sys
+from collections.abc import Sequence
+
+from azure_swarm import operate
+from azure_swarm.cli import commands, parsing
+from azure_swarm.cli.commands import Command, Option, Scope, Subject
+from azure_swarm.operate import projects
+
+COMMAND = Command(
+    Subject.START,
+    options=[
+        Option("--shell", "bash or zsh", is_positional=True),
+        Option("--line", "for the script: print what may end this command line"),
+    ],
+    scope=Scope.NOTHING,
+)
+
+# They ask the command each time, so they never fall behind.
+_SCRIPTS = {
+    "bash": """\
+_azure_swarm_command() {
+    COMPREPLY=($(azure-swarm completion --line "${COMP_LINE:0:COMP_POINT}" 2>/dev/null))
+}
+complete -o default -F _azure_swarm_command azure-swarm""",
+    "zsh": """\
+_azure_swarm_command() {
+    compadd -- $(azure-swarm completion --line "${words[1,CURRENT]}" 2>/dev/null) || _files
+}
+(( $+functions[compdef] )) || { autoload -U compinit && compinit; }
+compdef _azure_swarm_command azure-swarm""",
+}
+
+
+def run(shell: str, line: str) -> int:
+    """Print the script, or the words that it asks for."""
+    if line:
+        _program, *before, typed = re.split(r"\s+", line)
+        with contextlib.suppress(operate.ToolError):
+            for word in _list_next(before, typed):
+                if word.startswith(typed):
+                    print(word)
+        return 0
+
+    if shell not in _SCRIPTS:
+        raise operate.ToolError(f"The shell must be bash or zsh; got '{shell}'.")
+    print(_SCRIPTS[shell])
+    return 0
+
+
+def _list_next(before: Sequence[str], typed: str) -> list[str]:
+    """List the words that may follow some others."""
+    names = commands.list_names()
+    if not before or before[0] not in names:
+        return [] if before else [*names, "--help", "--version"]
+
+    name = before[0]
+    options = parsing.list_options(commands.describe(name)[1])
+    flags = [option.flag for option in options]
+    flag = "--stack" if before[-1] == "-s" else before[-1]
+    if flag in ("--stack", "--from") and name != "restore":
+        return projects.find(pathlib.Path.cwd()).list_stacks()
+    if flag == "--cloud":
+        return list(parsing.CLOUDS)
+    if flag in ("--host", "--service"):
+        return _ask_names(flag, before)
+    if flags[:1] in (["--host"], ["--service"]) and not typed.startswith("-"):
+        return [*_ask_names(flags[0], before), *flags]
+    return flags
+
+
+def _ask_names(flag: str, before: Sequence[str]) -> list[str]:
+    """List the hosts or the services of the stack that a command line names."""
+    command = [sys.executable, "-m", "azure_swarm", "names"]
+    for option, value in itertools.pairwise(before):
+        if option in ("-s", "--stack", "--cloud", "--cluster"):
+            command += [option, value]
+    done = subprocess.run(command, capture_output=True, encoding="utf-8")
+
+    prefix = f"{flag.removeprefix('--').upper()}="
+    lines = done.stdout.splitlines()
+    return [line.removeprefix(prefix) for line in lines if line.startswith(prefix)]

@@ -1,0 +1,53 @@
+"""Print what the stack costs a month on Azure.
+
+Examples:
+    azure-swarm cost -s prod
+    azure-swarm cost -s prod workers=5
+"""
+
+import dataclasses
+import json
+from collections.abc import Sequence
+
+from azure_swarm.arm import costs
+from azure_swarm.cli import dry_runs
+from azure_swarm.cli.commands import JSON, STACK, Command, Scope, Subject
+from azure_swarm.operate import projects, settings_files, terminal
+
+COMMAND = Command(
+    Subject.PLAN,
+    options=[STACK, JSON],
+    scope=Scope.PROJECT,
+    words="[SETTING=VALUE...]",
+)
+
+
+def run(
+    project: projects.Project,
+    stack: str,
+    as_json: bool,
+    words: Sequence[str],
+) -> int:
+    """Price what the program declares."""
+    resources = dry_runs.list_resources(project, stack, words)
+    prices = settings_files.read_prices(project.folder)
+    month_costs = costs.list_costs(resources, prices)
+    if as_json:
+        report = {
+            "stack": stack,
+            **{key: str(prices[key]) for key in ("currency", "date", "region")},
+            "month": costs.add_up(cost.month for cost in month_costs),
+            "costs": [dataclasses.asdict(cost) for cost in month_costs],
+        }
+        print(json.dumps(report, indent=2))
+        return 0
+
+    print(costs.format_table({stack: month_costs}, prices["currency"]), end="")
+    file = settings_files.find_prices(project.folder)
+    if file.is_relative_to(project.folder):
+        file = file.relative_to(project.folder)
+    for cost in month_costs:
+        if cost.month is None:
+            terminal.log(f"{file} has no price for {cost.item}.")
+    terminal.log(f"Prices of {prices['date']}, {prices['region']}, from {file}.")
+    return 0

@@ -1,0 +1,33 @@
+"""Check the resources that the program declares against the rules for security.
+
+A breach fails the command, except in dev, and except for the advisory rules.
+
+Examples:
+    azure-swarm policy -s prod
+"""
+
+from collections.abc import Sequence
+
+from azure_swarm import policy
+from azure_swarm.cli import dry_runs
+from azure_swarm.cli.commands import STACK, Command, Scope, Subject
+from azure_swarm.operate import projects, terminal
+
+COMMAND = Command(
+    Subject.PLAN,
+    options=[STACK],
+    scope=Scope.PROJECT,
+    words="[SETTING=VALUE...]",
+)
+
+
+def run(project: projects.Project, stack: str, words: Sequence[str]) -> int:
+    """Print the broken rules, as the policy pack would."""
+    breaches = policy.find_breaches(dry_runs.list_resources(project, stack, words))
+    for breach in breaches:
+        print(breach)
+    count = len(policy.RULES) + len(policy.STACK_RULES)
+    terminal.log(f"Rules: {count}; breaches in {stack}: {len(breaches)}.")
+
+    broken = {breach.rule for breach in breaches}.difference(policy.ADVISORY_RULES)
+    return 1 if broken and stack not in policy.ADVISORY_STACKS else 0

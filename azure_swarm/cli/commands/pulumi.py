@@ -1,0 +1,22 @@
+"""Run Pulumi itself on the stack, in the project's folder.
+
+Examples:
+    azure-swarm pulumi config set workers 3
+    azure-swarm pulumi config set --secret --path variables.DB_PASSWORD
+    azure-swarm pulumi preview --diff -s prod --cloud azure
+"""
+
+import os
+from collections.abc import Sequence
+
+from azure_swarm.cli.commands import Command, Subject
+from azure_swarm.operate.stack import pulumi_cli
+from azure_swarm.operate.stacks import Stack
+
+COMMAND = Command(Subject.TOOLS, words="ARGUMENT...")
+
+
+def run(stack: Stack, words: Sequence[str]) -> int:
+    """Name the stack in a variable: commands such as `login` refuse the option."""
+    environment = {**os.environ, "PULUMI_STACK": stack.name}
+    return pulumi_cli.run_attached(["pulumi", *words], environment)

@@ -1,0 +1,42 @@
+"""Print the resources that the program declares, without secrets.
+
+Examples:
+    azure-swarm record -s prod --azure
+    azure-swarm record workers=5
+"""
+
+import json
+from collections.abc import Sequence
+
+import yaml
+
+from azure_swarm import arm
+from azure_swarm.cli import dry_runs
+from azure_swarm.cli.commands import JSON, STACK, Command, Scope, Subject, Switch
+from azure_swarm.operate import projects
+
+COMMAND = Command(
+    Subject.PLAN,
+    options=[STACK, Switch("--azure", "only the resources of azure-native"), JSON],
+    scope=Scope.PROJECT,
+    words="[SETTING=VALUE...]",
+)
+
+
+def run(
+    project: projects.Project,
+    stack: str,
+    azure: bool,
+    as_json: bool,
+    words: Sequence[str],
+) -> int:
+    """Print the resources, with secrets masked and generations listed at the top."""
+    resources = dry_runs.list_resources(project, stack, words)
+    if azure:
+        resources = arm.list_azure(resources)
+    text = arm.format_snapshot(resources)
+    if as_json:
+        print(json.dumps(yaml.safe_load(text), indent=2))
+    else:
+        print(text.rstrip("\n"))
+    return 0

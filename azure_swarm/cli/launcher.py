@@ -1,0 +1,65 @@
+"""Hands the command line to the version of azure-swarm that the project pins.
+
+Two processes may run before the help appears, so each imports only its own part.
+"""
+
+import locale
+import os
+import pathlib
+import sys
+from collections.abc import Sequence
+
+from azure_swarm import hints, operate
+from azure_swarm.operate import terminal
+
+_CALLED_AS = "AZURE_SWARM_CALLED_AS"
+# These must answer at once, so they take the version that is there.
+_QUICK = {"-h", "--help", "--version", "completion", "names"}
+
+
+def main(program: str = hints.SCRIPT) -> int:
+    """Run the command line of this process, and return its exit code."""
+    arguments = sys.argv[1:]
+    called_as = os.environ.pop(_CALLED_AS, "")
+    try:
+        if not called_as:
+            _hand_over(program, arguments)
+    except (operate.ToolError, OSError) as error:
+        return terminal.report(error, as_json="--json" in arguments)
+    except KeyboardInterrupt:
+        return 130
+
+    from azure_swarm.cli import main
+
+    return main.main(arguments, main.Caller(called_as or program))
+
+
+def _hand_over(program: str, arguments: Sequence[str]) -> None:
+    """Replace this process by that of the right Python, unless it is the right one."""
+    from azure_swarm.cli import pins
+    from azure_swarm.operate import projects
+
+    variables = {**os.environ, _CALLED_AS: program, "PYTHONUTF8": "1"}
+    python = None
+    try:
+        project = projects.find(pathlib.Path.cwd())
+        environment = pins.find_environment(project)
+    except operate.ToolError:
+        # A command that needs a project says so.
+        environment = None
+
+    if environment and arguments[:1] != ["init"]:
+        is_quick = not arguments or not _QUICK.isdisjoint(arguments[:2])
+        is_new = not is_quick and pins.install(project)
+        package = pins.find_other_package(project)
+        if package or is_new:
+            python = str(environment / "bin/python")
+        if package and package.parent == project.folder:
+            variables["PYTHONPATH"] = str(project.folder)
+
+    # Python would read UTF-8 in the encoding of the user's locale.
+    if not python and not sys.flags.utf8_mode and locale.getencoding() != "UTF-8":
+        os.execve(sys.executable, sys.orig_argv, variables)
+    if python:
+        # With -P, the application's own modules cannot hide ours.
+        os.execve(python, [python, "-P", "-m", "azure_swarm", *arguments], variables)

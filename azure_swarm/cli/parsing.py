@@ -1,0 +1,132 @@
+"""Reads a command line, and writes the help. It imports no command, so it is quick."""
+
+import argparse
+import difflib
+import os
+import shlex
+import sys
+from collections.abc import Mapping, Sequence
+from typing import Any
+
+from azure_swarm.cli import commands
+
+CLOUDS = ("sandbox", "azure")
+_CLOUD = commands.Option("--cloud", "sandbox, which is the default, or azure")
+_CLUSTER = commands.Option("--cluster", "one of the clusters, if the stack has several")
+_YES = commands.Switch("--yes", "answer every question with yes")
+# Under their headings, these come before the others.
+_FIRST = ("init", "up", "status")
+_HELP = {"-h", "--help"}
+_HEAD = """\
+usage: {program} COMMAND [-s STACK] [--cloud azure] [OPTIONS]
+
+Deploy and operate virtual machines, a Docker swarm, a registry and your containers.
+Commands work on the stack dev in the sandbox, on this machine, unless you name another.
+"""
+_FOOT = """\
+  -h, --help   show this help; '{program} COMMAND --help' has more
+  --version    show the version
+"""
+_EXAMPLES = """\
+  {program} init --location swedencentral
+  {program} up
+  {program} logs web --follow
+  {program} up -s prod --cloud azure\
+"""
+
+
+def make_help(program: str, names: Mapping[str, str]) -> str:
+    """Return the help of all commands. `names` has each under the word that calls it."""
+    sections: dict[str, str] = {}
+    for word, summary, command in summarize(names):
+        row = f"    {word:<16}{summary}\n"
+        sections[command.subject] = sections.get(command.subject, "") + row
+    sections["Options"] = _FOOT.format(program=program)
+    if "up" in names:
+        sections["Examples"] = _EXAMPLES.format(program=program)
+    parts = [f"{_emphasize(heading)}\n{text}" for heading, text in sections.items()]
+    return "\n".join([_HEAD.format(program=program), *parts])
+
+
+def summarize(names: Mapping[str, str]) -> list[tuple[str, str, commands.Command]]:
+    """List the word, the summary and the declaration of commands, in the help's order."""
+    rows = []
+    for word in sorted(names, key=lambda word: word not in _FIRST):
+        docstring, command = commands.describe(names[word])
+        rows.append((word, docstring.partition("\n")[0].removesuffix("."), command))
+    subjects = list(commands.Subject)
+    return sorted(rows, key=lambda row: subjects.index(row[2].subject))
+
+
+def _emphasize(heading: str) -> str:
+    is_plain = os.environ.get("NO_COLOR") or os.environ.get("TERM") == "dumb"
+    if is_plain or not sys.stdout.isatty():
+        return f"{heading}:"
+    return f"\033[1;34m{heading}:\033[0m"
+
+
+def explain_unknown(program: str, word: str, names: Mapping[str, str]) -> str:
+    """Return the sentence for a first word that is no command."""
+    sentence = f"The first word must be a command; got '{word}'"
+    if guesses := difflib.get_close_matches(word, names, n=1):
+        return f"{sentence}: did you mean {guesses[0]}?"
+    return f"{sentence}: '{program} --help' lists them."
+
+
+def make_parser(program: str, word: str, name: str) -> argparse.ArgumentParser:
+    """Return the parser of a command, which refuses the options of others."""
+    docstring, command = commands.describe(name)
+    description, _, examples = docstring.partition("\n\nExamples:")
+    examples = examples.replace("    azure-swarm", f"  {program}")
+    parser = argparse.ArgumentParser(
+        prog=f"{program} {word}",
+        usage=f"%(prog)s [OPTIONS] {command.words}" if command.words else None,
+        description=description,
+        epilog=f"examples:{examples}",
+        formatter_class=argparse.RawDescriptionHelpFormatter,
+        allow_abbrev=not command.words,
+        add_help=not command.words,
+    )
+    for option in list_options(command):
+        option.add_to(parser)
+    return parser
+
+
+def list_options(command: commands.Command) -> list[commands.Option]:
+    """List the options of a command, with those that it shares with others."""
+    options = list(command.options)
+    if command.scope is commands.Scope.STACK:
+        options += [commands.STACK, _CLOUD, _CLUSTER]
+    if command.announces_stack:
+        options.append(_YES)
+    return options
+
+
+def parse(
+    parser: argparse.ArgumentParser,
+    command: commands.Command,
+    arguments: Sequence[str],
+) -> dict[str, Any]:
+    """Return the options of a command by parameter. Exit for `--help` and mistakes."""
+    ours = list(arguments)
+    rest = []
+    if "--" in ours:
+        end = ours.index("--")
+        rest = ours[end:]
+        del ours[end:]
+
+    if command.words:
+        found, words = parser.parse_known_args(ours)
+        # After a word for another program, the help is that program's.
+        if _HELP.intersection(words if command.options else words[:1]):
+            parser.print_help()
+            parser.exit()
+        return {**vars(found), "words": words + rest}
+
+    options = vars(parser.parse_intermixed_args(ours))
+    if rest and "cmd" not in options:
+        parser.error(f"unrecognized arguments: {shlex.join(rest)}")
+    if words := rest[1:]:
+        # One word is a line for a shell, as in `-- 'ls | wc'`.
+        options["cmd"] = words[0] if len(words) == 1 else shlex.join(words)
+    return options

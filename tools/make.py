@@ -1,0 +1,78 @@
+"""The commands as targets of the Makefile: `python -m tools.make TARGET`.
+
+Their options come from variables, so HOST=worker-0 is `--host worker-0`. The target
+`help` needs the standard library only, since it may come before any set-up.
+"""
+
+import os
+import re
+import sys
+from collections.abc import Iterator, Mapping
+
+import tools
+from azure_swarm import hints
+from azure_swarm.cli import commands, parsing
+
+_OFF = ("0", "no", "No", "NO", "false", "False", "FALSE")
+# These take more than variables can say, or make has its own.
+_NO_TARGETS = ("completion", "compose", "init", "pulumi", "sandbox", "setup", "sweep")
+
+
+def make_arguments(target: str, variables: Mapping[str, str]) -> list[str]:
+    """Return the command line of a target. Variables of other commands are ignored."""
+    words = [target]
+    for option in parsing.list_options(commands.describe(target)[1]):
+        value = variables.get(option.variable, "")
+        if isinstance(option, commands.Switch):
+            if any(word not in _OFF for word in value.split()):
+                words.append(option.flag)
+        elif value:
+            # As a word of its own, a value such as -5m would be taken for an option.
+            words.append(f"{option.flag}={value}")
+    return words
+
+
+def list_help() -> Iterator[str]:
+    """Yield the lines of `make help`: users' commands by subject, then developers'."""
+    yield (
+        "make TARGET [STACK=dev|test|prod] [CLOUD=sandbox|azure] [CLUSTER=…] [YES=1]; "
+        "the defaults are STACK=dev CLOUD=sandbox"
+    )
+    sections: dict[str, list[tuple[str, str]]] = {name: [] for name in commands.Subject}
+    targets = {name: name for name in commands.list_names() if name not in _NO_TARGETS}
+    for name, summary, command in parsing.summarize(targets):
+        sections[command.subject].append(
+            (name, summary + _name_variables(name, command))
+        )
+
+    # A line "##@ Heading" of the Makefile applies to the targets below it.
+    makefile = (tools.CHECKOUT / "Makefile").read_text(encoding="utf-8")
+    for part in makefile.split("\n##@ ")[1:]:
+        heading = part.partition("\n")[0]
+        rows = sections.setdefault(heading, [])
+        rows += re.findall(r"^([a-z-]+):.*## (.*)", part, re.MULTILINE)
+
+    for heading, rows in sections.items():
+        yield f"\n{heading}:"
+        yield from (f"  {target:<15}{text}" for target, text in rows)
+
+
+def _name_variables(name: str, command: commands.Command) -> str:
+    variables = []
+    for option in command.options:
+        value = "1" if isinstance(option, commands.Switch) else "…"
+        if option is not commands.STACK:
+            variables.append(f"{option.variable}={value}")
+    if name == "promote":
+        variables.insert(1, "TO=…")
+    return f" ({' '.join(variables)})" if variables else ""
+
+
+if __name__ == "__main__":
+    if sys.argv[1] == "help":
+        print("\n".join(list_help()))
+    else:
+        from azure_swarm.cli import main
+
+        caller = main.Caller(hints.MAKE, folder=tools.find_project())
+        sys.exit(main.main(make_arguments(sys.argv[1], os.environ), caller))
