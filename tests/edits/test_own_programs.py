@@ -9,8 +9,13 @@ import pytest
 
 from azure_swarm import operate
 from azure_swarm.boot import host_names
+from azure_swarm.cli import commands
+from azure_swarm.operate import stacks
+from azure_swarm.operate.health import deployed, endpoints
 from azure_swarm.operate.stack import clusters, state, takeover
+from tests.doubles import fake_pulumi
 from tests.edits import small_stack
+from tests.unit.operate.hosts import test_power
 from tests.upgrade import releases
 
 _IMPORTS = """
@@ -278,3 +283,107 @@ def test_the_examples_of_a_release_have_outputs():
 def test_a_stack_that_is_not_deployed_has_nothing(export):
     assert clusters.select(export, "east") == export
     assert clusters.read_outputs(export) == {}
+
+
+@pytest.fixture
+def run(export, tmp_path, monkeypatch):
+    """Return a function that runs a command on the two clusters."""
+    monkeypatch.setenv("HOME", str(tmp_path))
+    monkeypatch.setenv("PATH", "/nowhere")
+    monkeypatch.delenv("PULUMI_BACKEND_URL", raising=False)
+    pulumi = fake_pulumi.FakePulumi(export)
+
+    def run_command(name, cluster="", **options):
+        project = fake_pulumi.PROJECT
+        stack = stacks.Stack(
+            project,
+            "dev",
+            fake_pulumi.SANDBOX,
+            cluster,
+            pulumi=pulumi,
+            connect=lambda *_: "",
+        )
+        return commands.load(name).run(stack, **options)
+
+    run_command.pulumi = pulumi
+    return run_command
+
+
+def test_url_prints_the_addresses_of_all_clusters_or_of_one(run, capsys):
+    run("url", as_json=True)
+    both = json.loads(capsys.readouterr().out)
+    run("url", "west", as_json=True)
+    west = json.loads(capsys.readouterr().out)
+
+    assert both.pop("east.example.org") == "https://east.example.org"
+    assert both == {f"west/{name}": url for name, url in west.items()}
+    assert west["web_page:80"].startswith("http://")
+
+
+def test_a_command_for_hosts_asks_which_cluster(run):
+    with pytest.raises(operate.ToolError, match=r"^CLUSTER must name one of"):
+        run("ssh", host="east-manager-0", cmd="")
+
+
+def test_each_cluster_has_its_own_names_and_key_until_down(run, tmp_path, capsys):
+    run("ssh-config", "east")
+    run("ssh-config", "west")
+    keys = {file.read_text() for file in tmp_path.glob(".ssh/azure-swarm/*/key")}
+
+    run("down")
+
+    assert capsys.readouterr().out.splitlines() == [
+        "ssh east-manager-0.azure-swarm-dev--east",
+        "ssh west-manager-0.azure-swarm-dev--west",
+    ]
+    assert len(keys) == 2
+    assert not (tmp_path / ".ssh/azure-swarm").exists()
+
+
+def test_down_does_not_take_one_cluster_for_all(run):
+    with pytest.raises(operate.ToolError, match="destroys all clusters; got 'east'"):
+        run("down", "east")
+
+    assert run.pulumi.commands == []
+
+
+@pytest.mark.parametrize(
+    ("cluster", "stopped"), [("", ["east", "west"]), ("west", ["west"])]
+)
+def test_sleep_stops_all_clusters_or_one(run, cluster, stopped, monkeypatch):
+    switch = test_power.replace_switch(monkeypatch)
+
+    assert run("sleep", cluster) == 0
+
+    assert [strip(line.split()[1:]) for line in switch.log] == [
+        [f"{name}-manager-0", f"{name}-net-jump"] for name in stopped
+    ]
+
+
+def test_up_shows_each_cluster(run, monkeypatch, capsys):
+    async def answer(urls, _seconds):
+        return dict.fromkeys(urls, endpoints.Answer("200", True))
+
+    async def skip_sites(*_arguments):
+        return None
+
+    test_power.replace_switch(monkeypatch)
+    monkeypatch.setattr(endpoints, "wait_for_answers", answer)
+    monkeypatch.setattr(deployed, "_wait_for_sites", skip_sites)
+
+    assert run("up") == 0
+
+    east, _, west = capsys.readouterr().out.partition("Cluster west:")
+    assert ("east-manager-0" in east, "west-manager-0" in east) == (True, False)
+    assert ("east-manager-0" in west, "west-manager-0" in west) == (False, True)
+
+
+def test_a_refresh_of_one_cluster_keeps_the_other_in_the_state(
+    run, export, monkeypatch
+):
+    test_power.replace_switch(monkeypatch)
+    monkeypatch.setattr(state, "drop_back_references", lambda old: {**old, "new": True})
+
+    assert run("refresh", "east") == 0
+
+    assert run.pulumi.export == {**export, "new": True}

@@ -4,11 +4,12 @@ the sandbox.
 
 import asyncio
 import datetime
+import io
 import json
 
 import pytest
 
-from azure_swarm import operate
+from azure_swarm import hints, operate
 from azure_swarm.cli.commands import backup, backups
 from azure_swarm.operate.health import last_backup
 from azure_swarm.operate.stack import state
@@ -17,7 +18,7 @@ from azure_swarm.providers.swarm.transport import resource_manager
 from azure_swarm.providers.swarm.volumes import snapshots
 from azure_swarm.providers.swarm.volumes.managed_disk import ManagedDisk
 from azure_swarm.sandbox import arm, home
-from tests.doubles.fake_pulumi import SANDBOX, open_stack
+from tests.doubles.fake_pulumi import AZURE, SANDBOX, open_stack
 from tests.unit.operate.commands.test_clean_registry import make_stack
 from tests.unit.operate.stack import test_state as states
 from tests.unit.sandbox import azure
@@ -150,6 +151,31 @@ def test_backups_are_found_after_the_loss_of_environment_and_state(
     backups.run(open_stack(make_stack()), False)
 
     assert capsys.readouterr().out.splitlines()[-1] == f"storageSource: {taken['id']}"
+
+
+@pytest.mark.parametrize(
+    ("program", "answer", "code"),
+    [
+        ("azure-swarm", "no", 1),
+        ("azure-swarm", "yes", 0),
+        ("make", "", 0),
+        ("python -m tools.operate", "", 0),
+    ],
+)
+def test_on_azure_only_the_older_commands_delete_backups_without_a_yes(
+    program, answer, code, stack, monkeypatch, capsys
+):
+    monkeypatch.setenv(hints.VARIABLE, json.dumps({"program": program}))
+    monkeypatch.delenv("PULUMI_SKIP_CONFIRMATIONS", raising=False)
+    monkeypatch.setattr("sys.stdin", io.StringIO(answer))
+    monkeypatch.setattr(AZURE, "open_manager", SANDBOX.open_manager)
+
+    assert backup.run(open_stack(stack, AZURE), "1", True) == code
+
+    printed = json.loads(capsys.readouterr().out or "[]")
+    assert run(capsys, backups.run, open_stack(stack)) == printed
+    assert len(printed) == 1 - code
+    assert True not in stack.exports
 
 
 def test_a_stack_without_a_disk_takes_no_backup():
