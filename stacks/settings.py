@@ -196,12 +196,8 @@ def list_unknown_keys(
     prefix = f"{project}:"
     given = {key.removeprefix(prefix) for key in keys if key.startswith(prefix)}
     known = list_keys()
-    # Pulumi's folder need not be the program's. Mocks know none.
-    file = pathlib.Path(pulumi.get_root_directory() or "", "Pulumi.yaml")
-    if not file.exists():
-        file = pathlib.Path(file.name)
-    if given.difference(known) and file.exists():
-        known += pulumi_files.list_declared(pulumi_files.read(file))
+    if given.difference(known):
+        known += _list_declared_keys()
 
     conflicts = []
     for key in sorted(given.difference(known)):
@@ -209,6 +205,15 @@ def list_unknown_keys(
         expected = f"a setting, such as {nearest}, or a key that Pulumi.yaml declares"
         conflicts.append(inputs.Conflict(key, expected, key))
     return conflicts
+
+
+def _list_declared_keys() -> list[str]:
+    """List the keys in Pulumi.yaml. With `main`, a program runs in a folder below it."""
+    here = pathlib.Path.cwd()
+    for folder in (here, *here.parents):
+        if (file := folder / "Pulumi.yaml").exists():
+            return list(pulumi_files.list_declared(pulumi_files.read(file)))
+    return []
 
 
 def _read_value(
