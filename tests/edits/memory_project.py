@@ -25,12 +25,12 @@ from pulumi.runtime.proto import language_pb2, language_pb2_grpc, provider_pb2_g
 
 from azure_swarm import ssh
 from azure_swarm.components.swarm import compose_stack, swarm_cluster
-from azure_swarm.operate.cloud import Cloud
 from azure_swarm.operate.deployment import repairs
 from azure_swarm.operate.stack import pulumi_cli
 from azure_swarm.providers.swarm import plugin
 from azure_swarm.providers.swarm.transport import ssh_hosts
 from tests.doubles import memory_swarm, provider_process, virtual_time
+from tests.doubles.fake_pulumi import open_stack
 from tests.edits import checks, plans
 from tests.sandbox import pulumi_project
 
@@ -162,12 +162,7 @@ class MemoryProject:
         pulumi_cli.remove_stale_locks(
             self.folder / "state/.pulumi/locks/organization/test/test"
         )
-        assert (
-            repairs.resolve_interruption(
-                self, Cloud.SANDBOX, self.read("stack", "export")
-            )
-            == 0
-        )
+        assert repairs.resolve_interruption(open_stack(self)) == 0
 
     def list_objects(self) -> dict[checks.Name, Any]:
         """Return the swarm's objects and nodes."""
@@ -242,25 +237,25 @@ class MemoryProject:
         return running
 
     def run(self, *command: str) -> int:
-        """See `pulumi_cli.Pulumi`."""
+        """See `pulumi_cli.Cli`."""
         return self._run(command).returncode
 
     def run_with_report(self, *command: str) -> pulumi_cli.Report:
-        """See `pulumi_cli.Pulumi`."""
+        """See `pulumi_cli.Cli`."""
         return pulumi_cli.Report(self.run(*command))
 
     def read(self, *command: str) -> Any:
-        """See `pulumi_cli.Pulumi`."""
+        """See `pulumi_cli.Cli`."""
         done = self._run(command)
         assert done.returncode == 0, done.stderr
         return json.loads(done.stdout)
 
     def read_plan(self) -> Any:
-        """See `pulumi_cli.Pulumi`."""
+        """See `pulumi_cli.Cli`."""
         raise NotImplementedError
 
     def write(self, data: Any, *command: str) -> None:
-        """See `pulumi_cli.Pulumi`."""
+        """See `pulumi_cli.Cli`."""
         done = self._run(command, json.dumps(data))
         assert done.returncode == 0, done.stderr
 

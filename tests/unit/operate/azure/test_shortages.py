@@ -6,12 +6,14 @@ from azure_swarm.arm import sizes
 from azure_swarm.hints import Hints
 from azure_swarm.operate.azure import shortages
 from azure_swarm.operate.stack import pulumi_cli
+from tests.doubles import fake_pulumi
 from tests.unit.stacks import environments
 
 HOST_URN = (
     "urn:pulumi:dev::azure-swarm::azure-swarm:components:ContainerHost$"
     "azure-native:compute:VirtualMachine::"
 )
+STACK = fake_pulumi.open_stack(fake_pulumi.FakePulumi(), fake_pulumi.AZURE)
 AZURE = Hints("prod", "azure")
 AGAIN = "then make up STACK=prod CLOUD=azure"
 
@@ -60,15 +62,14 @@ def make_quota_error(quota):
 
 def test_a_family_without_quota_leads_to_another_family():
     (suggestion,) = shortages.suggest_sizes(
-        [make_quota_error("standardBasv2Family Cores")],
-        Hints("dev", "azure"),
+        STACK, [make_quota_error("standardBasv2Family Cores")]
     )
 
     assert suggestion == (
         "Azure has no quota for worker-0, Standard_B2als_v2 in westeurope "
         "(OperationNotAllowed). Standard_D2as_v5 is "
         "as large or larger: pulumi config set --path hostSizes.worker-0 "
-        "Standard_D2as_v5 --stack dev, "
+        "Standard_D2as_v5 -s dev, "
         "then make up CLOUD=azure"
     )
 
@@ -76,7 +77,7 @@ def test_a_family_without_quota_leads_to_another_family():
 def test_no_size_is_suggested_if_the_quota_of_the_region_is_used_up():
     errors = [make_quota_error("Total Regional Cores")] * 2
 
-    (suggestion,) = shortages.suggest_sizes(errors, AZURE)
+    (suggestion,) = shortages.suggest_sizes(STACK, errors)
 
     assert "'Total Regional vCPUs'" in suggestion
 
@@ -110,7 +111,7 @@ def test_other_errors_are_no_missing_capacity(urn, message):
             "westeurope (AllocationFailed). "
             "Standard_D4s_v5 is as large or larger: "
             "pulumi config set --path hostSizes.worker-2 Standard_D4s_v5 "
-            f"--stack prod, {AGAIN}",
+            f"-s prod, {AGAIN}",
         ),
         (
             "manager-0",
@@ -125,7 +126,7 @@ def test_other_errors_are_no_missing_capacity(urn, message):
             "Azure has no capacity for net-jump, Standard_B2ats_v2 in westeurope "
             "(AllocationFailed). Standard_D2as_v5 "
             "is as large or larger: pulumi config set --path jumpSize "
-            f"Standard_D2as_v5 --stack prod, {AGAIN}",
+            f"Standard_D2as_v5 -s prod, {AGAIN}",
         ),
         (
             "registry",
@@ -133,7 +134,7 @@ def test_other_errors_are_no_missing_capacity(urn, message):
             "Azure has no capacity for registry, Standard_B2als_v2 in westeurope "
             "(AllocationFailed). Standard_D2as_v5 "
             "is as large or larger: pulumi config set --path registrySize "
-            f"Standard_D2as_v5 --stack prod, {AGAIN}",
+            f"Standard_D2as_v5 -s prod, {AGAIN}",
         ),
     ],
     ids=["own size", "last size", "jump host", "registry"],
@@ -163,4 +164,4 @@ def test_no_setting_is_suggested_for_a_machine_of_the_users_own():
     urn = "urn:pulumi:dev::shop::azure-native:compute:VirtualMachine::database"
     errors = [pulumi_cli.Error(urn, 'Status=409 Code="SkuNotAvailable"')]
 
-    assert list(shortages.suggest_sizes(errors, AZURE)) == []
+    assert list(shortages.suggest_sizes(STACK, errors)) == []
