@@ -22,8 +22,6 @@ from azure_swarm.compose import errors
 from azure_swarm.operate import projects
 from azure_swarm.sandbox import home
 
-ROOT = pathlib.Path(__file__).resolve().parents[2]
-PROJECT = "azure-swarm"
 _Reader = Callable[[pathlib.Path], Any]
 _PACKAGE = pathlib.Path(__file__).parents[1]
 _PROVIDERS = ("azure-native", "docker", "pulumi", "swarm")

@@ -44,7 +44,8 @@ def run(stack: Stack, as_json: bool = False) -> int:
             f"got {zones!r}."
         )
     zones = [str(zone) for zone in zones]
-    fleet = workers.Fleet(swarm.nodes, machines, zones, settings_files.read_prices())
+    prices = settings_files.read_prices(stack.project.folder)
+    fleet = workers.Fleet(swarm.nodes, machines, zones, prices)
     result = report.make_report(workers.Search(fleet, all_needs), settings, failures)
 
     if as_json:

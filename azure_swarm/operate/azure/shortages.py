@@ -51,7 +51,7 @@ def suggest_sizes(stack: Stack, errors: Sequence[pulumi_cli.Error]) -> Iterator[
         from azure_swarm.operate import environments
 
         try:
-            loaded = environments.load_settings(stack.name)
+            loaded = environments.load_settings(stack.project, stack.name)
         except inputs.ComponentError:
             # The program has run, so it has other settings than ours.
             return

@@ -10,6 +10,7 @@ import json
 from collections.abc import Iterable, Iterator, Mapping
 from typing import Any
 
+from azure_swarm import pulumi_files
 from azure_swarm.operate import messages, settings_files
 from azure_swarm.operate.stack import pulumi_cli
 from azure_swarm.operate.stacks import Stack
@@ -107,7 +108,7 @@ def list_built(stack: Stack) -> list[str]:
     variables = settings["variables"]
     if isinstance(variables, str):
         variables = json.loads(variables)
-    environment = applications.make_environment(settings_files.decrypt(variables or {}))
+    environment = applications.make_environment(pulumi_files.decrypt(variables or {}))
     files = settings_files.list_applications(stack.name, stack.project.folder)
 
     built = []

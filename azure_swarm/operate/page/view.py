@@ -75,7 +75,7 @@ def _list_costs(
 
     None if something has no price.
     """
-    prices = settings_files.read_prices()
+    prices = settings_files.read_prices(pathlib.Path.cwd())
 
     def list_prices(billed: Sequence[arm.Resource]) -> list[float | None]:
         return [cost.month for cost in costs.list_costs(billed, prices)]

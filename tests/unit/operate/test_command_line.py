@@ -14,6 +14,7 @@ from azure_swarm.cli import main as command_line
 from azure_swarm.operate import settings_files
 from azure_swarm.operate.stack import pulumi_cli
 from azure_swarm.providers.swarm.transport import absence
+from tests import checkout
 from tests.doubles.fake_pulumi import FakePulumi
 from tests.unit.operate.commands.test_commands import make_pulumi
 from tests.unit.operate.hosts import test_power
@@ -166,7 +167,7 @@ def test_a_reader_that_has_seen_enough_is_no_error(tmp_path, monkeypatch):
 
     command = [sys.executable, "-m", "tools.operate", "url", "--stack", "dev"]
     done = subprocess.run(
-        command, cwd=settings_files.ROOT, stdout=writer, stderr=subprocess.PIPE
+        command, cwd=checkout.ROOT, stdout=writer, stderr=subprocess.PIPE
     )
 
     assert (done.returncode, done.stderr) == (0, b"")

@@ -7,7 +7,7 @@ import subprocess
 
 import pytest
 
-from azure_swarm.operate import settings_files
+from tests import checkout
 
 MAKE = """
 make() {
@@ -20,11 +20,11 @@ make() {
 """
 
 
-def complete(line, folder=str(settings_files.ROOT)):
+def complete(line, folder=str(checkout.ROOT)):
     """Return the completions at the end of a line. Bash splits words at =, too."""
     words = line.replace("=", " = ").split(" ")
     script = f"""
-        . {settings_files.ROOT}/tools/completion.bash; {MAKE}
+        . {checkout.ROOT}/tools/completion.bash; {MAKE}
         compopt() {{ :; }}
         cd {folder}; COMP_LINE='{line}'
         COMP_WORDS=({" ".join(words)} ''); COMP_CWORD={len(words) - 1}

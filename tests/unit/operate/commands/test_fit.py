@@ -15,6 +15,7 @@ from azure_swarm.components.host import plans
 from azure_swarm.operate import settings_files
 from azure_swarm.providers import kit
 from azure_swarm.providers.swarm.transport.hosts import HostUnreachable
+from tests import checkout
 from tests.doubles.fake_pulumi import AZURE, open_stack
 from tests.unit.operate import samples
 from tests.unit.operate.health import test_inspection
@@ -142,7 +143,7 @@ def run(monkeypatch, capsys):
             **changes,
         }
         monkeypatch.setattr(settings_files, "read_all", lambda *_: settings)
-        monkeypatch.setattr(settings_files, "read_prices", lambda: PRICES)
+        monkeypatch.setattr(settings_files, "read_prices", lambda _: PRICES)
         pulumi = test_inspection.make_deployed(resources=list(stack.list_resources()))
         code = fit.run(
             open_stack(pulumi, AZURE, test_inspection.connect_to(stack)), as_json
@@ -181,7 +182,7 @@ def test_nine_machines_become_four_or_six_smaller_ones(run):
 def test_the_manual_shows_what_the_command_prints(run):
     _, text = run(make_example())
 
-    assert text in (settings_files.ROOT / "docs/sizing.md").read_text()
+    assert text in (checkout.ROOT / "docs/sizing.md").read_text()
 
 
 def test_who_has_followed_the_advice_gets_no_other(run):

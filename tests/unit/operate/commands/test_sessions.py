@@ -23,9 +23,9 @@ from azure_swarm.cli.commands import (
     ssh,
     ssh_config,
 )
-from azure_swarm.operate import settings_files
 from azure_swarm.operate.access import tasks
 from azure_swarm.providers.swarm.transport.swarm_client import SwarmClient
+from tests import checkout
 from tests.doubles.fake_pulumi import AZURE, open_stack
 from tests.unit.operate import samples
 from tests.unit.operate.commands.test_commands import PROVIDER
@@ -134,7 +134,7 @@ def test_no_key_is_left_when_the_terminal_is_closed(home):
     ]
 
     done = subprocess.run(
-        command, cwd=settings_files.ROOT, env={**os.environ, "TMPDIR": str(home)}
+        command, cwd=checkout.ROOT, env={**os.environ, "TMPDIR": str(home)}
     )
 
     assert done.returncode == 128 + signal.SIGHUP
