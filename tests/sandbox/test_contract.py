@@ -11,8 +11,8 @@ import urllib.parse
 
 import pytest
 
-from azure_swarm.engine_api import nodes, platforms
-from azure_swarm.providers.swarm.services import changes, judgement
+from azure_swarm.engine_api import judgement, nodes, platforms
+from azure_swarm.providers.swarm.services import changes
 from azure_swarm.providers.swarm.transport.hosts import EngineError
 from tests.sandbox import contract_swarm
 from tests.sandbox.contract_swarm import (

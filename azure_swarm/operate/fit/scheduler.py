@@ -10,9 +10,8 @@ import dataclasses
 import random
 from collections.abc import Collection, Mapping, Sequence
 
-from azure_swarm.engine_api import ApiObject
+from azure_swarm.engine_api import ApiObject, judgement
 from azure_swarm.operate.fit.needs import Amount, Need
-from azure_swarm.providers.swarm.services import judgement
 
 # The order in which services start is chance, and so is swarm's choice among equal
 # hosts. Small swarms depend on it most, and are quick to try.

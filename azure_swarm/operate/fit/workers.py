@@ -12,9 +12,8 @@ from typing import Any
 from azure_swarm import arm, operate
 from azure_swarm.arm import costs, sizes
 from azure_swarm.boot import host_names
-from azure_swarm.engine_api import ApiObject, nodes
+from azure_swarm.engine_api import ApiObject, judgement, nodes
 from azure_swarm.operate.fit import needs, scheduler
-from azure_swarm.providers.swarm.services import judgement
 
 # The most that the setting takes.
 _MOST_WORKERS = 1000

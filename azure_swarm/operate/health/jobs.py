@@ -9,10 +9,9 @@ import datetime
 import enum
 from collections.abc import Sequence
 
-from azure_swarm.engine_api import automation, cron
+from azure_swarm.engine_api import automation, cron, judgement
 from azure_swarm.operate.health.observations import Observation, Plain, Swarm
 from azure_swarm.operate.messages import Finding
-from azure_swarm.providers.swarm.services import judgement
 
 # The managers look once a minute, and may have to boot and elect a leader first.
 _PATIENCE = datetime.timedelta(minutes=5)

@@ -12,14 +12,14 @@ from collections.abc import Mapping, Sequence
 from typing import Any
 
 from azure_swarm.boot import host_names
-from azure_swarm.engine_api import automation, comparison, disk
+from azure_swarm.engine_api import automation, comparison, disk, judgement
 from azure_swarm.engine_api.nodes import has_expired, read_hostname, read_node
 from azure_swarm.hints import Hints
 from azure_swarm.operate import messages
 from azure_swarm.operate.health import endpoints, site_probes
 from azure_swarm.operate.stack import state
 from azure_swarm.providers.swarm.membership import quorum
-from azure_swarm.providers.swarm.services import judgement, revival
+from azure_swarm.providers.swarm.services import revival
 
 Plain = Mapping[str, Any]
 

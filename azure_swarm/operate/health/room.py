@@ -2,10 +2,9 @@
 
 import math
 
-from azure_swarm.engine_api import automation, constraints
+from azure_swarm.engine_api import automation, constraints, judgement
 from azure_swarm.operate.health.observations import Observation, Swarm
 from azure_swarm.operate.messages import Finding
-from azure_swarm.providers.swarm.services import judgement
 
 
 def find_shortage(observation: Observation, swarm: Swarm, name: str) -> Finding | None:

@@ -5,10 +5,9 @@ Swarm moves no running task to a worker that is new, or that has come back.
 
 import collections
 
-from azure_swarm.engine_api import homes
+from azure_swarm.engine_api import homes, judgement
 from azure_swarm.hints import Hints
 from azure_swarm.operate.health.observations import Plain, Swarm
-from azure_swarm.providers.swarm.services import judgement
 
 
 def make_hint(swarm: Swarm | None, commands: Hints) -> str:

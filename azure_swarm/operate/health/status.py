@@ -8,12 +8,11 @@ import datetime
 from collections.abc import Mapping, Sequence
 from typing import Any
 
-from azure_swarm.engine_api import automation, homes
+from azure_swarm.engine_api import automation, homes, judgement
 from azure_swarm.operate import messages
 from azure_swarm.operate.health import endpoints, jobs, site_checks, site_probes
 from azure_swarm.operate.health.observations import DIGEST_LENGTH, Swarm, list_drift
 from azure_swarm.operate.stack import pulumi_cli, state
-from azure_swarm.providers.swarm.services import judgement
 
 _NONE = "-"
 _LONGEST_ERROR = 60

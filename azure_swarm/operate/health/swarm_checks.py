@@ -5,7 +5,7 @@ import functools
 import shlex
 from collections.abc import Callable, Sequence
 
-from azure_swarm.engine_api import automation, constraints, names, platforms
+from azure_swarm.engine_api import automation, constraints, judgement, names, platforms
 from azure_swarm.operate import messages
 from azure_swarm.operate.health import jobs, lost_quorum, room
 from azure_swarm.operate.health.observations import (
@@ -17,7 +17,7 @@ from azure_swarm.operate.health.observations import (
     list_drift,
 )
 from azure_swarm.operate.messages import Finding
-from azure_swarm.providers.swarm.services import judgement, ports, revival
+from azure_swarm.providers.swarm.services import ports, revival
 
 LOST_MACHINE = (
     "If the machine is gone, a refresh removes it from the state, "

@@ -4,9 +4,9 @@ import math
 from collections.abc import Callable
 from typing import Any
 
-from azure_swarm.engine_api import ApiObject, automation
+from azure_swarm.engine_api import ApiObject, automation, judgement
 from azure_swarm.providers import kit
-from azure_swarm.providers.swarm.services import convergence, explanations, judgement
+from azure_swarm.providers.swarm.services import convergence, explanations
 from azure_swarm.providers.swarm.transport import waiting
 from azure_swarm.providers.swarm.transport.swarm_client import SwarmClient
 

@@ -15,7 +15,7 @@ import time
 from collections.abc import Callable, Sequence
 
 from azure_swarm.boot import host_names
-from azure_swarm.engine_api import comparison
+from azure_swarm.engine_api import comparison, judgement
 from azure_swarm.engine_api.nodes import LocalState, Role, read_hostname
 from azure_swarm.operate.hosts import host_script
 from azure_swarm.operate.stack import state
@@ -26,7 +26,7 @@ from azure_swarm.providers.swarm.membership import (
     quorum,
     unlocking,
 )
-from azure_swarm.providers.swarm.services import changes, convergence, judgement
+from azure_swarm.providers.swarm.services import changes, convergence
 from azure_swarm.providers.swarm.transport import waiting
 from azure_swarm.providers.swarm.transport.hosts import Hosts, HostUnreachable
 from azure_swarm.providers.swarm.transport.swarm_client import SwarmClient

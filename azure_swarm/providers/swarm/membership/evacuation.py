@@ -22,10 +22,17 @@ import functools
 from collections.abc import Callable, Container, Sequence
 from typing import Any
 
-from azure_swarm.engine_api import ApiObject, automation, constraints, homes, platforms
+from azure_swarm.engine_api import (
+    ApiObject,
+    automation,
+    constraints,
+    homes,
+    judgement,
+    platforms,
+)
 from azure_swarm.providers import kit
 from azure_swarm.providers.swarm.membership import moves, quorum, successors
-from azure_swarm.providers.swarm.services import convergence, judgement, revival
+from azure_swarm.providers.swarm.services import convergence, revival
 from azure_swarm.providers.swarm.transport import waiting
 from azure_swarm.providers.swarm.transport.hosts import (
     GONE,

@@ -5,8 +5,8 @@ import enum
 import math
 from collections.abc import Sequence
 
-from azure_swarm.engine_api import ApiObject
-from azure_swarm.providers.swarm.services import convergence, judgement
+from azure_swarm.engine_api import ApiObject, judgement
+from azure_swarm.providers.swarm.services import convergence
 from azure_swarm.providers.swarm.transport import waiting
 from azure_swarm.providers.swarm.transport.absence import NoManager, QuorumLost
 from azure_swarm.providers.swarm.transport.hosts import HostUnreachable

@@ -8,9 +8,8 @@ import datetime
 import re
 from collections.abc import Container, Sequence
 
-from azure_swarm.engine_api import ApiObject, constraints
+from azure_swarm.engine_api import ApiObject, constraints, judgement
 from azure_swarm.engine_api.nodes import read_hostname
-from azure_swarm.providers.swarm.services import judgement
 
 # The clocks of hosts may differ by minutes, but not by an hour.
 _LONGEST_DIFFERENCE = 3_600

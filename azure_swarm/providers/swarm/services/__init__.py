@@ -4,7 +4,6 @@ The resource itself is `types/service.py`, which calls these modules. Open
 `convergence` first.
 
 - `convergence` waits until a service is complete or gone, and explains a failure.
-- `judgement` decides from its tasks whether a service is done, pending or failed.
 - `changes` describes what an update changes in a spec.
 - `images` pins the tag of an image to a digest, and finds its platforms.
 - `placement` keeps tasks on the nodes that have one of these platforms.

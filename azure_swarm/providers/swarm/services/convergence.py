@@ -7,10 +7,10 @@ import json
 import math
 from collections.abc import Awaitable, Callable, Collection, Iterable, Mapping, Sequence
 
-from azure_swarm.engine_api import ApiObject, automation, platforms
+from azure_swarm.engine_api import ApiObject, automation, judgement, platforms
+from azure_swarm.engine_api.judgement import Verdict
 from azure_swarm.providers import kit
-from azure_swarm.providers.swarm.services import explanations, judgement, ranges
-from azure_swarm.providers.swarm.services.judgement import Verdict
+from azure_swarm.providers.swarm.services import explanations, ranges
 from azure_swarm.providers.swarm.transport import waiting
 from azure_swarm.providers.swarm.transport.hosts import GONE, EngineError
 from azure_swarm.providers.swarm.transport.swarm_client import SwarmClient

@@ -6,9 +6,8 @@ import re
 import shlex
 from collections.abc import Collection, Sequence
 
-from azure_swarm.engine_api import ApiObject
+from azure_swarm.engine_api import ApiObject, judgement
 from azure_swarm.providers import kit
-from azure_swarm.providers.swarm.services import judgement
 from azure_swarm.providers.swarm.transport.swarm_client import SwarmClient
 
 _LOG_LINES = 20

@@ -10,8 +10,8 @@ import functools
 from collections.abc import Callable, Mapping
 from typing import Any
 
-from azure_swarm.engine_api import ApiObject, names
-from azure_swarm.providers.swarm.services import convergence, judgement, ports
+from azure_swarm.engine_api import ApiObject, judgement, names
+from azure_swarm.providers.swarm.services import convergence, ports
 from azure_swarm.providers.swarm.transport.swarm_client import SwarmClient
 
 

@@ -2,10 +2,9 @@
 
 from collections.abc import Sequence
 
-from azure_swarm.engine_api import ApiObject, platforms
+from azure_swarm.engine_api import ApiObject, judgement, platforms
 from azure_swarm.providers import kit
 from azure_swarm.providers.kit import Plain
-from azure_swarm.providers.swarm.services import judgement
 from azure_swarm.providers.swarm.transport.swarm_client import SwarmClient
 
 

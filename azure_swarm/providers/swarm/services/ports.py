@@ -11,9 +11,9 @@ import functools
 from collections.abc import Container, Iterable, Mapping, Sequence
 from typing import Any
 
-from azure_swarm.engine_api import ApiObject, constraints, names
+from azure_swarm.engine_api import ApiObject, constraints, judgement, names
 from azure_swarm.providers import kit
-from azure_swarm.providers.swarm.services import changes, convergence, judgement
+from azure_swarm.providers.swarm.services import changes, convergence
 from azure_swarm.providers.swarm.transport.swarm_client import (
     SwarmClient,
     ignore_missing,

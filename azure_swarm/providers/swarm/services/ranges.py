@@ -7,8 +7,7 @@ But whatever room an old task frees goes to the tasks that were waiting for it.
 from collections.abc import Callable, Sequence
 from typing import Any
 
-from azure_swarm.engine_api import ApiObject, automation
-from azure_swarm.providers.swarm.services import judgement
+from azure_swarm.engine_api import ApiObject, automation, judgement
 from azure_swarm.providers.swarm.transport.swarm_client import SwarmClient
 
 _MARGIN_SECONDS = 15

@@ -10,8 +10,8 @@ import math
 import re
 from collections.abc import Callable, Sequence
 
-from azure_swarm.engine_api import ApiObject, automation, disk, homes
-from azure_swarm.providers.swarm.services import changes, convergence, judgement, ports
+from azure_swarm.engine_api import ApiObject, automation, disk, homes, judgement
+from azure_swarm.providers.swarm.services import changes, convergence, ports
 from azure_swarm.providers.swarm.transport import waiting
 from azure_swarm.providers.swarm.transport.swarm_client import (
     SwarmClient,

@@ -2,10 +2,10 @@
 
 import math
 
-from azure_swarm.engine_api import automation
+from azure_swarm.engine_api import automation, judgement
 from azure_swarm.providers import kit
 from azure_swarm.providers.kit import Plain
-from azure_swarm.providers.swarm.services import convergence, judgement
+from azure_swarm.providers.swarm.services import convergence
 from azure_swarm.providers.swarm.transport.swarm_client import SwarmClient
 
 

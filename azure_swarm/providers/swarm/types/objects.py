@@ -8,10 +8,9 @@ import urllib.parse
 from collections.abc import Awaitable, Callable, Iterable, Iterator
 from typing import Any
 
-from azure_swarm.engine_api import names
+from azure_swarm.engine_api import judgement, names
 from azure_swarm.providers import kit
 from azure_swarm.providers.kit import Plain
-from azure_swarm.providers.swarm.services import judgement
 from azure_swarm.providers.swarm.transport import waiting
 from azure_swarm.providers.swarm.transport.absence import NoManager
 from azure_swarm.providers.swarm.transport.hosts import GONE, EngineError

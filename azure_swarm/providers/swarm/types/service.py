@@ -9,6 +9,7 @@ from azure_swarm.engine_api import (
     automation,
     comparison,
     constraints,
+    judgement,
     names,
     platforms,
 )
@@ -18,7 +19,6 @@ from azure_swarm.providers.swarm.services import (
     changes,
     convergence,
     images,
-    judgement,
     networks,
     placement,
     ports,

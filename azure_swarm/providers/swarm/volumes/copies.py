@@ -8,9 +8,8 @@ import dataclasses
 import functools
 from collections.abc import Iterable, Mapping, Sequence
 
-from azure_swarm.engine_api import ApiObject, constraints, disk, homes
+from azure_swarm.engine_api import ApiObject, constraints, disk, homes, judgement
 from azure_swarm.engine_api.nodes import read_hostname
-from azure_swarm.providers.swarm.services import judgement
 from azure_swarm.providers.swarm.transport.hosts import HostUnreachable
 from azure_swarm.providers.swarm.transport.swarm_client import SwarmClient
 from azure_swarm.providers.swarm.volumes.host_disk import HostDisk

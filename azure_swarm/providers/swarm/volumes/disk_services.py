@@ -7,9 +7,16 @@ interrupted run has left.
 from collections.abc import Callable, Iterable, Sequence
 from typing import Any
 
-from azure_swarm.engine_api import ApiObject, automation, constraints, disk, homes
+from azure_swarm.engine_api import (
+    ApiObject,
+    automation,
+    constraints,
+    disk,
+    homes,
+    judgement,
+)
 from azure_swarm.providers import kit
-from azure_swarm.providers.swarm.services import changes, convergence, judgement
+from azure_swarm.providers.swarm.services import changes, convergence
 from azure_swarm.providers.swarm.transport import waiting
 from azure_swarm.providers.swarm.transport.swarm_client import SwarmClient
 

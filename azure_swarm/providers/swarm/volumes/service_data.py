@@ -14,11 +14,12 @@ from azure_swarm.engine_api import (
     constraints,
     disk,
     homes,
+    judgement,
     modes,
     names,
 )
 from azure_swarm.providers import kit
-from azure_swarm.providers.swarm.services import convergence, judgement
+from azure_swarm.providers.swarm.services import convergence
 from azure_swarm.providers.swarm.transport.swarm_client import SwarmClient
 from azure_swarm.providers.swarm.volumes import copies, data_loss, disk_services
 from azure_swarm.providers.swarm.volumes.host_disk import HostDisk

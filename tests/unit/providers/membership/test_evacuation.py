@@ -6,10 +6,10 @@ from typing import Any
 
 import pytest
 
+from azure_swarm.engine_api import judgement
 from azure_swarm.providers import kit
 from azure_swarm.providers.swarm.membership import evacuation, moves
 from azure_swarm.providers.swarm.membership.moves import Move, Outcome
-from azure_swarm.providers.swarm.services import judgement
 from azure_swarm.providers.swarm.transport import waiting
 from azure_swarm.providers.swarm.transport.absence import NoManager, QuorumLost
 from azure_swarm.providers.swarm.transport.hosts import EngineError, HostUnreachable

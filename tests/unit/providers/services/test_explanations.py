@@ -2,7 +2,8 @@
 
 import pytest
 
-from azure_swarm.providers.swarm.services import explanations, judgement
+from azure_swarm.engine_api import judgement
+from azure_swarm.providers.swarm.services import explanations
 from azure_swarm.providers.swarm.transport.swarm_client import SwarmClient
 from tests.doubles import swarm_provider, virtual_time
 

@@ -2,8 +2,8 @@
 
 import pytest
 
-from azure_swarm.providers.swarm.services import judgement
-from azure_swarm.providers.swarm.services.judgement import Verdict
+from azure_swarm.engine_api import judgement
+from azure_swarm.engine_api.judgement import Verdict
 from tests.doubles.api_objects import make_node, make_service, make_task
 
 

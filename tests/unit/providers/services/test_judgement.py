@@ -4,8 +4,8 @@ from typing import Any
 
 import pytest
 
-from azure_swarm.providers.swarm.services import judgement
-from azure_swarm.providers.swarm.services.judgement import Verdict
+from azure_swarm.engine_api import judgement
+from azure_swarm.engine_api.judgement import Verdict
 from tests.doubles.api_objects import make_node, make_restarted, make_service, make_task
 
 _OLD: dict[str, Any] = {"Spec": {"ContainerSpec": {"Image": "web@sha256:1"}}}

@@ -2,7 +2,7 @@
 
 import pytest
 
-from azure_swarm.providers.swarm.services import judgement
+from azure_swarm.engine_api import judgement
 from tests.doubles.api_objects import make_node
 
 _MINUTE = 60 * 10**9
