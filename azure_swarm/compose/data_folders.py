@@ -71,7 +71,8 @@ def warn_of_host_folders(project: model.Project) -> None:
         reason = (
             f"starts no task on a host without {folder}, such as a new one; use a named "
             "volume without driver_opts, which can be on the disk for volumes and in "
-            "backups, or create the path with hostConfig (docs/host-config.md)"
+            "backups, or create the path with hostConfig "
+            "(azure-swarm's docs/host-config.md)"
         )
         project.warn(path, reason)
 

@@ -9,7 +9,7 @@ import posixpath
 from typing import Any
 
 from azure_swarm.compose import conversion, service_specs
-from azure_swarm.engine_api import comparison
+from azure_swarm.engine_api import ApiObject, Service, comparison
 
 _SECTIONS = ("services", "networks", "configs", "secrets", "volumes")
 # Where a container has the files whose targets are relative.
@@ -74,15 +74,14 @@ def _flatten(section: str, path: str, spec: dict[str, Any]) -> dict[str, Any]:
         labels = dict(spec["Labels"])
         labels.pop(service_specs.IMAGE_LABEL, None)
         spec = comparison.fill_defaults({**spec, "Labels": labels})
-        _shorten_targets(spec["TaskTemplate"]["ContainerSpec"])
+        _shorten_targets(Service(spec).container)
     if "Data" in spec:
         digest = hashlib.sha256(spec["Data"].encode()).hexdigest()[:10]
         data = _Hidden(digest) if section == "secrets" else f"sha256:{digest}"
         spec = {**spec, "Data": data}
 
-    leaves = dict(comparison.flatten(spec, path))
     values = {}
-    for key, value in leaves.items():
+    for key, value in dict(comparison.flatten(spec, path)).items():
         # An empty value means nothing, except for a mode such as `Global: {}`.
         if value == {} and key.startswith(f"{path}.Mode."):
             values[key] = "chosen"
@@ -91,7 +90,7 @@ def _flatten(section: str, path: str, spec: dict[str, Any]) -> dict[str, Any]:
     return values
 
 
-def _shorten_targets(container: dict[str, Any]) -> None:
+def _shorten_targets(container: ApiObject) -> None:
     """Give each file of a secret or config one spelling."""
     for field, folder in _FOLDERS.items():
         for reference in container.get(field, ()):

@@ -5,6 +5,7 @@ import ipaddress
 from collections.abc import Sequence
 from typing import Any
 
+from azure_swarm import hints
 from azure_swarm.compose import model
 
 _MOST_NUMBERS = 8
@@ -49,7 +50,7 @@ class PublishedPort:
         # Only root may listen on a lower port.
         here = self.published if self.published >= 1024 else self.published + 8000
         ports = str(here) if here == self.target else f"{here}:{self.target}"
-        return f"make forward SERVICE={service} PORT={ports}"
+        return hints.current().make("forward", SERVICE=service, PORT=ports)
 
 
 def list_ports(name: str, service: dict[str, Any], key: str) -> list[PublishedPort]:

@@ -1,7 +1,5 @@
 """The Docker Engine API: its specs, nodes, names and placement constraints. Pure."""
 
-from collections.abc import Mapping
-from typing import Any
+from azure_swarm.engine_api.views import ApiObject, NodeFacts, Service, Task
 
-ApiObject = Mapping[str, Any]
-"""A service, task or node as the Engine API returns it."""
+__all__ = ["ApiObject", "NodeFacts", "Service", "Task"]

@@ -11,7 +11,7 @@ from collections.abc import Callable, Iterator, Mapping
 from typing import Any
 
 from azure_swarm import values
-from azure_swarm.engine_api import automation, constraints, platforms
+from azure_swarm.engine_api import automation, constraints, platforms, views
 
 _Changes = dict[str, values.Change]
 
@@ -37,7 +37,7 @@ DEFAULTS: Mapping[str, Mapping[str, Any]] = {
         "MaxAttempts": 0,
         "Window": 0,
     },
-    "ContainerSpec": {"Isolation": "default", "StopGracePeriod": 10 * _SECOND},
+    "ContainerSpec": {"Isolation": "default", "StopGracePeriod": views.STOP_GRACE},
 }
 """The engine's defaults, by the field that holds them."""
 
@@ -181,6 +181,11 @@ def flatten(
             yield from flatten(item, f"{path}[{identify(item)}]")
     else:
         yield path, value
+
+
+def read_given(spec: Mapping[str, Any]) -> dict[str, Any]:
+    """Return the values of a spec by their paths, without the empty ones."""
+    return {path: value for path, value in flatten(spec) if not is_empty(value)}
 
 
 def hide(path: str, value: Any) -> Any:

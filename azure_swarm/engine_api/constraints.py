@@ -11,7 +11,7 @@ import re
 from collections.abc import Sequence
 from typing import Any
 
-from azure_swarm.engine_api import ApiObject
+from azure_swarm.engine_api import ApiObject, NodeFacts, Service
 
 _CONSTRAINT = re.compile(
     r"\s*([A-Za-z_][\w.\-]+)\s*(==|!=)\s*(?=\S)([\w:\-\s.*()?+\[\]\\^$|/]+?)\s*",
@@ -121,29 +121,21 @@ def satisfies(node: ApiObject, text: str) -> bool:
         return True
 
     key = constraint.key
-    description = node.get("Description") or {}
+    facts = NodeFacts(node)
     fact: str | None
     if key.startswith(_NODE_LABEL):
-        labels = node["Spec"].get("Labels") or {}
-        label = key.removeprefix(_NODE_LABEL)
-        fact = str(labels.get(label, ""))
+        fact = facts.labels.get(key.removeprefix(_NODE_LABEL), "")
     elif key.startswith(_ENGINE_LABEL):
-        engine = description.get("Engine") or {}
-        labels = engine.get("Labels") or {}
-        label = key.removeprefix(_ENGINE_LABEL)
-        fact = str(labels.get(label, ""))
+        fact = facts.engine_labels.get(key.removeprefix(_ENGINE_LABEL), "")
     else:
-        platform = description.get("Platform") or {}
-        status = node.get("Status") or {}
-        facts = {
+        fact = {
             "node.id": node["ID"],
             "node.role": node["Spec"]["Role"],
-            "node.hostname": description.get("Hostname", ""),
-            "node.ip": status.get("Addr", ""),
-            "node.platform.os": platform.get("OS", ""),
-            "node.platform.arch": platform.get("Architecture", ""),
-        }
-        fact = facts.get(key)
+            "node.hostname": facts.hostname,
+            "node.ip": facts.address,
+            "node.platform.os": facts.platform.get("OS", ""),
+            "node.platform.arch": facts.platform.get("Architecture", ""),
+        }.get(key)
     return holds(constraint, fact)
 
 
@@ -156,7 +148,7 @@ def pin(spec: dict[str, Any], host: str) -> None:
 
 def find_pin(spec: ApiObject) -> str:
     """Return the host that `pin` keeps a service on; empty if there is none."""
-    pins = filter(is_pin, list_constraints(spec))
+    pins = filter(is_pin, Service(spec).constraints)
     return next(pins, "").removeprefix(_PIN)
 
 
@@ -167,7 +159,7 @@ def is_pin(text: str) -> bool:
 
 def pin_copy(spec: ApiObject, host: str) -> dict[str, Any]:
     """Return a copy of a ServiceSpec with another pin, or with none."""
-    copied = {**spec, "TaskTemplate": dict(spec["TaskTemplate"])}
+    copied = dict(spec)
     pin(copied, host)
     return copied
 
@@ -196,34 +188,27 @@ def _set_constraint(
     replace_constraints(spec, about_node, wanted)
 
 
-def list_constraints(spec: ApiObject) -> list[str]:
-    """List the placement constraints of a ServiceSpec."""
-    placement = spec["TaskTemplate"].get("Placement") or {}
-    return placement.get("Constraints") or []
-
-
 def replace_constraints(
     spec: dict[str, Any],
     removed: Sequence[str],
     added: Sequence[str],
 ) -> None:
     """Remove some constraints of a ServiceSpec, and add others at the end."""
-    template = spec["TaskTemplate"]
-    placement = dict(template.get("Placement") or {})
-    kept = [text for text in list_constraints(spec) if text not in removed]
-    placement["Constraints"] = [*kept, *added]
-    template["Placement"] = placement
+    service = Service(spec)
+    kept = [text for text in service.constraints if text not in removed]
+    placement = {**service.placement, "Constraints": [*kept, *added]}
+    spec.update(service.copy_with("Placement", placement))
 
 
 def is_held(spec: ApiObject, node_id: str) -> bool:
     """True if `hold_on_node` holds a service on a node."""
-    return f"{_HOLD}{node_id}" in list_constraints(spec)
+    return f"{_HOLD}{node_id}" in Service(spec).constraints
 
 
 def list_excluded_nodes(spec: ApiObject) -> list[str]:
     """List the ids of the nodes that a ServiceSpec excludes one by one."""
     return [
         text.removeprefix(EXCLUSION)
-        for text in list_constraints(spec)
+        for text in Service(spec).constraints
         if text.startswith(EXCLUSION)
     ]

@@ -1,6 +1,6 @@
 """Well-known databases and brokers, which should not face the internet."""
 
-from azure_swarm.engine_api import ApiObject, names
+from azure_swarm.engine_api import ApiObject, Service, names
 
 _IMAGE_LABEL = "com.docker.stack.image"
 # Their TCP ports, and how the names of their images end. Ports that web servers also
@@ -32,7 +32,7 @@ _KINDS = {
 def find_kind(spec: ApiObject, published: int, target: int) -> str | None:
     """Return what probably answers at a TCP port of a service, such as `Redis`."""
     # The label has the image as the file names it, even if a copy of it runs.
-    image = (spec.get("Labels") or {}).get(_IMAGE_LABEL, "")
+    image = Service(spec).labels.get(_IMAGE_LABEL, "")
     _, repository, _ = names.split_reference(image)
     for kind, (ports, images) in _KINDS.items():
         has_image = any(f"/{repository}".endswith(f"/{end}") for end in images)

@@ -7,7 +7,7 @@ import re
 from collections.abc import Mapping, Sequence
 from typing import Any
 
-from azure_swarm.engine_api import ApiObject, constraints
+from azure_swarm.engine_api import ApiObject, NodeFacts, Service, constraints
 
 LABEL = "azure-swarm.volumes"
 """The label of the node that has the disk. Only `AttachedDisk` sets it."""
@@ -22,18 +22,12 @@ _REPLICAS = "azure-swarm.paused-replicas"
 _PLAIN_NAME = re.compile(r"[\w.-]+", re.ASCII)
 
 
-def list_mounts(spec: ApiObject) -> list[Any]:
-    """List the mounts of a ServiceSpec."""
-    container = spec["TaskTemplate"].get("ContainerSpec") or {}
-    return container.get("Mounts") or []
-
-
 def list_volumes(spec: ApiObject) -> list[str]:
     """List the volumes of a service that are on the disk, or could move there.
 
     The local driver keeps the latter in a folder of its own.
     """
-    volumes = [mount["Source"] for mount in list_mounts(spec) if is_plain(mount)]
+    volumes = [mount["Source"] for mount in Service(spec).mounts if is_plain(mount)]
     return list(dict.fromkeys(volumes))
 
 
@@ -70,8 +64,7 @@ def _make_options(volume: str) -> dict[str, str]:
 
 def follow(spec: dict[str, Any]) -> None:
     """Put the volumes of a service on the disk, and the service on the disk's node."""
-    container = spec["TaskTemplate"]["ContainerSpec"]
-    for mount in container["Mounts"]:
+    for mount in Service(spec).mounts:
         if is_plain(mount):
             driver = {"Name": "local", "Options": _make_options(mount["Source"])}
             options = mount.get("VolumeOptions") or {}
@@ -88,9 +81,9 @@ def pause(spec: dict[str, Any]) -> None:
     if is_paused(spec):
         return
     constraints.replace_constraints(spec, (), [_PAUSE])
-    if "Replicated" in spec["Mode"]:
-        replicas = (spec["Mode"]["Replicated"] or {}).get("Replicas", 1)
-        spec["Labels"] = {**(spec.get("Labels") or {}), _REPLICAS: str(replicas)}
+    service = Service(spec)
+    if service.mode == "Replicated":
+        spec["Labels"] = {**service.labels, _REPLICAS: str(service.replicas)}
         spec["Mode"] = {"Replicated": {"Replicas": 0}}
 
 
@@ -103,18 +96,17 @@ def resume(spec: dict[str, Any]) -> None:
 
 def follows(spec: ApiObject) -> bool:
     """True if a service runs where the disk is."""
-    return _CONSTRAINT in constraints.list_constraints(spec)
+    return _CONSTRAINT in Service(spec).constraints
 
 
 def is_paused(spec: ApiObject) -> bool:
     """True if a service waits for its disk, also after an interrupted run."""
-    return _PAUSE in constraints.list_constraints(spec)
+    return _PAUSE in Service(spec).constraints
 
 
 def is_on(node: ApiObject) -> bool:
     """True if a node has the disk."""
-    labels = node["Spec"].get("Labels") or {}
-    return LABEL in labels
+    return LABEL in NodeFacts(node).labels
 
 
 def set_label(spec: dict[str, Any], *, wanted: bool) -> None:

@@ -1,6 +1,6 @@
 """Where each mount of a service keeps what is written to it, and why. Pure.
 
-The preview, the provider, `make status`, `make backup` and `make doctor` all ask
+The preview, the provider, `status`, `backup` and `doctor` all ask
 `list_homes`. What the hosts really hold is in providers/swarm/volumes/copies.py.
 """
 
@@ -8,7 +8,7 @@ import dataclasses
 import enum
 import posixpath
 
-from azure_swarm.engine_api import ApiObject, constraints, disk, modes
+from azure_swarm.engine_api import ApiObject, Service, constraints, disk
 
 STORAGE_LABEL = "storage"
 """The label of the host that is to have the disk for volumes."""
@@ -100,7 +100,7 @@ def list_homes(spec: ApiObject) -> list[Home]:
     """
     return [
         _find_home(spec, mount)
-        for mount in disk.list_mounts(spec)
+        for mount in Service(spec).mounts
         if mount.get("Type") == "volume" or not mount.get("ReadOnly")
     ]
 
@@ -130,7 +130,7 @@ def list_at_risk(spec: ApiObject) -> list[Home]:
 
     What a global service writes is about its node.
     """
-    if modes.is_global(spec):
+    if Service(spec).is_on_every_node:
         return []
     return [home for home in list_homes(spec) if home.advice]
 
@@ -171,10 +171,10 @@ def _find_home(spec: ApiObject, mount: ApiObject) -> Home:
 def _explain_absence(spec: ApiObject) -> tuple[str, str]:
     """Return why a plain volume is not on the disk, and what would bring it there."""
     tie = f"the constraint 'node.labels.{STORAGE_LABEL} == true'"
-    if modes.is_global(spec):
+    if Service(spec).is_on_every_node:
         return "the service runs on every node", ""
     if not can_follow_disk(spec):
-        reason = f"the service has up to {modes.count_tasks(spec).high} tasks at once"
+        reason = f"the service has up to {Service(spec).tasks.high} tasks at once"
         return reason, f"let them share the disk for volumes by {tie}"
     return (
         "the service, or another with this volume, does not follow the disk",
@@ -187,20 +187,21 @@ def can_follow_disk(spec: ApiObject) -> bool:
 
     Several tasks are mostly meant for several hosts, so their file must ask for it.
     """
-    if modes.is_global(spec):
+    service = Service(spec)
+    if service.is_on_every_node:
         return False
-    return modes.is_single(spec) or is_tied_to_storage(spec)
+    return service.is_single or is_tied_to_storage(spec)
 
 
 def is_tied_to_storage(spec: ApiObject) -> bool:
     """True if a constraint keeps a service on the host that is to have the disk."""
     tie = constraints.Constraint(f"node.labels.{STORAGE_LABEL}", True, "true")
-    return tie in map(constraints.parse, constraints.list_constraints(spec))
+    return tie in map(constraints.parse, Service(spec).constraints)
 
 
 def list_written(spec: ApiObject) -> list[str]:
     """List the volumes and folders, on the disk or on hosts, that a service writes to."""
-    mounts = disk.list_mounts(spec)
+    mounts = Service(spec).mounts
     written = [_find_home(spec, mount) for mount in mounts if not mount.get("ReadOnly")]
     return [home.data for home in written if home.kind in (Kind.DISK, Kind.HOST)]
 

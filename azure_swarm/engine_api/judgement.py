@@ -1,6 +1,7 @@
 """Decides whether a service is complete: every task runs the wanted spec.
 
-These are pure functions on objects of the Engine API.
+These are pure functions on objects of the Engine API. Where only the spec of a service
+counts, that may stand for it.
 """
 
 import dataclasses
@@ -12,8 +13,9 @@ from typing import Any
 
 from azure_swarm.engine_api import (
     ApiObject,
+    Service,
+    Task,
     automation,
-    comparison,
     constraints,
     platforms,
 )
@@ -79,13 +81,13 @@ class Baseline:
     complete: frozenset[str] = frozenset()
 
 
-def make_baseline(tasks: Iterable[ApiObject]) -> Baseline:
+def make_baseline(tasks: Sequence[ApiObject]) -> Baseline:
     """Return the tasks of a service before a write."""
-    states = {str(task["ID"]): task["Status"]["State"] for task in tasks}
-    running = frozenset(task for task, state in states.items() if state == "running")
-    failed = frozenset(task for task, state in states.items() if state in FAILED_STATES)
-    complete = frozenset(task for task, state in states.items() if state == "complete")
-    return Baseline(failed, running, complete)
+    return Baseline(
+        failed=_list_ids(list_in(tasks, *FAILED_STATES)),
+        running=_list_ids(list_in(tasks, "running")),
+        complete=_list_ids(list_in(tasks, "complete")),
+    )
 
 
 def judge(
@@ -105,11 +107,10 @@ def judge(
     state = get_update_state(service)
     if state in _UPDATE_FAILED and not _is_false_alarm(service, tasks, baseline):
         text = f"the update is {state}: {service['UpdateStatus'].get('Message', '')}"
-        ended = [task for task in tasks if task["Status"]["State"] in _STOPPED]
         text += quote_errors(tasks)
-        failed = _list_ids(ended) - baseline.complete
+        failed = _list_ids(list_in(tasks, *_STOPPED)) - baseline.complete
         return Judgement(Verdict.FAILED, text, failed=failed)
-    if is_job(service["Spec"]):
+    if Service(service).is_job:
         return _judge_job(service, tasks, nodes)
     return _judge_tasks(service, tasks, nodes)
 
@@ -119,25 +120,23 @@ def get_update_state(service: ApiObject) -> str:
     return str((service.get("UpdateStatus") or {}).get("State", ""))
 
 
-def is_job(spec: ApiObject) -> bool:
-    """True if the tasks of a ServiceSpec run to their end, again after every write."""
-    return any(mode.endswith("Job") for mode in spec.get("Mode") or ())
-
-
-def may_end(spec: ApiObject) -> bool:
-    """True if a task of a ServiceSpec that ends with 0 is done, and not restarted."""
-    if is_job(spec):
-        return True
-    return get_policy({"Spec": spec}).get("Condition") in ("none", "on-failure")
-
-
 def runs_once(service: ApiObject, tasks: Sequence[ApiObject]) -> bool:
     """True for a job, and for a service whose tasks have ended for good, and well."""
-    if is_job(service["Spec"]):
+    if Service(service).is_job:
         return True
+    latest = find_latest(tasks).values()
+    return bool(latest) and all(_is_complete(service, task) for task in latest)
+
+
+def find_latest(tasks: Iterable[ApiObject]) -> dict[Any, ApiObject]:
+    """Return the newest task of each slot."""
     in_order = sorted(tasks, key=lambda task: str(task.get("CreatedAt", "")))
-    latest = {get_slot(task): task for task in in_order}
-    return bool(latest) and all(_is_complete(service, task) for task in latest.values())
+    return {Task(task).slot: task for task in in_order}
+
+
+def list_in(tasks: Iterable[ApiObject], *states: str) -> list[ApiObject]:
+    """List the tasks that are in one of these states."""
+    return [task for task in tasks if task["Status"]["State"] in states]
 
 
 def _is_false_alarm(
@@ -153,15 +152,15 @@ def _is_false_alarm(
     if get_update_state(service) != "paused":
         return False
     new = [task for task in tasks if runs_wanted(service, task)]
-    ended = [task for task in new if task["Status"]["State"] in _STOPPED]
+    ended = list_in(new, *_STOPPED)
     if _lack_image(ended):
         return True
 
     # A server, too, may exit with success: if it is unhealthy, or has no work.
     old = [task for task in tasks if not runs_wanted(service, task)]
-    if any(task["Status"]["State"] == "running" for task in old):
+    if list_in(old, "running"):
         return False
-    if baseline.running and get_policy(service).get("Condition") != "none":
+    if baseline.running and Service(service).restart_condition != "none":
         return False
     return bool(ended) and all(_is_complete(service, task) for task in ended)
 
@@ -172,14 +171,15 @@ def _judge_tasks(
     nodes: Sequence[ApiObject],
 ) -> Judgement:
     """Judge a service that is not a job."""
+    spec = Service(service)
     alive = list_alive(tasks, nodes)
-    if "Global" in service["Spec"]["Mode"]:
+    if spec.is_daemon:
         # Swarm updates no global service on a paused node.
         paused = {
             node["ID"] for node in nodes if node["Spec"].get("Availability") == "pause"
         }
         alive = [task for task in alive if task.get("NodeID") not in paused]
-    running = [task for task in alive if task["Status"]["State"] == "running"]
+    running = list_in(alive, "running")
 
     # The running tasks that swarm will keep.
     current = []
@@ -193,21 +193,19 @@ def _judge_tasks(
         if runs_wanted(service, task) and may_stay:
             current.append(task)
 
-    busy_slots = {get_slot(task) for task in alive}
+    busy_slots = {Task(task).slot for task in alive}
     attempts = [task for task in tasks if runs_wanted(service, task)]
     complete = {
-        get_slot(task): task
+        Task(task).slot: task
         for task in attempts
-        if get_slot(task) not in busy_slots and _is_complete(service, task)
+        if Task(task).slot not in busy_slots and _is_complete(service, task)
     }
 
     # Count the tasks that are missing or superfluous.
     counted = [*current, *complete.values()]
-    mode = service["Spec"]["Mode"]
     enough = find_enough(service["Spec"])
-    if "Replicated" in mode:
-        replicas = (mode["Replicated"] or {}).get("Replicas")
-        wanted = 1 if replicas is None else int(replicas)
+    if not spec.is_daemon:
+        wanted = spec.replicas
         missing = abs(wanted - len(counted))
         if enough is not None:
             missing = max(enough - len(counted), 0)
@@ -225,13 +223,10 @@ def _judge_tasks(
     if outdated:
         text += f", {outdated} outdated"
 
-    begun = {get_slot(task) for task in attempts}
-    well = {get_slot(task) for task in counted}
-    failures = [
-        task
-        for task in attempts
-        if task["Status"]["State"] in _STOPPED and not _is_complete(service, task)
-    ]
+    begun = {Task(task).slot for task in attempts}
+    well = {Task(task).slot for task in counted}
+    stopped = list_in(attempts, *_STOPPED)
+    failures = [task for task in stopped if not _is_complete(service, task)]
     result = Judgement(
         Verdict.DONE,
         text,
@@ -246,7 +241,7 @@ def _judge_tasks(
     if not result.left and (is_full or get_update_state(service) != "updating"):
         return result
 
-    unreplaced = [task for task in failures if get_slot(task) not in busy_slots]
+    unreplaced = [task for task in failures if Task(task).slot not in busy_slots]
     given_up = _has_given_up(service, unreplaced)
     rejected = not current and _is_rejected(failures)
     return dataclasses.replace(
@@ -275,37 +270,30 @@ def _list_ids(tasks: Iterable[ApiObject]) -> frozenset[str]:
 
 def _is_complete(service: ApiObject, task: ApiObject) -> bool:
     """True if a task has ended with success and its restart policy leaves it so."""
-    return task["Status"]["State"] == "complete" and may_end(service["Spec"])
+    return task["Status"]["State"] == "complete" and Service(service).may_end
 
 
 def _has_given_up(service: ApiObject, failures: Sequence[ApiObject]) -> bool:
     """True if the restart policy allows no more tasks in one of the slots."""
-    policy = get_policy(service)
-    if policy.get("Condition") == "none":
+    spec = Service(service)
+    if spec.restart_condition == "none":
         return bool(failures)
-    most_restarts = policy.get("MaxAttempts") or math.inf
+    most_restarts = spec.restart_policy.get("MaxAttempts") or math.inf
     return _count_most(failures) > most_restarts
 
 
 def _is_rejected(failures: Sequence[ApiObject]) -> bool:
-    rejections = [task for task in failures if task["Status"]["State"] == "rejected"]
-    return _count_most(rejections) >= _MOST_REJECTIONS
+    return _count_most(list_in(failures, "rejected")) >= _MOST_REJECTIONS
 
 
 def lacks_image(task: ApiObject) -> bool:
     """True if a task was rejected since its node could not pull the image."""
-    status = task["Status"]
-    error = str(status.get("Err") or "")
-    return status["State"] == "rejected" and bool(_PULL_ERROR.search(error))
+    view = Task(task)
+    return view.state == "rejected" and bool(_PULL_ERROR.search(view.error))
 
 
 def _lack_image(tasks: Sequence[ApiObject]) -> bool:
     return bool(tasks) and all(lacks_image(task) for task in tasks)
-
-
-def get_policy(service: ApiObject) -> ApiObject:
-    """Return the restart policy of a service."""
-    return service["Spec"]["TaskTemplate"].get("RestartPolicy") or {}
 
 
 def list_eligible(service: ApiObject, nodes: Sequence[ApiObject]) -> list[str]:
@@ -319,13 +307,13 @@ def list_eligible(service: ApiObject, nodes: Sequence[ApiObject]) -> list[str]:
 
 def suits(service: ApiObject, node: ApiObject) -> bool:
     """True if a node could start a service's tasks, whatever its availability."""
-    wanted = platforms.list_platforms(service["Spec"])
+    wanted = Service(service).platforms
     return meets_constraints(service, node) and platforms.supports(node, wanted)
 
 
 def meets_constraints(service: ApiObject, node: ApiObject) -> bool:
     """True if a node satisfies a service's constraints."""
-    texts = constraints.list_constraints(service["Spec"])
+    texts = Service(service).constraints
     return all(constraints.satisfies(node, text) for text in texts)
 
 
@@ -351,32 +339,26 @@ def _judge_job(
     """Judge a job by the tasks of its latest run."""
     status = service.get("JobStatus") or {}
     iteration = (status.get("JobIteration") or {}).get("Index", 0)
-    current = [
-        task
-        for task in tasks
-        if (task.get("JobIteration") or {}).get("Index", 0) == iteration
-    ]
-    complete = sum(task["Status"]["State"] == "complete" for task in current)
+    current = [task for task in tasks if Task(task).run == iteration]
+    complete = len(list_in(current, "complete"))
 
-    mode = service["Spec"]["Mode"]
-    if "GlobalJob" in mode:
+    spec = Service(service)
+    if spec.is_on_every_node:
         wanted = len(list_eligible(service, nodes))
     else:
-        job = mode["ReplicatedJob"] or {}
         # A job that is scaled to 0 is complete.
-        counts = (job.get("TotalCompletions"), job.get("MaxConcurrent"), 1)
+        counts = (spec.job.get("TotalCompletions"), spec.job.get("MaxConcurrent"), 1)
         wanted = int(next(count for count in counts if count is not None))
     text = f"{complete} of {wanted} tasks of the job are complete"
     if complete >= wanted:
         return Judgement(Verdict.DONE, text)
 
-    failures = [task for task in current if task["Status"]["State"] in FAILED_STATES]
-    running = [task for task in current if task["Status"]["State"] == "running"]
+    failures = list_in(current, *FAILED_STATES)
     given_up = _has_given_up(service, failures)
     return Judgement(
         Verdict.FAILED if given_up or _is_rejected(failures) else Verdict.PENDING,
         text + quote_errors(current),
-        running=_list_ids(running),
+        running=_list_ids(list_in(current, "running")),
         failures=_count_most(failures),
         failed=_list_ids(failures),
         left=wanted - complete,
@@ -391,7 +373,7 @@ def runs_wanted(service: ApiObject, task: ApiObject) -> bool:
     constraints. Nor does the runtime, which the engine writes into services but not
     into their tasks (seen on 20.10).
     """
-    wanted = service["Spec"]["TaskTemplate"]
+    wanted = Service(service).template
     actual = task["Spec"]
     keys = (set(wanted) | set(actual)) - {"Placement", "Runtime"}
     return all(
@@ -404,12 +386,8 @@ def has_moved_tasks(service: ApiObject, tasks: Sequence[ApiObject]) -> bool:
 
     A drain, for example, adds constraints for a while.
     """
-    placement = _strip_empty(service["Spec"]["TaskTemplate"].get("Placement"))
-    running = [
-        task
-        for task in tasks
-        if task["Status"]["State"] == task["DesiredState"] == "running"
-    ]
+    placement = _strip_empty(Service(service).placement)
+    running = [task for task in tasks if Task(task).keeps_running]
     return any(
         _strip_empty(task["Spec"].get("Placement")) != placement for task in running
     )
@@ -427,20 +405,13 @@ def _strip_empty(value: Any) -> Any:
 
 def _count_most(tasks: Sequence[ApiObject]) -> int:
     """Return how many of the tasks are in the slot that has the most."""
-    slots = [get_slot(task) for task in tasks]
+    slots = [Task(task).slot for task in tasks]
     return max((slots.count(slot) for slot in slots), default=0)
-
-
-def get_slot(task: ApiObject) -> Any:
-    """Return a task's slot; that of a global service is its node."""
-    return task.get("Slot") or task.get("NodeID")
 
 
 def has_health_check(service: ApiObject) -> bool:
     """True if the spec of a service has a health check; that of its image is unknown."""
-    container = service["Spec"]["TaskTemplate"].get("ContainerSpec") or {}
-    check = container.get("Healthcheck") or {}
-    return bool(check.get("Test")) and check["Test"] != ["NONE"]
+    return Service(service).health_check.get("Test") not in (None, [], ["NONE"])
 
 
 def get_monitor_seconds(service: ApiObject) -> float:
@@ -450,16 +421,13 @@ def get_monitor_seconds(service: ApiObject) -> float:
     """
     if has_health_check(service):
         return 0
-    monitor = (service["Spec"].get("UpdateConfig") or {}).get("Monitor")
+    monitor = Service(service).update.get("Monitor")
     return float(monitor) / _NANO if monitor else _MONITOR_SECONDS
 
 
 def finds_no_node(tasks: Sequence[ApiObject]) -> bool:
     """True if one of the tasks waits because no node can take it."""
-    return any(
-        task["Status"]["State"] == "pending" and task["Status"].get("Err")
-        for task in tasks
-    )
+    return any(Task(task).error for task in list_in(tasks, "pending"))
 
 
 def quote_errors(tasks: Sequence[ApiObject]) -> str:
@@ -469,11 +437,7 @@ def quote_errors(tasks: Sequence[ApiObject]) -> str:
         key=lambda task: str(task.get("UpdatedAt", "")),
         reverse=True,
     )
-    errors = []
-    for task in latest:
-        error = str(task["Status"].get("Err") or "")
-        if error and error not in errors:
-            errors.append(error)
+    errors = list(dict.fromkeys(filter(None, (Task(task).error for task in latest))))
     if not errors:
         return ""
     return f"; its tasks say: {'; '.join(errors[:_MOST_ERRORS])}"
@@ -481,31 +445,25 @@ def quote_errors(tasks: Sequence[ApiObject]) -> str:
 
 def find_grace_seconds(tasks: Iterable[ApiObject]) -> float:
     """Return the longest time that one of the tasks may take to stop; 0 for none."""
-    return max((_get_grace_seconds(task["Spec"]) for task in tasks), default=0.0)
+    specs = [Service(Task(task).spec) for task in tasks]
+    return max((spec.stop_grace for spec in specs), default=0) / _NANO
 
 
 def get_step_seconds(service: ApiObject) -> float:
     """Return how long a service's own settings may keep an update from its next task."""
-    template = service["Spec"]["TaskTemplate"]
-    update = service["Spec"].get("UpdateConfig") or {}
-    delay = update.get("Delay") or 0
+    spec = Service(service)
+    delay = spec.update.get("Delay") or 0
     waits = [
-        get_policy(service).get("Delay") or 0,
+        spec.stop_grace,
+        spec.restart_policy.get("Delay") or 0,
         delay,
         # After the last task, swarm watches it for at least one more delay.
-        max(delay, update.get("Monitor") or 0),
+        max(delay, spec.update.get("Monitor") or 0),
     ]
 
-    if check := (template.get("ContainerSpec") or {}).get("Healthcheck"):
+    if check := spec.health_check:
         interval = check.get("Interval") or _CHECK_NANOSECONDS
         timeout = check.get("Timeout") or _CHECK_NANOSECONDS
         retries = check.get("Retries") or _CHECK_RETRIES
         waits += [check.get("StartPeriod") or 0, retries * (interval + timeout)]
-    return _get_grace_seconds(template) + float(sum(waits)) / _NANO
-
-
-def _get_grace_seconds(template: ApiObject) -> float:
-    grace = (template.get("ContainerSpec") or {}).get("StopGracePeriod")
-    if grace is None:
-        grace = comparison.DEFAULTS["ContainerSpec"]["StopGracePeriod"]
-    return float(grace) / _NANO
+    return float(sum(waits)) / _NANO

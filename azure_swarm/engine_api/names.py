@@ -11,6 +11,8 @@ import re
 from collections.abc import Mapping
 from typing import Any
 
+from azure_swarm.engine_api import Service
+
 STACK_LABEL = "com.docker.stack.namespace"
 """The label by which `docker stack` finds the objects of a stack."""
 
@@ -148,32 +150,16 @@ def _list_places(spec: Any) -> list[tuple[dict[str, Any], str]]:
 
     An unknown part of a spec has none.
     """
-    template = _get_map(spec, "TaskTemplate")
-    container = _get_map(template, "ContainerSpec")
-    lists = [
-        (template, "Networks", "Target"),
-        (container, "Configs", "ConfigID"),
-        (container, "Secrets", "SecretID"),
+    service = Service(spec)
+    holders = {
+        "Target": service.networks,
+        "ConfigID": service.configs,
+        "SecretID": service.secrets,
+        "Config": [service.credential],
+    }
+    return [
+        (item, field)
+        for field, items in holders.items()
+        for item in items
+        if isinstance(item, dict) and field in item
     ]
-
-    places = []
-    for holder, key, field in lists:
-        items = holder.get(key)
-        if not isinstance(items, list):
-            continue
-        for item in items:
-            if isinstance(item, dict) and field in item:
-                places.append((item, field))
-
-    privileges = _get_map(container, "Privileges")
-    credential = _get_map(privileges, "CredentialSpec")
-    if "Config" in credential:
-        places.append((credential, "Config"))
-    return places
-
-
-def _get_map(value: Any, key: str) -> dict[str, Any]:
-    if not isinstance(value, dict):
-        return {}
-    item = value.get(key)
-    return item if isinstance(item, dict) else {}

@@ -8,7 +8,7 @@ import enum
 from collections.abc import Mapping, Sequence
 from typing import Any
 
-from azure_swarm.engine_api import ApiObject, disk
+from azure_swarm.engine_api import ApiObject, NodeFacts, disk
 
 
 class LocalState(enum.Enum):
@@ -73,29 +73,26 @@ class EngineInfo:
 
 def read_hostname(node: ApiObject) -> str:
     """Return the hostname of a node (Engine API: Node); empty while it is joining."""
-    description = node.get("Description") or {}
-    return str(description.get("Hostname", ""))
+    return NodeFacts(node).hostname
 
 
 def read_node(node: ApiObject) -> Node:
     """Read a Node of the Engine API."""
     spec = node["Spec"]
-    manager = node.get("ManagerStatus") or {}
-    status = node.get("Status") or {}
-    hostname = read_hostname(node)
+    facts = NodeFacts(node)
     return Node(
         node_id=node["ID"],
-        hostname=hostname,
+        hostname=facts.hostname,
         role=Role(spec["Role"]),
-        ready=status.get("State") == "ready",
+        ready=facts.state == "ready",
         availability=spec["Availability"],
-        labels=disk.drop_label(spec.get("Labels")),
-        reachable=manager.get("Reachability") == "reachable",
-        leader=bool(manager.get("Leader")),
-        address=status.get("Addr", ""),
-        manager_address=manager.get("Addr", ""),
+        labels=disk.drop_label(facts.labels),
+        reachable=facts.reachability == "reachable",
+        leader=facts.is_leader,
+        address=facts.address,
+        manager_address=facts.manager_address,
         # A node that is joining is unknown, too, but has no hostname yet.
-        unheard=status.get("State") == "unknown" and hostname != "",
+        unheard=facts.state == "unknown" and facts.hostname != "",
     )
 
 

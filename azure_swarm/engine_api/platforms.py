@@ -4,11 +4,10 @@ Swarm does not look at images. It starts tasks only on the `Placement.Platforms`
 spec, and Docker's client fills these in.
 """
 
-import copy
 from collections.abc import Iterable, Sequence
 from typing import Any
 
-from azure_swarm.engine_api import ApiObject, constraints, modes
+from azure_swarm.engine_api import ApiObject, NodeFacts, Service, constraints
 
 EXCLUSION = "NODE.PLATFORM.ARCH!="
 """The constraint that keeps a global service off an architecture, whose name follows.
@@ -37,18 +36,6 @@ def convert(of_image: Iterable[ApiObject]) -> list[ApiObject]:
     return converted
 
 
-def list_platforms(spec: ApiObject) -> list[ApiObject]:
-    """List the platforms of a ServiceSpec; without any, it runs on all."""
-    placement = spec["TaskTemplate"].get("Placement") or {}
-    return placement.get("Platforms") or []
-
-
-def get_platform(node: ApiObject) -> ApiObject:
-    """Return the platform of a node; empty while it is joining."""
-    description = node.get("Description") or {}
-    return description.get("Platform") or {}
-
-
 def supports(node: ApiObject, wanted: Sequence[ApiObject]) -> bool:
     """True if swarm starts a task with these platforms on a node.
 
@@ -56,7 +43,7 @@ def supports(node: ApiObject, wanted: Sequence[ApiObject]) -> bool:
     """
     if not wanted:
         return True
-    own = get_platform(node)
+    own = NodeFacts(node).platform
     if not own:
         return False
 
@@ -71,6 +58,11 @@ def supports(node: ApiObject, wanted: Sequence[ApiObject]) -> bool:
 def _get_architecture(platform: ApiObject) -> str:
     name = str(platform.get("Architecture") or "")
     return _ARCHITECTURES.get(name, name)
+
+
+def describe_nodes(nodes: Iterable[ApiObject]) -> str:
+    """Return the platforms of nodes as text."""
+    return describe(NodeFacts(node).platform for node in nodes)
 
 
 def describe(platforms: Iterable[ApiObject]) -> str:
@@ -93,15 +85,15 @@ def restrict(
     A global service gets constraints too. Swarm would give it a task on every other
     node, which never starts, and an update would wait for that task for ever.
     """
-    restricted = copy.deepcopy(dict(spec))
-    template = restricted["TaskTemplate"]
-    template["Placement"] = {**(template.get("Placement") or {}), "Platforms": wanted}
-    if not modes.is_global(spec):
+    service = Service(spec)
+    placement = {**service.placement, "Platforms": list(wanted)}
+    restricted = service.copy_with("Placement", placement)
+    if not service.is_on_every_node:
         return restricted
 
-    present = {get_platform(node).get("Architecture") for node in nodes}
+    present = {NodeFacts(node).platform.get("Architecture") for node in nodes}
     able = [node for node in nodes if supports(node, wanted)]
-    supported = {get_platform(node).get("Architecture") for node in able}
+    supported = {NodeFacts(node).platform.get("Architecture") for node in able}
     added = [f"{EXCLUSION}{name}" for name in present - supported if name]
     if added:
         constraints.replace_constraints(restricted, [], sorted(added))
@@ -110,10 +102,11 @@ def restrict(
 
 def lift(spec: ApiObject) -> dict[str, Any]:
     """Return a copy of a ServiceSpec that runs on all platforms."""
-    lifted = copy.deepcopy(dict(spec))
-    placement = lifted["TaskTemplate"].get("Placement") or {}
+    service = Service(spec)
+    placement = dict(service.placement)
     placement.pop("Platforms", None)
-    if exclusions := list_exclusions(placement.get("Constraints")):
+    lifted = service.copy_with("Placement", placement)
+    if exclusions := list_exclusions(service.constraints):
         constraints.replace_constraints(lifted, exclusions, [])
     return lifted
 

@@ -53,7 +53,10 @@ def free_ports(service: labels.Service, *, has_site: bool) -> None:
     names = " and ".join(f"port {port['published']}" for port in taken)
     ports = f"{names}, which the setting sites takes"
     if not has_site:
-        advice = "remove ports and add two labels (docs/sites.md), or leave sites off"
+        advice = (
+            "remove ports and add two labels (azure-swarm's docs/sites.md), "
+            "or leave sites off"
+        )
         raise service.project.refuse(path, f"must not publish {ports}; {advice}.")
 
     service.project.warn(path, f"no longer publishes {ports}; its routers lead to it")

@@ -12,6 +12,7 @@ from typing import Any
 
 from azure_swarm.boot import host_names
 from azure_swarm.components import last_update
+from azure_swarm.engine_api import Service
 
 _BALANCER = "azure-native:network:LoadBalancer"
 _DISK = "azure-native:compute:Disk"
@@ -73,8 +74,8 @@ def find_disk_gib(name: str) -> int:
 
 def list_specs(name: str) -> list[Mapping[str, Any]]:
     """List the specs of the services with a name: one for each cluster that has it."""
-    specs = [state.get("spec") for state in last_update.find_states(_SERVICE, name)]
-    return [spec for spec in specs if spec and "TaskTemplate" in spec]
+    specs = [state.get("spec", {}) for state in last_update.find_states(_SERVICE, name)]
+    return [spec for spec in specs if Service(spec).template]
 
 
 def list_balancing_rules(name: str) -> list[str]:
@@ -114,7 +115,7 @@ def list_held_udp_ports(
     published = set()
     for spec in specs:
         for running in list_specs(spec["Name"]):
-            for port in (running.get("EndpointSpec") or {}).get("Ports") or ():
+            for port in Service(running).ports:
                 if port.get("Protocol") == "udp":
                     published.add(int(port.get("PublishedPort", 0)))
     return {number for number in published if ("udp", number) not in forwarded}

@@ -94,15 +94,13 @@ def _list_networks(
             sizes = (int(text.partition("/")[2]) for text in ranges if "." in text)
             prefixes[f"net:{spec['Name']}"] = next(sizes, subnet_size)
 
-    members: dict[str, list[placement.PlannedTasks]] = collections.defaultdict(list)
-    for tasks in placement.plan_tasks(models, hosts):
-        networks = tasks.spec["TaskTemplate"].get("Networks") or []
-        references = {network["Target"] for network in networks}
-        ports = (tasks.spec.get("EndpointSpec") or {}).get("Ports") or []
-        if any(port.get("PublishMode") != "host" for port in ports):
+    members: dict[str, list[placement.PlannedService]] = collections.defaultdict(list)
+    for service in placement.plan_services(models, hosts):
+        references = {network["Target"] for network in service.networks}
+        if service.publish_modes - {"host"}:
             references.add(_INGRESS)
         for reference in references:
-            members[reference].append(tasks)
+            members[reference].append(service)
 
     for reference, prefix in prefixes.items():
         if reference in members:
@@ -112,7 +110,7 @@ def _list_networks(
 def _count_addresses(
     reference: str,
     prefix: int,
-    members: Sequence[placement.PlannedTasks],
+    members: Sequence[placement.PlannedService],
     hosts: Sequence[plans.HostPlan],
 ) -> _Network:
     tasks = 0
@@ -122,17 +120,15 @@ def _count_addresses(
     suitable = set()
     for member in members:
         tasks += member.number
-        suitable |= {host.name for host in member.hosts}
-        endpoint = member.spec.get("EndpointSpec") or {}
-        if endpoint.get("Mode") != "dnsrr":
+        suitable |= {host.name for host in member.suitable}
+        if member.endpoint_mode != "dnsrr":
             services += 1
-        if member.is_global:
+        if member.is_on_every_node:
             # A new host joins before the old one leaves, and runs the global services.
             on_new_hosts += member.number
-        update = member.spec.get("UpdateConfig") or {}
-        if update.get("Order") == "start-first":
+        if member.starts_first:
             # A parallelism of 0 means all at once.
-            at_once = update.get("Parallelism", 1) or member.number
+            at_once = member.update.get("Parallelism", 1) or member.number
             started_first = max(started_first, min(at_once, member.number))
 
     nodes = len(hosts) if reference == _INGRESS else min(tasks, len(suitable))

@@ -19,6 +19,7 @@ from azure_swarm.components.swarm import (
     volume_disk,
 )
 from azure_swarm.components.swarm.sites import built_in
+from azure_swarm.engine_api import Service
 
 _READY_LABEL = "azure-swarm.ready"
 _LABEL_ONE_HOST = 'give exactly one HostPlan the labels {"storage": "true"}'
@@ -51,7 +52,7 @@ class Applications:
         paths = {}
         for model in self.models.values():
             for port in model.published:
-                labels = model.services[port.service].get("Labels", {})
+                labels = Service(model.services[port.service]).labels
                 if _READY_LABEL in labels:
                     paths[port.published] = labels[_READY_LABEL]
         return paths
@@ -81,7 +82,7 @@ class Applications:
                 for service, spec in model.services.items():
                     if model.built_by.get(service, service) in model.builds:
                         continue
-                    image = spec["TaskTemplate"]["ContainerSpec"]["Image"]
+                    image = Service(spec).image
                     expected = validators.image_with_digest(image)
                     checks.require(f"the image of service '{service}'", image, expected)
 
@@ -174,13 +175,14 @@ def _join_proxies(
 
     They get no alias there, so that `web` never means the service of another application.
     """
-    attachment = {"Target": f"net:{sites.NETWORK}"}
+    target = f"net:{sites.NETWORK}"
     for model in models.values():
         for spec in model.services.values():
-            networks = spec["TaskTemplate"]["Networks"]
-            targets = [network["Target"] for network in networks]
-            if spec["Name"] in routes.services and attachment["Target"] not in targets:
-                networks.append(dict(attachment))
+            service = Service(spec)
+            targets = [network["Target"] for network in service.networks]
+            if service.name in routes.services and target not in targets:
+                networks = [*service.networks, {"Target": target}]
+                spec.update(service.copy_with("Networks", networks))
 
 
 def list_published_ports(models: Mapping[str, compose.StackSpec]) -> list[int]:

@@ -21,7 +21,7 @@ from azure_swarm.components.swarm import (
     swarm_cluster,
     upgrades,
 )
-from azure_swarm.engine_api import comparison, disk
+from azure_swarm.engine_api import Service, comparison, disk
 from azure_swarm.engine_api import names as engine_names
 from azure_swarm.providers.swarm import sdk
 
@@ -218,7 +218,7 @@ def list_entries(model: compose.StackSpec) -> list[str]:
     return [
         service
         for service, spec in model.services.items()
-        if service in published and "Global" in spec.get("Mode", {})
+        if service in published and Service(spec).is_daemon
     ]
 
 
@@ -489,7 +489,7 @@ class ComposeStack(pulumi.ComponentResource):
         written = self._args["model"].services[service]
         spec = engine_names.replace_references(written, self.ids, self.object_names)
         container = spec["TaskTemplate"]["ContainerSpec"]
-        endpoint = spec.get("EndpointSpec", {})
+        view = Service(spec)
 
         if storage.stop_first(spec):
             pulumi.warn(
@@ -498,15 +498,14 @@ class ComposeStack(pulumi.ComponentResource):
                 self,
             )
 
-        if endpoint.get("Ports"):
+        if view.ports:
             # A service takes a port only from services of its own program.
             program = f"{pulumi.get_project()}/{pulumi.get_stack()}"
             spec["Labels"] = {**spec["Labels"], engine_names.PROGRAM_LABEL: program}
 
         # On the network of the host, Docker refuses these sysctls.
-        networks = spec["TaskTemplate"].get("Networks", ())
-        targets = [network["Target"] for network in networks]
-        has_vip = endpoint.get("Mode", "vip") == "vip" and "net:host" not in targets
+        targets = [network["Target"] for network in view.networks]
+        has_vip = view.endpoint_mode == "vip" and "net:host" not in targets
         if has_vip and self._args.get("tcp_keepalive", True):
             own = container.get("Sysctls", {})
             container["Sysctls"] = {**comparison.KEEPALIVE, **own}

@@ -144,15 +144,11 @@ def _list_publishers(
     models: Mapping[str, compose.StackSpec],
     hosts: Sequence[plans.HostPlan],
 ) -> list[_Publisher]:
-    planned = iter(placement.plan_tasks(models, hosts))
     publishers = []
-    for model in models.values():
-        for key, spec in model.services.items():
-            ports = [port for port in model.published if port.service == key]
-            tasks = next(planned)
-            if ports:
-                names = [host.name for host in tasks.hosts]
-                publishers.append(_Publisher(spec["Name"], ports, tasks.number, names))
+    for service in placement.plan_services(models, hosts):
+        if ports := service.file_ports:
+            names = [host.name for host in service.suitable]
+            publishers.append(_Publisher(service.name, ports, service.number, names))
     return publishers
 
 

@@ -5,16 +5,14 @@ before the deployment (ids and addresses of nodes, unlisted VM sizes) are not ch
 """
 
 import collections
-import dataclasses
 import math
 from collections.abc import Mapping, Sequence
-from typing import Any
 
 from azure_swarm import compose
 from azure_swarm.arm import sizes
 from azure_swarm.components import inputs
 from azure_swarm.components.host import plans
-from azure_swarm.engine_api import automation, constraints, modes
+from azure_swarm.engine_api import ApiObject, Service, automation, constraints
 
 _NANO = 1e9
 _MIB = 2**20
@@ -22,76 +20,45 @@ _GIB = 2**30
 _MOST_NAMES = 8
 
 
-@dataclasses.dataclass(frozen=True)
-class _Service:
-    """A service, and what it needs from nodes."""
+class PlannedService(Service):
+    """A service of a compose file, and the hosts that can run its tasks."""
 
-    stack: str
-    key: str
-    spec: Mapping[str, Any]
-    ports: Sequence[compose.PublishedPort]
-    suitable: Sequence[plans.HostPlan] = ()
-    """The hosts that can run a task, if they run nothing else."""
-
-    @property
-    def title(self) -> str:
-        return f"ComposeStack '{self.stack}': service '{self.key}'"
-
-    @property
-    def placement(self) -> Mapping[str, Any]:
-        return self.spec["TaskTemplate"].get("Placement") or {}
-
-    @property
-    def constraints(self) -> list[str]:
-        return list(self.placement.get("Constraints") or [])
-
-    @property
-    def reservations(self) -> Mapping[str, Any]:
-        resources = self.spec["TaskTemplate"].get("Resources") or {}
-        return resources.get("Reservations") or {}
-
-    @property
-    def is_global(self) -> bool:
-        return modes.is_global(self.spec)
-
-    @property
-    def host_ports(self) -> list[compose.PublishedPort]:
-        return [port for port in self.ports if port.mode == "host"]
-
-    @property
-    def replicas(self) -> int:
+    def __init__(
+        self,
+        title: str,
+        spec: ApiObject,
+        file_ports: Sequence[compose.PublishedPort],
+        suitable: Sequence[plans.HostPlan],
+    ) -> None:
+        super().__init__(spec)
+        self.title = title
+        self.file_ports = file_ports
+        self.host_ports = [port for port in file_ports if port.mode == "host"]
+        self.suitable = suitable
+        """The hosts that can run a task, if they run nothing else."""
+        self.number = len(suitable) if self.is_on_every_node else self.tasks.low
         """How many tasks must find room at the same time."""
-        return modes.count_tasks(self.spec).low
-
-    def get_reserved(self, key: str) -> Any:
-        """Return what each task reserves of `NanoCPUs` or `MemoryBytes`."""
-        return self.reservations.get(key) or 0
-
-    @property
-    def tasks(self) -> int:
-        """How many tasks it has on the suitable hosts."""
-        return len(self.suitable) if self.is_global else self.replicas
 
 
-@dataclasses.dataclass(frozen=True)
-class PlannedTasks:
-    """The tasks of a service, and the hosts that can run them."""
-
-    spec: Mapping[str, Any]
-    number: int
-    hosts: Sequence[plans.HostPlan]
-    is_global: bool
-
-
-def plan_tasks(
+def plan_services(
     models: Mapping[str, compose.StackSpec],
     hosts: Sequence[plans.HostPlan],
-) -> list[PlannedTasks]:
-    """Return the tasks of every service, in the order of the models."""
-    return [
-        PlannedTasks(service.spec, service.tasks, service.suitable, service.is_global)
-        for service in _list_services(models, hosts)
-    ]
+) -> list[PlannedService]:
+    """Return every service with its hosts, in the order of the models."""
+    services = []
+    # Most services need the same of a host, so they share one search.
+    by_needs: dict[str, list[plans.HostPlan]] = {}
+    for stack, model in models.items():
+        ports = collections.defaultdict(list)
+        for port in model.published:
+            ports[port.service].append(port)
+        for key, spec in model.services.items():
+            needs = repr((Service(spec).placement, Service(spec).reservations))
+            if needs not in by_needs:
+                by_needs[needs] = [host for host in hosts if can_run(spec, host)]
+            title = f"ComposeStack '{stack}': service '{key}'"
+            services.append(PlannedService(title, spec, ports[key], by_needs[needs]))
+    return services
 
 
 def refuse_unplaceable(
@@ -99,8 +66,8 @@ def refuse_unplaceable(
     hosts: Sequence[plans.HostPlan],
 ) -> None:
     """Raise a `ComponentError` with every service that these hosts can never run."""
-    services = _list_services(models, hosts)
-    everywhere = [service for service in services if service.is_global]
+    services = plan_services(models, hosts)
+    everywhere = [service for service in services if service.is_on_every_node]
     refusals = []
     for service in services:
         refusals += _check_service(service, everywhere, hosts)
@@ -117,28 +84,24 @@ def list_warnings(
 ) -> list[str]:
     """List what may go wrong with the services on these hosts."""
     warnings: list[str] = []
-    for service in _list_services(models, hosts):
+    for service in plan_services(models, hosts):
         suitable = service.suitable
-        if service.is_global and not suitable:
+        if service.is_on_every_node and not suitable:
             warnings.append(
                 f"{service.title} runs nowhere: "
                 "no node satisfies its placement constraints."
             )
 
-        order = (service.spec.get("UpdateConfig") or {}).get("Order")
-        if order != "start-first" or not suitable:
+        if not service.starts_first or not suitable:
             continue
-        everywhere = service.is_global or service.replicas == len(suitable)
-        most = service.placement.get("MaxReplicas")
-        if service.host_ports and everywhere:
+        most = 0 if service.is_on_every_node else service.most_per_node
+        if service.host_ports and service.number == len(suitable):
             port = service.host_ports[0].published
             warnings.append(
                 f"{service.title} publishes port {port} on every node, so a start-first "
                 "update would wait forever for a free one; use 'order: stop-first'."
             )
-        elif (
-            most and not service.is_global and service.replicas >= most * len(suitable)
-        ):
+        elif most and service.number >= most * len(suitable):
             warnings.append(
                 f"{service.title} has its max_replicas_per_node on every node, so a "
                 "start-first update would wait forever for room; raise that limit, "
@@ -147,41 +110,18 @@ def list_warnings(
     return warnings
 
 
-def can_run(spec: Mapping[str, Any], host: plans.HostPlan) -> bool:
+def can_run(spec: ApiObject, host: plans.HostPlan) -> bool:
     """True if a host satisfies the placement constraints and reservations of a service."""
-    return not _find_obstacle(_Service("", "", spec, ()), host)
-
-
-def get_reserved(spec: Mapping[str, Any], key: str) -> int:
-    """Return what each task of a service reserves of `NanoCPUs` or `MemoryBytes`."""
-    return int(_Service("", "", spec, ()).get_reserved(key))
-
-
-def _list_services(
-    models: Mapping[str, compose.StackSpec],
-    hosts: Sequence[plans.HostPlan],
-) -> list[_Service]:
-    services = []
-    # Most services need the same of a host, so they share one search.
-    by_needs: dict[str, list[plans.HostPlan]] = {}
-    for stack, model in models.items():
-        for key, spec in model.services.items():
-            ports = [port for port in model.published if port.service == key]
-            service = _Service(stack, key, spec, ports)
-            needs = repr((service.placement, service.reservations))
-            if needs not in by_needs:
-                by_needs[needs] = [host for host in hosts if can_run(spec, host)]
-            services.append(dataclasses.replace(service, suitable=by_needs[needs]))
-    return services
+    return not _find_obstacle(Service(spec), host)
 
 
 def _check_service(
-    service: _Service,
-    global_services: Sequence[_Service],
+    service: PlannedService,
+    global_services: Sequence[PlannedService],
     hosts: Sequence[plans.HostPlan],
 ) -> list[str]:
     """Refuse a service if no host is suitable, or there is no room for all its tasks."""
-    tasks = service.tasks
+    tasks = service.number
     others = [other for other in global_services if other is not service]
     room: float = 0
     takes = {}
@@ -190,7 +130,7 @@ def _check_service(
             break
         count, limit = _find_room(service, host, others)
         takes[host] = f"takes {count:g} ({limit})"
-        room += min(count, 1) if service.is_global else count
+        room += min(count, 1) if service.is_on_every_node else count
     if room >= tasks:
         return []
 
@@ -206,18 +146,18 @@ def _check_service(
 
 
 def _find_room(
-    service: _Service,
+    service: PlannedService,
     host: plans.HostPlan,
-    global_services: Sequence[_Service],
+    global_services: Sequence[PlannedService],
 ) -> tuple[float, str]:
     """Return how many tasks a host takes beside global services, and what limits them."""
     limits: list[tuple[float, str]] = [(math.inf, "")]
-    if most := service.placement.get("MaxReplicas"):
-        limits.append((int(most), "max_replicas_per_node"))
+    if service.most_per_node:
+        limits.append((service.most_per_node, "max_replicas_per_node"))
     if service.host_ports:
         limits.append((1, f"port {service.host_ports[0].published} of the host"))
     if capacity := sizes.find_capacity(host.size):
-        beside = [other for other in global_services if can_run(other.spec, host)]
+        beside = [other for other in global_services if can_run(other.source, host)]
         for key, total, word in (
             ("NanoCPUs", capacity.cpus * _NANO, "processors"),
             ("MemoryBytes", capacity.memory, "memory"),
@@ -228,7 +168,9 @@ def _find_room(
     return min(limits)
 
 
-def _needs_missing_label(service: _Service, hosts: Sequence[plans.HostPlan]) -> bool:
+def _needs_missing_label(
+    service: PlannedService, hosts: Sequence[plans.HostPlan]
+) -> bool:
     """True if no host satisfies one of the service's constraints on node labels."""
     for text in service.constraints:
         constraint = constraints.parse(text)
@@ -240,7 +182,7 @@ def _needs_missing_label(service: _Service, hosts: Sequence[plans.HostPlan]) -> 
 
 
 def _check_total(
-    services: Sequence[_Service],
+    services: Sequence[PlannedService],
     hosts: Sequence[plans.HostPlan],
 ) -> list[str]:
     """Refuse reservations that exceed what all hosts have together."""
@@ -258,10 +200,10 @@ def _check_total(
     reserved_memory = 0
     for service in services:
         # Scheduled jobs can take turns.
-        if automation.awaits_schedule(service.spec):
+        if automation.awaits_schedule(service.source):
             continue
-        reserved_cpus += service.get_reserved("NanoCPUs") * service.tasks
-        reserved_memory += service.get_reserved("MemoryBytes") * service.tasks
+        reserved_cpus += service.get_reserved("NanoCPUs") * service.number
+        reserved_memory += service.get_reserved("MemoryBytes") * service.number
 
     lacks = []
     if reserved_cpus > cpus:
@@ -275,16 +217,16 @@ def _check_total(
     ]
 
 
-def _check_ports(services: Sequence[_Service]) -> list[str]:
+def _check_ports(services: Sequence[PlannedService]) -> list[str]:
     """Refuse a port that two services publish, unless each can have it on other hosts.
 
     Only UDP ports can get here: the program has already refused a TCP port with two
     services, because of the load balancer.
     """
-    users: dict[tuple[int, str], list[_Service]] = {}
+    users: dict[tuple[int, str], list[PlannedService]] = {}
     in_mesh = set()
     for service in services:
-        for port in service.ports:
+        for port in service.file_ports:
             users.setdefault((port.published, port.protocol), []).append(service)
             if port.mode != "host":
                 in_mesh.add((port.published, port.protocol))
@@ -297,10 +239,10 @@ def _check_ports(services: Sequence[_Service]) -> list[str]:
         tasks = 0
         places = set()
         for service in sharing:
-            tasks += service.tasks
+            tasks += service.number
             places |= {host.name for host in service.suitable}
         if (number, protocol) in in_mesh or tasks > len(places):
-            names = [repr(f"{service.stack}_{service.key}") for service in sharing]
+            names = [repr(service.name) for service in sharing]
             refusals.append(
                 f"Port {number}/{protocol} must be published by one service; "
                 f"got {' and '.join(names)}."
@@ -308,13 +250,12 @@ def _check_ports(services: Sequence[_Service]) -> list[str]:
     return refusals
 
 
-def _find_obstacle(service: _Service, host: plans.HostPlan) -> str:
+def _find_obstacle(service: Service, host: plans.HostPlan) -> str:
     """Return why even an empty host runs no task of the service, or an empty string."""
     if host.drained:
         return "is drained"
 
-    platforms = service.placement.get("Platforms") or []
-    systems = [platform.get("OS") for platform in platforms]
+    systems = [platform.get("OS") for platform in service.platforms]
     allowed = {str(system or "linux").lower() for system in systems}
     if allowed and "linux" not in allowed:
         return f"operating system is not '{systems[0]}'"

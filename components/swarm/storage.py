@@ -11,7 +11,7 @@ from typing import Any
 
 from azure_swarm import compose
 from azure_swarm.components.host import present
-from azure_swarm.engine_api import ApiObject, disk, homes, modes, names
+from azure_swarm.engine_api import ApiObject, Service, disk, homes, names
 
 _ORDERED = ("UpdateConfig", "RollbackConfig")
 
@@ -24,10 +24,10 @@ def name_volumes(model: compose.StackSpec) -> None:
     for spec in model.services.values():
         deployed = {}
         for last in present.list_specs(spec["Name"]):
-            for mount in disk.list_mounts(last):
+            for mount in Service(last).mounts:
                 deployed[mount.get("Target")] = mount.get("Source") or ""
 
-        for mount in disk.list_mounts(spec):
+        for mount in Service(spec).mounts:
             if mount["Type"] != "volume" or mount.get("Source"):
                 continue
             target = mount["Target"]
@@ -35,7 +35,7 @@ def name_volumes(model: compose.StackSpec) -> None:
             if deployed.get(target) in ("", name):
                 is_named = deployed[target] == name
             else:
-                is_named = modes.is_single(spec) and not homes.is_cache(target)
+                is_named = Service(spec).is_single and not homes.is_cache(target)
             if is_named:
                 stack = names.get_stack(spec["Labels"])
                 mount["Source"] = name
@@ -67,7 +67,7 @@ def stop_first(spec: dict[str, Any]) -> bool:
 def _starts_first(spec: ApiObject) -> bool:
     """True if a service with one task has two while it is updated."""
     orders = [(spec.get(field) or {}).get("Order") for field in _ORDERED]
-    return modes.is_single(spec) and "start-first" in orders
+    return Service(spec).is_single and "start-first" in orders
 
 
 def stays_on_hosts(spec: ApiObject) -> bool:
@@ -125,7 +125,7 @@ def list_warnings(spec: ApiObject, missing_disk: str) -> Iterator[str]:
     """
     folders = {
         mount.get("Target")
-        for mount in disk.list_mounts(spec)
+        for mount in Service(spec).mounts
         if homes.find_folder(mount)
     }
     alike: dict[tuple[homes.Kind, str, str], list[str]] = {}
@@ -148,7 +148,7 @@ def list_warnings(spec: ApiObject, missing_disk: str) -> Iterator[str]:
         volumes = f"volume{'s' * (len(found) > 1)} {', '.join(found)}"
         if kind is homes.Kind.NOWHERE:
             risk = f"begins each task with empty {volumes}"
-        elif not modes.is_single(spec):
+        elif not Service(spec).is_single:
             risk = f"has separate files in {volumes} on each host, in no backup"
         else:
             risk = f"keeps {volumes} on its host, in no backup"

@@ -13,7 +13,7 @@ from azure_swarm.components import inputs, validators
 from azure_swarm.components.azure import resources
 from azure_swarm.components.host import container_host, plans, present
 from azure_swarm.components.swarm import placement, storage, swarm_cluster
-from azure_swarm.engine_api import disk, homes, modes
+from azure_swarm.engine_api import Service, disk, homes
 from azure_swarm.providers.swarm import sdk
 
 # Azure keeps each in three zones.
@@ -82,7 +82,7 @@ def put_on_disk(
     if capacity := sizes.find_capacity(host.size):
         free = {"NanoCPUs": capacity.cpus * 10**9, "MemoryBytes": capacity.memory}
     for spec in specs.values():
-        if "Global" in spec.get("Mode", {}) and placement.can_run(spec, host):
+        if Service(spec).is_daemon and placement.can_run(spec, host):
             free = _reserve(free, spec)
 
     followers = []
@@ -125,8 +125,9 @@ def _reserve(
     spec: Mapping[str, Any],
 ) -> dict[str, float]:
     """Return what is left of processors and memory beside a service on this host."""
-    tasks = max(modes.count_tasks(spec).high, 1)
-    return {key: free[key] - tasks * placement.get_reserved(spec, key) for key in free}
+    service = Service(spec)
+    tasks = max(service.tasks.high, 1)
+    return {key: free[key] - tasks * service.get_reserved(key) for key in free}
 
 
 class VolumeDiskArgs(TypedDict):

@@ -5,7 +5,7 @@ import re
 
 import pytest
 
-from azure_swarm.engine_api import platforms
+from azure_swarm.engine_api import Service
 from azure_swarm.providers import kit
 from azure_swarm.providers.swarm.transport.swarm_client import (
     SwarmClient,
@@ -52,7 +52,7 @@ def _create(engine, name, image):
             await run.types["Service"].create(run.context(), inputs)
 
     virtual_time.run_in_real_time(create())
-    return platforms.list_platforms(engine.get(f"/services/{name}")["Spec"])
+    return Service(engine.get(f"/services/{name}")).platforms
 
 
 def _list_requests(engine):
@@ -78,7 +78,7 @@ def test_an_image_with_a_digest_gets_the_platforms_that_dockers_client_gives(
     ours = _create(engine, f"b{tag}", theirs["TaskTemplate"]["ContainerSpec"]["Image"])
 
     assert ours
-    assert ours == platforms.list_platforms(theirs)
+    assert ours == Service(theirs).platforms
 
 
 def test_an_image_that_the_node_cannot_execute_fails_in_one_sentence(engine):

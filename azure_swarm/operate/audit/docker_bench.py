@@ -9,6 +9,8 @@ import enum
 from collections.abc import Iterable, Iterator, Mapping, Sequence
 from typing import Any
 
+from azure_swarm.engine_api import Service
+
 Plain = Mapping[str, Any]
 Results = Iterator[tuple[str, str, "Outcome"]]
 
@@ -384,10 +386,9 @@ def _check_containers(host: Host) -> Results:
     # The swarm restarts tasks, not the engine, so the policies of services count. Only
     # managers list services.
     endless = []
-    for service in services:
-        policy = service["Spec"]["TaskTemplate"].get("RestartPolicy") or {}
-        if policy.get("MaxAttempts") != 5:
-            endless.append(f"{service['Spec']['Name']} restarts forever")
+    for service in map(Service, services):
+        if service.restart_policy.get("MaxAttempts") != 5:
+            endless.append(f"{service.name} restarts forever")
     restarts = _forbid(endless) if services else _inform("checked on managers")
     yield "5.15", "Restarts end after five", restarts
 

@@ -9,6 +9,7 @@ import urllib.parse
 from collections.abc import Collection, Sequence
 
 from azure_swarm.boot import software
+from azure_swarm.engine_api import Task
 from azure_swarm.operate.health.observations import Swarm
 from azure_swarm.providers import kit
 from azure_swarm.providers.swarm.transport.hosts import Hosts
@@ -92,7 +93,7 @@ async def _ask_prometheus(hosts: Hosts, swarm: Swarm) -> dict[str, Use]:
     if not tasks:
         raise kit.ResourceError(f"{_PROMETHEUS} has no running task.")
     host = swarm.name_node(tasks[0]["NodeID"])
-    container = tasks[0]["Status"]["ContainerStatus"]["ContainerID"]
+    container = Task(tasks[0]).container_id
 
     async def ask(query: str) -> dict[str, float]:
         url = f"{_QUERY_URL}?query={urllib.parse.quote(query)}"

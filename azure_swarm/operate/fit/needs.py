@@ -4,7 +4,7 @@ import dataclasses
 import math
 from typing import NamedTuple
 
-from azure_swarm.engine_api import ApiObject, automation
+from azure_swarm.engine_api import ApiObject, Service, automation, views
 from azure_swarm.operate.fit import measurement
 
 MARGIN = 0.15
@@ -28,7 +28,7 @@ class Need:
     """A service, and what its tasks ask of hosts."""
 
     name: str
-    service: ApiObject
+    service: Service
     tasks: int | None
     """None for one on each host."""
     use: measurement.Use | None
@@ -36,48 +36,32 @@ class Need:
     amount: Amount
     """What each task should reserve."""
     most_a_host: float
-    ports: frozenset[tuple[int, str]]
+    ports: frozenset[views.Port]
     """The ports of its host that a task takes."""
-    starts_first: bool
-
-    @property
-    def template(self) -> ApiObject:
-        """The spec of its tasks."""
-        template: ApiObject = self.service["Spec"]["TaskTemplate"]
-        return template
 
 
 def make_need(service: ApiObject, use: measurement.Use | None) -> Need:
     """Return the need of a service: its reservation, or its use if that is larger."""
-    spec = service["Spec"]
-    resources = spec["TaskTemplate"].get("Resources") or {}
-    reserved = _read_amount(resources.get("Reservations") or {})
+    spec = Service(service)
+    reserved = _read_amount(spec.reservations)
     amount = reserved
     if use:
-        limit = _read_amount(resources.get("Limits") or {})
+        limit = _read_amount(spec.limits)
         nano_cpus = _add_margin(use.cpus * NANO, _CPU_STEP, limit.nano_cpus)
         memory = _add_margin(use.memory, _MEMORY_STEP, limit.memory)
         amount = Amount(
             max(reserved.nano_cpus, nano_cpus), max(reserved.memory, memory)
         )
 
-    ports = set()
-    for port in (spec.get("EndpointSpec") or {}).get("Ports") or []:
-        if port.get("PublishMode") == "host" and port.get("PublishedPort"):
-            ports.add((port["PublishedPort"], port.get("Protocol", "tcp")))
-
-    placement = spec["TaskTemplate"].get("Placement") or {}
-    update = spec.get("UpdateConfig") or {}
     return Need(
-        name=spec["Name"],
-        service=service,
+        name=spec.name,
+        service=spec,
         tasks=_count_tasks(spec),
         use=use,
         reserved=reserved,
         amount=amount,
-        most_a_host=placement.get("MaxReplicas") or math.inf,
-        ports=frozenset(ports),
-        starts_first=update.get("Order") == "start-first",
+        most_a_host=spec.most_per_node or math.inf,
+        ports=frozenset(port for port, of_host in spec.published.items() if of_host),
     )
 
 
@@ -92,19 +76,14 @@ def _add_margin(used: float, step: int, limit: int) -> int:
     return min(wanted, limit) if limit else wanted
 
 
-def _count_tasks(spec: ApiObject) -> int | None:
+def _count_tasks(service: Service) -> int | None:
     """Return how many tasks a service may have at once; None for one on each host."""
-    mode = spec["Mode"]
-    if "Global" in mode or "GlobalJob" in mode:
+    if service.is_on_every_node:
         return None
 
-    if "ReplicatedJob" in mode:
-        job = mode["ReplicatedJob"]
-        at_once = job.get("MaxConcurrent", 1)
-        tasks = min(at_once, job.get("TotalCompletions", at_once))
-    else:
-        tasks = mode["Replicated"].get("Replicas", 1)
-
+    spec = service.source
+    at_once = service.job.get("MaxConcurrent", service.replicas)
+    tasks = min(at_once, service.job.get("TotalCompletions", at_once))
     if replicas := automation.find_range(spec):
         tasks = max(tasks, replicas.high)
     if automation.is_enabled(spec):

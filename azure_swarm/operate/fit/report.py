@@ -1,4 +1,4 @@
-"""The answer of `make fit`, as data and as text. Pure."""
+"""The answer of `fit`, as data and as text. Pure."""
 
 import collections
 import math
@@ -23,7 +23,7 @@ def make_report(
     settings: Mapping[str, Any],
     failures: Sequence[str],
 ) -> dict[str, Any]:
-    """Run the search, and return what `JSON=1` prints."""
+    """Run the search, and return what `--json` prints."""
     fleet = search.fleet
     same_size = search.find_fewest(fleet.model.size)
     cheapest = search.find_cheapest(same_size)
@@ -100,7 +100,7 @@ def _list_service_notes(search: workers.Search) -> Iterator[str]:
             kinds["Not measured, so only reservations count"].append(need.name)
         elif need.use.seconds < _DAY:
             kinds["Measured for less than a day"].append(need.name)
-        if automation.find_range(need.service["Spec"]):
+        if automation.find_range(need.service.source):
             kinds["Counted with the top of their range"].append(need.name)
 
         hosts = search.places[need]
@@ -133,7 +133,7 @@ def _list_host_notes(
 
     for size in sorted({host.size for host in fleet.workers}):
         if fleet.find_price(size) is None:
-            yield f"docs/prices.yaml has no price for {size} or its disk."
+            yield f"Our list has no price for {size} or its disk."
     if "worker-" in str(settings["hostSizes"]):
         yield "The offers have workers of one size: take the workers out of hostSizes."
     if not search.list_candidates():

@@ -10,7 +10,7 @@ import dataclasses
 import random
 from collections.abc import Collection, Mapping, Sequence
 
-from azure_swarm.engine_api import ApiObject, judgement
+from azure_swarm.engine_api import ApiObject, NodeFacts, judgement, views
 from azure_swarm.operate.fit.needs import Amount, Need
 
 # The order in which services start is chance, and so is swarm's choice among equal
@@ -58,7 +58,7 @@ class Placement:
             need: collections.defaultdict(int) for need in places
         }
         self._reserved: dict[Host, Amount] = {}
-        self._ports: dict[Host, set[tuple[int, str]]] = collections.defaultdict(set)
+        self._ports: dict[Host, set[views.Port]] = collections.defaultdict(set)
 
     def add(self, need: Need, host: Host) -> None:
         """Put a task on a host."""
@@ -90,7 +90,7 @@ class Placement:
         ranked = sorted(hosts, key=self._totals.__getitem__)
         ranked.sort(key=counts.__getitem__)
         # With preferences, swarm first evens out the tasks among the values of labels.
-        if (need.template.get("Placement") or {}).get("Preferences"):
+        if need.service.preferences:
             groups = {host: _list_groups(need, host) for host in hosts}
             in_group: collections.Counter[tuple[str, ...]] = collections.Counter()
             for host in hosts:
@@ -174,14 +174,11 @@ def _make_refusal(need: Need) -> Shortage:
 
 def _list_groups(need: Need, host: Host) -> list[tuple[str, ...]]:
     """List the groups that a service's preferences put a host in, the widest first."""
-    engine = host.node["Description"].get("Engine") or {}
-    labels = {
-        "node": host.node["Spec"].get("Labels") or {},
-        "engine": engine.get("Labels") or {},
-    }
+    node = NodeFacts(host.node)
+    labels = {"node": node.labels, "engine": node.engine_labels}
     groups = []
     values: tuple[str, ...] = ()
-    for preference in need.template["Placement"]["Preferences"]:
+    for preference in need.service.preferences:
         owner, _, label = preference["Spread"]["SpreadDescriptor"].partition(".labels.")
         values += (labels.get(owner.lower(), {}).get(label, ""),)
         groups.append(values)
@@ -195,10 +192,12 @@ def list_places(needs: Sequence[Need], hosts: Sequence[Host]) -> dict[Need, list
     by_rules: dict[str, list[Host]] = {}
     places = {}
     for need in needs:
-        rules = str(need.template.get("Placement"))
+        rules = str(need.service.placement)
         if rules not in by_rules:
             by_rules[rules] = [
-                host for host in active if judgement.suits(need.service, host.node)
+                host
+                for host in active
+                if judgement.suits(need.service.source, host.node)
             ]
         places[need] = by_rules[rules]
     return places
@@ -238,7 +237,7 @@ def find_shortage(
                 placement.try_loss(lost, tied)
             for need in needs:
                 when = f" during a start-first update of {need.name}"
-                if need.starts_first:
+                if need.service.starts_first:
                     placement.try_update(need)
         except Shortage as shortage:
             return Shortage(f"{shortage}{when}", shortage.host)

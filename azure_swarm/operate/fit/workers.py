@@ -9,7 +9,7 @@ import math
 from collections.abc import Mapping, Sequence
 from typing import Any
 
-from azure_swarm import arm, operate
+from azure_swarm import arm, hints, operate
 from azure_swarm.arm import costs, sizes
 from azure_swarm.boot import host_names
 from azure_swarm.engine_api import ApiObject, judgement, nodes
@@ -63,7 +63,7 @@ class Fleet:
         if not self.managers:
             raise operate.ToolError(
                 "The state has none of the swarm's managers as a machine: "
-                "'make doctor' says why."
+                f"'{hints.current().make('doctor')}' says why."
             )
         # New workers are like a host of the most common size.
         models = self.workers or self.managers
@@ -153,7 +153,9 @@ class Search:
         """The hosts that each service may use today."""
         new_node = fleet.make_node("worker")
         self.tied = {
-            need for need in all_needs if not judgement.suits(need.service, new_node)
+            need
+            for need in all_needs
+            if not judgement.suits(need.service.source, new_node)
         }
         """The services that more workers would not help."""
         self.needs = [
@@ -253,11 +255,8 @@ class Search:
     def list_candidates(self) -> list[str]:
         """List the sizes to try, those with most processors first."""
         for need in self.needs:
-            reservations = (need.template.get("Resources") or {}).get(
-                "Reservations"
-            ) or {}
             # Other sizes would lack the GPUs.
-            if reservations.get("GenericResources"):
+            if need.service.reservations.get("GenericResources"):
                 return []
         return sorted(self.fleet.list_sizes(), key=_get_room, reverse=True)
 
@@ -286,5 +285,4 @@ def _get_room(size: str) -> tuple[float, float]:
 
 
 def _publishes(need: needs.Need) -> bool:
-    endpoint = need.service["Spec"].get("EndpointSpec") or {}
-    return bool(endpoint.get("Ports"))
+    return bool(need.service.ports)

@@ -125,10 +125,11 @@ def check_leaving(observation: Observation) -> list[Finding]:
 
 def check_restarts(observation: Observation) -> list[Finding]:
     """Find hosts that need a restart, or that an interrupted one left drained."""
+    reboot = observation.commands.make("reboot")
     reasons = {
         "pending": "An upgrade, usually of the kernel or Docker, takes effect after it.",
         "interrupted": (
-            "'make reboot' was interrupted after it had drained the host. "
+            f"'{reboot}' was interrupted after it had drained the host. "
             "The same command continues it."
         ),
     }
@@ -136,7 +137,7 @@ def check_restarts(observation: Observation) -> list[Finding]:
         Finding(
             f"The restart of host {name} is {report.restart}.",
             reasons[report.restart],
-            observation.commands.make("reboot"),
+            reboot,
         )
         for name, report in observation.reports.items()
         if report.restart
@@ -268,7 +269,7 @@ def examine(observation: Observation) -> list[Finding]:
 
 
 def make_text(observation: Observation, findings: Sequence[Finding]) -> str:
-    """Return the text that `make doctor` prints."""
+    """Return the text that `doctor` prints."""
     hosts = messages.count(len(observation.hosts), "host")
     services = messages.count(len(observation.desired.services), "service")
     scope = f"{len(CHECKS)} checks of {hosts} and {services}."
@@ -293,7 +294,7 @@ def make_json(
     findings: Sequence[Finding],
     conditions: Sequence[local_machine.Condition],
 ) -> str:
-    """Return the JSON that `make doctor JSON=1` prints."""
+    """Return the JSON that `doctor --json` prints."""
     report = {
         "stack": observation.commands.stack,
         "machine": [dataclasses.asdict(condition) for condition in conditions],

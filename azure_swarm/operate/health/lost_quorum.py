@@ -1,4 +1,4 @@
-"""What `make doctor` advises when a swarm has no majority of managers. Pure."""
+"""What `doctor` advises when a swarm has no majority of managers. Pure."""
 
 from collections.abc import Sequence
 
@@ -62,7 +62,7 @@ def explain_lost_quorum(
 
     if observation.autolock:
         chain = [commands.on(name, "docker swarm leave --force") for name in names]
-        chain += [commands.make("refresh", FORCE="1"), commands.make("up")]
+        chain += [commands.make("refresh", FORCE=True), commands.make("up")]
         return messages.Finding(_LOST, f"{why} {_START_ANEW}", " && ".join(chain))
 
     survivor = present[0]

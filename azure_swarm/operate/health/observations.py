@@ -1,4 +1,4 @@
-"""What `make status` and `make doctor` observe: hosts, swarm and endpoints. Pure.
+"""What `status` and `doctor` observe: hosts, swarm and endpoints. Pure.
 
 `list_drift` compares the swarm with Pulumi's state.
 
@@ -11,10 +11,17 @@ import datetime
 from collections.abc import Mapping, Sequence
 from typing import Any
 
+from azure_swarm import hints
 from azure_swarm.boot import host_names
-from azure_swarm.engine_api import automation, comparison, disk, judgement
+from azure_swarm.engine_api import (
+    Service,
+    Task,
+    automation,
+    comparison,
+    disk,
+    judgement,
+)
 from azure_swarm.engine_api.nodes import has_expired, read_hostname, read_node
-from azure_swarm.hints import Hints
 from azure_swarm.operate import messages
 from azure_swarm.operate.health import endpoints, site_probes
 from azure_swarm.operate.stack import state
@@ -134,17 +141,15 @@ class Swarm:
         Swarm itself goes on counting those of a node that is down.
         """
         alive = judgement.list_alive(self.list_tasks(name), self.nodes)
-        return [task for task in alive if task["Status"]["State"] == "running"]
+        return judgement.list_in(alive, "running")
 
     def list_volume_mounts(self, name: str) -> list[tuple[str, Plain]]:
         """List the named volumes that a service's running tasks mount, with the host."""
-        mounts = []
-        for task in self.list_running(name):
-            container = task["Spec"].get("ContainerSpec") or {}
-            for mount in container.get("Mounts") or []:
-                if mount.get("Type") == "volume" and mount.get("Source"):
-                    mounts.append((self.name_node(task["NodeID"]), mount))
-        return mounts
+        return [
+            (self.name_node(task["NodeID"]), mount)
+            for task in self.list_running(name)
+            for mount in Service(Task(task).spec).volumes
+        ]
 
     def judge(self, service: Plain) -> judgement.Judgement:
         """Judge a service as an `up` does; it has failed if a slot stays empty."""
@@ -196,7 +201,7 @@ def _list_loop(spec: Plain, tasks: Sequence[Plain], now: float) -> list[Plain]:
         state = task["Status"]["State"]
         if state in judgement.FAILED_STATES:
             ended.append(task)
-        elif state == "complete" and judgement.may_end(spec):
+        elif state == "complete" and Service(spec).may_end:
             # What has failed before a success is over.
             break
         elif state == "complete" and _get_age(task, now) < _LOOP_SECONDS:
@@ -243,7 +248,7 @@ class LastBackup:
         if not self.name:
             if self.error:
                 return f"unknown: {self.error}"
-            return "none: 'make backup' takes one"
+            return f"none: '{hints.current().make('backup')}' takes one"
 
         hours = self.age // datetime.timedelta(hours=1)
         age = messages.count(hours, "hour")
@@ -254,9 +259,9 @@ class LastBackup:
 
 @dataclasses.dataclass(frozen=True)
 class Observation:
-    """Everything that `make doctor` examines."""
+    """Everything that `doctor` examines."""
 
-    commands: Hints
+    commands: hints.Hints
     desired: state.DesiredSwarm
     hosts: Sequence[Host] = ()
     swarm: Swarm | None = None
@@ -406,12 +411,12 @@ def _compare_services(desired: state.DesiredSwarm, swarm: Swarm) -> list[Drift]:
         if not comparison.compare(spec, live, ""):
             continue
 
-        before = _flatten(spec)
-        after = _flatten(live)
-        external = any(path.startswith("TaskTemplate.Networks[net:") for path in before)
+        before = comparison.read_given(spec)
+        after = comparison.read_given(live)
+        external = any(".Networks[net:" in path for path in before)
         # A scheduler, such as swarm-cronjob, starts such a service by scaling it.
         counts = [count for path, count in before.items() if path.startswith("Mode.")]
-        is_scheduled = judgement.may_end(spec) and 0 in counts
+        is_scheduled = Service(spec).may_end and 0 in counts
         for path in sorted(before.keys() | after.keys()):
             if is_scheduled and path.startswith("Mode."):
                 continue
@@ -427,14 +432,6 @@ def _compare_services(desired: state.DesiredSwarm, swarm: Swarm) -> list[Drift]:
         if name not in desired.services:
             drift.append(Drift(f"service {name}", NOTHING, "a service"))
     return drift
-
-
-def _flatten(spec: Plain) -> dict[str, Any]:
-    return {
-        path: value
-        for path, value in comparison.flatten(spec)
-        if not comparison.is_empty(value)
-    }
 
 
 def _show(path: str, value: Any) -> str:

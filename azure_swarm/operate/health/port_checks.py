@@ -1,9 +1,9 @@
-"""The checks of `make doctor` on published ports and their addresses. Pure."""
+"""The checks of `doctor` on published ports and their addresses. Pure."""
 
+from azure_swarm.engine_api import Service, Task, views
 from azure_swarm.operate.health import site_probes, swarm_checks
 from azure_swarm.operate.health.observations import Observation, Plain, Swarm
 from azure_swarm.operate.messages import Finding
-from azure_swarm.providers.swarm.services import ports
 
 _Cause = tuple[str, str]
 """Why nobody serves a port, and the command that helps."""
@@ -11,9 +11,9 @@ _Cause = tuple[str, str]
 
 def check_ports(observation: Observation) -> list[Finding]:
     """Find published ports that no host behind the load balancer serves, and why."""
-    publishers: dict[ports.Port, list[str]] = {}
+    publishers: dict[views.Port, list[str]] = {}
     for name, spec in observation.desired.services.items():
-        for port in ports.read_ports(spec):
+        for port in Service(spec).published:
             publishers.setdefault(port, []).append(name)
 
     findings = []
@@ -43,14 +43,14 @@ def check_ports(observation: Observation) -> list[Finding]:
     return findings
 
 
-def _find_cause(observation: Observation, name: str, port: ports.Port) -> _Cause | None:
+def _find_cause(observation: Observation, name: str, port: views.Port) -> _Cause | None:
     """Return what keeps the requests for a port from the tasks of a service."""
     swarm = observation.swarm
     commands = observation.commands
     if swarm is None:
         return None
 
-    published = ports.read_ports(swarm.specs.get(name))
+    published = Service(swarm.specs.get(name)).published
     if port not in published:
         why = (
             f"The swarm does not publish it for service {name}, as the last up wanted."
@@ -76,7 +76,9 @@ def _find_cause(observation: Observation, name: str, port: ports.Port) -> _Cause
         return why, command
 
     if is_host_port:
-        has_port = any(port in _read_host_ports(task) for task in running)
+        has_port = any(
+            port in map(views.get_port, Task(task).host_ports) for task in running
+        )
     else:
         has_port = any(map(_is_on_ingress, running))
     if not has_port:
@@ -92,10 +94,6 @@ def _is_unhealthy(swarm: Swarm, name: str) -> bool:
         return True
     errors = [status["Err"] for status in statuses if status.get("Err")]
     return bool(errors) and "unhealthy" in errors[0]
-
-
-def _read_host_ports(task: Plain) -> dict[ports.Port, bool]:
-    return ports.read_ports({"EndpointSpec": task["Status"].get("PortStatus")})
 
 
 def _is_on_ingress(task: Plain) -> bool:

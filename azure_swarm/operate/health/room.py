@@ -26,7 +26,7 @@ def find_shortage(observation: Observation, swarm: Swarm, name: str) -> Finding 
         "Spec": {"Role": "worker"},
         "Description": {**workers[0]["Description"], "Hostname": ""},
     }
-    if not judgement.suits({"Spec": spec}, newcomer):
+    if not judgement.suits(spec, newcomer):
         return None
 
     alive = judgement.list_alive(swarm.list_tasks(name), swarm.nodes)

@@ -1,4 +1,4 @@
-"""What a survey of the sites means for `make up`, `make status` and `make doctor`. Pure."""
+"""What a survey of the sites means for `up`, `status` and `doctor`. Pure."""
 
 import contextlib
 import json
@@ -61,7 +61,7 @@ def _is_certified(survey: Survey, name: str) -> bool:
 
 
 def list_rows(survey: Survey) -> list[dict[str, Any]]:
-    """List the sites for `make status JSON=1` and the page."""
+    """List the sites for `status --json` and the page."""
     rows = []
     for site in survey.plan.sites:
         certificate = survey.certificates.get(site.name) if site.is_https else None

@@ -5,7 +5,7 @@ Swarm moves no running task to a worker that is new, or that has come back.
 
 import collections
 
-from azure_swarm.engine_api import homes, judgement
+from azure_swarm.engine_api import Service, homes, judgement
 from azure_swarm.hints import Hints
 from azure_swarm.operate.health.observations import Plain, Swarm
 
@@ -19,7 +19,7 @@ def make_hint(swarm: Swarm | None, commands: Hints) -> str:
     places = {}
     load: collections.Counter[str] = collections.Counter()
     for name, spec in swarm.specs.items():
-        if "Replicated" in spec["Mode"]:
+        if Service(spec).mode == "Replicated":
             places[name] = [task["NodeID"] for task in swarm.list_running(name)]
             load.update(places[name])
     empty = [
@@ -49,7 +49,6 @@ def make_hint(swarm: Swarm | None, commands: Hints) -> str:
 
 def _may_move(spec: Plain) -> bool:
     """True if new tasks on other hosts neither repeat work nor leave data behind."""
-    policy = spec["TaskTemplate"].get("RestartPolicy") or {}
-    if policy.get("Condition") == "none":
+    if Service(spec).restart_condition == "none":
         return False
     return not homes.list_data(spec, homes.Kind.DISK, homes.Kind.HOST)

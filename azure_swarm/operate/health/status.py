@@ -1,4 +1,4 @@
-"""The tables of `make up` and `make status`.
+"""The tables of `up` and `status`.
 
 They show the swarm if a manager answers, and otherwise the stack's outputs.
 """
@@ -8,7 +8,14 @@ import datetime
 from collections.abc import Mapping, Sequence
 from typing import Any
 
-from azure_swarm.engine_api import automation, homes, judgement
+from azure_swarm.engine_api import (
+    NodeFacts,
+    Service,
+    Task,
+    automation,
+    homes,
+    judgement,
+)
 from azure_swarm.operate import messages
 from azure_swarm.operate.health import endpoints, jobs, site_checks, site_probes
 from azure_swarm.operate.health.observations import DIGEST_LENGTH, Swarm, list_drift
@@ -17,12 +24,6 @@ from azure_swarm.operate.stack import pulumi_cli, state
 _NONE = "-"
 _LONGEST_ERROR = 60
 _MOST_NAMES = 5
-_MODES = {
-    "Replicated": "replicated",
-    "Global": "global",
-    "ReplicatedJob": "replicated job",
-    "GlobalJob": "global job",
-}
 
 
 @dataclasses.dataclass(frozen=True)
@@ -122,7 +123,7 @@ def make_text(
     error: str,
     survey: site_probes.Survey | None = None,
 ) -> str:
-    """Return the text that `make status` prints.
+    """Return the text that `status` prints.
 
     `error` is the reason if a manager does not answer.
     """
@@ -185,7 +186,7 @@ def make_report(
     error: str,
     survey: site_probes.Survey | None = None,
 ) -> dict[str, Any]:
-    """Return what `make status JSON=1` prints.
+    """Return what `status --json` prints.
 
     It has the outputs, and `swarm`, which is None if no manager answers.
     """
@@ -278,17 +279,15 @@ def _list_nodes(status: Status, swarm: Swarm) -> list[dict[str, str]]:
     rows = []
     for node in swarm.nodes:
         name = swarm.name_node(node["ID"])
-        engine = (node.get("Description") or {}).get("Engine") or {}
-        manager = node.get("ManagerStatus") or {}
-        reachability = manager.get("Reachability", "")
+        facts = NodeFacts(node)
         row = {
             "node": name,
             "role": node["Spec"]["Role"],
             "availability": node["Spec"]["Availability"],
-            "state": node["Status"]["State"],
-            "manager": "leader" if manager.get("Leader") else reachability,
-            "engine": engine.get("EngineVersion", ""),
-            "address": node["Status"].get("Addr", ""),
+            "state": facts.state,
+            "manager": "leader" if facts.is_leader else facts.reachability,
+            "engine": facts.engine_version,
+            "address": facts.address,
             "zone": zones.get(name, ""),
         }
         rows.append(row)
@@ -316,22 +315,19 @@ def _list_services(swarm: Swarm) -> list[dict[str, str]]:
     rows = []
     for service in swarm.services:
         spec = service["Spec"]
-        container = spec["TaskTemplate"]["ContainerSpec"]
-        image, _, digest = container["Image"].partition("@")
+        image, _, digest = Service(spec).image.partition("@")
         running = len(swarm.list_running(spec["Name"]))
         desired = (service.get("ServiceStatus") or {}).get("DesiredTasks", 0)
         update = judgement.get_update_state(service)
-        mode = _MODES[next(iter(spec["Mode"]))]
+        mode = Service(spec).mode.replace("Job", " job").lower()
 
         if automation.find_schedule(spec):
             mode = "scheduled job"
             tasks = swarm.list_tasks(spec["Name"])
             desired = len(judgement.list_alive(tasks, swarm.nodes))
         elif swarm.judge(service).verdict is judgement.Verdict.DONE:
-            states = [
-                task["Status"]["State"] for task in swarm.list_tasks(spec["Name"])
-            ]
-            if not running and judgement.may_end(spec) and "complete" in states:
+            complete = judgement.list_in(swarm.list_tasks(spec["Name"]), "complete")
+            if not running and Service(spec).may_end and complete:
                 desired = 0
                 update = "done"
             elif update == "paused":
@@ -400,14 +396,14 @@ def _list_tasks(swarm: Swarm) -> list[dict[str, str]]:
             continue
         slot = task.get("Slot")
         node_id = task.get("NodeID")
-        image = task["Spec"]["ContainerSpec"]["Image"]
+        image = Service(Task(task).spec).image
         row = {
             "task": f"{service}.{slot}" if slot else service,
             "node": swarm.name_node(node_id) if node_id else "",
             "state": task["Status"]["State"],
             "digest": image.partition("@")[2],
             "since": _shorten(task["Status"].get("Timestamp")),
-            "error": task["Status"].get("Err") or "",
+            "error": Task(task).error,
         }
         rows.append(row)
     return sorted(rows, key=lambda row: (row["task"], row["node"]))

@@ -1,11 +1,20 @@
-"""The checks of `make doctor` on the swarm's state, nodes, services and tasks. Pure."""
+"""The checks of `doctor` on the swarm's state, nodes, services and tasks. Pure."""
 
 import collections
 import functools
 import shlex
 from collections.abc import Callable, Sequence
 
-from azure_swarm.engine_api import automation, constraints, judgement, names, platforms
+from azure_swarm.engine_api import (
+    NodeFacts,
+    Service,
+    Task,
+    automation,
+    constraints,
+    judgement,
+    names,
+    platforms,
+)
 from azure_swarm.operate import messages
 from azure_swarm.operate.health import jobs, lost_quorum, room
 from azure_swarm.operate.health.observations import (
@@ -17,7 +26,7 @@ from azure_swarm.operate.health.observations import (
     list_drift,
 )
 from azure_swarm.operate.messages import Finding
-from azure_swarm.providers.swarm.services import ports, revival
+from azure_swarm.providers.swarm.services import revival
 
 LOST_MACHINE = (
     "If the machine is gone, a refresh removes it from the state, "
@@ -101,7 +110,8 @@ def check_quorum(observation: Observation) -> list[Finding]:
         return [Finding(what, why, commands.make("doctor"))]
     why = (
         "No manager is reachable. The swarm may be fine, and its tasks keep running. "
-        "If all managers are lost for good, docs/disasters.md has the steps."
+        "If all managers are lost for good, "
+        "azure-swarm's docs/disasters.md has the steps."
     )
     return [Finding(what, why, commands.make("refresh"))]
 
@@ -155,8 +165,7 @@ def check_managers(observation: Observation, swarm: Swarm) -> list[Finding]:
 
 
 def _is_unreachable_manager(node: Plain) -> bool:
-    status = node.get("ManagerStatus") or {}
-    return status.get("Reachability") == "unreachable"
+    return NodeFacts(node).reachability == "unreachable"
 
 
 @_needs_swarm
@@ -318,9 +327,9 @@ def check_constraints(observation: Observation, swarm: Swarm) -> list[Finding]:
 
 def _find_successor(swarm: Swarm, name: str, node_ids: Sequence[str]) -> str:
     """Return another service that has or awaits a port of this one on these nodes."""
-    own_ports = ports.read_ports(swarm.specs[name]).keys()
+    own_ports = Service(swarm.specs[name]).published.keys()
     for other, spec in swarm.specs.items():
-        if other == name or own_ports.isdisjoint(ports.read_ports(spec)):
+        if other == name or own_ports.isdisjoint(Service(spec).published):
             continue
         if any(task.get("NodeID") in node_ids for task in swarm.list_tasks(other)):
             return other
@@ -471,21 +480,17 @@ def _explain_refusal(task: Plain, node: Plain) -> str:
         state = node["Status"]["State"]
         return f"is {state} with availability {node['Spec']['Availability']}"
 
-    placement = task["Spec"].get("Placement") or {}
-    for text in placement.get("Constraints") or []:
+    spec = Service(Task(task).spec)
+    for text in spec.constraints:
         constraint = constraints.parse(text)
         if constraint is not None and not constraints.satisfies(node, text):
             return constraint.lack
-    if not platforms.supports(node, placement.get("Platforms") or []):
-        return f"is {platforms.describe([platforms.get_platform(node)])}"
+    if not platforms.supports(node, spec.platforms):
+        return f"is {platforms.describe_nodes([node])}"
 
-    description = node.get("Description") or {}
-    resources = description.get("Resources") or {}
-    requirements = task["Spec"].get("Resources") or {}
-    reservations = requirements.get("Reservations") or {}
     for key, noun, unit in _RESOURCES:
-        has = resources.get(key) or 0
-        needs = reservations.get(key) or 0
+        has = NodeFacts(node).resources.get(key) or 0
+        needs = spec.get_reserved(key)
         if needs > has:
             return f"has {has / unit:.4g} {noun}, the task reserves {needs / unit:.4g}"
     return "has no room beside its other tasks"

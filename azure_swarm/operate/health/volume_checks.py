@@ -1,4 +1,4 @@
-"""The checks of `make doctor` on volumes, their disk and its backups. Pure."""
+"""The checks of `doctor` on volumes, their disk and its backups. Pure."""
 
 import datetime
 
@@ -44,7 +44,8 @@ def check_homes(observation: Observation) -> list[Finding]:
             what = f"No backup has {home.title} of service {name}."
             why = f"It is not on the disk for volumes, since {home.reason}"
             if observation.desired.disk is None:
-                why = "There is no disk for volumes; 'make preview' says why"
+                preview = observation.commands.make("preview")
+                why = f"There is no disk for volumes; '{preview}' says why"
             why += f". To keep it, {home.advice}{source}."
             findings.append(Finding(what, why, command))
     return findings
@@ -129,5 +130,5 @@ def check_backup(observation: Observation) -> list[Finding]:
     what = "The volumes have no backup."
     if last.name:
         what = f"The newest backup is {last}."
-    why = "Take one every night: docs/operations.md has a job for CI."
+    why = "Take one every night: azure-swarm's docs/operations.md has a job for CI."
     return [Finding(what, why, observation.commands.make("backup"))]

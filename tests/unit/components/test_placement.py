@@ -144,6 +144,6 @@ def test_the_checks_grow_with_hosts_plus_services(tmp_path, monkeypatch):
 
     placement.refuse_unplaceable(models, hosts)
     placement.list_warnings(models, hosts)
-    placement.plan_tasks(models, hosts)
+    placement.plan_services(models, hosts)
 
     assert 0 < len(looks) < 10 * (len(hosts) + len(services))

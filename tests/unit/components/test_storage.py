@@ -9,7 +9,7 @@ import yaml
 from azure_swarm import AccessOptions, Cluster, HostPlan, make_plan, testing
 from azure_swarm.components import inputs, last_update
 from azure_swarm.components.host.plan_options import PlanOptions
-from azure_swarm.engine_api import disk
+from azure_swarm.engine_api import Service, disk
 
 _DB = {"image": "box", "volumes": ["data:/data"]}
 _UNNAMED = {"image": "box", "volumes": ["/var/lib/mysql", "/app/node_modules"]}
@@ -87,7 +87,7 @@ def test_a_volume_without_a_name_gets_one_on_the_disk_but_a_cache_does_not(progr
     spec = program.deploy(_UNNAMED)
 
     assert disk.follows(spec)
-    sources = {mount["Target"]: mount.get("Source") for mount in disk.list_mounts(spec)}
+    sources = {mount["Target"]: mount.get("Source") for mount in Service(spec).mounts}
     assert sources == {
         "/var/lib/mysql": "app_db.var.lib.mysql",
         "/app/node_modules": None,

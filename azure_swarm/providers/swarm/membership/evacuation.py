@@ -24,6 +24,8 @@ from typing import Any
 
 from azure_swarm.engine_api import (
     ApiObject,
+    Service,
+    Task,
     automation,
     constraints,
     homes,
@@ -72,11 +74,7 @@ def find_presence(
     host_time: datetime.datetime,
 ) -> Presence:
     """Return what a service has on a node, whose clock says `host_time`."""
-    running = [
-        task
-        for task in tasks
-        if task["Status"]["State"] == task["DesiredState"] == "running"
-    ]
+    running = [task for task in tasks if Task(task).keeps_running]
     here = [task for task in running if task.get("NodeID") == node_id]
 
     ages = []
@@ -191,17 +189,15 @@ async def _refuse_last_of_platform(
     nodes = await client.request("GET", "/nodes")
     others = [node for node in nodes if node["ID"] != node_id]
     tasks = await convergence.list_tasks(client, {"node": [node_id]})
-    running = {
-        task["ServiceID"] for task in tasks if task["Status"]["State"] == "running"
-    }
+    running = {task["ServiceID"] for task in judgement.list_in(tasks, "running")}
 
     stranded = []
     for service in services:
         spec = service["Spec"]
         if service["ID"] not in running or judgement.list_eligible(service, others):
             continue
-        if judgement.list_eligible({"Spec": platforms.lift(spec)}, others):
-            wanted = platforms.describe(platforms.list_platforms(spec))
+        if judgement.list_eligible(platforms.lift(spec), others):
+            wanted = platforms.describe(Service(spec).platforms)
             stranded.append(f"'{spec['Name']}' ({wanted})")
     if stranded:
         raise kit.ResourceError(
@@ -234,7 +230,7 @@ async def _find_and_hold_staying(
         used = {
             task.get("NodeID") for task in tasks if task["ServiceID"] == service["ID"]
         }
-        eligible = set(judgement.list_eligible({"Spec": spec}, nodes))
+        eligible = set(judgement.list_eligible(spec, nodes))
         on_host = homes.list_data(spec, homes.Kind.HOST)
 
         if eligible <= {node_id}:
@@ -282,11 +278,7 @@ async def take_back(client: SwarmClient, node_id: str, seconds: float) -> None:
     Wait until those that had stopped run again.
     """
     tasks = await convergence.list_tasks(client, {})
-    alive = {
-        task["ServiceID"]
-        for task in tasks
-        if task["Status"]["State"] == task["DesiredState"] == "running"
-    }
+    alive = {task["ServiceID"] for task in tasks if Task(task).keeps_running}
     hold = functools.partial(constraints.hold_on_node, node_id=node_id)
     for service in await client.request("GET", "/services") or []:
         is_excluded = node_id in constraints.list_excluded_nodes(service["Spec"])
@@ -333,7 +325,7 @@ async def await_drained(
         await await_end(client, node_id, None, f"the tasks of node '{host}'", seconds)
     except waiting.DeadlineReached:
         tasks = await convergence.list_tasks(client, {"node": [node_id]})
-        busy = {task["ServiceID"] for task in tasks if _runs(task)}
+        busy = {task["ServiceID"] for task in judgement.list_in(tasks, "running")}
         services = await client.request("GET", "/services") or []
         jobs = {
             service["ID"]: service["Spec"]["Name"]
@@ -347,10 +339,6 @@ async def await_drained(
                 f"Job '{name}' still runs on '{host}'; "
                 "this run ends if the host leaves or restarts."
             )
-
-
-def _runs(task: ApiObject) -> bool:
-    return bool(task["Status"]["State"] == "running")
 
 
 async def await_end(
@@ -367,7 +355,7 @@ async def await_end(
 
     async def list_running() -> list[Any]:
         tasks = await convergence.list_tasks(client, {"node": [node_id]})
-        running = [task for task in tasks if _runs(task)]
+        running = judgement.list_in(tasks, "running")
         if services is None:
             return running
         return [task for task in running if task["ServiceID"] in services]
@@ -446,5 +434,5 @@ async def _list_services_on(client: SwarmClient, node_id: str, mode: str) -> lis
     return [
         service
         for service in services
-        if service["ID"] in ids and mode in service["Spec"]["Mode"]
+        if service["ID"] in ids and Service(service).mode == mode
     ]

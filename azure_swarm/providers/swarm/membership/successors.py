@@ -8,7 +8,7 @@ import datetime
 import re
 from collections.abc import Container, Sequence
 
-from azure_swarm.engine_api import ApiObject, constraints, judgement
+from azure_swarm.engine_api import ApiObject, Service, constraints, judgement
 from azure_swarm.engine_api.nodes import read_hostname
 
 # The clocks of hosts may differ by minutes, but not by an hour.
@@ -61,7 +61,7 @@ def list_missing(
 
     missing: list[str] = []
     for service in services:
-        seconds = ready_seconds if _list_published(service) else 0.0
+        seconds = ready_seconds if Service(service).publish_modes else 0.0
         successors = _list_successors(service, tasks, staying, leaving)
         for node_id, since in successors.items():
             if not since or ages.measure(node_id, since) < seconds:
@@ -87,19 +87,18 @@ def _list_successors(
     ]
     running = {
         str(task.get("NodeID")): str(task["Status"]["Timestamp"])
-        for task in wanted
-        if task["Status"]["State"] == "running"
+        for task in judgement.list_in(wanted, "running")
     }
     eligible = judgement.list_eligible(service, staying)
 
-    if "Global" in service["Spec"]["Mode"]:
+    if Service(service).is_daemon:
         if leaving and leaving not in running:
             return {}
         if not leaving and not running and len(eligible) != 1:
             return {}
         return {node_id: running.get(node_id, "") for node_id in eligible}
 
-    modes = _list_published(service)
+    modes = Service(service).publish_modes
     if not leaving or not running or not modes:
         return {}
     if "host" not in modes:
@@ -119,13 +118,6 @@ def _list_successors(
     }
     # If all others are leaving too, one of them must have moved first.
     return successors or {"": ""}
-
-
-def _list_published(service: ApiObject) -> set[str]:
-    """Return the modes in which a service publishes ports."""
-    endpoint = service["Spec"].get("EndpointSpec") or {}
-    ports = endpoint.get("Ports") or []
-    return {str(port.get("PublishMode", "ingress")) for port in ports}
 
 
 def read_time(text: str) -> datetime.datetime:

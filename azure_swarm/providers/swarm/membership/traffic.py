@@ -10,7 +10,7 @@ from azure_swarm.providers.swarm.transport import waiting
 from azure_swarm.providers.swarm.transport.swarm_client import SwarmClient
 
 _LEAVING = "/run/azure-swarm/leaving"
-# `make reboot` writes this file before it empties a host, and removes it when the host
+# `reboot` writes this file before it empties a host, and removes it when the host
 # serves again.
 _RESTARTING = "/var/lib/azure-swarm/restarting"
 # A restart clears /run, and systemd creates the file anew if this one says so
@@ -94,7 +94,7 @@ class Traffic:
         await self._client.hosts.run(self._host, f"sudo rm -f {_LEAVING}")
 
     async def end_restart(self) -> None:
-        """Forget an interrupted `make reboot`: the host serves again."""
+        """Forget an interrupted `reboot`: the host serves again."""
         command = f"test ! -e {_RESTARTING} || sudo unlink {_RESTARTING}"
         await self._client.hosts.run(self._host, command)
 

@@ -3,7 +3,7 @@
 from collections.abc import Collection, Mapping, Sequence
 from typing import Any
 
-from azure_swarm.engine_api import automation, comparison, disk
+from azure_swarm.engine_api import Service, automation, comparison, disk
 from azure_swarm.providers import kit
 
 _TEMPLATE = "TaskTemplate"
@@ -25,8 +25,8 @@ def list_changes(
     before = comparison.normalize(after, compared)
     before[_TEMPLATE]["ForceUpdate"] = live[_TEMPLATE].get("ForceUpdate", 0)
 
-    old = _flatten(before)
-    new = _flatten(after)
+    old = comparison.read_given(before)
+    new = comparison.read_given(after)
     changes = []
     for path in sorted({**old, **new}):
         was = old.get(path)
@@ -34,15 +34,6 @@ def list_changes(
         if was != becomes:
             changes.append(f"{path}: {_show(path, was)} -> {_show(path, becomes)}")
     return changes
-
-
-def _flatten(spec: Mapping[str, Any]) -> dict[str, Any]:
-    """Return the values of a spec by their paths, without the empty ones."""
-    return {
-        path: value
-        for path, value in comparison.flatten(spec)
-        if not comparison.is_empty(value)
-    }
 
 
 def restarts_tasks(wanted: Mapping[str, Any], live: Mapping[str, Any]) -> bool:
@@ -103,18 +94,15 @@ def list_secret_variables(
     secrets: Collection[str],
 ) -> list[str]:
     """List the names of the secret variables that get a value, which a diff hides too."""
-    entries = wanted[_TEMPLATE].get("ContainerSpec", {}).get("Env")
-    if not isinstance(entries, list):
-        return []
-    present = set(old[_TEMPLATE].get("ContainerSpec", {}).get("Env") or ())
+    entries = Service(wanted).environment
+    present = set(Service(old).environment)
     changed = [entry for entry in entries if entry in secrets and entry not in present]
     return [entry.partition("=")[0] for entry in changed]
 
 
 def list_kept_volumes(wanted: Mapping[str, Any], live: Mapping[str, Any]) -> list[str]:
     """List the volumes with another driver or other options, which have no effect."""
-    mounts = wanted[_TEMPLATE].get("ContainerSpec", {}).get("Mounts")
-    if kit.contains_unknown(mounts):
+    if kit.contains_unknown(Service(wanted).mounts):
         return []
     old = _read_drivers(live)
     new = _read_drivers(wanted)
@@ -126,13 +114,7 @@ def list_kept_volumes(wanted: Mapping[str, Any], live: Mapping[str, Any]) -> lis
 
 def _read_drivers(spec: Mapping[str, Any]) -> dict[str, tuple[str, Any]]:
     """Return the driver and the options of a ServiceSpec's named volumes, by name."""
-    drivers = {}
-    for mount in spec[_TEMPLATE].get("ContainerSpec", {}).get("Mounts") or []:
-        if mount.get("Type") == "volume" and mount.get("Source"):
-            config = (mount.get("VolumeOptions") or {}).get("DriverConfig") or {}
-            driver = config.get("Name") or "local"
-            drivers[mount["Source"]] = driver, config.get("Options") or {}
-    return drivers
+    return {mount["Source"]: disk.get_driver(mount) for mount in Service(spec).volumes}
 
 
 def describe_adoption(name: str, changes: Sequence[str]) -> str:

@@ -7,7 +7,7 @@ import json
 import math
 from collections.abc import Awaitable, Callable, Collection, Iterable, Mapping, Sequence
 
-from azure_swarm.engine_api import ApiObject, automation, judgement, platforms
+from azure_swarm.engine_api import ApiObject, Service, automation, judgement, platforms
 from azure_swarm.engine_api.judgement import Verdict
 from azure_swarm.providers import kit
 from azure_swarm.providers.swarm.services import explanations, ranges
@@ -166,7 +166,7 @@ async def _check_processor(
 ) -> None:
     """Raise a `_Failure` if a node cannot execute the image, and all others are alike."""
     own = [node for node in nodes if judgement.suits(service, node)]
-    present = {platforms.describe([platforms.get_platform(node)]) for node in own}
+    present = {platforms.describe_nodes([node]) for node in own}
     if len(present) == 1 and await explanations.is_unexecutable(client, failed):
         raise _Failure(
             f"failed: its nodes are {present.pop()}, and cannot execute its image; "
@@ -212,7 +212,7 @@ class _Course:
             self._fewest_left = result.left
             self._last_advance = now
             self._first_failure = math.inf
-        if result.running and judgement.is_job(service["Spec"]):
+        if result.running and Service(service).is_job:
             self._last_advance = now
 
         self.has_new_failure = not result.failed <= self._failed
@@ -230,7 +230,7 @@ class _Course:
             first = {"Spec": self._template}
             self.is_overwritten = not judgement.runs_wanted(service, first)
         elif automation.find_range(service["Spec"]):
-            self._template = service["Spec"]["TaskTemplate"]
+            self._template = Service(service).template
 
     @property
     def seconds_still(self) -> float:
@@ -258,7 +258,7 @@ async def find_failure(client: SwarmClient, service_id: str) -> str | None:
 
     restarts = result.failures >= _MOST_RESTARTS and not result.running
     # A global service has a task that never starts on a new node of another platform.
-    wanted = platforms.list_platforms(spec)
+    wanted = Service(spec).platforms
     foreign = {node["ID"] for node in nodes if not platforms.supports(node, wanted)}
     alive = judgement.list_alive(tasks, nodes)
     expected = [task for task in alive if task.get("NodeID") not in foreign]

@@ -6,7 +6,7 @@ import re
 import shlex
 from collections.abc import Collection, Sequence
 
-from azure_swarm.engine_api import ApiObject, judgement
+from azure_swarm.engine_api import ApiObject, Task, judgement
 from azure_swarm.providers import kit
 from azure_swarm.providers.swarm.transport.swarm_client import SwarmClient
 
@@ -83,9 +83,7 @@ async def is_unexecutable(client: SwarmClient, tasks: Sequence[ApiObject]) -> bo
 
 def _find_last_exit(tasks: Sequence[ApiObject]) -> ApiObject | None:
     """Return the latest task that ended by itself after it had started."""
-    return _find_latest(
-        [task for task in tasks if task["Status"]["State"] in ("failed", "complete")]
-    )
+    return _find_latest(judgement.list_in(tasks, "failed", "complete"))
 
 
 def _find_latest(tasks: Sequence[ApiObject]) -> ApiObject | None:
@@ -130,10 +128,7 @@ async def quote_health_check(client: SwarmClient, tasks: Sequence[ApiObject]) ->
     Swarm stops an unhealthy container. If it then exits with 0, its task has no error.
     """
     task = _find_last_exit(tasks)
-    if task is None:
-        return ""
-    container = (task["Status"].get("ContainerStatus") or {}).get("ContainerID")
-    if not container:
+    if task is None or not (container := Task(task).container_id):
         return ""
 
     try:

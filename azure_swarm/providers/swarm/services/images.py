@@ -6,10 +6,10 @@ a tag means now, and which platforms the image has.
 
 import asyncio
 import functools
-from collections.abc import Awaitable, Callable, Mapping
+from collections.abc import Awaitable, Callable, Sequence
 from typing import Any, TypeVar
 
-from azure_swarm.engine_api import ApiObject, comparison, names, platforms
+from azure_swarm.engine_api import ApiObject, Service, comparison, names, platforms
 from azure_swarm.providers import kit
 from azure_swarm.providers.kit import Plain
 from azure_swarm.providers.swarm.options import ResolveImage
@@ -39,8 +39,8 @@ class Images:
 
     async def has_moved(self, client: SwarmClient, inputs: Plain, live: Plain) -> bool:
         """True if a live ServiceSpec has the wanted tag, but an outdated digest."""
-        image = _get_image(inputs["spec"])
-        old = _get_image(live)
+        image = Service(inputs["spec"]).image
+        old = Service(live).image
         if not _is_same(image, old) or not _needs_digest(client, image, old):
             return False
         digest, _ = await self._find_digest(client, inputs, old)
@@ -58,8 +58,8 @@ class Images:
 
         If the digest is not known, a service keeps the one that it has.
         """
-        image = _get_image(spec)
-        old = _get_image(live)
+        image = Service(spec).image
+        old = Service(live).image
         if not _needs_digest(client, image, old):
             return spec
         digest, error = await self._find_digest(client, inputs, old)
@@ -81,9 +81,9 @@ class Images:
                 f"The registry's answer: {error}"
             )
 
-        template = spec["TaskTemplate"]
-        container = {**template["ContainerSpec"], "Image": pinned}
-        return {**spec, "TaskTemplate": {**template, "ContainerSpec": container}}
+        service = Service(spec)
+        container = {**service.container, "Image": pinned}
+        return service.copy_with("ContainerSpec", container)
 
     async def learn_platforms(
         self,
@@ -95,17 +95,17 @@ class Images:
 
         That costs a pull, so previews do without. Those of a tag come with its digest.
         """
-        image = _get_image(inputs["spec"])
+        image = Service(inputs["spec"]).image
         if client.options.resolve_image is ResolveImage.NEVER:
             return
-        if "@" in image and image != _get_image(live):
+        if "@" in image and image != Service(live).image:
             await self._ask_manager(client, image, _get_account(inputs))
 
-    def list_platforms(self, spec: Plain, live: Plain | None) -> list[ApiObject]:
+    def list_platforms(self, spec: Plain, live: Plain | None) -> Sequence[ApiObject]:
         """List the platforms of a pinned ServiceSpec's image, as far as they are known."""
-        image = _get_image(spec)
-        if live and _is_same(image, _get_image(live)):
-            return platforms.list_platforms(live)
+        image = Service(spec).image
+        if live and _is_same(image, Service(live).image):
+            return Service(live).platforms
         return self._platforms.get(image, [])
 
     async def _find_digest(
@@ -119,7 +119,7 @@ class Images:
         This machine only confirms the `old` digest. A new one comes from a manager, for
         which the name of the registry may mean another server.
         """
-        image = _get_image(inputs["spec"])
+        image = Service(inputs["spec"]).image
         account = _get_account(inputs)
         if comparison.is_pinned(image, old):
             ask = functools.partial(self._tags.find_digest, image, account)
@@ -198,10 +198,3 @@ def _needs_digest(client: SwarmClient, image: str, old: str) -> bool:
 def _is_same(image: str, old: str) -> bool:
     """True if the live image has the wanted tag."""
     return image == old or comparison.is_pinned(image, old)
-
-
-def _get_image(spec: Any) -> str:
-    """Return the image of a ServiceSpec; empty if it has none, or it is unknown."""
-    for key in ("TaskTemplate", "ContainerSpec", "Image"):
-        spec = spec.get(key) if isinstance(spec, Mapping) else None
-    return spec if isinstance(spec, str) else ""

@@ -10,7 +10,7 @@ import functools
 from collections.abc import Callable, Mapping
 from typing import Any
 
-from azure_swarm.engine_api import ApiObject, judgement, names
+from azure_swarm.engine_api import ApiObject, Service, judgement, names
 from azure_swarm.providers.swarm.services import convergence, ports
 from azure_swarm.providers.swarm.transport.swarm_client import SwarmClient
 
@@ -25,15 +25,16 @@ def keep_networks(
     `replaced` maps the id of each such network to its application. Only that
     application's services stay. Others need not wait: they are updated later.
     """
-    application = names.get_stack(spec.get("Labels"))
+    service = Service(spec)
+    application = names.get_stack(service.labels)
     kept = [
         network
-        for network in _get_networks(live)
+        for network in Service(live).networks
         if application and replaced.get(network["Target"]) == application
     ]
     if not kept:
         return dict(spec)
-    return _set_networks(spec, [*_get_networks(spec), *kept])
+    return service.copy_with("Networks", [*service.networks, *kept])
 
 
 async def detach_services(
@@ -52,10 +53,10 @@ async def detach_services(
     entries = []
     others = []
     for service in await client.request("GET", "/services") or []:
-        spec = service["Spec"]
-        if not any(network["Target"] == network_id for network in _get_networks(spec)):
+        spec = Service(service)
+        if not any(network["Target"] == network_id for network in spec.networks):
             continue
-        if names.get_stack(spec.get("Labels")) != application:
+        if names.get_stack(spec.labels) != application:
             continue
         if ports.is_entry(spec):
             entries.append(service)
@@ -83,12 +84,9 @@ async def _detach(
     progress: Callable[[str], None],
 ) -> None:
     def leave(spec: dict[str, Any]) -> None:
-        others = [
-            network
-            for network in _get_networks(spec)
-            if network["Target"] != network_id
-        ]
-        spec.update(_set_networks(spec, others))
+        live = Service(spec)
+        others = [item for item in live.networks if item["Target"] != network_id]
+        spec.update(live.copy_with("Networks", others))
 
     name = service["Spec"]["Name"]
     tasks = await convergence.list_tasks(client, {"service": [service["ID"]]})
@@ -102,11 +100,3 @@ async def _detach(
         seconds=seconds,
         progress=progress,
     )
-
-
-def _get_networks(spec: ApiObject) -> list[ApiObject]:
-    return list(spec["TaskTemplate"].get("Networks") or [])
-
-
-def _set_networks(spec: ApiObject, networks: list[ApiObject]) -> dict[str, Any]:
-    return {**spec, "TaskTemplate": {**spec["TaskTemplate"], "Networks": networks}}

@@ -2,7 +2,7 @@
 
 from collections.abc import Sequence
 
-from azure_swarm.engine_api import ApiObject, judgement, platforms
+from azure_swarm.engine_api import ApiObject, Service, judgement, platforms
 from azure_swarm.providers import kit
 from azure_swarm.providers.kit import Plain
 from azure_swarm.providers.swarm.transport.swarm_client import SwarmClient
@@ -19,11 +19,10 @@ async def place(
 
     If no node has a platform of the image, the service gets none: nodes may emulate it.
     """
-    if kit.contains_unknown([spec["TaskTemplate"].get("Placement"), spec.get("Mode")]):
-        return spec
-    own = platforms.list_platforms(spec)
+    service = Service(spec)
+    own = service.platforms
     wanted = own or of_image
-    if not wanted:
+    if not wanted or not service.has_known_placement:
         return spec
 
     nodes = await client.request("GET", "/nodes")
@@ -42,9 +41,9 @@ async def refuse_foreign(client: SwarmClient, name: str, spec: Plain) -> None:
 
     A preview cannot tell: the same `up` may add such nodes.
     """
-    wanted = platforms.list_platforms(spec)
-    replicated = (spec.get("Mode") or {}).get("Replicated") or {}
-    if not wanted or replicated.get("Replicas") == 0:
+    service = Service(spec)
+    wanted = service.platforms
+    if not wanted or service.replicas == 0:
         return
     nodes = await client.request("GET", "/nodes")
     if present := _describe_misfits(spec, wanted, nodes):
@@ -60,7 +59,7 @@ def _describe_misfits(
     nodes: Sequence[ApiObject],
 ) -> str:
     """Return the platforms of a service's nodes; empty if one has a wanted platform."""
-    own = [node for node in nodes if judgement.meets_constraints({"Spec": spec}, node)]
+    own = [node for node in nodes if judgement.meets_constraints(spec, node)]
     if any(platforms.supports(node, wanted) for node in own):
         return ""
-    return platforms.describe(map(platforms.get_platform, own))
+    return platforms.describe_nodes(own)

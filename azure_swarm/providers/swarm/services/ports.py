@@ -11,16 +11,21 @@ import functools
 from collections.abc import Container, Iterable, Mapping, Sequence
 from typing import Any
 
-from azure_swarm.engine_api import ApiObject, constraints, judgement, names
+from azure_swarm.engine_api import (
+    ApiObject,
+    Service,
+    Task,
+    constraints,
+    judgement,
+    names,
+)
+from azure_swarm.engine_api.views import Port, get_port
 from azure_swarm.providers import kit
 from azure_swarm.providers.swarm.services import changes, convergence
 from azure_swarm.providers.swarm.transport.swarm_client import (
     SwarmClient,
     ignore_missing,
 )
-
-Port = tuple[str, int]
-"""The protocol and the published port."""
 
 _TAKEN = "host-mode port already in use"
 
@@ -46,22 +51,9 @@ class Move:
         return f"{move}, and does not answer for some seconds."
 
 
-def read_ports(spec: Any) -> dict[Port, bool]:
-    """Map the published ports of a ServiceSpec to whether the nodes publish them."""
-    endpoint = spec.get("EndpointSpec") if isinstance(spec, Mapping) else None
-    ports = endpoint.get("Ports") if isinstance(endpoint, Mapping) else None
-    if not isinstance(ports, list):
-        return {}
-    return {
-        _get_key(port): port.get("PublishMode") == "host"
-        for port in ports
-        if isinstance(port, Mapping) and port.get("PublishedPort")
-    }
-
-
-def is_entry(spec: ApiObject) -> bool:
+def is_entry(service: Service) -> bool:
     """True for a global service that publishes ports."""
-    return "Global" in (spec.get("Mode") or {}) and bool(read_ports(spec))
+    return service.is_daemon and bool(service.published)
 
 
 def find_moves(
@@ -79,33 +71,33 @@ def find_moves(
     """
     specs = (service["Spec"] for service in services)
     live = next((other for other in specs if other["Name"] == name), None)
-    published = read_ports(spec)
-    gained = published.keys() - read_ports(live).keys()
+    own = Service(spec)
+    published = own.published
+    gained = published.keys() - Service(live).published.keys()
 
     moves = []
     for holder in services:
         holder_name = holder["Spec"]["Name"]
         if holder_name == name:
             continue
-        held = read_ports(holder["Spec"])
+        held = Service(holder["Spec"]).published
         given_up = held.keys() - set(wanted.get(holder_name, ()))
         for port in sorted(published.keys() & given_up):
             # A port changes hands only inside one application, or one program.
-            labels = spec.get("Labels") or {}
-            others = holder["Spec"].get("Labels") or {}
-            keys = labels.keys() & {names.STACK_LABEL, names.PROGRAM_LABEL}
-            is_ours = any(labels[key] == others.get(key) for key in keys)
+            others = Service(holder).labels
+            keys = own.labels.keys() & {names.STACK_LABEL, names.PROGRAM_LABEL}
+            is_ours = any(own.labels[key] == others.get(key) for key in keys)
 
             of_nodes = published[port] and held[port]
             begun = port not in gained
             # Only a global service needs every node, whoever else has the port.
-            if begun and not (of_nodes and is_entry(spec)):
+            if begun and not (of_nodes and is_entry(own)):
                 continue
             if of_nodes:
                 # Two services can have the same port on different nodes.
                 if not is_ours:
                     continue
-                own_nodes = judgement.list_eligible({"Spec": spec}, nodes)
+                own_nodes = judgement.list_eligible(spec, nodes)
                 holder_nodes = judgement.list_eligible(holder, nodes)
                 if set(own_nodes).isdisjoint(holder_nodes):
                     continue
@@ -122,13 +114,8 @@ def find_moves(
 def remove_ports(spec: ApiObject, ports: Container[Port]) -> dict[str, Any]:
     """Return a ServiceSpec without some of its published ports."""
     endpoint = spec.get("EndpointSpec") or {}
-    published = endpoint.get("Ports") or []
-    kept = [port for port in published if _get_key(port) not in ports]
+    kept = [port for port in Service(spec).ports if get_port(port) not in ports]
     return {**spec, "EndpointSpec": {**endpoint, "Ports": kept}}
-
-
-def _get_key(port: ApiObject) -> Port:
-    return port.get("Protocol", "tcp"), port.get("PublishedPort", 0)
 
 
 async def release(client: SwarmClient, moves: Iterable[Move]) -> None:
@@ -141,7 +128,7 @@ async def release(client: SwarmClient, moves: Iterable[Move]) -> None:
 
 
 def _drop_port(spec: dict[str, Any], port: Port) -> None:
-    if port in read_ports(spec):
+    if port in Service(spec).published:
         changes.overwrite(spec, remove_ports(spec, [port]))
 
 
@@ -154,8 +141,8 @@ async def free_node(
 
     So the update of the new service sets the pace: the other nodes still answer.
     """
-    blocked = [task for task in tasks if _TAKEN in str(task["Status"].get("Err"))]
-    waiting = [task for task in blocked if judgement.finds_no_node([task])]
+    pending = judgement.list_in(tasks, "pending")
+    waiting = [task for task in pending if _TAKEN in Task(task).error]
     if not waiting:
         return
 
@@ -176,10 +163,10 @@ async def _bar_holder(
 ) -> None:
     """Keep a service off a node, or else any of its nodes, while it wants the ports."""
     holder, tasks, _ = await convergence.read_service(client, holder_id)
-    if ports.isdisjoint(read_ports(holder["Spec"])):
+    if ports.isdisjoint(Service(holder["Spec"]).published):
         # Its own update gives them up.
         return
-    running = [task for task in tasks if task["Status"]["State"] == "running"]
+    running = judgement.list_in(tasks, "running")
     # A task that is stopping frees its port soon.
     if running and all(task["DesiredState"] == "running" for task in running):
         node_id = node_id or running[0]["NodeID"]
@@ -197,7 +184,7 @@ def find_losses(
     It lost them to a service that was to replace it, before that edit was taken back.
     """
     active = {node["ID"] for node in nodes if constraints.takes_tasks(node)}
-    lost_ports = read_ports(wanted).keys() - read_ports(live).keys()
+    lost_ports = Service(wanted).published.keys() - Service(live).published.keys()
     lost_nodes = active & set(constraints.list_excluded_nodes(live))
     lost_nodes -= set(constraints.list_excluded_nodes(wanted))
 

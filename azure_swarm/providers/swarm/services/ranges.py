@@ -46,7 +46,7 @@ class Room:
         if seconds_still < judgement.get_step_seconds(service) + _MARGIN_SECONDS:
             return
         alive = judgement.list_alive(tasks, nodes)
-        running = [task for task in alive if task["Status"]["State"] == "running"]
+        running = judgement.list_in(alive, "running")
         is_updating = judgement.get_update_state(service) == "updating"
         if not is_updating or not judgement.finds_no_node(alive):
             return

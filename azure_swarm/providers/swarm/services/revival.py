@@ -10,8 +10,16 @@ import math
 import re
 from collections.abc import Callable, Sequence
 
-from azure_swarm.engine_api import ApiObject, automation, disk, homes, judgement
-from azure_swarm.providers.swarm.services import changes, convergence, ports
+from azure_swarm.engine_api import (
+    ApiObject,
+    Service,
+    Task,
+    automation,
+    disk,
+    homes,
+    judgement,
+)
+from azure_swarm.providers.swarm.services import changes, convergence
 from azure_swarm.providers.swarm.transport import waiting
 from azure_swarm.providers.swarm.transport.swarm_client import (
     SwarmClient,
@@ -34,10 +42,10 @@ def may_stay_down(spec: ApiObject) -> bool:
 
     Jobs, and what a scheduler starts, are not meant to have one.
     """
-    if judgement.is_job(spec) or automation.SCHEDULE in (spec.get("Labels") or {}):
+    service = Service(spec)
+    if service.is_job or automation.SCHEDULE in service.labels:
         return False
-    policy = judgement.get_policy({"Spec": spec})
-    return judgement.may_end(spec) or bool(policy.get("MaxAttempts"))
+    return service.may_end or bool(service.restart_policy.get("MaxAttempts"))
 
 
 def list_unreplaced(
@@ -49,35 +57,31 @@ def list_unreplaced(
 
     The list is empty for a service that runs once, if any task has done its work.
     """
-    spec = service["Spec"]
-    if not may_stay_down(spec):
+    if not may_stay_down(service["Spec"]):
         return []
 
     wanted = [task for task in tasks if task["DesiredState"] in ("ready", "running")]
     alive = judgement.list_alive(tasks, nodes)
-    filled = {judgement.get_slot(task) for task in (*wanted, *alive)}
-    in_order = sorted(tasks, key=lambda task: str(task.get("CreatedAt", "")))
-    latest = {judgement.get_slot(task): task for task in in_order}
+    filled = {Task(task).slot for task in (*wanted, *alive)}
     ended = [
         task
-        for slot, task in latest.items()
+        for slot, task in judgement.find_latest(tasks).items()
         if slot not in filled and judgement.runs_wanted(service, task)
     ]
     if any(_is_done(service, task) for task in ended):
         return []
 
-    if "Global" in spec["Mode"]:
+    if Service(service).is_daemon:
         eligible = judgement.list_eligible(service, nodes)
         return [task for task in ended if task.get("NodeID") in eligible]
     # Slots that were scaled away keep their earlier tasks.
-    replicas = (spec["Mode"]["Replicated"] or {}).get("Replicas", 1)
-    return ended if len(filled) < replicas else []
+    return ended if len(filled) < Service(service).replicas else []
 
 
 def _is_done(service: ApiObject, task: ApiObject) -> bool:
-    if task["Status"]["State"] != "complete" or not judgement.may_end(service["Spec"]):
+    if task["Status"]["State"] != "complete" or not Service(service).may_end:
         return False
-    never_restarts = judgement.get_policy(service).get("Condition") == "none"
+    never_restarts = Service(service).restart_condition == "none"
     return never_restarts or not _has_served(service, task)
 
 
@@ -87,7 +91,7 @@ def _has_served(service: ApiObject, task: ApiObject) -> bool:
     A migration may share the health check of a server, and a task does not tell whether
     it has ever passed. But one that never passes is ended soon.
     """
-    if ports.read_ports(service["Spec"]):
+    if Service(service).published:
         return True
     if not judgement.has_health_check(service):
         return False
@@ -104,17 +108,16 @@ def is_blameless(service: ApiObject, task: ApiObject) -> bool:
     """True if swarm has stopped an unreplaced task, or a server has exited with 0."""
     state = task["Status"]["State"]
     if state == "complete":
-        return judgement.may_end(service["Spec"])
+        return Service(service).may_end
     return state not in judgement.FAILED_STATES
 
 
 def may_have_ended_with_host(service: ApiObject, task: ApiObject) -> bool:
     """True if an unreplaced task may have ended because its host was shut down."""
-    always_restarts = not judgement.may_end(service["Spec"])
+    always_restarts = not Service(service).may_end
     if always_restarts or is_blameless(service, task):
         return True
-    error = str(task["Status"].get("Err") or "")
-    return bool(_KILLED.search(error)) or _has_served(service, task)
+    return bool(_KILLED.search(Task(task).error)) or _has_served(service, task)
 
 
 def can_start(
@@ -129,7 +132,7 @@ def can_start(
         return False
 
     spec = service["Spec"]
-    if "Global" in spec["Mode"] or disk.follows(spec):
+    if Service(spec).is_daemon or disk.follows(spec):
         return True
     alive = judgement.list_alive(tasks, nodes)
     used = {task.get("NodeID") for task in (*unreplaced, *alive)}

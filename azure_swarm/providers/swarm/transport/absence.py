@@ -54,8 +54,8 @@ def make_quorum_lost(
         f"The swarm has lost its quorum ({listed}): tasks keep running, "
         "but nothing can be changed. Bring another manager back; "
         f"if they are gone for good, run '{command}' on {survivor}, "
-        "then refresh and up. docs/troubleshooting.md says what to do with autolock, "
-        "which refuses that command."
+        "then refresh and up. azure-swarm's docs/troubleshooting.md says what to do with "
+        "autolock, which refuses that command."
     )
 
 

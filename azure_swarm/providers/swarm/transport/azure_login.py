@@ -19,15 +19,6 @@ from azure_swarm.providers import kit
 if TYPE_CHECKING:
     from azure.core.credentials import TokenCredential
 
-__all__ = [
-    "Login",
-    "explain",
-    "find_host",
-    "find_login",
-    "make_credential",
-    "require_login",
-]
-
 # The clouds by the names that azure-native accepts, and by those of `az`.
 _HOSTS = {
     "public": "management.azure.com",

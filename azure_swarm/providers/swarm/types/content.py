@@ -13,7 +13,7 @@ import binascii
 import hashlib
 from typing import Any
 
-from azure_swarm.engine_api import names
+from azure_swarm.engine_api import Service, Task, judgement, names
 from azure_swarm.engine_api.nodes import read_hostname
 from azure_swarm.providers import kit
 from azure_swarm.providers.kit import Plain
@@ -333,15 +333,11 @@ class Secret(_Content):
 
         # The running tasks that use the secret, as host and container.
         users = []
-        for task in tasks:
-            if task["Status"]["State"] != "running":
-                continue
-            secrets = (task["Spec"].get("ContainerSpec") or {}).get("Secrets") or []
+        for task in judgement.list_in(tasks, "running"):
+            secrets = Service(Task(task).spec).secrets
             uses_it = any(secret["SecretID"] == secret_id for secret in secrets)
             if uses_it and hosts.get(task["NodeID"]):
-                status = task["Status"].get("ContainerStatus") or {}
-                container = str(status.get("ContainerID", ""))
-                users.append((hosts[task["NodeID"]], container))
+                users.append((hosts[task["NodeID"]], Task(task).container_id))
 
         for host, container in users[:_MOST_HOSTS]:
             try:

@@ -12,6 +12,7 @@ from azure_swarm.engine_api import (
     judgement,
     names,
     platforms,
+    views,
 )
 from azure_swarm.providers import kit
 from azure_swarm.providers.kit import Plain
@@ -43,7 +44,6 @@ _IMAGE = "spec.TaskTemplate.ContainerSpec.Image"
 _REPLICAS = "spec.Mode.Replicated.Replicas"
 _PLACEMENT = "spec.TaskTemplate.Placement"
 _FORCED = "spec.TaskTemplate.ForceUpdate"
-_MODES = ("Replicated", "Global", "ReplicatedJob", "GlobalJob")
 
 
 class Service(kit.ResourceType):
@@ -106,14 +106,14 @@ class Service(kit.ResourceType):
         self._precaution = precaution
         self._images = images.Images()
         # The published ports of the program's services, by name.
-        self._ports: dict[str, Sequence[ports.Port]] = {}
+        self._ports: dict[str, Sequence[views.Port]] = {}
 
     def check(self, inputs: Plain, old_inputs: Plain) -> kit.CheckResult:
         """Refuse an invalid name, and a spec with no tasks or with its own name."""
         checked = super().check(inputs, old_inputs)
         name = checked.inputs.get("name")
         spec = checked.inputs.get("spec")
-        self._ports[str(name)] = list(ports.read_ports(spec))
+        self._ports[str(name)] = list(views.Service(spec).published)
 
         failures = objects.check_name("service", name)
         if isinstance(spec, dict) and "TaskTemplate" not in spec:
@@ -144,8 +144,8 @@ class Service(kit.ResourceType):
             in_spec = comparison.compare(old, new, "spec")
         changed |= in_spec
 
-        before = _get_mode(old)
-        after = _get_mode(new)
+        before = views.Service(old).mode
+        after = views.Service(new).mode
         if before and after and before != after:
             changed["spec.Mode"] = kit.Change(kit.ChangeKind.UPDATE, replace=True)
         return changed
@@ -247,11 +247,13 @@ class Service(kit.ResourceType):
             if existing is None or live is None:
                 return None
 
-            if _get_mode(spec) not in ("", _get_mode(live)):
+            before = views.Service(live).mode
+            after = views.Service(spec).mode
+            if after not in ("", before):
                 context.warn(
-                    f"Service '{name}' is deleted and created again, since swarm "
-                    f"cannot change its mode from {_get_mode(live)} "
-                    f"to {_get_mode(spec)}; it does not answer in between."
+                    f"Service '{name}' is deleted and created again, since swarm cannot "
+                    f"change its mode from {before} to {after}; "
+                    "it does not answer in between."
                 )
                 return None
 
@@ -341,7 +343,7 @@ class Service(kit.ResourceType):
         spec: Plain,
     ) -> list[ports.Move]:
         """List the published ports that the service takes from others."""
-        if not ports.read_ports(spec):
+        if not views.Service(spec).published:
             return []
         services, nodes = await asyncio.gather(
             client.read_shared("/services", _SHARED_SECONDS),
@@ -372,8 +374,8 @@ class Service(kit.ResourceType):
     async def create(self, context: kit.Context, inputs: Plain) -> kit.CreateResult:
         """Create the service or adopt this stack's, and wait until it is complete."""
         service = await _find_existing(self._client.get(), inputs)
-        spec = inputs["spec"]
-        if service is not None and _get_mode(service["Spec"]) != _get_mode(spec):
+        mode = views.Service(inputs["spec"]).mode
+        if service is not None and views.Service(service).mode != mode:
             if context.is_claimed(service["ID"]):
                 raise objects.Taken(
                     f"Service '{inputs['name']}' belongs to another resource of the "
@@ -542,13 +544,12 @@ class Service(kit.ResourceType):
         """
         live = await _find_live_spec(self._client.get(), resource_id)
         spec = inputs["spec"]
-        stated = platforms.list_platforms(state["spec"])
-        if live and stated != platforms.list_platforms(spec):
+        stated = views.Service(state["spec"]).platforms
+        if live and stated != views.Service(spec).platforms:
             # The live platforms are not the image's, and swarm moves no task for others.
             live = platforms.lift(live)
-            forced = live["TaskTemplate"].get("ForceUpdate", 0) + 1
-            template = {**spec["TaskTemplate"], "ForceUpdate": forced}
-            spec = {**spec, "TaskTemplate": template}
+            forced = views.Service(live).template.get("ForceUpdate", 0) + 1
+            spec = views.Service(spec).copy_with("ForceUpdate", forced)
 
         await schedules.warn_of_run(self._client.get(), context, inputs, resource_id)
         service = {"ID": resource_id, "Spec": live}
@@ -578,7 +579,7 @@ class Service(kit.ResourceType):
         """
         client = self._client.get()
         seconds = state.get("timeoutSeconds", _CONVERGE_SECONDS)
-        seconds += judgement.get_step_seconds({"Spec": state["spec"]})
+        seconds += judgement.get_step_seconds(state["spec"])
         with objects.gone_with_swarm(client):
             await ignore_missing(client.request("DELETE", f"/services/{resource_id}"))
             context.progress("waiting for its tasks to end")
@@ -692,11 +693,3 @@ def _has_known_fields(spec: Any) -> bool:
         return False
     container = spec["TaskTemplate"].get("ContainerSpec")
     return container is not kit.UNKNOWN and spec.get("Labels") is not kit.UNKNOWN
-
-
-def _get_mode(spec: Any) -> str:
-    """Return the kind of mode; empty while it is unknown."""
-    if not isinstance(spec, dict) or spec.get("Mode") is kit.UNKNOWN:
-        return ""
-    given = spec.get("Mode") or {}
-    return next((mode for mode in _MODES if mode in given), "Replicated")

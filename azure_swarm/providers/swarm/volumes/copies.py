@@ -8,7 +8,15 @@ import dataclasses
 import functools
 from collections.abc import Iterable, Mapping, Sequence
 
-from azure_swarm.engine_api import ApiObject, constraints, disk, homes, judgement
+from azure_swarm.engine_api import (
+    ApiObject,
+    Service,
+    Task,
+    constraints,
+    disk,
+    homes,
+    judgement,
+)
 from azure_swarm.engine_api.nodes import read_hostname
 from azure_swarm.providers.swarm.transport.hosts import HostUnreachable
 from azure_swarm.providers.swarm.transport.swarm_client import SwarmClient
@@ -41,7 +49,7 @@ class Facts:
 
         held = self.list_users(data)
         for task in self.tasks:
-            if _keeps_on_host({"TaskTemplate": task["Spec"]}, data):
+            if _keeps_on_host(Task(task).spec, data):
                 held += self._list_hosts([task])
         for spec in self.list_paused(data):
             held += list_suitable(spec, self.nodes)
@@ -61,7 +69,7 @@ class Facts:
         services = [
             item for item in self.services if _keeps_on_host(item["Spec"], data)
         ]
-        services.sort(key=lambda service: judgement.may_end(service["Spec"]))
+        services.sort(key=lambda service: Service(service).may_end)
         hosts = [host for service in services for host in self.list_used(service)]
         return list(dict.fromkeys(hosts))
 
@@ -84,9 +92,8 @@ class Facts:
         An update that has not reached them may be taken back.
         """
         found = homes.list_off_disk(service["Spec"])
-        for task in self._tasks_by_service[service["ID"]]:
-            if task["Status"]["State"] == "running":
-                found += homes.list_off_disk({"TaskTemplate": task["Spec"]})
+        for task in judgement.list_in(self._tasks_by_service[service["ID"]], "running"):
+            found += homes.list_off_disk(Task(task).spec)
         return list(dict.fromkeys(home.data for home in found))
 
     @functools.cached_property
@@ -137,7 +144,7 @@ def list_suitable(spec: ApiObject, nodes: Sequence[ApiObject]) -> list[str]:
     """List the hosts that could run a service, even if it is paused or they are silent."""
     resumed = copy.deepcopy(dict(spec))
     disk.resume(resumed)
-    suitable = [node for node in nodes if judgement.suits({"Spec": resumed}, node)]
+    suitable = [node for node in nodes if judgement.suits(resumed, node)]
     return list(dict.fromkeys(map(read_hostname, suitable)))
 
 

@@ -14,7 +14,7 @@ import shlex
 from collections.abc import Callable, Collection, Iterator, Mapping, Sequence
 
 from azure_swarm.boot import host_names
-from azure_swarm.engine_api import ApiObject, constraints, disk, homes, modes
+from azure_swarm.engine_api import ApiObject, Service, constraints, disk, homes
 from azure_swarm.engine_api.nodes import read_hostname
 from azure_swarm.providers import kit
 from azure_swarm.providers.swarm.volumes.copies import Facts, list_suitable
@@ -94,7 +94,7 @@ def _describe_copies(volume: str, holders: Sequence[str]) -> Loss:
 
 def judge_swarm(name: str, spec: ApiObject) -> Iterator[Loss]:
     """List what a service loses if it starts in another swarm."""
-    if modes.is_global(spec):
+    if Service(spec).is_on_every_node:
         return
     for data in homes.list_data(spec, homes.Kind.HOST, homes.Kind.DISK):
         described = homes.describe_data(data)
@@ -139,7 +139,7 @@ def judge_service(
                 f"Service '{name}' leaves the files of volume '{home.data}' behind on "
                 f"{DISK}, since after this change {home.reason}{advice}",
             )
-    if modes.is_global(spec):
+    if Service(spec).is_on_every_node:
         return
 
     places = list_suitable(spec, facts.nodes)
@@ -154,7 +154,7 @@ def judge_service(
         else:
             holders = list_candidates(facts, data)
             found = [host for host in holders if host in staying]
-            if len(found) > 1 and modes.count_tasks(spec).high == 1:
+            if len(found) > 1 and Service(spec).tasks.high == 1:
                 yield _describe_copies(data, found)
             left = [] if found else [host for host in holders if host not in shared]
         if left:
@@ -213,7 +213,7 @@ def judge_nodes(
         spec = constraints.pin_copy(service["Spec"], "")
         on_hosts = homes.list_data(spec, homes.Kind.HOST)
         named = facts.list_mounted(service)
-        if modes.is_global(spec) or not named:
+        if Service(spec).is_on_every_node or not named:
             continue
 
         places = list_suitable(spec, staying)
@@ -280,7 +280,7 @@ def judge_drain(facts: Facts, node_id: str) -> Iterator[Loss]:
     for service in facts.services:
         spec = constraints.pin_copy(service["Spec"], "")
         on_hosts = homes.list_data(spec, homes.Kind.HOST)
-        if modes.is_global(spec) or not on_hosts:
+        if Service(spec).is_on_every_node or not on_hosts:
             continue
         places = list_suitable(spec, others)
         if places and here and here[0] in facts.list_used(service):

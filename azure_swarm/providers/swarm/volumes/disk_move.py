@@ -12,6 +12,7 @@ import functools
 import math
 from collections.abc import Callable, Iterable, Mapping, Sequence
 
+from azure_swarm import hints
 from azure_swarm.boot import host_names
 from azure_swarm.engine_api import ApiObject, constraints, disk, homes
 from azure_swarm.engine_api.nodes import read_hostname
@@ -176,7 +177,8 @@ class DiskMove:
                 raise kit.ResourceError(
                     f"Host '{self._host}' cannot have the volumes: {reason}, and a disk "
                     "keeps its place. Leave the storageHost's zone as it was, or run "
-                    "'make backup' and begin a new stack with it as storageSource."
+                    f"'{hints.current().make('backup')}' and begin a new stack with it "
+                    "as storageSource."
                 )
         self._refuse_foreign(facts)
         await self._refuse_full_disk(facts, copied)

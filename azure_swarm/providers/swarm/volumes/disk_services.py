@@ -9,6 +9,8 @@ from typing import Any
 
 from azure_swarm.engine_api import (
     ApiObject,
+    Service,
+    Task,
     automation,
     constraints,
     disk,
@@ -54,7 +56,7 @@ async def stop(
             disk.pause(spec)
 
     for service in services:
-        if judgement.is_job(service["Spec"]):
+        if Service(service).is_job:
             await _wait_for_job(client, context, service)
 
     services = await list_unfinished(client, services)
@@ -70,7 +72,7 @@ async def stop(
         ids = [service["ID"] for service in services]
         tasks = await convergence.list_tasks(client, {"service": ids})
         nodes = await client.request("GET", "/nodes")
-        meant = [task for task in tasks if is_meant({"TaskTemplate": task["Spec"]})]
+        meant = [task for task in tasks if is_meant(Task(task).spec)]
         left = _list_placed(meant, nodes)
         waiter.last_seen = f"{len(left)} that run"
         return None if left else True
@@ -159,8 +161,7 @@ async def start(
     for service in paused:
         path = f"/services/{service['ID']}"
         await client.change(path, _resume)
-        update = service["Spec"].get("UpdateConfig") or {}
-        if update.get("FailureAction") == "rollback":
+        if Service(service).update.get("FailureAction") == "rollback":
             # Swarm rolls back to the spec before the last write, which is the pause.
             await client.change(path, _resume)
 
@@ -188,7 +189,7 @@ def _resume(spec: dict[str, Any]) -> None:
         # Its own update comes later. Until then, it must suit the disk as it is.
         disk.follow(spec)
         constraints.pin(spec, "")
-        if "Replicated" in spec["Mode"] and not homes.can_follow_disk(spec):
+        if Service(spec).mode == "Replicated" and not homes.can_follow_disk(spec):
             spec["Mode"] = {"Replicated": {"Replicas": 1}}
     # The spec may again be that of a task that has ended, as in a drain. Then it would
     # be up to the restart policy whether another one starts.
@@ -198,15 +199,13 @@ def _resume(spec: dict[str, Any]) -> None:
 async def _is_back(client: SwarmClient, service: ApiObject) -> bool:
     """True if a service runs, or is not meant to go on running."""
     live, tasks, nodes = await convergence.read_service(client, service["ID"])
-    mode = live["Spec"]["Mode"].get("Replicated") or {}
-    if mode.get("Replicas") == 0 or judgement.runs_once(live, tasks):
+    if Service(live).replicas == 0 or judgement.runs_once(live, tasks):
         return True
     # It waits for the constraints, or the image for another processor, that this `up`
     # brings.
     if not any(judgement.suits(live, node) for node in nodes):
         return True
-    wanted = [task for task in tasks if task["DesiredState"] == "running"]
-    return any(task["Status"]["State"] == "running" for task in wanted)
+    return any(Task(task).keeps_running for task in tasks)
 
 
 def name(services: Iterable[ApiObject]) -> str:

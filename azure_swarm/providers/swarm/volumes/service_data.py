@@ -10,12 +10,12 @@ from collections.abc import Collection
 from azure_swarm.boot import host_names
 from azure_swarm.engine_api import (
     ApiObject,
+    Service,
     automation,
     constraints,
     disk,
     homes,
     judgement,
-    modes,
     names,
 )
 from azure_swarm.providers import kit
@@ -135,19 +135,16 @@ async def _leave_disk(
 
 def _is_off_disk(spec: ApiObject) -> bool:
     """True if a service is known to have data or volumes off the disk."""
-    parts = [
-        disk.list_mounts(spec),
-        spec["TaskTemplate"].get("Placement"),
-        spec.get("Mode"),
-    ]
-    if kit.contains_unknown(parts):
+    service = Service(spec)
+    if not service.has_known_placement or kit.contains_unknown(service.mounts):
         return False
     return bool(homes.list_off_disk(spec))
 
 
 def _list_guarded(client: SwarmClient, spec: ApiObject) -> list[str]:
     """List the data on a host that a service is to be pinned to."""
-    is_single = not modes.is_global(spec) and modes.count_tasks(spec).high == 1
+    service = Service(spec)
+    is_single = not service.is_on_every_node and service.tasks.high == 1
     if not is_single or disk.follows(spec) or automation.find_schedule(spec):
         return []
     allowed = client.options.allow_data_loss

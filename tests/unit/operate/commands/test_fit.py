@@ -397,7 +397,7 @@ def test_a_size_without_a_price_is_still_counted(run):
 
     assert "4 x Standard_D4s_v6       unknown\n" in text
     assert "6 x Standard_D2as_v5          438   the cheapest" in text
-    assert "docs/prices.yaml has no price for Standard_D4s_v6 or its disk." in text
+    assert "Our list has no price for Standard_D4s_v6 or its disk." in text
 
 
 def test_arm_workers_get_no_other_processors(ask):

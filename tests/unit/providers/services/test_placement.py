@@ -2,7 +2,7 @@
 
 import pytest
 
-from azure_swarm.engine_api import platforms
+from azure_swarm.engine_api import Service, platforms
 from azure_swarm.providers import kit
 from azure_swarm.providers.swarm.options import ResolveImage
 from tests.doubles import swarm_provider, virtual_time
@@ -60,7 +60,7 @@ def _list_hosts(provider):
 
 def _read_platforms(provider):
     (service,) = provider.swarm.objects.stored["services"].values()
-    return platforms.list_platforms(service["Spec"])
+    return Service(service).platforms
 
 
 def test_platforms_are_those_of_dockers_client():

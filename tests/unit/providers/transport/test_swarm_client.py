@@ -120,7 +120,8 @@ LOST = (
     "if they are gone for good, run "
     "'docker swarm init --force-new-cluster --advertise-addr 10.0.0.12 > /dev/null' "
     "on manager-2, then refresh and up. "
-    "docs/troubleshooting.md says what to do with autolock, which refuses that command."
+    "azure-swarm's docs/troubleshooting.md says what to do with autolock, "
+    "which refuses that command."
 )
 
 
