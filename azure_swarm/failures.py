@@ -10,15 +10,6 @@ import pulumi
 
 from azure_swarm import transformations
 
-__all__ = [
-    "PREVENTED",
-    "explain",
-    "list_succeeded",
-    "prevent_deletes",
-    "prevent_later_deletes",
-    "print_alone",
-]
-
 _EXPLAINED = 32
 """The exit code that tells the language host that the user has read the reason.
 

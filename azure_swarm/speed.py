@@ -17,8 +17,6 @@ from pulumi.runtime import resource, rpc_manager
 
 from azure_swarm import plugins
 
-__all__ = ["tune", "tune_process"]
-
 _DEBUG = "AZURE_SWARM_SDK_DEBUG"
 _SDK = "pulumi_azure_native"
 _SERVICES = ("authorization", "compute", "containerregistry", "network", "resources")

@@ -8,14 +8,6 @@ import pulumi
 from azure_swarm import arm
 from azure_swarm.arm import catalogue
 
-__all__ = [
-    "add_tags",
-    "collect_resources",
-    "drop_version_aliases",
-    "make_tagger",
-    "without_version_aliases",
-]
-
 
 def add_tags(own: Mapping[str, str]) -> None:
     """Tag every resource that is declared from now on, as `make_tagger` says."""

@@ -190,7 +190,7 @@ class Search:
         active = {
             host for host in workers if host.node["Spec"]["Availability"] == "active"
         }
-        if active and any(map(_publishes, self.needs)):
+        if active and any(need.service.ports for need in self.needs):
             for name, lost in losses.items():
                 if active <= lost:
                     return scheduler.Shortage(
@@ -282,7 +282,3 @@ class Search:
 def _get_room(size: str) -> tuple[float, float]:
     capacity = sizes.find_capacity(size) or sizes.Capacity(0, 0)
     return capacity.cpus * sizes.get_base_share(size), capacity.memory
-
-
-def _publishes(need: needs.Need) -> bool:
-    return bool(need.service.ports)

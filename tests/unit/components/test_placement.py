@@ -18,14 +18,14 @@ from tests.unit.stacks import environments
 CASES = sorted(pathlib.Path(__file__).with_name("placement").glob("*.yaml"))
 
 
-def _read_models(case, folder):
+def _read_models(case, folder, name="shop"):
     file = folder / "compose.yaml"
     file.write_text(
         yaml.safe_dump(
             {key: case[key] for key in ("services", "volumes") if key in case}
         )
     )
-    return {"shop": compose_stack.read_compose_files("shop", [str(file)]).model}
+    return {name: compose_stack.read_compose_files(name, [str(file)]).model}
 
 
 def _make_nodes(size="Standard_B2als_v2"):
@@ -56,7 +56,7 @@ def test_a_service_that_no_node_can_run_is_refused(file, tmp_path):
 
 def test_two_applications_cannot_publish_the_same_port(tmp_path):
     case = {"services": {"a": {"image": "dns", "ports": ["53:53/udp"]}}}
-    models = {name: _read_models(case, tmp_path)["shop"] for name in ("shop", "dns")}
+    models = _read_models(case, tmp_path) | _read_models(case, tmp_path, "dns")
 
     refusal = "Port 53/udp must be published by one service; got 'shop_a' and 'dns_a'."
     assert _find_refusal(models, _make_nodes()) == refusal

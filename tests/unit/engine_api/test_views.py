@@ -20,7 +20,7 @@ KNOW_THE_TEMPLATE = {
     "azure_swarm/providers/swarm/services/changes.py": "writes one spec over another",
     "azure_swarm/providers/swarm/services/ports.py": "names a path in Pulumi's diff",
     "azure_swarm/providers/swarm/types/service.py": "names paths in Pulumi's diff",
-    "azure_swarm/policy/services.py": "reads Pulumi's proxies, which raise if unknown",
+    "azure_swarm/policy/services.py": "names paths, as for every other resource",
 }
 
 

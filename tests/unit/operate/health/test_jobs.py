@@ -156,7 +156,7 @@ def test_failed_runs_are_one_finding_with_the_output_of_the_last():
         "   It ended with: task: non-zero exit (3). "
         "'make restart SERVICE=shop_cleanup' runs it now.\n"
         "   | no such table\n"
-        "   > make logs SERVICE=shop_cleanup SINCE='2025-11-24T03:00:00Z'\n\n1 finding"
+        "   > make logs SERVICE=shop_cleanup SINCE=2025-11-24T03:00:00Z\n\n1 finding"
     )
 
 
