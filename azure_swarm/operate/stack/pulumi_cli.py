@@ -13,12 +13,13 @@ import subprocess
 import sys
 import tempfile
 from collections.abc import Callable, Iterator, Mapping, Sequence
-from typing import IO, Any, Protocol
+from typing import IO, Any
 
 from azure_swarm import operate
 from azure_swarm.operate.stack import state
 from azure_swarm.sandbox import home
 
+_OURS = "azure-swarm"
 _PAGE_SIZE = 100
 _VERBS = {
     "create": "created",
@@ -69,37 +70,20 @@ class Report:
     ended: int = 0
 
 
-class Pulumi(Protocol):
-    """What the commands need from `pulumi`. Every call is about one stack."""
-
-    @property
-    def stack(self) -> str:
-        """The stack's name."""
-
-    def run(self, *arguments: str) -> int:
-        """Run a command on the user's terminal and return its exit code."""
-
-    def run_with_report(self, *arguments: str) -> Report:
-        """Like `run`, for a command that changes the stack: report what it did."""
-
-    def read(self, *arguments: str) -> Any:
-        """Return the JSON that a command prints, or None if there is no such stack.
-
-        Raise a `ToolError`.
-        """
-
-    def read_plan(self) -> Any:
-        """Return the plan of a preview, with its secrets. Raise a `ToolError`."""
-
-    def write(self, data: Any, *arguments: str) -> None:
-        """Send JSON to a command. Raise a `ToolError` with Pulumi's message."""
-
-
 class Cli:
-    """`pulumi` as a child process."""
+    """`pulumi` as a child process. Every call is about one stack."""
 
-    def __init__(self, stack: str) -> None:
+    def __init__(self, stack: str, project: str = _OURS) -> None:
         self.stack = stack
+        self._project = project
+
+    def list_stacks(self) -> list[str]:
+        """List the stacks of the project. Raise a `ToolError` with Pulumi's message."""
+        return [stack["name"] for stack in self.read("stack", "ls", "--json")]
+
+    def open_other(self, stack: str) -> "Cli":
+        """Return the same for another stack of the project."""
+        return Cli(stack, self._project)
 
     def run(self, *arguments: str) -> int:
         """Run a command on the user's terminal and return its exit code.
@@ -108,13 +92,13 @@ class Cli:
         process waits for that.
         """
         # Pulumi says on stdout that it has created a stack. Send that to stderr, since
-        # the JSON of `make promote` may follow on stdout.
+        # the JSON of `promote` may follow on stdout.
         output = sys.stderr.fileno() if arguments[0] == "stack" else None
         return run_attached(self._command(arguments), os.environ, output)
 
     def run_with_report(self, *arguments: str) -> Report:
         """Like `run`, for a command that changes the stack: report what it did."""
-        path = find_event_log(os.environ, self.stack)
+        path = find_event_log(os.environ, self._project, self.stack)
         path.parent.mkdir(mode=0o700, parents=True, exist_ok=True)
         # Open it for appending: it may be emptied only once we hold the lock.
         with path.open("a") as log:
@@ -243,7 +227,7 @@ def _make_one_line(errors: str) -> str:
     return " ".join(errors.split()).removeprefix("error: ")
 
 
-def read_history(pulumi: Pulumi) -> Iterator[dict[str, Any]]:
+def read_history(pulumi: Cli) -> Iterator[dict[str, Any]]:
     """Yield the runs that changed a stack, with their settings, the last one first."""
     for page in itertools.count(1):
         options = ["--page-size", str(_PAGE_SIZE), "--page", str(page)]
@@ -253,23 +237,18 @@ def read_history(pulumi: Pulumi) -> Iterator[dict[str, Any]]:
             return
 
 
-def list_stacks() -> list[str]:
-    """List the stacks of the project. Raise a `ToolError` with Pulumi's message."""
-    command = ["pulumi", "stack", "ls", "--json"]
-    done = subprocess.run(command, capture_output=True, encoding="utf-8")
-    if done.returncode != 0:
-        message = _make_one_line(done.stderr)
-        raise operate.ToolError(f"'pulumi stack ls' failed: {message}")
-    return [stack["name"] for stack in json.loads(done.stdout)]
-
-
-def find_event_log(environment: Mapping[str, str], stack: str) -> pathlib.Path:
+def find_event_log(
+    environment: Mapping[str, str],
+    project: str,
+    stack: str,
+) -> pathlib.Path:
     """Return the file with the events of the last run that changed a stack from here.
 
     Pulumi masks secrets in it.
     """
     folder = pathlib.Path(environment.get("PULUMI_HOME") or "~/.pulumi").expanduser()
-    return folder / "azure-swarm" / f"{stack}.events"
+    subfolder = "" if project == _OURS else project
+    return folder / _OURS / subfolder / f"{stack}.events"
 
 
 def is_running(path: pathlib.Path) -> bool:
@@ -400,13 +379,16 @@ def _postpone(
         signal.raise_signal(received[0])
 
 
-def find_lock_folder(environment: Mapping[str, str], stack: str) -> pathlib.Path | None:
+def find_lock_folder(
+    environment: Mapping[str, str],
+    project: str,
+    stack: str,
+) -> pathlib.Path | None:
     """Return the folder of the stack's locks; None unless the backend is local."""
     backend = home.find_backend_folder(environment)
     if backend is None:
         return None
-    folders = (backend / ".pulumi/locks/organization").glob(f"*/{stack}")
-    return min(folders, default=None)
+    return backend / ".pulumi/locks/organization" / project / stack
 
 
 def remove_stale_locks(
@@ -445,11 +427,3 @@ def remove_stale_locks(
     for lock in stale:
         lock.unlink(missing_ok=True)
     return len(stale)
-
-
-def read_outputs(pulumi: Pulumi) -> dict[str, Any]:
-    """Return the stack's outputs, the operator's private key among them.
-
-    That key must not leave this process.
-    """
-    return pulumi.read("stack", "output", "--json", "--show-secrets") or {}
