@@ -85,6 +85,11 @@ class Service:
         self.source: ApiObject = source.get("Spec", source) if is_known else {}
 
     @property
+    def is_readable(self) -> bool:
+        """False for a spec in a state that is secret as a whole."""
+        return "TaskTemplate" in self.source
+
+    @property
     def mode(self) -> str:
         """The kind of mode, such as "GlobalJob"; empty while it is unknown."""
         given = self.source.get("Mode") or {}

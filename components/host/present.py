@@ -75,7 +75,7 @@ def find_disk_gib(name: str) -> int:
 def list_specs(name: str) -> list[Mapping[str, Any]]:
     """List the specs of the services with a name: one for each cluster that has it."""
     specs = [state.get("spec", {}) for state in last_update.find_states(_SERVICE, name)]
-    return [spec for spec in specs if Service(spec).template]
+    return [spec for spec in specs if Service(spec).is_readable]
 
 
 def list_balancing_rules(name: str) -> list[str]:

@@ -5,6 +5,7 @@ from typing import Any
 
 from azure_swarm import operate
 from azure_swarm.cli.commands import JSON, Command, promote
+from azure_swarm.engine_api import Service
 from azure_swarm.operate.deployment import promotion
 from azure_swarm.operate.stacks import Stack
 
@@ -77,9 +78,6 @@ def _list_volumes(stack: Stack, services: Collection[str]) -> list[str]:
     """List the names of the volumes that these services mount."""
     volumes = set()
     for name, spec in stack.public.swarm.services.items():
-        if name not in services:
-            continue
-        for mount in spec["TaskTemplate"]["ContainerSpec"].get("Mounts") or ():
-            if mount["Type"] == "volume" and mount.get("Source"):
-                volumes.add(mount["Source"])
+        if name in services:
+            volumes |= {mount["Source"] for mount in Service(spec).volumes}
     return sorted(volumes)

@@ -4,7 +4,7 @@ from collections.abc import Mapping, Sequence
 from typing import NamedTuple
 
 from azure_swarm import operate
-from azure_swarm.engine_api import ApiObject
+from azure_swarm.engine_api import ApiObject, NodeFacts, Task, judgement
 from azure_swarm.engine_api.nodes import read_hostname
 from azure_swarm.operate.stacks import Stack
 from azure_swarm.providers.swarm.services import convergence
@@ -76,28 +76,22 @@ def locate(stack: Stack, name: str) -> Location:
         service = await require_service(stack, client, name)
         _, tasks, nodes = await convergence.read_service(client, service["ID"])
         names = {node["ID"]: read_hostname(node) or node["ID"] for node in nodes}
-        leader = next(
-            names[node["ID"]]
-            for node in nodes
-            if node.get("ManagerStatus", {}).get("Leader")
-        )
+        leader = next(node["ID"] for node in nodes if NodeFacts(node).is_leader)
 
         wanted = [
             task for task in tasks if task["DesiredState"] in ("running", "complete")
         ]
-        running = [task for task in wanted if task["Status"]["State"] == "running"]
-        starting = [task for task in wanted if task["Status"]["State"] == "starting"]
+        starting = judgement.list_in(wanted, "starting")
         containers = []
-        for task in [*running, *starting]:
-            status = task["Status"].get("ContainerStatus") or {}
-            if container_id := status.get("ContainerID"):
+        for task in [*judgement.list_in(wanted, "running"), *starting]:
+            if container_id := Task(task).container_id:
                 containers.append(Container(names[task["NodeID"]], container_id))
 
         return Location(
             name=service["Spec"]["Name"],
             containers=containers,
             starting=[task["ID"] for task in starting],
-            leader=leader,
+            leader=names[leader],
             hosts=names,
         )
 

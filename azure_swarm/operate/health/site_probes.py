@@ -16,6 +16,7 @@ from collections.abc import Mapping, Sequence
 from typing import Any
 
 from azure_swarm import sites
+from azure_swarm.engine_api import Service
 from azure_swarm.operate.health import endpoints
 from azure_swarm.operate.stacks import Stack
 from azure_swarm.providers.swarm.services import explanations
@@ -128,7 +129,7 @@ def list_port_urls(outputs: Mapping[str, Any]) -> dict[str, str]:
 
 async def take_survey(stack: Stack, plan: Plan) -> Survey:
     """Ask DNS and the proxies once."""
-    labels = stack.swarm.services.get(CERTIFICATES, {}).get("Labels") or {}
+    labels = Service(stack.swarm.services.get(CERTIFICATES)).labels
     wanted = labels.get(sites.VERSION_LABEL, "")
 
     if authority := stack.cloud.find_site_roots():

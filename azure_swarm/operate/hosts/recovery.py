@@ -7,6 +7,7 @@ import contextlib
 from collections.abc import Sequence, Set
 
 from azure_swarm import operate
+from azure_swarm.engine_api import Task
 from azure_swarm.engine_api.nodes import LocalState
 from azure_swarm.operate import terminal
 from azure_swarm.operate.stacks import Stack
@@ -196,7 +197,7 @@ async def _has_reported(client: SwarmClient, host: str, services: Set[str]) -> b
         if has_ended and task["DesiredState"] == "running":
             # Swarm has yet to decide about a successor.
             return False
-        container_id = (status.get("ContainerStatus") or {}).get("ContainerID")
+        container_id = Task(task).container_id
         if status["State"] != "running" or not container_id:
             continue
         try:

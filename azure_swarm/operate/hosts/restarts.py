@@ -16,7 +16,7 @@ from collections.abc import Callable, Sequence
 
 from azure_swarm import hints
 from azure_swarm.boot import host_names
-from azure_swarm.engine_api import comparison, judgement
+from azure_swarm.engine_api import Service, comparison, judgement
 from azure_swarm.engine_api.nodes import LocalState, Role, read_hostname
 from azure_swarm.operate.hosts import host_script
 from azure_swarm.operate.stack import state
@@ -337,13 +337,9 @@ async def plan_service(
         order = "each new task runs before the old one stops"
     else:
         order = "each old task stops before the new one starts"
-        endpoint = service["Spec"].get("EndpointSpec") or {}
-        ports = endpoint.get("Ports") or []
-        has_host_port = any(port.get("PublishMode") == "host" for port in ports)
-
         # A port in host mode forwards requests to no other node.
         serving = hosts
-        if has_host_port:
+        if "host" in Service(service).publish_modes:
             serving = [host for host in hosts if host in desired.targets]
         if len(serving) <= at_a_time:
             order += ", and requests fail in between"

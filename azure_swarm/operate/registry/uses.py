@@ -7,7 +7,7 @@ from collections.abc import Iterable
 from typing import Any
 
 from azure_swarm import operate
-from azure_swarm.engine_api import names
+from azure_swarm.engine_api import Service, names
 from azure_swarm.operate.registry import entries
 from azure_swarm.operate.stack import pulumi_cli, state
 from azure_swarm.operate.stacks import Stack
@@ -66,7 +66,7 @@ def may_pull(export: Any, server: str) -> bool:
     """True if a state names a registry, or hides the spec of a service."""
     for resource in state.list_resources(export):
         is_service = resource.token == "swarm:index:Service"
-        if is_service and "TaskTemplate" not in resource.inputs.get("spec", {}):
+        if is_service and not Service(resource.inputs.get("spec")).is_readable:
             return True
     return server in json.dumps(export)
 

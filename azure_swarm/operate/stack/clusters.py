@@ -5,6 +5,7 @@ from collections.abc import Iterator, Mapping
 from typing import Any
 
 from azure_swarm import hints, operate
+from azure_swarm.engine_api import Service
 from azure_swarm.operate.stack import state
 
 _Export = Mapping[str, Any]
@@ -163,7 +164,7 @@ def _describe(export: _Export | None) -> dict[str, Any]:
     stacks: dict[str, dict[str, str]] = collections.defaultdict(dict)
     for name, spec in swarm.services.items():
         application, _, service = name.partition("_")
-        stacks[application][service] = spec["TaskTemplate"]["ContainerSpec"]["Image"]
+        stacks[application][service] = Service(spec).container["Image"]
 
     registries = ("PrivateRegistry", "BlobRegistry", "ExistingRegistry")
     return {
@@ -204,9 +205,7 @@ def _list_urls(
     }
     forwarded = state.index_forwarded(export)
     for name, spec in swarm.services.items():
-        for port in (spec.get("EndpointSpec") or {}).get("Ports") or []:
-            protocol = port.get("Protocol", "tcp")
-            number = int(port.get("PublishedPort") or 0)
+        for protocol, number in Service(spec).published:
             address = addresses.get(forwarded.get((protocol, number)))
             if address and protocol == "udp":
                 yield f"{name}:{number}/udp", f"udp://{address}:{number}"

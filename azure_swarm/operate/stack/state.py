@@ -14,6 +14,7 @@ from typing import Any
 from azure_swarm import arm, hints, operate, ssh
 from azure_swarm.arm import catalogue
 from azure_swarm.boot import host_names
+from azure_swarm.engine_api import Service
 from azure_swarm.operate import messages
 
 _Export = Mapping[str, Any]
@@ -88,10 +89,8 @@ class DesiredSwarm:
         """List the TCP ports that the services publish, except those that stay closed."""
         published = set()
         for spec in self.services.values():
-            endpoint = spec.get("EndpointSpec") or {}
-            for port in endpoint.get("Ports") or []:
-                if port.get("Protocol", "tcp") == "tcp" and port.get("PublishedPort"):
-                    published.add(int(port["PublishedPort"]))
+            ports = Service(spec).published
+            published |= {number for protocol, number in ports if protocol == "tcp"}
         if self.open_ports is not None:
             published.intersection_update([*self.open_ports, *self.forwarded])
         elif self.pool and self.forwarded:
@@ -110,7 +109,9 @@ def read_swarm(export: _Export | None) -> DesiredSwarm:
     }
     # A spec that is secret as a whole cannot be compared.
     specs = {
-        name: reveal(spec) for name, spec in services.items() if "TaskTemplate" in spec
+        name: reveal(spec)
+        for name, spec in services.items()
+        if Service(spec).is_readable
     }
 
     forwarded = [
