@@ -2,10 +2,9 @@
 
 import math
 
-from azure_swarm.engine_api import automation, constraints
+from azure_swarm.engine_api import automation, constraints, judgement
 from azure_swarm.operate.health.observations import Observation, Swarm
 from azure_swarm.operate.messages import Finding
-from azure_swarm.providers.swarm.services import judgement
 
 
 def find_shortage(observation: Observation, swarm: Swarm, name: str) -> Finding | None:
@@ -27,7 +26,7 @@ def find_shortage(observation: Observation, swarm: Swarm, name: str) -> Finding 
         "Spec": {"Role": "worker"},
         "Description": {**workers[0]["Description"], "Hostname": ""},
     }
-    if not judgement.suits({"Spec": spec}, newcomer):
+    if not judgement.suits(spec, newcomer):
         return None
 
     alive = judgement.list_alive(swarm.list_tasks(name), swarm.nodes)

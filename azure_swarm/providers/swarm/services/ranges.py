@@ -7,8 +7,7 @@ But whatever room an old task frees goes to the tasks that were waiting for it.
 from collections.abc import Callable, Sequence
 from typing import Any
 
-from azure_swarm.engine_api import ApiObject, automation
-from azure_swarm.providers.swarm.services import judgement
+from azure_swarm.engine_api import ApiObject, automation, judgement
 from azure_swarm.providers.swarm.transport.swarm_client import SwarmClient
 
 _MARGIN_SECONDS = 15
@@ -47,7 +46,7 @@ class Room:
         if seconds_still < judgement.get_step_seconds(service) + _MARGIN_SECONDS:
             return
         alive = judgement.list_alive(tasks, nodes)
-        running = [task for task in alive if task["Status"]["State"] == "running"]
+        running = judgement.list_in(alive, "running")
         is_updating = judgement.get_update_state(service) == "updating"
         if not is_updating or not judgement.finds_no_node(alive):
             return
