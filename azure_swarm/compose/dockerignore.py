@@ -96,9 +96,10 @@ def find_file(context: pathlib.Path, dockerfile: pathlib.Path | None) -> pathlib
     return own if own and own.is_file() else context / ".dockerignore"
 
 
-def warn_of_private_files(project: model.Project) -> None:
-    """Name the private files that a build gets, each with the line that excludes it."""
-    # Services that share a context share a warning.
+def list_contexts(
+    project: model.Project,
+) -> dict[tuple[pathlib.Path, pathlib.Path], str]:
+    """Return the first service that builds with each context and .dockerignore file."""
     builders: dict[tuple[pathlib.Path, pathlib.Path], str] = {}
     for name, service in sorted(project.services.items()):
         if "build" not in service:
@@ -113,8 +114,12 @@ def warn_of_private_files(project: model.Project) -> None:
             if os.path.isdir(place):
                 other = pathlib.Path(place)
                 builders.setdefault((other, find_file(other, None)), name)
+    return builders
 
-    for (context, file), name in builders.items():
+
+def warn_of_private_files(project: model.Project) -> None:
+    """Name the private files that a build gets, each with the line that excludes it."""
+    for (context, file), name in list_contexts(project).items():
         try:
             ignored = Ignored(file)
         except (errors.FileError, OSError, ValueError):
@@ -124,7 +129,7 @@ def warn_of_private_files(project: model.Project) -> None:
             if path not in ignored:
                 reason = (
                     f"can copy {path} into the image, with {content}; "
-                    f"add the line '{_escape(path)}' to {file}"
+                    f"add the line '{escape(path)}' to {file}"
                 )
                 project.warn(("services", name, "build"), reason)
 
@@ -153,6 +158,6 @@ def _list_private(project: model.Project, context: pathlib.Path) -> dict[str, st
     return inside
 
 
-def _escape(path: str) -> str:
+def escape(path: str) -> str:
     """Return the pattern that means only this path."""
     return re.sub(r"[*?[\\]|^[#!]", r"\\\g<0>", path)

@@ -1,0 +1,83 @@
+"""The compose file, the name and the region of a new project."""
+
+import difflib
+import pathlib
+import re
+import sys
+import unicodedata
+
+import yaml
+
+from azure_swarm import compose, hints, operate
+from azure_swarm.compose import loader
+
+# In the order of Docker Compose.
+_FILES = ("compose.yaml", "compose.yml", "docker-compose.yml", "docker-compose.yaml")
+_LONGEST_NAME = 31
+# Providers read the settings under their names, and the last two are our applications.
+_RESERVED = ("azure-native", "docker", "pulumi", "swarm", "monitoring", "sites")
+
+
+def find_compose_file(start: pathlib.Path) -> pathlib.Path:
+    """Return the nearest compose file in or above a folder, within its repository."""
+    for folder in (start, *start.parents):
+        for name in _FILES:
+            if (folder / name).is_file():
+                return folder / name
+        if (folder / ".git").exists():
+            break
+    raise operate.ToolError(
+        f"{start} must have one of {', '.join(_FILES)}; "
+        f"name another compose file with {hints.current().option('FILE')}."
+    )
+
+
+def choose_name(given: str, file: pathlib.Path, folder: pathlib.Path) -> str:
+    """Return the name of project and application: as given, or after file or folder."""
+    if given:
+        if re.fullmatch(compose.STACK_NAME, given) and _make_name(given) == given:
+            return given
+        raise operate.ToolError(
+            f"{hints.current().option('NAME')} must be a free name of lower-case words "
+            f"joined by '-', such as '{_make_name(given)}'; got {given!r}."
+        )
+    written = str(loader.read_files([file])[0].value.get("name") or "")
+    return _make_name(written if written and "$" not in written else folder.name)
+
+
+def _make_name(text: str) -> str:
+    letters = unicodedata.normalize("NFKD", text).encode("ascii", "ignore").decode()
+    name = "-".join(re.findall("[a-z0-9]+", letters.lower()))
+    if not name[:1].isalpha() or name in _RESERVED:
+        name = f"app-{name}"
+    return name[:_LONGEST_NAME].rstrip("-")
+
+
+def read_regions() -> dict[str, bool]:
+    """Return whether each region has availability zones."""
+    file = pathlib.Path(__file__).with_name("regions.yaml")
+    return dict(yaml.safe_load(file.read_bytes()))
+
+
+def choose_region(given: str) -> str:
+    """Return a region as Azure spells it. If none is given, ask on a terminal."""
+    if not given and sys.stdin.isatty():
+        print("Azure region, such as swedencentral: ", end="", file=sys.stderr)
+        sys.stderr.flush()
+        given = sys.stdin.readline().strip()
+
+    # Azure's portal shows "(Europe) Sweden Central".
+    region = re.sub(r"^\(.*\)|[\s_-]", "", given.lower())
+    regions = read_regions()
+    if region in regions:
+        return region
+
+    example, *_ = difflib.get_close_matches(region, regions) or ["swedencentral"]
+    option = hints.current().option("LOCATION")
+    expected = f"{option} must be an Azure region, such as {example}"
+    if not given:
+        raise operate.ToolError(f"{expected}; got none.")
+    raise operate.ToolError(
+        f"{expected}; got {given!r}. For a new region, choose any, and then change "
+        "location in Pulumi.yaml."
+    )

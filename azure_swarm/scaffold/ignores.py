@@ -1,0 +1,91 @@
+"""Keeps private files out of git and images, by lines at the end of ignore files."""
+
+import os
+import pathlib
+import subprocess
+from collections.abc import Iterable, Sequence
+
+from azure_swarm import compose, operate, user_files
+from azure_swarm.compose import dockerignore
+
+Lines = dict[pathlib.Path, list[str]]
+"""The lines that files lack."""
+
+
+def ask_git(folder: pathlib.Path, *arguments: str) -> str:
+    """Return what git prints; nothing if it fails or is missing."""
+    # What only this user ignores, colleagues would commit.
+    command = ["git", "-c", f"core.excludesFile={os.devnull}", *arguments]
+    try:
+        done = subprocess.run(command, cwd=folder, capture_output=True, check=True)
+    except (OSError, subprocess.CalledProcessError):
+        return ""
+    return os.fsdecode(done.stdout).strip()
+
+
+def list_private(project: compose.Project) -> list[pathlib.Path]:
+    """List the files with secrets and variables, also those that are not there yet."""
+    files = {project.directory / ".env", *project.env_files}
+    for secret in project.secrets.values():
+        if source := secret.get("file") or secret.get("build_file"):
+            files.add(pathlib.Path(source))
+    return sorted({file.resolve() for file in files if file.suffix != ".example"})
+
+
+def plan_images(project: compose.Project, paths: Sequence[pathlib.Path]) -> Lines:
+    """Return the lines that keep paths, and git's history, from every build."""
+    lines = {}
+    for context, file in dockerignore.list_contexts(project):
+        if not context.is_dir():
+            continue
+        top = context.resolve()
+        inside = _list_inside(top, [*paths, *top.glob(".git")])
+        _read_lines(file)
+        ignored = dockerignore.Ignored(file)
+        lines[file] = [dockerignore.escape(path) for path in inside if path not in ignored]
+    return lines
+
+
+def plan_git(root: pathlib.Path, private: Sequence[pathlib.Path]) -> Lines:
+    """Return the lines that keep files out of git."""
+    if any(not file.is_relative_to(root) for file in private):
+        root = pathlib.Path(ask_git(root, "rev-parse", "--show-toplevel") or root)
+    wanted = [
+        f"/{dockerignore.escape(path)}"
+        for path in _list_inside(root, private)
+        if not ask_git(root, "check-ignore", "--no-index", "--", path)
+    ]
+    return plan_lines(root / ".gitignore", wanted)
+
+
+def plan_lines(file: pathlib.Path, wanted: Iterable[str]) -> Lines:
+    """Return those of some lines that a file lacks."""
+    present = _read_lines(file)
+    return {file: [line for line in wanted if line not in present]}
+
+
+def append(file: pathlib.Path, lines: Sequence[str]) -> None:
+    """Add lines to a file, with the line ends that it has."""
+
+    def extend(before: bytes) -> bytes:
+        end = b"\r\n" if b"\r\n" in before else b"\n"
+        if before and not before.endswith(b"\n"):
+            before += end
+        return before + b"".join(line.encode() + end for line in lines)
+
+    # A file that `edit` creates is for its owner alone.
+    file.touch()
+    user_files.edit(file, extend)
+
+
+def _list_inside(folder: pathlib.Path, paths: Iterable[pathlib.Path]) -> list[str]:
+    inside = [path for path in paths if folder in path.parents]
+    return [path.relative_to(folder).as_posix() for path in inside]
+
+
+def _read_lines(file: pathlib.Path) -> list[str]:
+    try:
+        content = user_files.read(file) if file.exists() else b""
+        return content.decode("utf-8-sig").splitlines()
+    except UnicodeDecodeError as error:
+        raise operate.ToolError(f"{file} must be saved as UTF-8.") from error

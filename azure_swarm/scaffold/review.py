@@ -1,0 +1,83 @@
+"""What a project costs, and what in it would lose requests or data."""
+
+import contextlib
+import logging
+import logging.handlers
+import pathlib
+import sys
+from collections.abc import Iterator, Mapping, Sequence
+from typing import Any
+
+from azure_swarm import hints, stacks, testing
+from azure_swarm.arm import costs
+from azure_swarm.engine_api import ApiObject, homes, modes
+from azure_swarm.operate import settings_files
+from azure_swarm.scaffold import trial
+
+
+def preview(
+    folder: pathlib.Path,
+    name: str,
+    stack: str,
+    settings: Mapping[str, Any],
+) -> tuple[testing.Deployment, list[str]]:
+    """Run our program against mocks; return what it declares, and its warnings."""
+    config = testing.make_config(settings, trial.make_stand_ins(folder, settings))
+    # Pulumi's mocks log there.
+    logged = logging.handlers.BufferingHandler(sys.maxsize)
+    logged.addFilter(lambda record: record.name == "root")
+    logging.root.addHandler(logged)
+    try:
+        with contextlib.chdir(folder):
+            deployed = testing.deploy(stacks.main, project=name, stack=stack, settings=config)
+    finally:
+        logging.root.removeHandler(logged)
+    return deployed, [record.getMessage() for record in logged.buffer]
+
+
+def describe_costs(deployed: testing.Deployment) -> dict[str, Any]:
+    """Return the number of hosts, and the list price of a month."""
+    prices = settings_files.read_prices()
+    months = [cost.month for cost in costs.list_costs(deployed.resources, prices)]
+    return {
+        "machines": len(deployed.all("azure-native:compute:VirtualMachine")),
+        "month": round(costs.add_up(months)),
+        "currency": prices["currency"],
+    }
+
+
+def list_missing(application: trial.Application) -> Iterator[str]:
+    """List what `up` will refuse for lack of a value, each with the command that sets it."""
+    missing = {"variables": application.variables, "secrets": application.secrets}
+    for setting, names in missing.items():
+        for name in names:
+            # Nobody knows yet whether a variable is a password.
+            hidden = setting == "secrets" or "PASS" in name or "SECRET" in name
+            flags = "--secret --path" if hidden else "--path"
+            path = f"'{setting}[\"{name}\"]'" if "." in name else f"{setting}.{name}"
+            command = hints.current().pulumi(f"config set {flags} {path}")
+            yield f"{setting}.{name} needs a value in each stack: {command}"
+
+
+def list_outages(specs: Sequence[ApiObject]) -> Iterator[str]:
+    """List the services that lose requests in an update. A preview does not name them."""
+    risks: dict[str, list[str]] = {}
+    for spec in specs:
+        if any(mode.endswith("Job") for mode in spec.get("Mode", ())):
+            continue
+        for risk in _list_risks(spec):
+            risks.setdefault(risk, []).append(spec["Name"])
+    for risk, names in risks.items():
+        yield f"{', '.join(names)}: {risk}."
+
+
+def _list_risks(spec: ApiObject) -> Iterator[str]:
+    check = spec["TaskTemplate"]["ContainerSpec"].get("Healthcheck", {})
+    if check.get("Test", ["NONE"]) == ["NONE"]:
+        yield "a new task gets requests before it is ready, unless its image has a health check; add a healthcheck"
+    if not modes.is_single(spec):
+        return
+    if homes.list_written(spec):
+        yield "no answer during an update, since the only task writes data and so stops first"
+    elif spec.get("UpdateConfig", {}).get("Order") != "start-first":
+        yield "no answer during an update, since the only task stops first; set deploy.update_config.order to start-first"
