@@ -42,7 +42,9 @@ def plan_images(project: compose.Project, paths: Sequence[pathlib.Path]) -> Line
         inside = _list_inside(top, [*paths, *top.glob(".git")])
         _read_lines(file)
         ignored = dockerignore.Ignored(file)
-        lines[file] = [dockerignore.escape(path) for path in inside if path not in ignored]
+        lines[file] = [
+            dockerignore.escape(path) for path in inside if path not in ignored
+        ]
     return lines
 
 

@@ -5,16 +5,18 @@ import importlib.metadata
 import json
 import os
 import pathlib
+import shlex
 import string
 from collections.abc import Mapping
 from typing import Any
 
 import yaml
 
-from azure_swarm import compose, hints, operate, pulumi_files
-from azure_swarm.components import cluster_settings, inputs
+from azure_swarm import compose, operate
+from azure_swarm.components import inputs
 from azure_swarm.components.swarm import port_lists
 from azure_swarm.compose import sections
+from azure_swarm.engine_api import homes
 from azure_swarm.operate import projects
 from azure_swarm.scaffold import choices, ignores, pins, review, shapes, trial
 
@@ -41,6 +43,7 @@ class Report:
     public_ports: list[int | str] = dataclasses.field(default_factory=list)
     closed_ports: list[str] = dataclasses.field(default_factory=list)
     stacks: dict[str, dict[str, Any]] = dataclasses.field(default_factory=dict)
+    backed_up: list[str] = dataclasses.field(default_factory=list)
     warnings: list[str] = dataclasses.field(default_factory=list)
     missing: list[str] = dataclasses.field(default_factory=list)
 
@@ -54,26 +57,209 @@ def create(
 ) -> Report:
     """Write what the project lacks. `folder` is the working one. Raise a `ToolError`."""
     try:
-        return _create(folder.resolve(), file, name, location, pin)
+        with trial.excuse_env_files() as absent:
+            report = _create(folder.resolve(), file, name, location, pin)
     except (compose.ComposeError, inputs.ComponentError) as error:
         raise operate.ToolError(str(error)) from error
     except OSError as error:
         raise operate.ToolError(f"{error.filename}: {error.strerror}.") from error
+    report.missing += [
+        f"{path} must exist: it is an env_file." for path in sorted(absent)
+    ]
+    return report
 
 
-def _create(folder: pathlib.Path, file: str, name: str, location: str, pin: str) -> Report:
+def _create(
+    folder: pathlib.Path,
+    file: str,
+    name: str,
+    location: str,
+    pin: str,
+) -> Report:
     source = folder / file
+    root = folder
     if not file and not (folder / projects.FOLDER / projects.FILE).exists():
         source = choices.find_compose_file(folder)
-    root = source.parent if not file and source.is_file() else folder
+        root = source.parent
     target = root / projects.FOLDER
 
-    if _has_project(target):
-        description = projects.Project(target).description
-        settings = pulumi_files.list_declared(description)
-        application_name, _, path = settings["applications"][0].partition("=")
-        source = pathlib.Path(os.path.normpath(target / path))
-        report = Report(description["name"], settings.get("location", ""))
+    if is_kept := _has_project(target):
+        settings = trial.read_settings(target, "dev")
+        report = Report(projects.Project(target).name, settings.get("location", ""))
+        if file or name or location:
+            report.warnings.append(
+                f"Name, region and compose file are those of {projects.FILE}, which is kept."
+            )
     else:
-        application_name = choices.choose_name(name, source, root)
-        report = Report(application_name, choices.choose_region(location))
+        report = Report(
+            choices.choose_name(name, source, root), choices.choose_region(location)
+        )
+        entry = f"{report.name}={os.path.relpath(source, target)}"
+        settings = {"applications": [entry], "location": report.location}
+
+    application = _read_application(target, settings)
+    values = _choose_settings(application, settings, report)
+    if not (target / "requirements.txt").exists():
+        values["pin"], warnings = pins.make_requirement(pin, folder)
+        report.warnings += warnings
+    if not is_kept:
+        entry = f"{report.name}={source}"
+        review.preview(root, report.name, "dev", {**settings, "applications": [entry]})
+
+    for ignore_file, lines in _plan_ignores(
+        application.project, target, report
+    ).items():
+        if lines:
+            ignore_file.parent.mkdir(exist_ok=True)
+            ignores.append(ignore_file, lines)
+            report.appended[os.path.relpath(ignore_file, folder)] = lines
+    for path in (target / file_name for file_name in _FILES):
+        shown = os.path.relpath(path, folder)
+        if os.path.lexists(path):
+            report.kept.append(shown)
+            continue
+        template = (_TEMPLATES / f"{path.name}.template").read_text(encoding="utf-8")
+        text = string.Template(template).substitute(values)
+        # A file is there as a whole or not at all, so an interrupted run can be repeated.
+        (target / _UNFINISHED).write_text(f"{text.rstrip()}\n", encoding="utf-8")
+        (target / _UNFINISHED).rename(path)
+        report.created.append(shown)
+
+    _review(target, application, report)
+    written = settings["applications"][0].partition("=")[2]
+    shown = os.path.relpath(target / written, folder)
+    report.warnings = [
+        text.replace(written, shown) for text in dict.fromkeys(report.warnings)
+    ]
+    return report
+
+
+def _has_project(target: pathlib.Path) -> bool:
+    """True if a folder has a project with our program. Refuse what is in the way of one."""
+    others = [
+        target.parent / projects.FILE,
+        target.parent / "Pulumi.yml",
+        target / "Pulumi.yml",
+    ]
+    if (target / projects.FILE).exists():
+        declared = projects.Project(target).description.get("config") or {}
+        if "applications" in declared:
+            return True
+    for path in (*others, *(target / name for name in _FILES)):
+        if os.path.lexists(path):
+            raise operate.ToolError(
+                f"{path} belongs to another program, and {projects.FOLDER}/ would clash "
+                "with it; move it, or run init in another folder and name the compose file."
+            )
+    if target.exists() and not target.is_dir():
+        raise operate.ToolError(f"{target} must be a folder; rename the file.")
+    return False
+
+
+def _read_application(
+    target: pathlib.Path, settings: dict[str, Any]
+) -> trial.Application:
+    """Read the first application. If its paths leave its folder, add the setting for that."""
+    name, _, path = settings["applications"][0].partition("=")
+    file = pathlib.Path(os.path.normpath(target / path))
+    try:
+        return trial.read(name, file, settings)
+    except compose.ComposeError as error:
+        if sections.UNLESS_ALLOWED not in error.text:
+            raise
+    settings["composeAllowOutside"] = True
+    return trial.read(name, file, settings)
+
+
+def _choose_settings(
+    application: trial.Application,
+    settings: dict[str, Any],
+    report: Report,
+) -> dict[str, str]:
+    """Return the values for the templates, and add those of dev to `settings`."""
+    model = application.model
+    public = []
+    for port in model.published:
+        spec = model.services[port.service]
+        if reason := shapes.explain_closed(port, spec, application.variables):
+            title = f"{port.published}/{port.protocol} of {port.service}"
+            report.closed_ports.append(f"{title}, since {reason}")
+        else:
+            public.append(port.key)
+    ports = port_lists.format_list(public)
+    report.public_ports = json.loads(ports)
+
+    dev = shapes.choose_hosts(report.name, model, 1, shapes.CHEAPEST)
+    test = shapes.choose_hosts(report.name, model, 1, shapes.STEADY)
+    prod = shapes.choose_hosts(report.name, model, 3, shapes.STEADY)
+    if choices.read_regions().get(report.location):
+        prod["zones"] = ["1", "2", "3"]
+    else:
+        prod["availabilitySets"] = True
+    settings |= {"publicPorts": report.public_ports, **dev}
+
+    return {
+        "name": report.name,
+        "location": report.location,
+        "applications": json.dumps(settings["applications"], ensure_ascii=False),
+        "ports": ports,
+        "outside": _OUTSIDE if settings.get("composeAllowOutside") else "",
+        "dev": _format(report.name, dev),
+        "test": _format(report.name, test),
+        "prod": _format(report.name, prod),
+        "packages": "\n".join(
+            f"{name}=={importlib.metadata.version(name)}" for name in _PACKAGES
+        ),
+    }
+
+
+def _format(name: str, settings: Mapping[str, Any]) -> str:
+    config = {f"{name}:{key}": value for key, value in settings.items()}
+    text = yaml.safe_dump({"config": config}, sort_keys=False)
+    return text.removeprefix("config:\n").rstrip()
+
+
+def _plan_ignores(
+    project: compose.Project,
+    target: pathlib.Path,
+    report: Report,
+) -> ignores.Lines:
+    """Return the lines that ignore files lack, and warn of private files in git."""
+    private = ignores.list_private(project)
+    for file in private:
+        if ignores.ask_git(target.parent, "ls-files", "--", str(file)):
+            report.warnings.append(
+                f"git tracks {file}. If it has passwords, change them, "
+                f"and run: git rm --cached {shlex.quote(str(file))}"
+            )
+
+    own = [target / name for name in (*_FILES, *_LOCAL, _UNFINISHED, ".gitignore")]
+    # A build may need what the team has in the folder.
+    is_shared = not set(target.glob("*")) <= set(own)
+    return {
+        **ignores.plan_images(project, [*(own if is_shared else [target]), *private]),
+        **ignores.plan_git(target.parent, private),
+        **ignores.plan_lines(target / ".gitignore", _LOCAL),
+    }
+
+
+def _review(
+    target: pathlib.Path, application: trial.Application, report: Report
+) -> None:
+    """Run each stack as it is written, and report its price and its risks."""
+    report.missing = list(review.list_missing(application))
+    for stack in _STACKS:
+        try:
+            settings = trial.read_settings(target, stack)
+            deployed, warnings = review.preview(target, report.name, stack, settings)
+        except (compose.ComposeError, inputs.ComponentError) as error:
+            report.warnings.append(f"Stack {stack} is refused: {error}")
+            continue
+        specs = [
+            {"Name": service.inputs["name"], **service.inputs["spec"]}
+            for service in deployed.all("swarm:index:Service")
+        ]
+        report.stacks[stack] = review.describe_costs(deployed)
+        report.warnings += [*warnings, *review.list_outages(specs)]
+        volumes = [homes.list_data(spec, homes.Kind.DISK) for spec in specs]
+        report.backed_up = sorted(set(report.backed_up).union(*volumes))

@@ -29,14 +29,16 @@ def preview(
     logging.root.addHandler(logged)
     try:
         with contextlib.chdir(folder):
-            deployed = testing.deploy(stacks.main, project=name, stack=stack, settings=config)
+            deployed = testing.deploy(
+                stacks.main, project=name, stack=stack, settings=config
+            )
     finally:
         logging.root.removeHandler(logged)
     return deployed, [record.getMessage() for record in logged.buffer]
 
 
 def describe_costs(deployed: testing.Deployment) -> dict[str, Any]:
-    """Return the number of hosts, and the list price of a month."""
+    """Return the number of machines, and the list price of a month."""
     prices = settings_files.read_prices()
     months = [cost.month for cost in costs.list_costs(deployed.resources, prices)]
     return {
@@ -51,8 +53,7 @@ def list_missing(application: trial.Application) -> Iterator[str]:
     missing = {"variables": application.variables, "secrets": application.secrets}
     for setting, names in missing.items():
         for name in names:
-            # Nobody knows yet whether a variable is a password.
-            hidden = setting == "secrets" or "PASS" in name or "SECRET" in name
+            hidden = setting == "secrets" or name in application.passwords
             flags = "--secret --path" if hidden else "--path"
             path = f"'{setting}[\"{name}\"]'" if "." in name else f"{setting}.{name}"
             command = hints.current().pulumi(f"config set {flags} {path}")
@@ -74,10 +75,16 @@ def list_outages(specs: Sequence[ApiObject]) -> Iterator[str]:
 def _list_risks(spec: ApiObject) -> Iterator[str]:
     check = spec["TaskTemplate"]["ContainerSpec"].get("Healthcheck", {})
     if check.get("Test", ["NONE"]) == ["NONE"]:
-        yield "a new task gets requests before it is ready, unless its image has a health check; add a healthcheck"
+        yield (
+            "a new task gets requests before it is ready, unless its image has a "
+            "health check; add a healthcheck"
+        )
     if not modes.is_single(spec):
         return
     if homes.list_written(spec):
         yield "no answer during an update, since the only task writes data and so stops first"
     elif spec.get("UpdateConfig", {}).get("Order") != "start-first":
-        yield "no answer during an update, since the only task stops first; set deploy.update_config.order to start-first"
+        yield (
+            "no answer during an update, since the only task stops first; "
+            "set deploy.update_config.order to start-first"
+        )

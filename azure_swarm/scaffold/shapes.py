@@ -6,7 +6,7 @@ from collections.abc import Mapping, Sequence
 from typing import Any
 
 from azure_swarm import compose
-from azure_swarm.components import inputs
+from azure_swarm.components import cluster_settings, inputs
 from azure_swarm.components.host import plan_options, plans
 from azure_swarm.components.swarm import placement
 from azure_swarm.engine_api import ApiObject, constraints, databases, disk, homes
@@ -19,6 +19,14 @@ _MOST_WORKERS = 20
 # The system and Docker need memory, too.
 _MARGIN = 1.2
 _LABELS = "node.labels."
+_CHOSEN = (
+    "managers",
+    "workers",
+    "manager_size",
+    "worker_size",
+    "storage_host",
+    "host_labels",
+)
 
 
 def choose_hosts(
@@ -27,9 +35,9 @@ def choose_hosts(
     managers: int,
     sizes: Sequence[str],
 ) -> dict[str, Any]:
-    """Return the options of the fewest hosts that can run the services, in the smallest size.
+    """Return the settings of the fewest and smallest hosts that can run the services.
 
-    If none can, raise a `ComponentError` about the first that were tried.
+    If none can, raise a `ComponentError` about the largest.
     """
     model = copy.deepcopy(model)
     specs = list(model.services.values())
@@ -38,33 +46,42 @@ def choose_hosts(
             reservations = spec["TaskTemplate"]["Resources"]["Reservations"]
             reservations["MemoryBytes"] = int(memory * _MARGIN)
 
-    refusals = []
-    fewest = int(any(_needs_role(spec, "worker") for spec in specs))
-    on_manager = any(_needs_role(one, "manager") for one in specs if disk.list_volumes(one))
-    for workers in range(fewest, _MOST_WORKERS + 1):
-        worker_sizes = sizes if workers else sizes[:1]
-        pairs = itertools.product(sizes, worker_sizes)
-        for manager_size, worker_size in sorted(pairs, key=lambda pair: sum(2 ** sizes.index(size) for size in pair)):
-            options = {
-                "managers": managers,
-                "workers": workers,
-                "manager_size": manager_size,
-                "worker_size": worker_size,
-                "storage_host": "worker-0" if workers and not on_manager else "manager-0",
-                "host_labels": _label_hosts(specs, plans.make_plan(managers, workers)),
-            }
-            hosts = plan_options.PlanOptions(**options).hosts  # type: ignore[arg-type]
+    keepers = [spec for spec in specs if disk.list_volumes(spec)]
+    on_manager = any(_needs_role(spec, "manager") for spec in keepers)
+    needs_worker = any(_needs_role(spec, "worker") for spec in specs)
+    # Each size costs about twice as much as the one before.
+    prices = {size: 2**index for index, size in enumerate(sizes)}
+    pairs = sorted(
+        itertools.product(sizes, sizes),
+        key=lambda pair: prices[pair[0]] + prices[pair[1]],
+    )
+
+    for workers in range(int(needs_worker), _MOST_WORKERS + 1):
+        for manager_size, worker_size in pairs:
+            plan = plan_options.PlanOptions(
+                managers=managers,
+                workers=workers,
+                manager_size=manager_size,
+                worker_size=worker_size,
+                storage_host="worker-0" if workers and not on_manager else "manager-0",
+                host_labels=_label_hosts(specs, plans.make_plan(managers, workers)),
+            )
             try:
-                placement.refuse_unplaceable({name: model}, hosts)
+                placement.refuse_unplaceable({name: model}, plan.hosts)
             except inputs.ComponentError as error:
-                refusals.append(error)
-            else:
-                return options
-    raise refusals[0]
+                refusal = error
+                continue
+            values = {
+                cluster_settings.make_key(key): getattr(plan, key) for key in _CHOSEN
+            }
+            return {key: value for key, value in values.items() if value != {}}
+    raise refusal
 
 
 def _list_constraints(spec: ApiObject) -> list[constraints.Constraint]:
-    return list(filter(None, map(constraints.parse, constraints.list_constraints(spec))))
+    return list(
+        filter(None, map(constraints.parse, constraints.list_constraints(spec)))
+    )
 
 
 def _needs_role(spec: ApiObject, role: str) -> bool:
@@ -75,7 +92,7 @@ def _needs_role(spec: ApiObject, role: str) -> bool:
 def _label_hosts(
     specs: Sequence[ApiObject],
     hosts: Sequence[plans.HostPlan],
-) -> dict[str, dict[str, str]]:
+) -> dict[str, dict[str, str | int]]:
     """Deal out the values of the node labels that constraints ask for."""
     values: dict[str, set[str]] = {}
     for spec in specs:
@@ -85,7 +102,7 @@ def _label_hosts(
                 value = constraint.value if constraint.equal else ""
                 values.setdefault(label, set()).add(value)
 
-    labels: dict[str, dict[str, str]] = {}
+    labels: dict[str, dict[str, str | int]] = {}
     for label, wanted in sorted(values.items()):
         turns = itertools.cycle(sorted(wanted, reverse=True))
         for host, value in zip(hosts, turns, strict=False):

@@ -1,20 +1,24 @@
 """Runs a project against mocks, with stand-ins for missing secrets and variables."""
 
+import contextlib
 import dataclasses
+import json
+import os
 import pathlib
 import re
-from collections.abc import Mapping
+from collections.abc import Iterator, Mapping
 from typing import Any
+from unittest import mock
 
 from azure_swarm import compose, pulumi_files, testing
 from azure_swarm.components.swarm import secret_values
-from azure_swarm.compose import errors
+from azure_swarm.compose import env_files, errors, secret_texts
 
 # How refusals name what is missing.
 _VARIABLE = re.compile(r"variables? '?(\w+)[\w, ']* (?:is|are) not set")
 _SECRET = re.compile(r"encrypted setting secrets\.(\S+)\.$")
-# What a variable may have to be: a port, a number or a tag; a path; a size; a duration.
-_STAND_INS = ("{}", "/stand-in-{}", "512m", "9s", "true")
+# What a variable may have to be: a port, a number or a tag; a path; a duration; a switch.
+_STAND_INS = ("{}", "/stand-in-{}", "9s", "true")
 
 
 @dataclasses.dataclass
@@ -25,6 +29,28 @@ class Application:
     model: compose.StackSpec
     variables: dict[str, str]
     secrets: dict[str, str]
+    passwords: list[str]
+    """The variables with stand-ins that may be passwords."""
+
+
+@contextlib.contextmanager
+def excuse_env_files() -> Iterator[set[str]]:
+    """Let each `env_file` be absent, as in a new clone; collect the paths of those that are.
+
+    No setting can stand in for one.
+    """
+    absent = set()
+    resolve = env_files.resolve
+
+    def resolve_present(service: dict[str, Any], *arguments: Any) -> Any:
+        for entry in service.get("env_file", []):
+            if entry.get("required", True) and not os.path.exists(entry["path"]):
+                entry["required"] = False
+                absent.add(entry["path"])
+        return resolve(service, *arguments)
+
+    with mock.patch.object(env_files, "resolve", resolve_present):
+        yield absent
 
 
 def read(name: str, file: pathlib.Path, settings: Mapping[str, Any]) -> Application:
@@ -44,7 +70,8 @@ def read(name: str, file: pathlib.Path, settings: Mapping[str, Any]) -> Applicat
                 secrets={**settings.get("secrets", {}), **secrets},
             )
             compose.attach_local_files(project)
-            return Application(project, compose.convert(project), variables, secrets)
+            model = compose.convert(project)
+            break
         except compose.ComposeError as error:
             secret = _SECRET.search(error.text)
             if secret and secret[1] not in secrets:
@@ -54,11 +81,22 @@ def read(name: str, file: pathlib.Path, settings: Mapping[str, Any]) -> Applicat
             if unset and unset[1] not in given:
                 # Each gets another number, since two services cannot share a port.
                 forms = [form.format(len(variables) + 1) for form in _STAND_INS]
-                untried[error.path] = (unset[1], forms)
+                # Too little memory is refused later, under another key.
+                untried[error.path] = (
+                    unset[1],
+                    ["512m"] if "mem" in error.key else forms,
+                )
             variable, forms = untried.get(error.path, ("", []))
             if not forms:
                 raise
             variables[variable] = forms.pop(0)
+
+    passwords = [
+        variable
+        for path, (variable, _) in untried.items()
+        if secret_texts.holds_passwords(path) or path[0] == "secrets"
+    ]
+    return Application(project, model, variables, secrets, passwords)
 
 
 def read_settings(folder: pathlib.Path, stack: str) -> dict[str, Any]:
@@ -69,7 +107,15 @@ def read_settings(folder: pathlib.Path, stack: str) -> dict[str, Any]:
     sections = pulumi_files.read(file) if file.exists() else None
     for key, value in ((sections or {}).get("config") or {}).items():
         settings[key.removeprefix(f"{description['name']}:")] = value
-    return {key: pulumi_files.decrypt(value) for key, value in settings.items() if value}
+    for key in ("applications", "variables", "secrets"):
+        # `pulumi config set` writes JSON as text.
+        if isinstance(settings.get(key), str):
+            settings[key] = json.loads(settings[key])
+    return {
+        key: pulumi_files.decrypt(value)
+        for key, value in settings.items()
+        if value is not None
+    }
 
 
 def make_stand_ins(folder: pathlib.Path, settings: Mapping[str, Any]) -> dict[str, Any]:
@@ -86,5 +132,6 @@ def make_stand_ins(folder: pathlib.Path, settings: Mapping[str, Any]) -> dict[st
 
 def deploy(folder: pathlib.Path, stack: str) -> testing.Deployment:
     """Run the program in a folder with the settings of a stack."""
-    stand_ins = make_stand_ins(folder, read_settings(folder, stack))
-    return testing.deploy_stack(folder, stack, stand_ins)
+    with excuse_env_files():
+        stand_ins = make_stand_ins(folder, read_settings(folder, stack))
+        return testing.deploy_stack(folder, stack, stand_ins)

@@ -1,0 +1,91 @@
+"""The compose file, the name and the region."""
+
+import os
+
+import pytest
+
+from azure_swarm import hints, operate
+from azure_swarm.scaffold import choices
+
+
+@pytest.fixture(autouse=True)
+def installed(monkeypatch):
+    monkeypatch.setenv(hints.VARIABLE, '{"program": "azure-swarm"}')
+
+
+def test_the_preferred_name_of_a_compose_file_wins(tmp_path):
+    (tmp_path / "docker-compose.yml").touch()
+    (tmp_path / "compose.yml").touch()
+
+    assert choices.find_compose_file(tmp_path) == tmp_path / "compose.yml"
+
+
+def test_the_search_ends_at_the_top_of_the_repository(tmp_path):
+    (tmp_path / "compose.yaml").touch()
+    (tmp_path / "app/.git").mkdir(parents=True)
+
+    with pytest.raises(
+        operate.ToolError, match="name another compose file with --file"
+    ):
+        choices.find_compose_file(tmp_path / "app")
+
+
+@pytest.mark.parametrize(
+    ("line", "folder", "name"),
+    [
+        ("name: blog", "other", "blog"),
+        ("name: ${NAME}", "other", "other"),
+        ("", "My_Café.v2 (copy)", "my-cafe-v2-copy"),
+        ("", "2048", "app-2048"),
+        ("", "日本", "app"),
+        ("", "docker", "app-docker"),
+        ("", "a" * 30 + "-b", "a" * 30),
+    ],
+)
+def test_the_name_is_made_valid(tmp_path, line, folder, name):
+    file = tmp_path / "compose.yaml"
+    file.write_text(f"{line}\nservices: {{}}")
+
+    assert choices.choose_name("", file, tmp_path / folder) == name
+
+
+@pytest.mark.parametrize(
+    ("given", "example"), [("My App", "my-app"), ("swarm", "app-swarm")]
+)
+def test_a_given_name_is_never_changed(tmp_path, given, example):
+    with pytest.raises(
+        operate.ToolError, match=f"--name must be .* '{example}'; got '{given}'"
+    ):
+        choices.choose_name(given, tmp_path, tmp_path)
+
+
+@pytest.mark.parametrize(
+    "given", ["eastus2", "East US 2", " east-us-2", "(US) East US 2"]
+)
+def test_a_region_is_read_as_people_type_it(given):
+    assert choices.choose_region(given) == "eastus2"
+
+
+def test_a_misspelt_region_is_refused():
+    with pytest.raises(
+        operate.ToolError, match="such as northeurope; got 'nortEurope'"
+    ):
+        choices.choose_region("nortEurope")
+
+
+def test_without_a_terminal_the_option_is_named(monkeypatch):
+    with open(os.devnull) as nothing:
+        monkeypatch.setattr("sys.stdin", nothing)
+
+        with pytest.raises(operate.ToolError, match=r"--location must be .*; got none"):
+            choices.choose_region("")
+
+
+def test_a_terminal_is_asked(monkeypatch, capsys):
+    keyboard, terminal = os.openpty()
+    with open(keyboard, "wb", buffering=0) as typed, open(terminal) as stdin:
+        monkeypatch.setattr("sys.stdin", stdin)
+        typed.write(b"UK South\n")
+
+        assert choices.choose_region("") == "uksouth"
+    assert capsys.readouterr().out == ""

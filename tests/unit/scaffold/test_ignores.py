@@ -1,0 +1,76 @@
+"""The lines for .gitignore and .dockerignore."""
+
+import subprocess
+
+import pytest
+
+from azure_swarm import compose, operate
+from azure_swarm.scaffold import ignores
+
+FILE = """\
+services:
+  web: {build: ., env_file: [{path: web/prod.env, required: false}]}
+  api: {build: api}
+  job: {build: {context: ., dockerfile: job.Dockerfile}}
+secrets:
+  key: {file: "api/key[1].txt"}
+  generated: {file: token.example}
+"""
+
+
+@pytest.fixture
+def loaded(tmp_path):
+    (tmp_path / "api").mkdir()
+    (tmp_path / "compose.yaml").write_text(FILE)
+    return compose.load([tmp_path / "compose.yaml"], "app", environment={})
+
+
+@pytest.mark.parametrize(
+    ("before", "after"),
+    [
+        (b"", b"new\n"),
+        (b"old", b"old\nnew\n"),
+        (b"\xef\xbb\xbfone\r\ntwo", b"\xef\xbb\xbfone\r\ntwo\r\nnew\r\n"),
+    ],
+)
+def test_lines_are_appended_as_the_file_has_them(tmp_path, before, after):
+    file = tmp_path / ".gitignore"
+    file.write_bytes(before)
+
+    ignores.append(file, ["new"])
+
+    assert file.read_bytes() == after
+
+
+def test_each_build_loses_the_private_files_that_it_holds(loaded, tmp_path):
+    (tmp_path / "job.Dockerfile.dockerignore").write_text("*\n!web\n")
+
+    lines = ignores.plan_images(loaded, ignores.list_private(loaded))
+
+    assert lines == {
+        tmp_path / ".dockerignore": [".env", r"api/key\[1].txt", "web/prod.env"],
+        tmp_path / "api/.dockerignore": [r"key\[1].txt"],
+        tmp_path / "job.Dockerfile.dockerignore": ["web/prod.env"],
+    }
+
+
+def test_git_then_ignores_all_private_files(loaded, tmp_path):
+    subprocess.run(["git", "init", "--quiet", tmp_path], check=True)
+    (tmp_path / ".gitignore").write_text("*.env\n")
+    (tmp_path / "api/key[1].txt").touch()
+
+    ((file, lines),) = ignores.plan_git(tmp_path, ignores.list_private(loaded)).items()
+    ignores.append(file, lines)
+
+    assert len(lines) == 1
+    assert (
+        ignores.ask_git(tmp_path, "status", "--short")
+        == "?? .gitignore\n?? compose.yaml"
+    )
+
+
+def test_a_file_that_git_cannot_read_is_refused(tmp_path):
+    (tmp_path / ".gitignore").write_text("old\n", encoding="utf-16")
+
+    with pytest.raises(operate.ToolError, match="must be saved as UTF-8"):
+        ignores.plan_git(tmp_path, [])

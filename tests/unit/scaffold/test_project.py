@@ -1,0 +1,242 @@
+"""`init` as a whole: what it writes, what it keeps, and what it says."""
+
+import json
+import runpy
+import shutil
+import subprocess
+
+import pytest
+
+from azure_swarm import hints, operate
+from azure_swarm.scaffold import project, trial
+from tests import checkout
+
+PIN = "git+https://example.org/azure-swarm.git@1234567"
+WEB = "services: {web: {image: nginx}}"
+RISKY = """\
+name: My Blog
+services:
+  web:
+    build: ..
+    env_file: web.env
+    environment: ["TOKEN=${TOKEN:?}", "MODE=${MODE}"]
+    ports: ["80:80", "127.0.0.1:9000:9000", "${ADMIN_PORT:?}:81"]
+    secrets: [key]
+  files:
+    image: nginx
+    volumes: ["/srv/files:/files"]
+secrets:
+  key: {file: key.txt}
+"""
+
+
+def write(folder, files):
+    for name, text in files.items():
+        (folder / name).parent.mkdir(parents=True, exist_ok=True)
+        (folder / name).write_text(text)
+
+
+def read(folder):
+    files = [file for file in folder.rglob("*") if file.is_file()]
+    return {str(file.relative_to(folder)): file.read_bytes() for file in files}
+
+
+def git(folder, *arguments):
+    return subprocess.check_output(["git", *arguments], cwd=folder, text=True)
+
+
+@pytest.fixture(scope="module")
+def first_run(tmp_path_factory):
+    """The application of the first hour, without the file of its secret."""
+    folder = tmp_path_factory.mktemp("first") / "notes"
+    shutil.copytree(checkout.ROOT / "tests/installed/notes", folder)
+    git(folder, "init", "--quiet")
+    return folder, project.create(folder / "db", location="Sweden Central", pin=PIN)
+
+
+@pytest.fixture
+def notes(first_run, tmp_path):
+    return shutil.copytree(first_run[0], tmp_path / "notes")
+
+
+@pytest.fixture(scope="module")
+def risky(tmp_path_factory):
+    """A file in a subfolder, with much that is missing, beside a deploy/ of the team's."""
+    folder = tmp_path_factory.mktemp("risky")
+    files = {
+        "Dockerfile": "FROM debian",
+        "docker/compose.yaml": RISKY,
+        "docker/compose.override.yaml": WEB,
+        "docker/key.txt": "s3cret",
+        "deploy/nginx.conf": "",
+    }
+    write(folder, files)
+    git(folder, "init", "--quiet")
+    git(folder, "add", ".")
+    with pytest.MonkeyPatch.context() as patch:
+        patch.setenv(hints.VARIABLE, json.dumps({"program": hints.SCRIPT}))
+        return folder, project.create(folder, "docker/compose.yaml", "", "westus", PIN)
+
+
+def test_the_project_is_written_beside_the_compose_file(first_run):
+    folder, report = first_run
+
+    assert (report.name, report.location) == ("notes", "swedencentral")
+    assert "../deploy/Pulumi.yaml" in report.created
+    assert (
+        f"azure-swarm @ {PIN}\npulumi=="
+        in (folder / "deploy/requirements.txt").read_text()
+    )
+
+
+def test_the_report_has_ports_prices_and_what_is_missing(first_run):
+    _, report = first_run
+
+    assert report.public_ports == [80]
+    assert report.closed_ports == ["5432/tcp of db, since it looks like PostgreSQL"]
+    assert report.backed_up == ["notes_data"]
+    assert [stack["machines"] for stack in report.stacks.values()] == [2, 2, 4]
+    assert 0 < report.stacks["dev"]["month"] < report.stacks["test"]["month"]
+    assert report.warnings == [
+        "notes_db: no answer during an update, since the only task writes data and so stops first."
+    ]
+    (missing,) = report.missing
+    assert "config set --secret --path secrets.db_password" in missing
+
+
+def test_the_written_tests_pass_without_the_file_of_the_secret(notes):
+    written = runpy.run_path(str(notes / "deploy/test_stacks.py"))
+
+    written["test_the_hosts_can_run_the_services"]("test")
+    written["test_no_database_faces_the_internet"]("dev")
+    written["test_prod_outlives_a_manager_and_is_protected"]()
+
+
+def test_the_written_test_fails_if_the_database_is_opened(notes):
+    written = runpy.run_path(str(notes / "deploy/test_stacks.py"))
+    with (notes / "deploy/Pulumi.dev.yaml").open("a") as settings:
+        settings.write("  notes:publicPorts: [auto]\n")
+
+    with pytest.raises(AssertionError):
+        written["test_no_database_faces_the_internet"]("dev")
+
+
+def test_a_second_run_changes_nothing_and_asks_nothing(notes):
+    write(notes, {"deploy/Pulumi.test.yaml": "config: {workers: many}"})
+    before = read(notes)
+
+    report = project.create(notes)
+
+    assert read(notes) == before
+    assert (report.created, report.appended, len(report.kept)) == ([], {}, 7)
+    assert any(text.startswith("Stack test is refused") for text in report.warnings)
+
+
+def test_an_interrupted_run_is_completed(notes):
+    complete = read(notes)
+    for name in (
+        "Pulumi.prod.yaml",
+        "__main__.py",
+        "requirements.txt",
+        "test_stacks.py",
+    ):
+        (notes / "deploy" / name).unlink()
+    write(notes, {"deploy/.unfinished": "# Three man"})
+
+    project.create(notes, location="westus", pin=PIN)
+
+    assert read(notes) == complete
+
+
+@pytest.mark.parametrize(
+    "text",
+    [
+        "git tracks {}/docker/key.txt.",
+        "docker/compose.yaml:1: compose.override.yaml is not read",
+        "uses the variable MODE, which is not set",
+        "/srv/files",
+        "my-blog_files, my-blog_web: a new task gets requests before it is ready",
+        "my-blog_web: no answer during an update, since the only task stops first",
+    ],
+)
+def test_risks_are_named(risky, text):
+    folder, report = risky
+
+    assert text.format(folder) in "\n".join(report.warnings)
+
+
+def test_missing_values_come_with_their_commands(risky):
+    folder, report = risky
+
+    assert report.missing == [
+        "variables.TOKEN needs a value in each stack: azure-swarm pulumi config set --secret --path variables.TOKEN -s dev",
+        "variables.ADMIN_PORT needs a value in each stack: azure-swarm pulumi config set --path variables.ADMIN_PORT -s dev",
+        f"{folder}/docker/web.env must exist: it is an env_file.",
+    ]
+
+
+def test_local_and_unknown_ports_stay_closed(risky):
+    _, report = risky
+
+    assert report.public_ports == [80]
+    assert len(report.closed_ports) == 2
+
+
+def test_a_build_still_gets_what_the_team_has_in_deploy(risky):
+    _, report = risky
+
+    lines = report.appended[".dockerignore"]
+    assert {
+        "deploy/.venv",
+        "deploy/Pulumi.prod.yaml",
+        "docker/key.txt",
+        "docker/web.env",
+    } <= {*lines}
+    assert "deploy" not in lines
+    assert not any("can copy" in text for text in report.warnings)
+
+
+def test_prod_has_availability_sets_in_a_region_without_zones(risky):
+    folder, _ = risky
+
+    deployed = trial.deploy(folder / "deploy", "prod")
+
+    machines = deployed.all("azure-native:compute:VirtualMachine")
+    assert not any(machine.inputs.get("zones") for machine in machines)
+    assert deployed.all("azure-native:compute:AvailabilitySet")
+
+
+@pytest.mark.parametrize(
+    ("files", "sentence"),
+    [
+        ({"compose.yaml": ""}, "compose.yaml"),
+        (
+            {"compose.yaml": "services: {web: {imag: x}}"},
+            "compose.yaml:1: services.web.imag",
+        ),
+        ({"compose.yaml": "services: {web: {build: .}}"}, "with the file Dockerfile"),
+        (
+            {"compose.yaml": "services: {web: {image: x, gpus: [{count: 1}]}}"},
+            "offers no 'gpu'",
+        ),
+        ({"Pulumi.yaml": "name: other"}, "Pulumi.yaml belongs to another program"),
+        (
+            {"deploy/Pulumi.yaml": "name: other"},
+            "Pulumi.yaml belongs to another program",
+        ),
+        (
+            {"deploy/requirements.txt": "ansible"},
+            "requirements.txt belongs to another program",
+        ),
+        ({"deploy": "#!/bin/sh"}, "deploy must be a folder"),
+        ({".gitignore/x": ""}, ".gitignore: Is a directory"),
+    ],
+)
+def test_a_refusal_changes_nothing(tmp_path, files, sentence):
+    write(tmp_path, {"compose.yaml": WEB, **files})
+    before = sorted(tmp_path.rglob("*")), read(tmp_path)
+
+    with pytest.raises(operate.ToolError, match=sentence):
+        project.create(tmp_path, location="westus", pin=PIN)
+
+    assert (sorted(tmp_path.rglob("*")), read(tmp_path)) == before
