@@ -5,6 +5,7 @@ Pulumi, Azure's CLI, Docker and ssh are stand-ins. The environment is one that a
 has deployed; no host answers.
 """
 
+import copy
 import json
 import pathlib
 import shutil
@@ -49,10 +50,7 @@ os.process_cpu_count = os.cpu_count
 """
 STANDINS = {
     "uname": '[ "${1:-}" = -m ] && echo arm64 || echo Darwin',
-    "pulumi": (
-        'case "$1 ${2:-}" in "stack output") cat "$HOME/outputs" ;; '
-        '"stack export") cat "$HOME/state" ;; esac'
-    ),
+    "pulumi": 'case "$1 ${2:-}" in "stack export") cat "$HOME/state" ;; esac',
     "pulumi-language-python": "exit 1",
     "az": "echo '{\"value\": []}'",
     "docker": "echo desktop-linux",
@@ -73,10 +71,9 @@ class Mac:
         (folder / "sitecustomize.py").write_text(WITHOUT_LINUX)
         environment = releases.read("6c9ab74/dev")
         # Nothing answers there, so `up` would wait for it.
-        (folder / "outputs").write_text(
-            json.dumps({**environment.outputs, "ingress": {}})
-        )
-        (folder / "state").write_text(json.dumps(environment.state))
+        state = copy.deepcopy(environment.state)
+        state["deployment"]["resources"][0]["outputs"]["ingress"] = {}
+        (folder / "state").write_text(json.dumps(state))
 
     def add(self, name, text):
         """Install a program."""

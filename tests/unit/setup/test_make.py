@@ -137,7 +137,9 @@ def test_make_alone_lists_the_targets_of_users_and_of_developers():
 
 
 def test_every_target_of_the_help_exists(checkout):
-    done = checkout.make("--dry-run", *offers.read_help(checkout.folder))
+    targets = offers.read_help(checkout.folder)
+
+    done = checkout.make("--dry-run", *targets, "FROM=dev", "TO=prod")
 
     assert done.returncode == 0, done.stderr
 
@@ -159,7 +161,7 @@ def test_a_new_file_is_a_command_with_help_and_variables(checkout):
 def test_the_help_of_a_command_names_the_variables_of_its_options():
     named = offers.read_make_targets(ROOT, [])
 
-    for name in named.keys() & commands.list_names() - {"completion"}:
+    for name in (named.keys() - {"completion"}) & {*commands.list_names()}:
         variables = {option.variable for option in commands.load(name).COMMAND.options}
         assert named[name] - {"TO"} == variables - {"STACK"}, name
 
