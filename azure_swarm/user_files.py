@@ -11,7 +11,6 @@ import pathlib
 import stat
 from collections.abc import Callable
 
-
 _MOST_BYTES = 1024**2
 # The paths that a shell passes in place of `<(command)`.
 _PASSED = pathlib.Path("/dev/fd")

@@ -6,8 +6,9 @@ It needs neither Pulumi nor Azure nor the sandbox.
 import re
 from collections.abc import Sequence
 
+import pulumi
+
 from azure_swarm import arm, operate
-from azure_swarm.components import inputs
 from azure_swarm.operate import environments, projects, settings_files
 
 _COMMAND_LINE = "On the command line: "
@@ -35,7 +36,7 @@ def list_resources(
 
     try:
         return environments.dry_run(project, stack, changes).resources
-    except inputs.ComponentError as error:
+    except pulumi.RunError as error:
         # The program blames the stack's file, even for a setting from the command line.
         sentence = str(error)
         for key in changes:

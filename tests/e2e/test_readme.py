@@ -15,7 +15,7 @@ import pytest
 
 CHECKOUT = pathlib.Path(__file__).resolve().parents[2]
 SECONDS = 300.0
-CONVERT = ".venv/bin/python -m azure_swarm.compose convert examples/shop/compose.yaml --stack shop"
+CONVERT = "compose convert examples/shop/compose.yaml --stack shop"
 ALLOW = (
     "pulumi config set --path 'operatorNetworks[0]' \"$(curl -4s "
     'https://ifconfig.me)/32" -s prod'
@@ -32,8 +32,15 @@ HERE: Mapping[str, str] = {
     # It would change the checkout's settings; tests/upgrade/test_operators.py runs it.
     ALLOW: "sandbox/run pulumi config -s prod",
     "pulumi up -s prod": "sandbox/run pulumi preview -s prod",
-    CONVERT: CONVERT,
+    f"azure-swarm {CONVERT}": f".venv/bin/python -m azure_swarm {CONVERT}",
 }
+# tests/installed runs these, the last one as a preview against the stand-in for Azure.
+INSTALLED = (
+    "pipx install git+URL",
+    "azure-swarm init --location swedencentral",
+    "azure-swarm up",
+    "azure-swarm up -s prod --cloud azure",
+)
 BY_ENVIRONMENTS = {
     f"make {target}"
     for target in ("up", "status", "url", "logs", "ssh", "refresh", "down")
@@ -103,7 +110,7 @@ def sandbox(tmp_path_factory):
 
 
 def test_every_command_has_a_test():
-    assert sorted(set(list_commands())) == sorted({*HERE, *BY_ENVIRONMENTS})
+    assert sorted(set(list_commands())) == sorted({*HERE, *INSTALLED, *BY_ENVIRONMENTS})
 
 
 @pytest.mark.parametrize("command", HERE)

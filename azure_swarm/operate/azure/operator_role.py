@@ -3,11 +3,7 @@
 With such a role, an update on Azure would stop half way.
 """
 
-import pathlib
-import shlex
-
-from azure_swarm import arm, hints, operate
-from azure_swarm.arm import catalogue
+from azure_swarm import hints, operate
 from azure_swarm.operate.stacks import Stack
 from azure_swarm.providers import kit
 from azure_swarm.providers.swarm.transport import resource_manager
@@ -38,12 +34,11 @@ def find_advice(stack: Stack) -> str:
 
 def make_update_command(subscription: str) -> str:
     """Return the command that gives the role the rights of this version."""
-    role = str(pathlib.Path(arm.__file__).with_name("azure-role.json"))
-    if hints.current().program == hints.MAKE:
-        role = "docs/azure-role.json"
+    role = hints.Hints(program=hints.current().program).make(
+        "role", SUBSCRIPTION=subscription
+    )
     return (
-        f"sed s/{catalogue.SUBSCRIPTION}/{subscription}/ {shlex.quote(role)} "
-        "> role.json && az role definition update --role-definition role.json"
+        f"{role} > role.json && az role definition update --role-definition role.json"
     )
 
 

@@ -1,0 +1,30 @@
+"""Print the role that an operator needs on Azure, for `az role definition create`.
+
+Examples:
+    azure-swarm role 0b1f6471-1bf0-4dda-aec3-111122223333 > role.json
+"""
+
+import json
+
+from azure_swarm import hints, operate
+from azure_swarm.arm import catalogue
+from azure_swarm.cli.commands import Command, Option, Scope, Subject
+
+COMMAND = Command(
+    Subject.PLAN,
+    options=[Option("--subscription", "the subscription's id", is_positional=True)],
+    scope=Scope.NOTHING,
+)
+
+
+def run(subscription: str) -> int:
+    """Print the role, which allows what this version does and no more."""
+    if not subscription:
+        raise operate.ToolError(
+            f"{hints.current().option('SUBSCRIPTION')} must be the id that "
+            "'az account show' prints; got none."
+        )
+    role = catalogue.make_role()
+    role["AssignableScopes"] = [f"/subscriptions/{subscription}"]
+    print(json.dumps(role, indent=2))
+    return 0
