@@ -16,6 +16,18 @@ authorization.get_client_config()
 name = pulumi.Config().require("bucket")
 resources.ResourceGroup("own", resource_group_name=name, location="northeurope")
 """
+_FAILING = """
+from pulumi_azure_native import network
+
+network.PublicIPAddress(
+    "lost",
+    public_ip_address_name="lost",
+    resource_group_name="missing",
+    location="northeurope",
+    sku={"name": "Standard"},
+    public_ip_allocation_method="Static",
+)
+"""
 
 
 @pytest.fixture
@@ -50,3 +62,13 @@ def test_a_resource_that_the_team_adds_is_tagged_and_kept_from_destroy(prod):
     assert "stack-lock" in destroyed.error
     assert own["inputs"]["resourceGroupName"] == "files"
     assert own["inputs"]["tags"] == {"project": "notes", "environment": "prod"}
+
+
+def test_nothing_is_deleted_if_a_resource_of_the_team_fails(prod, tmp_path):
+    assert prod.up().error == ""
+    (tmp_path / "deploy/program/__main__.py").write_text(team.PROGRAM + _FAILING)
+
+    failed = prod.up("--continue-on-error")
+
+    assert "Nothing is deleted until every resource succeeds" in failed.error
+    assert [step["urn"] for step in failed.steps if step["op"] == "delete"] == []
