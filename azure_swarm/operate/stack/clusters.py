@@ -98,10 +98,11 @@ def _index_swarms(export: _Export | None) -> dict[str, str]:
 
 def _index_parts(resources: list[_Resource]) -> dict[str, str]:
     """Return by URN the outermost component of ours that a resource is in, or itself."""
-    parts: dict[str, str] = {}
-    for item in resources:
-        urn, parent = item["urn"], item.get("parent", "")
-        parts[urn] = parts[parent] if state.is_ours(parent) else urn
+    parents = {item["urn"]: item.get("parent", "") for item in resources}
+    parts = {urn: urn for urn in parents}
+    for urn in parts:
+        while state.is_ours(parents.get(parts[urn], "")):
+            parts[urn] = parents[parts[urn]]
     return parts
 
 

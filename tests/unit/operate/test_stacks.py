@@ -41,6 +41,8 @@ def test_a_command_that_only_looks_reads_the_state_once(name, monkeypatch, capsy
     measure = mock.AsyncMock(return_value=({}, []))
     monkeypatch.setattr("azure_swarm.operate.fit.measurement.measure", measure)
     pulumi = test_sessions.make_stack()
+    resources = pulumi.export["deployment"]["resources"]
+    resources[:] = [{"urn": "urn:any", **item} for item in resources]
     connect = test_sessions.deploy_unhealthy()
 
     running.run(name, open_stack(pulumi, connect=connect), _OPTIONS.get(name, {}))
