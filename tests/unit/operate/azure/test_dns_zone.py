@@ -84,7 +84,7 @@ def test_a_role_without_the_actions_gets_them_named_with_the_commands(
         f"Your role on Azure lacks {_ACTIONS}/read, {_ACTIONS}/write, "
         f"{_ACTIONS}/delete on the zone example.org of dnsZone.",
         "If the role is older than this version, an owner of the subscription updates "
-        f"it: sed s/{catalogue.SUBSCRIPTION}/{SUBSCRIPTION}/ docs/azure-role.json > "
+        f"it: make role SUBSCRIPTION={SUBSCRIPTION} > "
         "role.json && az role definition update --role-definition role.json",
         "If it is not assigned to you there, the owner assigns it: az role assignment "
         f'create --assignee "$OPERATOR" --role "azure-swarm operator" --scope \'{zone}\'',

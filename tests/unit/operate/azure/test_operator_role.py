@@ -49,8 +49,7 @@ def test_the_first_line_of_an_update_says_that_the_role_is_older(older_role, cap
     assert capsys.readouterr().err.splitlines()[0] == (
         "Your role on Azure is older than this version, "
         "so an update can stop half way. An owner of the subscription "
-        "updates it: sed s/00000000-0000-0000-0000-000000000000/1234/ "
-        "docs/azure-role.json > role.json && az role "
+        "updates it: make role SUBSCRIPTION=1234 > role.json && az role "
         "definition update --role-definition role.json"
     )
 
