@@ -7,6 +7,7 @@ import os
 import pathlib
 import shlex
 import string
+import tempfile
 from collections.abc import Mapping
 from typing import Any
 
@@ -22,13 +23,24 @@ from azure_swarm.scaffold import choices, ignores, pins, review, shapes, trial
 
 _TEMPLATES = pathlib.Path(__file__).with_name("templates")
 _STACKS = ("dev", "test", "prod")
-_PROGRAM = ("__main__.py", "requirements.txt", "test_stacks.py")
+_PROGRAM = ("__main__.py", "pytest.ini", "requirements.txt", "test_stacks.py")
 # By Pulumi.yaml, the next run knows the folder as ours. So it comes first.
 _FILES = (projects.FILE, *(f"Pulumi.{stack}.yaml" for stack in _STACKS), *_PROGRAM)
 _UNFINISHED = ".unfinished"
-_LOCAL = (".venv", ".sandbox", ".pulumi", ".pytest_cache", "__pycache__")
+_LOCAL = (
+    ".venv",
+    ".dockerfiles",
+    ".sandbox",
+    ".pulumi",
+    ".pytest_cache",
+    "__pycache__",
+)
 _PACKAGES = ("pulumi", "pulumi-azure-native", "pulumi-docker")
-_OUTSIDE = "  composeAllowOutside:\n    default: true"
+_OUTSIDE = """\
+  composeAllowOutside:
+    description: Whether paths in the compose file may lead out of its folder.
+    default: true
+"""
 
 
 @dataclasses.dataclass
@@ -103,8 +115,10 @@ def _create(
         values["pin"], warnings = pins.make_requirement(pin, folder)
         report.warnings += warnings
     if not is_kept:
-        entry = f"{report.name}={source}"
-        review.preview(root, report.name, "dev", {**settings, "applications": [entry]})
+        elsewhere = {**settings, "applications": [f"{report.name}={source}"]}
+        # The program may write .dockerfiles into its folder.
+        with tempfile.TemporaryDirectory() as scratch:
+            review.preview(pathlib.Path(scratch), report.name, "dev", elsewhere)
 
     for ignore_file, lines in _plan_ignores(
         application.project, target, report
@@ -160,7 +174,13 @@ def _read_application(
     target: pathlib.Path, settings: dict[str, Any]
 ) -> trial.Application:
     """Read the first application. If its paths leave its folder, add the setting for that."""
-    name, _, path = settings["applications"][0].partition("=")
+    entries = settings.get("applications")
+    if not entries or not isinstance(entries, list):
+        raise operate.ToolError(
+            f"{target / projects.FILE}: applications must be a list such as "
+            f'["app=../compose.yaml"]; got {entries!r}.'
+        )
+    name, _, path = str(entries[0]).partition("=")
     file = pathlib.Path(os.path.normpath(target / path))
     try:
         return trial.read(name, file, settings)
@@ -187,7 +207,10 @@ def _choose_settings(
         else:
             public.append(port.key)
     ports = port_lists.format_list(public)
-    report.public_ports = json.loads(ports)
+    report.public_ports = settings.get("publicPorts", json.loads(ports))
+    if report.public_ports != json.loads(ports):
+        # The team has decided otherwise since the first run.
+        report.closed_ports.clear()
 
     dev = shapes.choose_hosts(report.name, model, 1, shapes.CHEAPEST)
     test = shapes.choose_hosts(report.name, model, 1, shapes.STEADY)

@@ -109,7 +109,7 @@ def read_settings(folder: pathlib.Path, stack: str) -> dict[str, Any]:
         settings[key.removeprefix(f"{description['name']}:")] = value
     for key in ("applications", "variables", "secrets"):
         # `pulumi config set` writes JSON as text.
-        if isinstance(settings.get(key), str):
+        with contextlib.suppress(KeyError, TypeError, ValueError):
             settings[key] = json.loads(settings[key])
     return {
         key: pulumi_files.decrypt(value)

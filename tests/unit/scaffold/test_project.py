@@ -8,6 +8,7 @@ import subprocess
 import pytest
 
 from azure_swarm import hints, operate
+from azure_swarm.cli.commands import init
 from azure_swarm.scaffold import project, trial
 from tests import checkout
 
@@ -39,6 +40,13 @@ def write(folder, files):
 def read(folder):
     files = [file for file in folder.rglob("*") if file.is_file()]
     return {str(file.relative_to(folder)): file.read_bytes() for file in files}
+
+
+def load_tests(folder):
+    try:
+        return runpy.run_path(str(folder / "deploy/test_stacks.py"))
+    except pytest.skip.Exception:
+        pytest.fail("The written tests import a module that does not exist.")
 
 
 def git(folder, *arguments):
@@ -105,7 +113,7 @@ def test_the_report_has_ports_prices_and_what_is_missing(first_run):
 
 
 def test_the_written_tests_pass_without_the_file_of_the_secret(notes):
-    written = runpy.run_path(str(notes / "deploy/test_stacks.py"))
+    written = load_tests(notes)
 
     written["test_the_hosts_can_run_the_services"]("test")
     written["test_no_database_faces_the_internet"]("dev")
@@ -113,7 +121,7 @@ def test_the_written_tests_pass_without_the_file_of_the_secret(notes):
 
 
 def test_the_written_test_fails_if_the_database_is_opened(notes):
-    written = runpy.run_path(str(notes / "deploy/test_stacks.py"))
+    written = load_tests(notes)
     with (notes / "deploy/Pulumi.dev.yaml").open("a") as settings:
         settings.write("  notes:publicPorts: [auto]\n")
 
@@ -121,15 +129,31 @@ def test_the_written_test_fails_if_the_database_is_opened(notes):
         written["test_no_database_faces_the_internet"]("dev")
 
 
-def test_a_second_run_changes_nothing_and_asks_nothing(notes):
+def test_a_second_run_changes_nothing_and_asks_nothing(notes, capsys):
     write(notes, {"deploy/Pulumi.test.yaml": "config: {workers: many}"})
+    write(notes, {"deploy/Pulumi.dev.yaml": "config: {publicPorts: [80, 5432]}"})
     before = read(notes)
 
-    report = project.create(notes)
+    code = init.run(notes, "", "", "", "", as_json=True)
 
     assert read(notes) == before
-    assert (report.created, report.appended, len(report.kept)) == ([], {}, 7)
-    assert any(text.startswith("Stack test is refused") for text in report.warnings)
+    report = json.loads(capsys.readouterr().out)
+    assert (code, report["created"], report["appended"]) == (0, [], {})
+    assert (report["public_ports"], report["closed_ports"]) == ([80, 5432], [])
+    assert "deploy/Pulumi.test.yaml" in report["kept"]
+    assert any(text.startswith("Stack test is refused") for text in report["warnings"])
+
+
+def test_the_text_ends_with_the_next_commands(first_run, monkeypatch, capsys):
+    folder, report = first_run
+    monkeypatch.setattr(project, "create", lambda *_: report)
+    monkeypatch.setenv(hints.VARIABLE, json.dumps({"program": hints.SCRIPT}))
+
+    init.run(folder, "", "", "", "", as_json=False)
+
+    printed = capsys.readouterr().out
+    assert f"about {report.stacks['dev']['month']} USD a month" in printed
+    assert "azure-swarm up -s prod --cloud azure" in printed.splitlines()[-1]
 
 
 def test_an_interrupted_run_is_completed(notes):
@@ -227,6 +251,10 @@ def test_prod_has_availability_sets_in_a_region_without_zones(risky):
         (
             {"deploy/requirements.txt": "ansible"},
             "requirements.txt belongs to another program",
+        ),
+        (
+            {"deploy/Pulumi.yaml": "{name: a, config: {applications: a=b}}"},
+            "applications must be a list",
         ),
         ({"deploy": "#!/bin/sh"}, "deploy must be a folder"),
         ({".gitignore/x": ""}, ".gitignore: Is a directory"),

@@ -1,0 +1,261 @@
+"""The first hour of docs/install.md, with nothing of this repository but the wheel.
+
+The tests are the steps of one story, in order.
+"""
+
+import json
+import os
+import pathlib
+import secrets
+import shutil
+import subprocess
+import sys
+import urllib.parse
+import urllib.request
+
+import pytest
+
+from tests import checkout, load, waiting
+from tests.e2e import environment
+
+PASSWORD = secrets.token_hex(16)
+# What leads to the checkout, or to the sandbox and the stack of whoever runs the tests.
+_FOREIGN = (
+    "AZURE_SWARM_",
+    "CLOUD",
+    "GIT_",
+    "MAKE",
+    "PULUMI_",
+    "PYTEST_",
+    "PYTHON",
+    "SANDBOX_",
+    "STACK",
+    "VIRTUAL_ENV",
+)
+_SHARED = "AZURE_SWARM_CACHE"
+
+
+class User:
+    """Somebody who has installed the wheel, and works in the repository of an application."""
+
+    def __init__(self, folder):
+        self.repository = folder / "notes"
+        self.sandbox = environment.Environment(
+            self.repository, folder / "sandbox", f"azsw-hour-{os.getpid()}"
+        )
+        self.tools = folder / "bin"
+        places = [
+            place
+            for place in os.environ["PATH"].split(":")
+            if not pathlib.Path(place).is_relative_to(checkout.ROOT)
+        ]
+        self.variables = {
+            name: value
+            for name, value in os.environ.items()
+            if name == _SHARED or not name.startswith(_FOREIGN)
+        }
+        self.variables |= {
+            "PATH": ":".join([str(self.tools), *places]),
+            "SANDBOX_HOME": str(self.sandbox.state),
+            "SANDBOX_PREFIX": self.sandbox.prefix,
+        }
+
+    def start(self, *command, folder="."):
+        return subprocess.run(
+            command,
+            cwd=self.repository / folder,
+            env=self.variables,
+            stdin=subprocess.DEVNULL,
+            capture_output=True,
+            text=True,
+            timeout=environment.SECONDS,
+        )
+
+    def run(self, *command, folder="."):
+        """Run a command that must succeed, and return its result."""
+        done = self.start(*command, folder=folder)
+        output = done.stdout + done.stderr
+        assert done.returncode == 0, (
+            f"{command} ended with {done.returncode}:\n{output}"
+        )
+        assert PASSWORD not in output
+        assert "make " not in output
+        assert f"{checkout.ROOT}/" not in output
+        return done.stdout
+
+    def commit(self):
+        author = ("-c", "user.name=Test", "-c", "user.email=test@example.org")
+        self.run("git", "add", "--all")
+        self.run("git", *author, "commit", "--message=All")
+
+    def list_changes(self):
+        return self.run("git", "status", "--short", "--untracked-files").splitlines()
+
+
+def install(folder, tools):
+    """Install the wheel as pipx does: in an environment of its own, with a link to its command."""
+    pip = (sys.executable, "-m", "pip", "--quiet")
+    subprocess.run(
+        [*pip, "wheel", "--no-deps", "-w", folder, checkout.ROOT], check=True
+    )
+    (wheel,) = folder.glob("*.whl")
+    subprocess.run([sys.executable, "-m", "venv", folder / "venv"], check=True)
+    # pipx would take the newest versions. These are the ones that the tests are for.
+    pins = folder / "pins.txt"
+    lines = (checkout.ROOT / "requirements.txt").read_text().splitlines()
+    pins.write_text("\n".join(line.split()[0] for line in lines if line[:1].isalpha()))
+    own = (folder / "venv/bin/pip", "--quiet", "install", "--no-compile")
+    subprocess.run([*own, "--constraint", pins, wheel], cwd=folder, check=True)
+
+    tools.mkdir()
+    (tools / "azure-swarm").symlink_to(folder / "venv/bin/azure-swarm")
+    # It hides the one of this machine.
+    (tools / "make").symlink_to(shutil.which("false"))
+
+
+@pytest.fixture(scope="module")
+def user(tmp_path_factory):
+    folder = tmp_path_factory.mktemp("first-hour")
+    user = User(folder)
+    install(folder / "pipx", user.tools)
+    shutil.copytree(
+        pathlib.Path(__file__).with_name("notes"),
+        user.repository,
+        ignore=shutil.ignore_patterns("__pycache__"),
+    )
+    user.run("git", "init")
+    user.commit()
+    (user.repository / "db_password.txt").write_text(PASSWORD)
+    try:
+        yield user
+    finally:
+        if user.sandbox.leftovers():
+            user.start("azure-swarm", "down")
+            user.start("azure-swarm", "sweep")
+        # Also if the command itself is broken.
+        environment.sweep(user.sandbox)
+        # The two virtual environments take a gigabyte.
+        shutil.rmtree(folder / "pipx")
+        shutil.rmtree(user.repository / "deploy/.venv", ignore_errors=True)
+
+
+@pytest.fixture(scope="module")
+def report(user):
+    """What `init` has printed. The project is set up."""
+    printed = user.run("azure-swarm", "init", "--location", "swedencentral")
+    user.run("azure-swarm", "setup")
+    return printed
+
+
+@pytest.fixture(scope="module")
+def url(user, report):
+    """The address of the deployed application."""
+    user.run("azure-swarm", "up")
+    (address,) = user.run("azure-swarm", "url", folder="db").split()
+    waiting.wait_for(lambda: waiting.read_page(address), 60, "the application answers")
+    return address.rstrip("/")
+
+
+def add_note(url, text):
+    request = urllib.request.Request(f"{url}/notes/{text}", method="PUT")
+    urllib.request.urlopen(request, timeout=30).close()
+
+
+def list_notes(url):
+    page = waiting.wait_for(
+        lambda: waiting.read_page(f"{url}/notes"), 60, "the database answers"
+    )
+    return json.loads(page)
+
+
+def test_init_pins_the_wheel_and_closes_the_database(user, report):
+    assert ".whl#sha256=" in (user.repository / "deploy/requirements.txt").read_text()
+    assert "5432/tcp of db, since it looks like PostgreSQL" in report
+    assert "USD a month" in report
+    assert "azure-swarm up -s prod --cloud azure" in report
+
+
+def test_the_unit_test_passes(user, report):
+    assert "7 passed" in user.run("deploy/.venv/bin/python", "-m", "pytest", "deploy")
+
+
+def test_status_shows_the_application(user, url):
+    status = json.loads(user.run("azure-swarm", "status", "--json"))
+
+    assert sorted(status["services"]) == ["notes_db", "notes_migrate", "notes_web"]
+    assert [(one["name"], one["succeeded"]) for one in status["urls"]] == [
+        ("notes_web:80", True)
+    ]
+
+
+def test_logs_have_the_output_of_a_service(user, url):
+    logs = user.run("azure-swarm", "logs", "web", folder="deploy")
+
+    assert "notes serves its first version" in logs
+
+
+def test_the_image_has_neither_the_secret_nor_the_project(user, url):
+    files = set(user.run("azure-swarm", "exec", "web", "--cmd", "ls -A /app").split())
+
+    assert "notes.py" in files
+    assert files.isdisjoint({"db_password.txt", "deploy", ".git", ".pytest_cache"})
+
+
+def test_git_sees_only_what_is_to_be_committed(user, url):
+    assert user.list_changes() == [
+        "?? .dockerignore",
+        "?? .gitignore",
+        "?? deploy/.gitignore",
+        "?? deploy/Pulumi.dev.yaml",
+        "?? deploy/Pulumi.prod.yaml",
+        "?? deploy/Pulumi.test.yaml",
+        "?? deploy/Pulumi.yaml",
+        "?? deploy/__main__.py",
+        "?? deploy/pytest.ini",
+        "?? deploy/requirements.txt",
+        "?? deploy/test_stacks.py",
+    ]
+
+
+def test_a_new_version_loses_no_request(user, url):
+    program = user.repository / "notes.py"
+    program.write_text(program.read_text().replace('"first"', '"second"'))
+    requests = [("GET", "/", None), ("GET", "/notes", None)]
+    host = urllib.parse.urlsplit(url).hostname
+
+    with load.Load(
+        80, fresh=2, kept=0, pause=0.1, host=host, requests=requests
+    ) as running:
+        user.run("azure-swarm", "up", folder="db")
+        running.wait_for_more(20)
+
+    assert running.tally.failures == []
+    assert json.loads(waiting.read_page(url)) == "second"
+
+
+def test_a_restore_brings_back_the_notes_of_the_backup(user, url):
+    add_note(url, "earlier")
+    user.run("azure-swarm", "backup")
+    add_note(url, "later")
+    assert list_notes(url) == ["earlier", "later"]
+
+    user.run("azure-swarm", "restore", "notes_data", folder="db")
+
+    assert list_notes(url) == ["earlier"]
+
+
+def test_plain_pulumi_finds_nothing_to_change_after_a_commit(user, url):
+    user.commit()
+
+    preview = ("pulumi", "preview", "--expect-no-changes", "--stack", "dev")
+    user.run("azure-swarm", "sandbox", *preview, folder="deploy")
+
+    assert user.list_changes() == []
+
+
+def test_down_leaves_nothing(user, url):
+    assert user.sandbox.containers()
+
+    user.run("azure-swarm", "down")
+
+    assert user.sandbox.leftovers() == []
