@@ -1,0 +1,60 @@
+"""Write a Pulumi project for a compose file into the folder deploy."""
+
+import dataclasses
+import json
+import pathlib
+
+from azure_swarm import hints
+from azure_swarm.operate import terminal
+
+
+def run(
+    folder: pathlib.Path,
+    file: str,
+    name: str,
+    location: str,
+    pin: str,
+    as_json: bool,
+) -> int:
+    """Write what the project lacks, and say what it costs, what to mend and what is next."""
+    # Imported here, since it loads Pulumi, and the help must not wait for that.
+    from azure_swarm.scaffold import project
+
+    report = project.create(folder, file, name, location, pin)
+    dev = hints.Hints(program=hints.current().program)
+    prod = dataclasses.replace(dev, stack="prod", cloud="azure")
+    commands = {
+        dev.make("up"): "deploy dev to a sandbox on this machine, at no cost",
+        dev.make("down"): "remove it",
+        prod.make("up"): "deploy prod to Azure",
+    }
+    if as_json:
+        print(json.dumps({**dataclasses.asdict(report), "next": [*commands]}, indent=2))
+        return 0
+
+    width = max(map(len, commands))
+    sections = {
+        "Created": report.created,
+        "Kept as it is": report.kept,
+        "Added lines": [
+            f"{path}: {' '.join(lines)}" for path, lines in report.appended.items()
+        ],
+        "Open to the internet (publicPorts)": [
+            f"port {port}" for port in report.public_ports
+        ],
+        "Closed to the internet": [f"port {port}" for port in report.closed_ports],
+        "On a disk that outlives hosts, and in backups": report.backed_up,
+        "On Azure, at list prices": [
+            f"{stack}: {cost['machines']} machines with the jump host, "
+            f"about {cost['month']} {cost['currency']} a month"
+            for stack, cost in report.stacks.items()
+        ],
+        "Warnings": report.warnings,
+        "Missing": report.missing,
+        "Next": [f"{command:{width}}  # {what}" for command, what in commands.items()],
+    }
+    terminal.show(f"Project {report.name} in {report.location}")
+    for title, lines in sections.items():
+        if lines:
+            terminal.show("\n  ".join([f"\n{title}:", *lines]))
+    return 0
