@@ -3,7 +3,6 @@
 import dataclasses
 import io
 import json
-from unittest import mock
 
 import pytest
 
@@ -33,16 +32,13 @@ _OPTIONS = {
 _EXPORTS = {"backups": [False], "context-rm": [], "names": [False], "url": [False]}
 
 
+# test_fit.py counts for `fit`, which needs hosts that report their use.
 @pytest.mark.usefixtures("home", "sandbox_shell")
-@pytest.mark.parametrize("name", sorted(LOOKING - {"page"}))
+@pytest.mark.parametrize("name", sorted(LOOKING - {"fit", "page"}))
 def test_a_command_that_only_looks_reads_the_state_once(name, monkeypatch, capsys):
     monkeypatch.setenv("SANDBOX_RECORD_ONLY", "1")
     monkeypatch.setattr("azure_swarm.operate.audit.examine", lambda *_: [])
-    measure = mock.AsyncMock(return_value=({}, []))
-    monkeypatch.setattr("azure_swarm.operate.fit.measurement.measure", measure)
     pulumi = test_sessions.make_stack()
-    resources = pulumi.export["deployment"]["resources"]
-    resources[:] = [{"urn": "urn:any", **item} for item in resources]
     connect = test_sessions.deploy_unhealthy()
 
     running.run(name, open_stack(pulumi, connect=connect), _OPTIONS.get(name, {}))

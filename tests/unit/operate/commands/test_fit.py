@@ -147,7 +147,7 @@ def run(monkeypatch, capsys):
         code = fit.run(
             open_stack(pulumi, AZURE, test_inspection.connect_to(stack)), as_json
         )
-        assert pulumi.commands == []
+        assert (pulumi.commands, pulumi.exports) == ([], [True])
         return code, capsys.readouterr().out
 
     return run_fit
