@@ -10,7 +10,7 @@ from typing import Any
 
 from azure_swarm import hints, stacks, testing
 from azure_swarm.arm import costs
-from azure_swarm.engine_api import ApiObject, homes, modes
+from azure_swarm.engine_api import ApiObject, Service, homes, judgement
 from azure_swarm.operate import settings_files
 from azure_swarm.scaffold import trial
 
@@ -64,7 +64,7 @@ def list_outages(specs: Sequence[ApiObject]) -> Iterator[str]:
     """List the services that lose requests in an update. A preview does not name them."""
     risks: dict[str, list[str]] = {}
     for spec in specs:
-        if any(mode.endswith("Job") for mode in spec.get("Mode", ())):
+        if Service(spec).is_job:
             continue
         for risk in _list_risks(spec):
             risks.setdefault(risk, []).append(spec["Name"])
@@ -73,17 +73,16 @@ def list_outages(specs: Sequence[ApiObject]) -> Iterator[str]:
 
 
 def _list_risks(spec: ApiObject) -> Iterator[str]:
-    check = spec["TaskTemplate"]["ContainerSpec"].get("Healthcheck", {})
-    if check.get("Test", ["NONE"]) == ["NONE"]:
+    if not judgement.has_health_check(spec):
         yield (
             "a new task gets requests before it is ready, unless its image has a "
             "health check; add a healthcheck"
         )
-    if not modes.is_single(spec):
+    if not Service(spec).is_single:
         return
     if homes.list_written(spec):
         yield "no answer during an update, since the only task writes data and so stops first"
-    elif spec.get("UpdateConfig", {}).get("Order") != "start-first":
+    elif not Service(spec).starts_first:
         yield (
             "no answer during an update, since the only task stops first; "
             "set deploy.update_config.order to start-first"

@@ -9,7 +9,14 @@ from azure_swarm import compose
 from azure_swarm.components import cluster_settings, inputs
 from azure_swarm.components.host import plan_options, plans
 from azure_swarm.components.swarm import placement
-from azure_swarm.engine_api import ApiObject, constraints, databases, disk, homes
+from azure_swarm.engine_api import (
+    ApiObject,
+    Service,
+    constraints,
+    databases,
+    disk,
+    homes,
+)
 
 STEADY = tuple(f"Standard_D{cpus}as_v5" for cpus in (2, 4, 8, 16, 32))
 """Sizes with steady processors, by price."""
@@ -42,7 +49,7 @@ def choose_hosts(
     model = copy.deepcopy(model)
     specs = list(model.services.values())
     for spec in specs:
-        if memory := placement.get_reserved(spec, "MemoryBytes"):
+        if memory := Service(spec).get_reserved("MemoryBytes"):
             reservations = spec["TaskTemplate"]["Resources"]["Reservations"]
             reservations["MemoryBytes"] = int(memory * _MARGIN)
 
@@ -79,9 +86,7 @@ def choose_hosts(
 
 
 def _list_constraints(spec: ApiObject) -> list[constraints.Constraint]:
-    return list(
-        filter(None, map(constraints.parse, constraints.list_constraints(spec)))
-    )
+    return list(filter(None, map(constraints.parse, Service(spec).constraints)))
 
 
 def _needs_role(spec: ApiObject, role: str) -> bool:

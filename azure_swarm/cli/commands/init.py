@@ -1,15 +1,35 @@
-"""Write a Pulumi project for a compose file into the folder deploy."""
+"""Write a Pulumi project for a compose file into the folder deploy.
+
+It overwrites nothing, and says what in the file would lose requests or data.
+
+Examples:
+    azure-swarm init --location swedencentral
+    azure-swarm init --file docker/compose.prod.yaml --name notes
+"""
 
 import dataclasses
 import json
 import pathlib
 
 from azure_swarm import hints
+from azure_swarm.cli.commands import JSON, Command, Option, Scope, Subject
 from azure_swarm.operate import terminal
+from azure_swarm.scaffold import project
+
+COMMAND = Command(
+    Subject.START,
+    options=[
+        Option("--location", "the Azure region, such as swedencentral; default: ask"),
+        Option("--file", "the compose file; default: the one that Compose finds"),
+        Option("--name", "the project's name; default: that of the file or its folder"),
+        Option("--pin", "where the project gets azure-swarm; default: this version"),
+        JSON,
+    ],
+    scope=Scope.NOTHING,
+)
 
 
 def run(
-    folder: pathlib.Path,
     file: str,
     name: str,
     location: str,
@@ -17,10 +37,7 @@ def run(
     as_json: bool,
 ) -> int:
     """Write what the project lacks, and say what it costs, what to mend and what is next."""
-    # Imported here, since it loads Pulumi, and the help must not wait for that.
-    from azure_swarm.scaffold import project
-
-    report = project.create(folder, file, name, location, pin)
+    report = project.create(pathlib.Path.cwd(), file, name, location, pin)
     dev = hints.Hints(program=hints.current().program)
     prod = dataclasses.replace(dev, stack="prod", cloud="azure")
     commands = {
