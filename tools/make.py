@@ -21,7 +21,7 @@ _NO_TARGETS = ("completion", "compose", "init", "pulumi", "sandbox", "setup", "s
 def make_arguments(target: str, variables: Mapping[str, str]) -> list[str]:
     """Return the command line of a target. Variables of other commands are ignored."""
     words = [target]
-    for option in parsing.list_options(commands.describe(target)[1]):
+    for option in commands.describe(target)[1].list_options():
         value = variables.get(option.variable, "")
         if isinstance(option, commands.Switch):
             if any(word not in _OFF for word in value.split()):

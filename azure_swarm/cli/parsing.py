@@ -10,10 +10,6 @@ from typing import Any
 
 from azure_swarm.cli import commands
 
-CLOUDS = ("sandbox", "azure")
-_CLOUD = commands.Option("--cloud", "sandbox, which is the default, or azure")
-_CLUSTER = commands.Option("--cluster", "one of the clusters, if the stack has several")
-_YES = commands.Switch("--yes", "answer every question with yes")
 # Under their headings, these come before the others.
 _FIRST = ("init", "up", "status")
 _HELP = {"-h", "--help"}
@@ -87,19 +83,9 @@ def make_parser(program: str, word: str, name: str) -> argparse.ArgumentParser:
         allow_abbrev=not command.words,
         add_help=not command.words,
     )
-    for option in list_options(command):
+    for option in command.list_options():
         option.add_to(parser)
     return parser
-
-
-def list_options(command: commands.Command) -> list[commands.Option]:
-    """List the options of a command, with those that it shares with others."""
-    options = list(command.options)
-    if command.scope is commands.Scope.STACK:
-        options += [commands.STACK, _CLOUD, _CLUSTER]
-    if command.announces_stack:
-        options.append(_YES)
-    return options
 
 
 def parse(

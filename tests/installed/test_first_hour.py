@@ -253,9 +253,12 @@ def test_plain_pulumi_finds_nothing_to_change_after_a_commit(user, url):
     assert user.list_changes() == []
 
 
-def test_down_leaves_nothing(user, url):
+def test_down_leaves_only_the_backups_and_sweep_nothing(user, url):
     assert user.sandbox.containers()
 
     user.run("azure-swarm", "down")
 
+    assert user.sandbox.containers() == []
+    assert json.loads(user.run("azure-swarm", "backups", "--json"))
+    user.run("azure-swarm", "sweep")
     assert user.sandbox.leftovers() == []

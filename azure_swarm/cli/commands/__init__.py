@@ -100,6 +100,9 @@ SERVICE = Option("--service", "the service, such as web", is_positional=True)
 HOST = Option("--host", "the host, such as worker-0", is_positional=True)
 CMD = Option("--cmd", "a command to run instead of a shell; or write it after --")
 STACK = Option("--stack", "the environment, such as prod; default: dev", "dev")
+_CLOUD = Option("--cloud", "sandbox, which is the default, or azure")
+_CLUSTER = Option("--cluster", "one of the clusters, if the stack has several")
+_YES = Switch("--yes", "answer every question with yes")
 
 
 @dataclasses.dataclass(frozen=True)
@@ -122,6 +125,15 @@ class Command:
     """Install Pulumi first, if it is missing."""
     needs_docker: bool = False
     """Set up Docker first, and for the sandbox its images."""
+
+    def list_options(self) -> list[Option]:
+        """List the command's own options, and those that it shares with others."""
+        options = list(self.options)
+        if self.scope is Scope.STACK:
+            options += [STACK, _CLOUD, _CLUSTER]
+        if self.announces_stack:
+            options.append(_YES)
+        return options
 
 
 def list_names() -> list[str]:

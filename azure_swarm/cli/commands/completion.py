@@ -14,7 +14,7 @@ import sys
 from collections.abc import Sequence
 
 from azure_swarm import operate
-from azure_swarm.cli import commands, parsing
+from azure_swarm.cli import commands
 from azure_swarm.cli.commands import Command, Option, Scope, Subject
 from azure_swarm.operate import projects
 
@@ -66,13 +66,13 @@ def _list_next(before: Sequence[str], typed: str) -> list[str]:
         return [] if before else [*names, "--help", "--version"]
 
     name = before[0]
-    options = parsing.list_options(commands.describe(name)[1])
+    options = commands.describe(name)[1].list_options()
     flags = [option.flag for option in options]
     flag = "--stack" if before[-1] == "-s" else before[-1]
     if flag in ("--stack", "--from") and name != "restore":
         return projects.find(pathlib.Path.cwd()).list_stacks()
     if flag == "--cloud":
-        return list(parsing.CLOUDS)
+        return ["sandbox", "azure"]
     if flag in ("--host", "--service"):
         return _ask_names(flag, before)
     if flags[:1] in (["--host"], ["--service"]) and not typed.startswith("-"):

@@ -8,9 +8,8 @@ import subprocess
 import pytest
 
 from azure_swarm import hints, operate
-from azure_swarm.cli.commands import init
 from azure_swarm.scaffold import project, trial
-from tests import checkout
+from tests import checkout, command_line
 
 PIN = "git+https://example.org/azure-swarm.git@1234567"
 WEB = "services: {web: {image: nginx}}"
@@ -134,7 +133,7 @@ def test_a_second_run_changes_nothing_and_asks_nothing(notes, capsys):
     write(notes, {"deploy/Pulumi.dev.yaml": "config: {publicPorts: [80, 5432]}"})
     before = read(notes)
 
-    code = init.run(notes, "", "", "", "", as_json=True)
+    code = command_line.main(["init", "--json"], notes)
 
     assert read(notes) == before
     report = json.loads(capsys.readouterr().out)
@@ -149,7 +148,7 @@ def test_the_text_ends_with_the_next_commands(first_run, monkeypatch, capsys):
     monkeypatch.setattr(project, "create", lambda *_: report)
     monkeypatch.setenv(hints.VARIABLE, json.dumps({"program": hints.SCRIPT}))
 
-    init.run(folder, "", "", "", "", as_json=False)
+    command_line.main(["init"], folder)
 
     printed = capsys.readouterr().out
     assert f"about {report.stacks['dev']['month']} USD a month" in printed
