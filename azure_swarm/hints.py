@@ -80,7 +80,7 @@ def current() -> Hints:
 
 
 def _quote(value: str) -> str:
-    if all(letter.isalnum() or letter in "-_./" for letter in value):
+    if all(letter.isalnum() or letter in "-_./:" for letter in value):
         return value
     # Inside single quotes a shell leaves everything else alone, and the Makefile takes
     # CMD as it is.
