@@ -36,6 +36,8 @@ def run(name: str, project: projects.Project, options: dict[str, Any]) -> int:
 
     if command.announces_stack:
         terminal.log(f"{cloud.name}: {stack.name}")
+    if command.needs_docker and stack.cluster:
+        terminal.log(f"Pulumi works on the whole stack, not only on {stack.cluster}.")
     if command.needs_settings:
         settings_files.read(stack.name, project.folder)
     if command.deploys and not cloud.is_real:

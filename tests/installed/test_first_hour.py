@@ -3,6 +3,7 @@
 The tests are the steps of one story, in order.
 """
 
+import copy
 import json
 import os
 import pathlib
@@ -15,6 +16,7 @@ import urllib.request
 
 import pytest
 
+from azure_swarm.sandbox import certificates, home
 from tests import checkout, load, waiting
 from tests.e2e import environment
 
@@ -251,6 +253,46 @@ def test_plain_pulumi_finds_nothing_to_change_after_a_commit(user, url):
     user.run("azure-swarm", "sandbox", *preview, folder="deploy")
 
     assert user.list_changes() == []
+
+
+def test_prod_is_previewed_on_azure_and_changed_only_with_consent(
+    user, report, tmp_path
+):
+    """Azure is the sandbox's stand-in, as the user's own plugin, and only records."""
+    (plugin,) = user.repository.glob(
+        "deploy/.venv/lib/*/site-packages/azure_swarm/sandbox/bin/pulumi-resource-azure-native"
+    )
+    (tmp_path / plugin.name).write_text(f'#!/bin/sh\nexec {plugin} "$@"\n')
+    (tmp_path / plugin.name).chmod(0o755)
+    place = {"SANDBOX_HOME": str(tmp_path / "azure"), "SANDBOX_RECORD_ONLY": "1"}
+    operator = copy.copy(user)
+    operator.variables = {
+        **home.find_home(place, tmp_path).make_environment(user.variables),
+        **place,
+        "SSL_CERT_FILE": str(certificates.ensure_bundle(tmp_path / "azure/ca")),
+        "AZURE_SWARM_PYTHON": str(user.repository / "deploy/.venv/bin/python"),
+        "PATH": f"{tmp_path}:{user.variables['PATH']}",
+        "PULUMI_HOME": str(tmp_path / "pulumi"),
+        "PULUMI_CONFIG_PASSPHRASE": "of the team",
+        "PULUMI_DISABLE_AUTOMATIC_PLUGIN_ACQUISITION": "true",
+    }
+    prod = ("-s", "prod", "--cloud", "azure")
+    for words in (
+        ("login", f"file://{tmp_path}"),
+        ("stack", "init", "prod"),
+        ("config", "set", "--path", "operatorNetworks[0]", "20.1.2.3/32"),
+    ):
+        operator.run("azure-swarm", "pulumi", *words, *prod)
+
+    preview = operator.run("azure-swarm", "preview", *prod)
+    refusals = [operator.start("azure-swarm", word, *prod) for word in ("up", "down")]
+
+    assert "azure-native:compute:VirtualMachine manager-2-" in preview
+    assert [done.returncode != 0 and "--yes" in done.stderr for done in refusals] == [
+        True,
+        True,
+    ]
+    operator.run("azure-swarm", "down", "--yes", *prod)
 
 
 def test_down_leaves_only_the_backups_and_sweep_nothing(user, url):

@@ -15,9 +15,9 @@ class Terminal:
     """A terminal in which `make page` runs, without a stack."""
 
     def __init__(self, folder):
-        pulumi = folder / "pulumi"
-        pulumi.write_text("#!/bin/sh\necho null\n")
-        pulumi.chmod(0o755)
+        for name in ("pulumi", "pulumi-language-python"):
+            (folder / name).write_text("#!/bin/sh\necho null\n")
+            (folder / name).chmod(0o755)
         self.screen, inside = pty.openpty()
         # Tests that run in the background, or under nohup, ignore these signals, and so
         # would the command.
@@ -28,7 +28,7 @@ class Terminal:
             "--ctty",
             sys.executable,
             "-m",
-            "tools.operate",
+            "azure_swarm",
             "page",
         ]
         self.process = subprocess.Popen(
@@ -36,9 +36,7 @@ class Terminal:
             env={
                 **os.environ,
                 "PATH": f"{folder}:{os.environ['PATH']}",
-                "PULUMI_HOME": str(folder),
-                "SANDBOX_HOME": str(folder),
-                "PULUMI_BACKEND_URL": f"file://{folder}/state",
+                "SANDBOX_HOME": str(folder / "sandbox"),
             },
             stdin=inside,
             stdout=inside,

@@ -118,6 +118,8 @@ def test_a_host_that_sleeps_is_named_when_ssh_fails(home, monkeypatch, capsys):
 def test_no_key_is_left_when_the_terminal_is_closed(home):
     (home / "state").write_text(json.dumps(make_stack().export))
     write_program(home, "pulumi", f"cat {home}/state")
+    # Without it, the command would install Pulumi.
+    write_program(home, "pulumi-language-python", "")
     write_program(home, "ssh", f'echo "$2" > {home}/config\nkill -HUP $PPID')
     command = [
         # Under nohup, the command would rightly go on.
