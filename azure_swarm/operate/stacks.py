@@ -6,7 +6,7 @@ from collections.abc import Awaitable, Callable
 from typing import Any, TypeVar
 
 from azure_swarm import hints, operate, ssh
-from azure_swarm.operate import clouds, projects, settings_files
+from azure_swarm.operate import clouds, messages, projects, settings_files
 from azure_swarm.operate.stack import clusters, pulumi_cli, state
 from azure_swarm.providers.swarm.transport.hosts import Hosts
 
@@ -167,14 +167,31 @@ class Stack:
         return state.read_swarm(self.export)
 
     @property
+    def lost_nodes(self) -> list[str]:
+        """The nodes that are in the outputs but not in the state."""
+        members = self.swarm.nodes
+        names = [node["name"] for node in self.outputs.get("nodes") or []]
+        return [name for name in names if name not in members]
+
+    @property
     def unlock_key(self) -> str:
         """The swarm's unlock key; empty without autolock."""
-        return state.find_unlock_key(self.outputs, self.export)
+        return state.find_unlock_key(self.export) or self.outputs.get("unlockKey") or ""
 
     @property
     def access(self) -> ssh.SshAccess[str]:
         """The way to the hosts. Raise a `ToolError` if the state has none."""
-        return state.make_access(self.outputs, self.export)
+        # The provider comes first, since a failed up leaves old outputs.
+        if known := state.find_access(self.export):
+            return known
+        access = self.outputs.get("access")
+        key = self.outputs.get("operatorKey")
+        if not access or not key:
+            raise operate.ToolError(
+                "The stack has no output 'access', which says how to reach its hosts: "
+                f"'{self.hints.make('up')}' adds it."
+            )
+        return ssh.read_access({**access, "operatorPrivateKey": key})
 
     def connect(self, work: Callable[[Hosts], Awaitable[_T]]) -> _T:
         """Run `work` on the hosts and return its result."""
@@ -183,7 +200,26 @@ class Stack:
 
     def explain_absence(self) -> str:
         """Explain why the state lacks what a command needs."""
-        return state.explain_absence(self.name, self.outputs, self.export)
+        commands = dataclasses.replace(self.hints, cluster="")
+        up = f"'{commands.make('up')}'"
+        if nodes := self.outputs.get("nodes"):
+            known = messages.count(len(nodes), "node")
+            return (
+                f"The state of stack {self.name} has no swarm, but its outputs list "
+                f"{known}: {up} takes over a running swarm."
+            )
+        if deployed := state.count_deployed(self.export):
+            rest = messages.count(deployed, "resource")
+            return (
+                f"The last 'up' of stack {self.name} did not finish and left {rest}: "
+                f"{up} continues it, '{commands.make('down')}' cleans up."
+            )
+        if self.cloud.is_real:
+            return f"Stack {self.name} is not deployed: {up} deploys it."
+        return (
+            f"Stack {self.name} is not deployed in the sandbox: {up} deploys it there. "
+            f"If it is on Azure, add {commands.option('CLOUD', 'azure')}."
+        )
 
     def require_outputs(self) -> dict[str, Any]:
         """Return the outputs. Raise a `ToolError` if there are none."""

@@ -227,14 +227,6 @@ def test_the_outputs_of_one_cluster_are_not_taken_for_anothers(export):
     ]
 
 
-def test_the_outputs_of_all_clusters_do_not_collide(export):
-    outputs = clusters.read_outputs(export)
-
-    assert sorted(outputs["stacks"]) == ["east-sites", "east-web", "west-web"]
-    assert len(outputs["ingress"]) == 5
-    assert len(outputs["nodes"]) == 2
-
-
 def test_a_load_balancer_of_the_program_opens_no_port_of_the_hosts(export):
     assert sorted(state.read_swarm(clusters.select(export, "east")).forwarded) == [
         80,

@@ -6,7 +6,7 @@ import contextlib
 import pytest
 
 from azure_swarm.cli.commands import restore
-from azure_swarm.operate.stack import state
+from azure_swarm.operate import stacks
 from azure_swarm.providers import kit
 from azure_swarm.providers.swarm.transport import resource_manager
 from azure_swarm.providers.swarm.volumes import snapshots
@@ -56,7 +56,7 @@ def story(monkeypatch):
     story = Restores()
     azure = contextlib.nullcontext(resource_manager.ResourceManager())
     monkeypatch.setattr(SANDBOX, "open_manager", lambda: azure)
-    monkeypatch.setattr(state, "make_access", lambda *_arguments: None)
+    monkeypatch.setattr(stacks.Stack, "access", None)
     story.volumes.read_backup = story.read_backup
     with world.answer_provider(story.world):
         virtual_time.run(story.take_snapshots())

@@ -27,7 +27,6 @@ COMMAND = Command(
     announces_stack=True,
 )
 
-_EXISTING = "azure-swarm:components:ExistingRegistry"
 _SHORT = len("sha256:") + 12
 
 
@@ -40,11 +39,16 @@ def run(stack: Stack, days: str, now: datetime.datetime | None = None) -> int:
     limit = now - datetime.timedelta(days=int(days))
 
     export = stack.export
-    login = state.find_push_login(export or {})
+    login = state.find_push_login(export)
     if login is None:
-        raise operate.ToolError(stack.explain_absence())
+        is_unfinished = state.list_ours(export, *state.REGISTRIES)
+        if is_unfinished or not state.count_deployed(export):
+            raise operate.ToolError(stack.explain_absence())
+        raise operate.ToolError(
+            f"Stack {stack.name} has no registry of ours, so there is nothing to clean."
+        )
     server = login["serveraddress"]
-    if any(resource.token == _EXISTING for resource in state.list_resources(export)):
+    if state.list_ours(export, "ExistingRegistry"):
         raise operate.ToolError(
             f"Stack {stack.name} did not create the registry {server}, "
             "so it deletes nothing there."

@@ -29,7 +29,7 @@ def run(stack: Stack) -> int:
     # now: once this one is destroyed, nothing tells the two apart.
     ours = set()
     for cluster in stack.list_clusters():
-        access = state.find_access(cluster.export or {})
+        access = state.find_access(cluster.export)
         for domain in openssh.list_installed(stack):
             if not openssh.leads_elsewhere(domain, access):
                 ours.add(domain)

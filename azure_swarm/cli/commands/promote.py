@@ -14,6 +14,7 @@ from azure_swarm import operate
 from azure_swarm.cli.commands import PLAN, Command, Option, Subject, up
 from azure_swarm.operate import settings_files, terminal
 from azure_swarm.operate.deployment import promotion, runs
+from azure_swarm.operate.stack import state
 from azure_swarm.operate.stacks import Stack
 
 COMMAND = Command(
@@ -57,16 +58,12 @@ def run(stack: Stack, source: str, as_json: bool) -> int:
             "so these are the images of the one before"
         )
 
-    modified = {}
-    for resource in other.export["deployment"].get("resources") or []:
-        name = resource["urn"].rpartition("::")[2]
-        modified[name] = resource.get("modified", "")
     # An image came to the source's registry when it was pushed or copied there.
-    times = {
-        name.rpartition("-")[0]: time
-        for name, time in modified.items()
-        if name.endswith(("-push", "-copy"))
-    }
+    times = {}
+    for resource in state.list_entries(other.export):
+        service, _, step = state.get_name(resource["urn"]).rpartition("-")
+        if step in ("push", "copy"):
+            times[service] = resource.get("modified", "")
 
     plan = promotion.Plan(
         digests={service: digests[service] for service in built},

@@ -21,7 +21,7 @@ def forward_ports(stack: Stack) -> Iterator[None]:
     There is nothing to do for other registries.
     """
     targets = state.list_forwards(stack.export)
-    if not targets or state.find_access(stack.export or {}) is None:
+    if not targets or state.find_access(stack.export) is None:
         yield
         return
 

@@ -68,7 +68,7 @@ def find_shortages(errors: Iterable[pulumi_cli.Error]) -> dict[str, str]:
     for error in errors:
         code = _SHORTAGE.search(error.message)
         if code is not None and state.is_our_machine(error.urn):
-            host = error.urn.rpartition("::")[2]
+            host = state.get_name(error.urn)
             shortages[host_names.strip_generation(host)] = code[1]
     return shortages
 

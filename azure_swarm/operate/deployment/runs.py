@@ -24,7 +24,7 @@ def select_stack(stack: Stack) -> int:
 
 def choose_unattended_options(stack: Stack) -> list[str]:
     """Return the options of `pulumi up` or `destroy` for a run that asks nothing."""
-    if state.has_protected(stack.public.whole_export):
+    if state.list_protected(stack.public.whole_export):
         # If a protected resource would go, the preview fails before anything changes.
         return ["--yes"]
     # Without protected resources, the preview only takes time.

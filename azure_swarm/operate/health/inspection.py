@@ -121,6 +121,7 @@ def make_collector(stack: Stack) -> Callable[[Hosts], Awaitable[Observation]]:
     outputs = stack.outputs
     access = stack.access
     desired = stack.swarm
+    lost_nodes = stack.lost_nodes
     urls = site_probes.list_port_urls(outputs)
     plan = site_probes.find_plan(outputs)
 
@@ -181,7 +182,7 @@ def make_collector(stack: Stack) -> Callable[[Hosts], Awaitable[Observation]]:
             refused_logins=refused_logins,
             jump_host=access.jump_host or "",
             jump_failure=jump_failure,
-            lost_nodes=state.list_lost_nodes(export, outputs),
+            lost_nodes=lost_nodes,
             autolock=bool(stack.unlock_key),
             stopped=stopped.names,
             compose_files=settings_files.list_applications(

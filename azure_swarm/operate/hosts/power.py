@@ -130,11 +130,13 @@ def sleep(stack: Stack) -> list[str]:
     failure, stop the other machines anyway, and raise one at the end.
     """
     _require_machines(stack)
-    if any(state.has_protected(cluster.export) for cluster in stack.list_chosen()):
-        raise operate.ToolError(
-            f"Stack {stack.name} is protected: set protect to false, "
-            f"then {stack.hints.make('up')}."
-        )
+    for cluster in stack.list_chosen():
+        # The program may protect resources of its own, such as a database.
+        if any(map(state.is_ours, state.list_protected(cluster.export))):
+            raise operate.ToolError(
+                f"Stack {stack.name} is protected: set protect to false, "
+                f"then {stack.hints.make('up')}."
+            )
     part = f"cluster {stack.cluster} of " if stack.cluster else ""
     question = (
         f"Stop all machines of {part}stack {stack.name}? Nothing answers until "

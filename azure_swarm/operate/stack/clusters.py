@@ -65,33 +65,21 @@ def select(export: Any, name: str) -> Any:
 def read_outputs(export: _Export | None) -> dict[str, Any]:
     """Return what `Cluster.export` has exported, or else what the resources tell of it.
 
-    They do not tell `images`, since only an `up` that succeeded may name these. With
-    several clusters, the names of applications begin with that of their cluster.
+    They do not tell `images`, since only an `up` that succeeded may name these.
     """
-    names = list_names(export)
-    if len(names) < 2:
-        return dict(state.conceal(_read_exported(export) or _describe(export)))
-
-    merged: dict[str, Any] = {}
-    for name in names:
-        outputs = read_outputs(select(export, name))
-        for key in outputs.keys() & {"nodes", "sites"}:
-            merged[key] = merged.get(key, []) + outputs[key]
-        for key in outputs.keys() & {"ingress", "stacks"}:
-            own = {f"{name}-{entry}": value for entry, value in outputs[key].items()}
-            merged[key] = merged.get(key, {}) | own
-    return merged
+    return dict(state.conceal(_read_exported(export) or _describe(export)))
 
 
 def _index_swarms(export: _Export | None) -> dict[str, str]:
     """Return the URNs of the `SwarmCluster`s by the name of their cluster."""
     # A `Cluster` is no resource. Its name is at the beginning of those of its parts.
     networks = {
-        _get_name(item["urn"]) for item in state.list_ours(export, "ClusterNetwork")
+        state.get_name(item["urn"])
+        for item in state.list_ours(export, "ClusterNetwork")
     }
     swarms = {}
     for swarm in state.list_ours(export, "SwarmCluster"):
-        name = _get_name(swarm["urn"])
+        name = state.get_name(swarm["urn"])
         stem = name.removesuffix("-swarm")
         swarms[stem if f"{stem}-net" in networks else name] = swarm["urn"]
     return swarms
@@ -134,13 +122,13 @@ def _list_in_group(
     for item in resources:
         if item["type"] == "pulumi:providers:swarm" and item.get("parent") == swarm:
             needs = item.get("dependencies") or ()
-            networks = {_get_name(parts[urn]) for urn in needs}
+            networks = {state.get_name(parts[urn]) for urn in needs}
 
     groups = tuple(
         f"{item['id']}/".lower()
         for item in resources
         if item["type"] == "azure-native:resources:ResourceGroup"
-        and _get_name(parts[item["urn"]]) in networks
+        and state.get_name(parts[item["urn"]]) in networks
     )
     return {
         parts[item["urn"]]
@@ -167,10 +155,9 @@ def _describe(export: _Export | None) -> dict[str, Any]:
         application, _, service = name.partition("_")
         stacks[application][service] = Service(spec).container["Image"]
 
-    registries = ("PrivateRegistry", "BlobRegistry", "ExistingRegistry")
     return {
         "nodes": list(_list_nodes(export)),
-        "registry": _find_output(export, registries, "server") or "",
+        "registry": _find_output(export, state.REGISTRIES, "server") or "",
         "ingress": dict(_list_urls(export, swarm)),
         "sites": _find_output(export, ("Sites",), "sites") or [],
         "stacks": dict(stacks),
@@ -183,16 +170,15 @@ def _list_nodes(export: _Export | None) -> Iterator[dict[str, str]]:
         facts = {**item["inputs"], **item.get("outputs", {})}
         hosts[facts.get("hostName")] = facts
 
-    for item in state.list_entries(export):
-        if item["type"] == "swarm:index:SwarmNode" and not item.get("delete"):
-            node = {**item.get("outputs", {}), **item["inputs"]}
-            host = hosts.get(node["host"], {})
-            yield {
-                "name": node["host"],
-                "role": node["role"],
-                "privateIp": host.get("privateIp") or node.get("address", ""),
-                "zone": host.get("zone", ""),
-            }
+    for item in state.list_current(export, "swarm:index:SwarmNode"):
+        node = {**item.get("outputs", {}), **item["inputs"]}
+        host = hosts.get(node["host"], {})
+        yield {
+            "name": node["host"],
+            "role": node["role"],
+            "privateIp": host.get("privateIp") or node.get("address", ""),
+            "zone": host.get("zone", ""),
+        }
 
 
 def _list_urls(
@@ -220,7 +206,3 @@ def _find_output(export: _Export | None, kinds: tuple[str, ...], key: str) -> An
     for item in state.list_ours(export, *kinds):
         return state.reveal(item.get("outputs") or {}).get(key)
     return None
-
-
-def _get_name(urn: str) -> str:
-    return urn.rpartition("::")[2]

@@ -1,21 +1,19 @@
 """What Pulumi's state says about a stack. Pure.
 
-An `export` is the JSON of `pulumi stack export`, and `outputs` that of
-`pulumi stack output`.
+An `export` is the JSON of `pulumi stack export`; None if there is no such stack.
 """
 
 import copy
 import dataclasses
 import json
 import re
-from collections.abc import Iterable, Mapping, Sequence
+from collections.abc import Callable, Iterable, Mapping, Sequence
 from typing import Any
 
 from azure_swarm import arm, hints, operate, ssh
 from azure_swarm.arm import catalogue
 from azure_swarm.boot import host_names
 from azure_swarm.engine_api import Service
-from azure_swarm.operate import messages
 
 _Export = Mapping[str, Any]
 _Inputs = Mapping[str, Any]
@@ -36,6 +34,7 @@ _OUR_MACHINES = (
     f"azure-swarm:components:ContainerHost${catalogue.MACHINE}",
     f"azure-swarm:components:JumpHost${catalogue.MACHINE}",
 )
+REGISTRIES = ("PrivateRegistry", "BlobRegistry", "ExistingRegistry")
 # Pulumi's own entries and our components deploy nothing themselves.
 VIRTUAL_TYPES = ("pulumi:", "azure-swarm:")
 _SUBSCRIPTION = re.compile(r"^/subscriptions/([^/]+)/", re.IGNORECASE)
@@ -131,7 +130,7 @@ def read_swarm(export: _Export | None) -> DesiredSwarm:
         nodes=nodes,
         services=specs,
         disk=find_disk(export),
-        is_protected=has_protected(export),
+        is_protected=bool(list_protected(export)),
         pool=list(dict(_list_pools(export))),
         forwarded=forwarded,
         allow_data_loss=allow_data_loss,
@@ -198,12 +197,8 @@ def _list_our_machines(export: _Export | None) -> list[dict[str, Any]]:
 
 def list_machines(export: _Export | None) -> dict[str, str]:
     """Return the ids of our virtual machines by name, the jump host among them."""
-    machines = {}
-    for item in _list_our_machines(export):
-        if item.get("id"):
-            name = item["id"].rpartition("/")[2]
-            machines[name] = item["id"]
-    return machines
+    ids = [item["id"] for item in _list_our_machines(export) if item.get("id")]
+    return {machine_id.rpartition("/")[2]: machine_id for machine_id in ids}
 
 
 def list_resources(export: _Export | None) -> list[arm.Resource]:
@@ -211,7 +206,7 @@ def list_resources(export: _Export | None) -> list[arm.Resource]:
     return [
         arm.Resource(
             token=item["type"],
-            name=item["urn"].rpartition("::")[2],
+            name=get_name(item["urn"]),
             inputs=item.get("inputs") or {},
         )
         for item in list_entries(export)
@@ -240,45 +235,10 @@ def require_host(name: str, hosts: Iterable[str]) -> str:
     return matches[0]
 
 
-def list_lost_nodes(
-    export: _Export | None,
-    outputs: Mapping[str, Any],
-) -> list[str]:
-    """List the nodes that are in the outputs but not in the state."""
-    members = read_swarm(export).nodes
-    names = [node["name"] for node in outputs.get("nodes") or []]
-    return [name for name in names if name not in members]
-
-
-def explain_absence(
-    stack: str,
-    outputs: Mapping[str, Any] | None,
-    export: _Export | None,
-) -> str:
-    """Explain why a stack has no outputs, or no hosts."""
-    commands = dataclasses.replace(hints.current(), stack=stack, cluster="")
-    up = f"'{commands.make('up')}'"
-    if nodes := (outputs or {}).get("nodes"):
-        known = messages.count(len(nodes), "node")
-        return (
-            f"The state of stack {stack} has no swarm, but its outputs list {known}: "
-            f"{up} takes over a running swarm."
-        )
-
-    resources = list(list_entries(export))
-    for operation in _deployment(export).get("pending_operations") or []:
-        if operation["type"] == "creating":
-            resources.append(operation["resource"])
-    deployed = sum(
-        not resource["type"].startswith(VIRTUAL_TYPES) for resource in resources
-    )
-    if deployed:
-        rest = messages.count(deployed, "resource")
-        return (
-            f"The last 'up' of stack {stack} did not finish and left {rest}: "
-            f"{up} continues it, '{commands.make('down')}' cleans up."
-        )
-    return f"Stack {stack} is not deployed: {up} deploys it."
+def count_deployed(export: _Export | None) -> int:
+    """Count the resources that exist, or that an interrupted run was creating."""
+    resources = list_entries(export) + list_creating(export)
+    return sum(not item["type"].startswith(VIRTUAL_TYPES) for item in resources)
 
 
 def list_registry_logins(export: _Export | None) -> list[dict[str, str]]:
@@ -290,13 +250,13 @@ def list_registry_logins(export: _Export | None) -> list[dict[str, str]]:
     return list(unique.values())
 
 
-def find_push_login(export: _Export) -> dict[str, str] | None:
+def find_push_login(export: _Export | None) -> dict[str, str] | None:
     """Return the account that pushes images, in the format of the Engine API.
 
     The export must show secrets. A program's own Docker provider does not count.
     """
-    for item in list_entries(export):
-        if item["type"] != _DOCKER or not is_ours(item["urn"]) or item.get("delete"):
+    for item in list_current(export, _DOCKER):
+        if not is_ours(item["urn"]):
             continue
         accounts = reveal(item["inputs"].get("registryAuth")) or "[]"
         for account in json.loads(accounts):
@@ -320,41 +280,14 @@ def list_forwards(export: _Export) -> dict[str, str]:
     return forwards
 
 
-def make_access(
-    outputs: Mapping[str, Any],
-    export: _Export | None = None,
-) -> ssh.SshAccess[str]:
-    """Return the connection settings, from an export and outputs that show secrets.
-
-    The export comes first, since a failed up leaves old outputs. Raise a `ToolError` if
-    neither has the settings.
-    """
-    if known := find_access(export or {}):
-        return known
-    access = outputs.get("access")
-    if not access or not outputs.get("operatorKey"):
-        raise operate.ToolError(
-            "The stack has no output 'access', which says how to reach its hosts: "
-            f"'{hints.current().make('up')}' adds it."
-        )
-    return ssh.read_access({**access, "operatorPrivateKey": outputs["operatorKey"]})
+def find_unlock_key(export: _Export | None) -> str:
+    """Return the unlock key from an export that shows secrets; empty without autolock."""
+    for item in list_current(export, _SWARM):
+        return reveal(item.get("outputs") or {}).get("unlockKey") or ""
+    return ""
 
 
-def find_unlock_key(outputs: Mapping[str, Any], export: _Export | None) -> str:
-    """Return the unlock key; empty without autolock.
-
-    The export and the outputs must show secrets.
-    """
-    keys = []
-    for item in list_entries(export):
-        if item["type"] == _SWARM and not item.get("delete"):
-            swarm_outputs = reveal(item.get("outputs") or {})
-            keys.append(swarm_outputs.get("unlockKey"))
-    keys.append(outputs.get("unlockKey"))
-    return next(filter(None, keys), "")
-
-
-def find_access(export: _Export) -> ssh.SshAccess[str] | None:
+def find_access(export: _Export | None) -> ssh.SshAccess[str] | None:
     """Return the provider's connection settings from an export that shows secrets.
 
     This also works after a failed up, which leaves no outputs.
@@ -380,7 +313,7 @@ def _find_connection(export: _Export | None) -> dict[str, Any]:
     return {}
 
 
-def _list_providers(export: _Export) -> list[dict[str, Any]]:
+def _list_providers(export: _Export | None) -> list[dict[str, Any]]:
     """List the inputs of the swarm's provider, and of that for the registry's host.
 
     Leave out those for another stack, which may have a host of the same name.
@@ -390,9 +323,9 @@ def _list_providers(export: _Export) -> list[dict[str, Any]]:
     return [config for config in configs if config.get("caPublicKey") == authority]
 
 
-def has_protected(export: _Export | None) -> bool:
-    """True if Pulumi refuses to delete some of the resources."""
-    return any(resource.get("protect") for resource in list_entries(export))
+def list_protected(export: _Export | None) -> list[str]:
+    """List the URNs of the resources that Pulumi refuses to delete."""
+    return [item["urn"] for item in list_entries(export) if item.get("protect")]
 
 
 def find_disk(export: _Export | None) -> dict[str, Any] | None:
@@ -410,20 +343,18 @@ def list_protected_machines(export: _Export | None) -> list[str]:
     protects it again if it still has the only copy of something. The protection of
     another machine, or of a whole component, is the user's own.
     """
-    resources = list_entries(export)
     storage_hosts = set()
     for swarm in _list_inputs(export, _SWARM):
         for host, node in swarm.get("nodes", {}).items():
             if "storage" in node.get("Labels", {}):
                 storage_hosts.add(host_names.strip_generation(host))
 
-    protected = {item["urn"] for item in resources if item.get("protect")}
+    protected = list_protected(export)
     urns = []
     for item in _list_our_machines(export):
-        if item["urn"] in protected and item["parent"] not in protected:
-            host = item["parent"].rpartition("::")[2]
-            if host in storage_hosts:
-                urns.append(item["urn"])
+        is_for_volumes = item["urn"] in protected and item["parent"] not in protected
+        if is_for_volumes and get_name(item["parent"]) in storage_hosts:
+            urns.append(item["urn"])
     return urns
 
 
@@ -478,6 +409,17 @@ def list_entries(export: _Export | None) -> list[dict[str, Any]]:
     return _deployment(export).get("resources") or []
 
 
+def list_creating(export: _Export | None) -> list[dict[str, Any]]:
+    """List the resources whose creation is pending."""
+    pending = _deployment(export).get("pending_operations") or []
+    return [item["resource"] for item in pending if item["type"] == "creating"]
+
+
+def get_name(urn: str) -> str:
+    """Return the name of a resource."""
+    return urn.rpartition("::")[2]
+
+
 def get_provider(resource: Mapping[str, Any]) -> str:
     """Return the URN of a resource's provider, which the state has with an id."""
     return str(resource.get("provider", "").rpartition("::")[0])
@@ -489,13 +431,14 @@ def list_ours(export: _Export | None, *kinds: str) -> list[dict[str, Any]]:
     return [item for item in list_entries(export) if item["type"] in types]
 
 
+def list_current(export: _Export | None, kind: str) -> list[dict[str, Any]]:
+    """List the resources of one type, except those to be deleted."""
+    found = [item for item in list_entries(export) if item["type"] == kind]
+    return [item for item in found if not item.get("delete")]
+
+
 def _list_inputs(export: _Export | None, kind: str) -> list[dict[str, Any]]:
-    """List the inputs of the resources of one type, except those to be deleted."""
-    return [
-        item.get("inputs") or {}
-        for item in list_entries(export)
-        if item["type"] == kind and not item.get("delete")
-    ]
+    return [item.get("inputs") or {} for item in list_current(export, kind)]
 
 
 def make_secret(value: dict[str, Any]) -> dict[str, str]:
@@ -505,32 +448,28 @@ def make_secret(value: dict[str, Any]) -> dict[str, str]:
 
 def reveal(value: Any) -> Any:
     """Return a value with its secrets in plain text, if the export shows them."""
-    if isinstance(value, list):
-        return [reveal(item) for item in value]
-    if not isinstance(value, dict):
-        return value
-    if value.get(_KIND) == _SECRET and "plaintext" in value:
-        return reveal(json.loads(value["plaintext"]))
-    return {key: reveal(item) for key, item in value.items()}
+    return _replace_secrets(value, _open_secret)
+
+
+def _open_secret(secret: Mapping[str, str]) -> Any:
+    return reveal(json.loads(secret["plaintext"])) if "plaintext" in secret else secret
 
 
 def conceal(value: Any) -> Any:
     """Return a value with "[secret]" for each secret, as `pulumi stack output` has it."""
-    if isinstance(value, list):
-        return [conceal(item) for item in value]
-    if not isinstance(value, dict):
-        return value
-    if value.get(_KIND) == _SECRET:
-        return "[secret]"
-    return {key: conceal(item) for key, item in value.items()}
+    return _replace_secrets(value, lambda _secret: "[secret]")
 
 
 def drop_plaintext(value: Any) -> Any:
     """Return a state as an export without secrets has it."""
+    return _replace_secrets(value, lambda _secret: {_KIND: _SECRET})
+
+
+def _replace_secrets(value: Any, replace: Callable[[Mapping[str, str]], Any]) -> Any:
     if isinstance(value, list):
-        return [drop_plaintext(item) for item in value]
+        return [_replace_secrets(item, replace) for item in value]
     if not isinstance(value, dict):
         return value
     if value.get(_KIND) == _SECRET:
-        return {_KIND: _SECRET}
-    return {key: drop_plaintext(item) for key, item in value.items()}
+        return replace(value)
+    return {key: _replace_secrets(item, replace) for key, item in value.items()}

@@ -78,18 +78,13 @@ _SENT = "azure-swarm:operate:SentInputs"
 def was_interrupted(export: Mapping[str, Any]) -> bool:
     """True if a run was interrupted while it changed or checked resources."""
     deployment = export.get("deployment") or {}
-    resources = deployment.get("resources") or []
-    return bool(
-        deployment.get("pending_operations")
-        or list_unconfirmed(export)
-        or _find_sent(resources)
-    )
+    is_marked = list_unconfirmed(export) or _find_sent(state.list_entries(export))
+    return bool(deployment.get("pending_operations") or is_marked)
 
 
 def list_unconfirmed(export: Mapping[str, Any]) -> list[str]:
     """List the URNs of the resources that a refresh must check."""
-    deployment = export.get("deployment") or {}
-    resources = deployment.get("resources") or []
+    resources = state.list_entries(export)
     sent = _find_sent(resources)
     urns = []
     for item in resources:
@@ -122,11 +117,9 @@ def _index_new(
     subscription: str | None,
 ) -> dict[str, _Resource]:
     """Return the resources of a type whose creation is pending, by id."""
-    deployment = export.get("deployment") or {}
     new = {}
-    for operation in deployment.get("pending_operations") or []:
-        resource = operation["resource"]
-        if operation["type"] != "creating" or _get_token(resource) != token:
+    for resource in state.list_creating(export):
+        if _get_token(resource) != token:
             continue
         if resource_id := _make_id(resource, export, subscription):
             new[resource_id] = resource

@@ -281,6 +281,26 @@ def test_the_registry_of_others_is_left_alone(registry):
         clean_registry.run(open_stack(pulumi), "30", _NOW)
 
 
+def test_a_registry_of_the_programs_own_is_none_of_ours():
+    pulumi = make_stack(
+        states.make_resource("pulumi:providers:docker"),
+        states.make_resource("docker:index/registryImage:RegistryImage"),
+    )
+
+    with pytest.raises(operate.ToolError, match=r"^Stack prod has no registry of ours"):
+        clean_registry.run(open_stack(pulumi), "30", _NOW)
+
+
+def test_a_registry_that_is_half_deployed_needs_another_up():
+    pulumi = make_stack(
+        states.make_resource("azure-swarm:components:PrivateRegistry"),
+        states.make_resource("azure-native:containerregistry:Registry"),
+    )
+
+    with pytest.raises(operate.ToolError, match="did not finish"):
+        clean_registry.run(open_stack(pulumi), "30", _NOW)
+
+
 def test_without_a_registry_there_is_nothing_to_clean():
     with pytest.raises(operate.ToolError, match=r"^Stack prod is not deployed"):
         clean_registry.run(open_stack(make_stack()), "30", _NOW)

@@ -454,7 +454,9 @@ def test_zones_that_are_no_list_are_refused(run):
 
 
 def test_a_stack_must_be_deployed():
-    with pytest.raises(operate.ToolError, match="Stack dev is not deployed: 'make up'"):
+    with pytest.raises(
+        operate.ToolError, match="not deployed in the sandbox: 'make up'"
+    ):
         fit.run(open_stack(test_inspection.make_deployed({}, [])))
 
 

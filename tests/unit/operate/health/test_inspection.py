@@ -14,11 +14,10 @@ from cryptography import x509
 from cryptography.hazmat.primitives import hashes, serialization
 from cryptography.hazmat.primitives.asymmetric import ec
 
-from azure_swarm import operate
+from azure_swarm import operate, ssh
 from azure_swarm.hints import Hints
 from azure_swarm.operate.health import inspection
 from azure_swarm.operate.health.observations import Host
-from azure_swarm.operate.stack import state
 from azure_swarm.providers.swarm.transport.hosts import EngineError, HostUnreachable
 from azure_swarm.providers.swarm.types import host_ready
 from tests.doubles import memory_engine, memory_swarm, swarm_provider, virtual_time
@@ -34,7 +33,7 @@ REPORT = {
     "ports": {"80": "ready"},
 }
 COMMANDS = Hints("dev", "sandbox")
-DIRECT = state.make_access({"access": {**ACCESS, "jumpHost": ""}, "operatorKey": "key"})
+DIRECT = ssh.read_access({**ACCESS, "jumpHost": "", "operatorPrivateKey": "key"})
 
 
 def make_resources():

@@ -358,8 +358,20 @@ def test_a_worker_that_does_not_stop_keeps_nothing_else_awake(switch):
     assert switch.log == ["stop worker-0 worker-1", "stop jump manager-0"]
 
 
+def make_protected_group(parent):
+    kind = "azure-native:resources:ResourceGroup"
+    urn = f"urn:pulumi:dev::shop::{parent}{kind}::group"
+    return {"urn": urn, "type": kind, "protect": True}
+
+
+def test_a_protected_resource_of_the_users_own_keeps_no_machine_awake(switch):
+    sleep.run(open_stack(make_stack(make_protected_group(""))))
+
+    assert switch.log == ["stop worker-0 worker-1", "stop jump manager-0"]
+
+
 def test_a_protected_stack_is_not_stopped(switch):
-    protected = {"type": "azure-native:resources:ResourceGroup", "protect": True}
+    protected = make_protected_group("azure-swarm:components:ClusterNetwork$")
 
     with pytest.raises(
         operate.ToolError,

@@ -204,7 +204,10 @@ def test_a_stack_that_is_not_deployed_says_so(monkeypatch):
 
     shown = collect(test_inspection.make_deployed({}, []), make_machines())
 
-    assert shown["error"] == "Stack dev is not deployed: 'make up' deploys it."
+    assert shown["error"] == (
+        "Stack dev is not deployed in the sandbox: 'make up' deploys it there. "
+        "If it is on Azure, add CLOUD=azure."
+    )
 
 
 def test_an_unexpected_error_is_shown(monkeypatch):

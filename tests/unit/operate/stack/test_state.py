@@ -7,6 +7,7 @@ import pytest
 
 from azure_swarm import hints, operate
 from azure_swarm.operate.stack import state
+from tests.doubles.fake_pulumi import AZURE, FakePulumi, open_stack
 
 ACCESS = {
     "user": "azureuser",
@@ -22,6 +23,10 @@ UP = "'make up'"
 
 def make_export(*resources):
     return {"deployment": {"resources": list(resources)}}
+
+
+def open_state(export=None, outputs=None):
+    return open_stack(FakePulumi(export, outputs))
 
 
 def make_resource(kind, **inputs):
@@ -100,9 +105,9 @@ def test_a_secret_variable_is_read_if_the_export_shows_it(stored, read):
 )
 def test_an_empty_state_has_no_nodes_and_means_that_nothing_is_deployed(export):
     assert state.read_swarm(export).nodes == {}
-    assert (
-        state.explain_absence("dev", None, export)
-        == f"Stack dev is not deployed: {UP} deploys it."
+    assert open_state(export).explain_absence() == (
+        f"Stack dev is not deployed in the sandbox: {UP} deploys it there. "
+        "If it is on Azure, add CLOUD=azure."
     )
 
 
@@ -114,16 +119,18 @@ def test_an_unfinished_up_is_explained_by_its_resources():
     )
     export = make_export(*map(make_resource, (*virtual, "a:b:C", "d:e:F")))
 
-    assert state.explain_absence("dev", {}, export) == (
+    assert open_state(export).explain_absence() == (
         "The last 'up' of stack dev did not finish and left 2 resources: "
         f"{UP} continues it, 'make down' cleans up."
     )
 
 
 def test_the_way_on_is_spelt_as_the_command_was_called(monkeypatch):
-    monkeypatch.setenv(hints.VARIABLE, '{"program": "azure-swarm", "cloud": "azure"}')
+    monkeypatch.setenv(hints.VARIABLE, '{"program": "azure-swarm"}')
+    pulumi = FakePulumi(stack="prod")
 
-    assert state.explain_absence("prod", None, None) == (
+    assert open_stack(pulumi).explain_absence().endswith("add --cloud azure.")
+    assert open_stack(pulumi, AZURE).explain_absence() == (
         "Stack prod is not deployed: 'azure-swarm up -s prod --cloud azure' deploys it."
     )
     with pytest.raises(operate.ToolError, match=r"^--host must be one of a; got 'b'"):
@@ -136,17 +143,17 @@ def test_pending_creates_count_as_resources():
         for kind in ("creating", "deleting")
     ]
 
-    assert "left 1 resource:" in state.explain_absence(
-        "dev", {}, {"deployment": {"pending_operations": operations}}
-    )
+    stack = open_state({"deployment": {"pending_operations": operations}})
+
+    assert "left 1 resource:" in stack.explain_absence()
 
 
 def test_a_state_that_lost_the_swarm_is_explained_by_the_outputs():
     outputs = {"nodes": [{"name": "manager-0", "role": "manager"}]}
 
-    assert state.explain_absence(
-        "dev", outputs, make_export(make_resource("a:b:C"))
-    ) == (
+    stack = open_state(make_export(make_resource("a:b:C")), outputs)
+
+    assert stack.explain_absence() == (
         "The state of stack dev has no swarm, but its outputs list 1 node: "
         f"{UP} takes over a running swarm."
     )
@@ -156,9 +163,9 @@ def test_nodes_that_only_the_outputs_have_are_listed():
     outputs = {"nodes": [{"name": name, "role": "worker"} for name in ("w-0", "w-1")]}
     ready = make_resource("swarm:index:HostReady", host="w-1")
 
-    assert state.list_lost_nodes(make_export(make_node("w-0"), ready), outputs) == [
-        "w-1"
-    ]
+    stack = open_state(make_export(make_node("w-0"), ready), outputs)
+
+    assert stack.lost_nodes == ["w-1"]
 
 
 @pytest.mark.parametrize("name", ["worker-0-0a1b2c", "worker-0"])
@@ -200,7 +207,9 @@ def test_every_registry_login_is_listed_once():
     ],
 )
 def test_outputs_have_the_connection_settings(changes, jump_host, proxy_command):
-    access = state.make_access({"access": {**ACCESS, **changes}, "operatorKey": "key"})
+    outputs = {"access": {**ACCESS, **changes}, "operatorKey": "key"}
+
+    access = open_state(None, outputs).access
 
     assert (
         access.jump_host,
@@ -219,7 +228,7 @@ def test_outputs_have_the_connection_settings(changes, jump_host, proxy_command)
 @pytest.mark.parametrize("outputs", [{}, {"operatorKey": "key"}, {"access": ACCESS}])
 def test_outputs_without_connection_settings_are_refused(outputs):
     with pytest.raises(operate.ToolError) as caught:
-        state.make_access(outputs)
+        _ = open_state(None, outputs).access
 
     assert str(caught.value) == (
         "The stack has no output 'access', which says how to reach its hosts: 'make up' adds it."
@@ -255,12 +264,8 @@ def test_the_provider_has_the_connection_settings_of_an_unfinished_up():
         "key",
     )
     assert state.find_access(make_export()) is None
-    assert (
-        state.make_access(
-            {"access": ACCESS, "operatorKey": "old"}, make_export(*providers)
-        )
-        == access
-    )
+    old = {"access": ACCESS, "operatorKey": "old"}
+    assert open_state(make_export(*providers), old).access == access
 
 
 def test_the_providers_have_the_addresses_of_this_stack():
@@ -304,9 +309,9 @@ def test_the_swarm_has_the_unlock_key_of_an_unfinished_up():
         "outputs": {"unlockKey": make_secret("new")}
     }
 
-    assert state.find_unlock_key({"unlockKey": "old"}, make_export(swarm)) == "new"
-    assert state.find_unlock_key({"unlockKey": "old"}, make_export()) == "old"
-    assert state.find_unlock_key({}, None) == ""
+    assert open_state(make_export(swarm), {"unlockKey": "old"}).unlock_key == "new"
+    assert open_state(make_export(), {"unlockKey": "old"}).unlock_key == "old"
+    assert open_state().unlock_key == ""
 
 
 @pytest.mark.parametrize(
