@@ -10,6 +10,7 @@ import argparse
 import contextlib
 import dataclasses
 import datetime
+import ipaddress
 import json
 import os
 import pathlib
@@ -29,6 +30,7 @@ import yaml
 
 from azure_swarm import operate
 from azure_swarm.arm import images, offers, sizes
+from azure_swarm.components import validators
 from azure_swarm.operate import messages, settings_files
 from tests import load
 from tests.e2e import environment
@@ -372,6 +374,29 @@ def run(env: environment.Environment) -> bool:
     return not errors
 
 
+def require_operator(stack: str, cloud: str, folder: pathlib.Path) -> None:
+    """Raise a `ToolError` for operatorNetworks that lock out of a new environment."""
+    if cloud == "sandbox":
+        settings_files.require_operator(stack, folder)
+        return
+
+    settings = settings_files.read_all(stack, folder)
+    if settings["access"] == "private" or settings["proxyCommand"]:
+        return
+    try:
+        networks = list(map(str, settings_files.parse(settings["operatorNetworks"])))
+        for network in networks:
+            ipaddress.IPv4Network(network)
+    except (TypeError, ValueError):
+        # The program refuses these itself.
+        return
+    if expected := validators.reachable_from(networks):
+        raise operate.ToolError(
+            f"Pulumi.{stack}.yaml: operatorNetworks must be {expected}; got {networks}. "
+            f"To allow your own address, run: {validators.allow_own_address(stack)}"
+        )
+
+
 def main(arguments: Sequence[str]) -> int:
     """Run the command line and return its exit code."""
     parser = argparse.ArgumentParser(prog="python -m tests.smoke", description=__doc__)
@@ -384,9 +409,7 @@ def main(arguments: Sequence[str]) -> int:
     options = parser.parse_args(arguments)
     folder = pathlib.Path(tempfile.mkdtemp(prefix="azure-swarm-smoke-"))
     try:
-        settings_files.require_operator(
-            options.stack, options.cloud, environment.CHECKOUT
-        )
+        require_operator(options.stack, options.cloud, environment.CHECKOUT)
         succeeded = run(prepare(folder, options.stack, options.cloud))
     except operate.ToolError as error:
         # They are raised before anything is deployed.

@@ -40,7 +40,7 @@ def run(name: str, project: projects.Project, options: dict[str, Any]) -> int:
         settings_files.read(stack.name, project.folder)
     if command.deploys and not cloud.is_real:
         # On Azure, the program checks this itself, and only for a new environment.
-        settings_files.require_operator(stack.name, cloud.name, project.folder)
+        settings_files.require_operator(stack.name, project.folder)
 
     with power.explain_silence(stack):
         return int(module.run(stack, **options))

@@ -133,6 +133,11 @@ def replace(
     return json.dumps(sections)
 
 
+def parse(setting: Any) -> Any:
+    """Return a list or a map, which a setting may also have as JSON text."""
+    return json.loads(setting) if isinstance(setting, str) else setting
+
+
 def _is_encrypted(value: Any) -> bool:
     if not isinstance(value, dict):
         return False
@@ -142,8 +147,7 @@ def _is_encrypted(value: Any) -> bool:
 def list_applications(stack: str, folder: pathlib.Path) -> dict[str, str]:
     """Return a stack's compose files by application; none if settings are broken."""
     try:
-        value = read_all(stack, folder).get("applications", [])
-        entries = json.loads(value) if isinstance(value, str) else value
+        entries = parse(read_all(stack, folder).get("applications", []))
         return dict(entry.split("=", 1) for entry in entries)
     except (AttributeError, TypeError, ValueError, operate.ToolError):
         return {}
@@ -251,42 +255,27 @@ def _require_values(
             )
 
 
-def require_operator(stack: str, cloud: str, folder: pathlib.Path) -> None:
-    """Refuse operatorNetworks that lock the operator out of a new environment.
-
-    Raise a `ToolError`.
-    """
+def require_operator(stack: str, folder: pathlib.Path) -> None:
+    """Raise a `ToolError` for operatorNetworks that lock the sandbox's operator out."""
     if not runs_our_program(folder):
         return
     settings = read_all(stack, folder)
-    value = settings["operatorNetworks"]
     try:
-        entries = json.loads(value) if isinstance(value, str) else value
-        networks = [str(entry) for entry in entries]
+        networks = [str(entry) for entry in parse(settings["operatorNetworks"])]
         parsed = [ipaddress.IPv4Network(network) for network in networks]
     except (TypeError, ValueError):
         # The program refuses these itself.
         return
 
-    where = f"Pulumi.{stack}.yaml: {projects.Project(folder).name}:operatorNetworks"
     # Private hosts are reached from inside their network, which always has access.
     if settings["access"] == "private":
         return
-    if cloud == "sandbox":
-        if not any(_SANDBOX_OPERATOR in network for network in parsed):
-            raise operate.ToolError(
-                f"{where} must contain {_SANDBOX_OPERATOR}, "
-                f"the operator's address in the sandbox; got {networks}: "
-                f"add {_SANDBOX_NETWORK}, which is harmless on Azure."
-            )
-    elif cloud == "azure" and not settings["proxyCommand"]:
-        expected = validators.reachable_from(networks)
-        if expected:
-            command = validators.allow_own_address(stack)
-            raise operate.ToolError(
-                f"{where} must be {expected}; got {networks}. "
-                f"To allow your own address, run: {command}"
-            )
+    if not any(_SANDBOX_OPERATOR in network for network in parsed):
+        raise operate.ToolError(
+            f"Pulumi.{stack}.yaml: {projects.Project(folder).name}:operatorNetworks "
+            f"must contain {_SANDBOX_OPERATOR}, the operator's address in the sandbox; "
+            f"got {networks}: add {_SANDBOX_NETWORK}, which is harmless on Azure."
+        )
 
 
 def _read_defaults() -> dict[str, Any]:

@@ -353,14 +353,14 @@ def test_sleep_stops_all_clusters_or_one(run, cluster, stopped, monkeypatch):
 
 
 def test_up_shows_each_cluster(run, monkeypatch, capsys):
-    async def answer(urls, _seconds):
+    async def answer(urls, _seconds=0):
         return dict.fromkeys(urls, endpoints.Answer("200", True))
 
     async def skip_sites(*_arguments):
         return None
 
     test_power.replace_switch(monkeypatch)
-    monkeypatch.setattr(endpoints, "wait_for_answers", answer)
+    monkeypatch.setattr(endpoints, "probe_all", answer)
     monkeypatch.setattr(deployed, "_wait_for_sites", skip_sites)
 
     assert run("up") == 0

@@ -4,7 +4,7 @@ import pytest
 
 from azure_swarm import hints, operate, pulumi_files
 from azure_swarm.operate import settings_files
-from tests import checkout
+from tests import checkout, smoke
 from tests.unit.stacks import environments, team
 
 SECTIONS = "config, encryptedkey, encryptionsalt, environment or secretsprovider"
@@ -25,7 +25,7 @@ def refusal(folder, text):
 
 def find_operator_refusal(cloud, folder):
     try:
-        settings_files.require_operator("dev", cloud, folder)
+        smoke.require_operator("dev", cloud, folder)
     except operate.ToolError as error:
         return str(error)
     return ""
@@ -349,7 +349,7 @@ def test_an_installed_command_allows_an_address_by_itself(tmp_path, monkeypatch)
     monkeypatch.setenv(hints.VARIABLE, '{"program": "azure-swarm"}')
 
     with pytest.raises(operate.ToolError) as raised:
-        settings_files.require_operator("prod", "azure", folder)
+        smoke.require_operator("prod", "azure", folder)
 
     assert str(raised.value).endswith(
         "run: azure-swarm pulumi config set --path 'operatorNetworks[0]' "
@@ -375,7 +375,7 @@ def test_another_program_has_our_defaults_and_is_refused_nothing(stack, tmp_path
     )
 
     settings_files.read(stack, tmp_path)
-    settings_files.require_operator(stack, "azure", tmp_path)
+    settings_files.require_operator(stack, tmp_path)
 
     assert settings_files.read_all(stack, tmp_path)["workers"] == 2
     assert settings_files.list_applications(stack, tmp_path) == {}

@@ -79,7 +79,7 @@ def azure(tmp_path, monkeypatch):
         "hostDiskType": "Premium_LRS",
         "azure-native:x": "y",
     }
-    monkeypatch.setattr(settings_files, "require_operator", lambda *_: None)
+    monkeypatch.setattr(smoke, "require_operator", lambda *_: None)
     monkeypatch.setattr(settings_files, "read", lambda *_: own)
     monkeypatch.setattr(smoke, "RECORD", tmp_path / "record.md")
     # A failed run keeps its folder.

@@ -4,6 +4,7 @@ Examples:
     azure-swarm rollback -s prod --cloud azure
 """
 
+import json
 from collections.abc import Collection, Mapping
 from typing import Any
 
@@ -76,7 +77,7 @@ def run(stack: Stack, as_json: bool) -> int:
 def _read_digests(update: Mapping[str, Any], key: str) -> dict[str, str]:
     """Return the digests in the settings of an update."""
     setting = update["config"].get(key, {})
-    return promotion.parse_digests(setting.get("value", "{}"))
+    return dict(json.loads(setting.get("value", "{}")))
 
 
 def _list_volumes(stack: Stack, services: Collection[str]) -> list[str]:

@@ -24,6 +24,7 @@ from azure_swarm.operate.health import (
     spreading,
     status,
 )
+from azure_swarm.operate.health.observations import Observation
 from azure_swarm.operate.stacks import Stack
 from azure_swarm.providers import kit
 
@@ -67,20 +68,19 @@ def _describe(stack: Stack, *, as_json: bool) -> tuple[str, int]:
     """Ask the swarm and the addresses. Return the text to print, and the exit code."""
     stack.reload()
     outputs = deployed.read_status(stack)
-    desired = stack.swarm
     swarm, error = inspection.inspect_swarm(stack)
-    if backup := last_backup.find(desired, stack.cloud):
+    seen = Observation(stack.hints, stack.swarm, swarm=swarm, swarm_error=error)
+    if backup := last_backup.find(seen.desired, stack.cloud):
         outputs = dataclasses.replace(outputs, backup=str(backup))
     outputs = dataclasses.replace(outputs, hint=spreading.make_hint(swarm, stack.hints))
     answers = operate.run(endpoints.probe_all(outputs.urls))
     survey = None
     if outputs.sites:
         survey = operate.run(site_probes.take_survey(stack, outputs.sites))
+    seen = dataclasses.replace(seen, answers=answers, sites=survey)
 
     if as_json:
-        report = status.make_report(outputs, answers, desired, swarm, error, survey)
-        text = json.dumps(report, indent=2)
+        text = json.dumps(status.make_report(outputs, seen), indent=2)
     else:
-        text = status.make_text(outputs, answers, desired, swarm, error, survey)
-    code = 1 if error else deployed.get_exit_code(answers, survey)
-    return text, code
+        text = status.make_text(outputs, seen)
+    return text, deployed.get_exit_code(seen)

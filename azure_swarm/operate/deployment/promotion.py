@@ -69,14 +69,7 @@ class Plan:
 
 def read_recorded(stack: Stack) -> dict[str, str]:
     """Return the digests in the settings of a stack, by service."""
-    return parse_digests(stack.settings[DIGESTS])
-
-
-def parse_digests(setting: Any) -> dict[str, str]:
-    """Return the digests in a setting, which is a map or the JSON text of one."""
-    digests: dict[str, str] = setting
-    if isinstance(setting, str):
-        digests = json.loads(setting)
+    digests: dict[str, str] = settings_files.parse(stack.settings[DIGESTS])
     return digests
 
 
@@ -105,9 +98,7 @@ def list_built(stack: Stack) -> list[str]:
 
     settings = stack.settings
     allow_outside = str(settings["composeAllowOutside"]).lower() == "true"
-    variables = settings["variables"]
-    if isinstance(variables, str):
-        variables = json.loads(variables)
+    variables = settings_files.parse(settings["variables"])
     environment = applications.make_environment(pulumi_files.decrypt(variables or {}))
     files = settings_files.list_applications(stack.name, stack.project.folder)
 

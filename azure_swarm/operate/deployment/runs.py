@@ -12,13 +12,10 @@ def select_stack(stack: Stack) -> int:
     code = stack.run("stack", "select", "--create")
 
     # A killed run leaves its lock, and no other run may start.
-    lock_folder = None
-    if not stack.cloud.is_real:
-        lock_folder = pulumi_cli.find_lock_folder(
-            os.environ, stack.project.name, stack.name
-        )
-    if code == 0 and pulumi_cli.remove_stale_locks(lock_folder):
-        terminal.log("Removed the lock of a run that was killed.")
+    if code == 0 and not stack.cloud.is_real:
+        locks = pulumi_cli.find_lock_folder(os.environ, stack.project.name, stack.name)
+        if pulumi_cli.remove_stale_locks(locks):
+            terminal.log("Removed the lock of a run that was killed.")
     return code
 
 

@@ -2,11 +2,11 @@
 
 import asyncio
 import time
-from collections.abc import Mapping
 
 from azure_swarm import operate
 from azure_swarm.operate import terminal
 from azure_swarm.operate.health import endpoints, site_checks, site_probes, status
+from azure_swarm.operate.health.observations import Observation
 from azure_swarm.operate.stack import state
 from azure_swarm.operate.stacks import Stack
 
@@ -32,7 +32,7 @@ def wait_and_show(stack: Stack, seconds: float) -> int:
 def _show_cluster(stack: Stack, seconds: float) -> int:
     started = time.monotonic()
     outputs = read_status(stack)
-    answers = operate.run(endpoints.wait_for_answers(outputs.urls, seconds))
+    answers = operate.run(endpoints.probe_all(outputs.urls, seconds))
     waited = time.monotonic() - started
     if waited > 3:
         terminal.log(f"Waited {waited:.0f} s for the load balancer to use the hosts.")
@@ -45,8 +45,9 @@ def _show_cluster(stack: Stack, seconds: float) -> int:
     if stack.cluster:
         print(f"\nCluster {stack.cluster}:")
     # An update has just compared the swarm with the program, so the outputs are enough.
-    print(status.make_text(outputs, answers, state.DesiredSwarm(), None, "", survey))
-    return get_exit_code(answers, survey)
+    seen = Observation(stack.hints, state.DesiredSwarm(), answers=answers, sites=survey)
+    print(status.make_text(outputs, seen))
+    return get_exit_code(seen)
 
 
 async def _wait_for_sites(
@@ -75,11 +76,8 @@ async def _wait_for_sites(
         survey = await site_probes.ask_proxies(survey)
 
 
-def get_exit_code(
-    answers: Mapping[str, endpoints.Answer],
-    survey: site_probes.Survey | None,
-) -> int:
-    """Return 0 if all addresses and sites have answered well, or else 1."""
-    if survey and site_checks.list_missing(survey):
+def get_exit_code(seen: Observation) -> int:
+    """Return 0 if the swarm, all addresses and all sites have answered well, or else 1."""
+    if seen.swarm_error or (seen.sites and site_checks.list_missing(seen.sites)):
         return 1
-    return 0 if all(answer.succeeded for answer in answers.values()) else 1
+    return 0 if all(answer.succeeded for answer in seen.answers.values()) else 1

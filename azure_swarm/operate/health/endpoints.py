@@ -18,7 +18,7 @@ import time
 import urllib.error
 import urllib.parse
 import urllib.request
-from collections.abc import AsyncIterator, Awaitable, Callable, Mapping
+from collections.abc import AsyncIterator, Callable, Mapping
 from typing import Any, TypeVar
 
 _T = TypeVar("_T")
@@ -31,8 +31,6 @@ _REQUEST = (
     "GET {path} HTTP/1.1\r\nHost: {host}\r\nUser-Agent: azure-swarm\r\nAccept: */*\r\n"
     "Connection: close\r\n\r\n"
 )
-
-Probe = Callable[[str], Awaitable["Answer"]]
 
 
 @dataclasses.dataclass(frozen=True)
@@ -79,35 +77,22 @@ async def probe(url: str, seconds: float = TIMEOUT_SECONDS, name: str = "") -> A
     return answer
 
 
-async def probe_all(
-    urls: Mapping[str, str],
-    probe_once: Probe = probe,
-) -> dict[str, Answer]:
-    """Probe addresses by name, all at once."""
-    answers = await asyncio.gather(*map(probe_once, urls.values()))
-    return dict(zip(urls, answers, strict=True))
-
-
-async def wait_for_answers(
-    urls: Mapping[str, str],
-    seconds: float,
-    probe_once: Probe = probe,
-    pause: float = _PAUSE_SECONDS,
-) -> dict[str, Answer]:
-    """Probe addresses by name until each one answers or the time is up.
+async def probe_all(urls: Mapping[str, str], seconds: float = 0) -> dict[str, Answer]:
+    """Probe addresses by name, all at once, until each answers or the time is up.
 
     A load balancer needs several successful probes before it uses a host.
     """
     deadline = time.monotonic() + seconds
 
     async def wait(url: str) -> Answer:
-        answer = await probe_once(url)
+        answer = await probe(url)
         while not answer.succeeded and time.monotonic() < deadline:
-            await asyncio.sleep(pause)
-            answer = await probe_once(url)
+            await asyncio.sleep(_PAUSE_SECONDS)
+            answer = await probe(url)
         return answer
 
-    return await probe_all(urls, wait)
+    answers = await asyncio.gather(*map(wait, urls.values()))
+    return dict(zip(urls, answers, strict=True))
 
 
 async def run_in_thread(function: Callable[..., _T], *arguments: Any) -> _T:
@@ -305,14 +290,13 @@ def _probe_through_proxy(url: str, seconds: float, name: str) -> Answer:
     try:
         with opener.open(request, timeout=seconds) as response:
             status = f"{response.status} {response.reason}"
-            return _interpret_status(status, time.monotonic() - started)
     except urllib.error.HTTPError as error:
         status = f"{error.code} {error.reason}"
-        return _interpret_status(status, time.monotonic() - started)
     except urllib.error.URLError as error:
         return Answer(f"no answer: {error.reason}", False)
     except (OSError, http.client.HTTPException) as error:
         return Answer(f"no answer: {describe(error)}", False)
+    return _interpret_status(status, time.monotonic() - started)
 
 
 def describe(error: Exception) -> str:

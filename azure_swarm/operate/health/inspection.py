@@ -465,12 +465,11 @@ async def find_connection_error(
     hosts: Hosts,
     access: ssh.SshAccess[str],
     names: Sequence[str],
-    probe: Callable[[str, int], Awaitable[str]] = probe_ssh,
 ) -> str:
     """Return why the connection fails; empty if the jump host or any host answers."""
     if access.jump_host is not None:
         port = access.jump_port or ssh.PORT
-        error = await probe(access.jump_host, port)
+        error = await probe_ssh(access.jump_host, port)
         if not error:
             return ""
         return f"The jump host at {access.jump_host}:{port} does not answer ({error})"

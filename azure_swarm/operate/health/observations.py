@@ -296,8 +296,7 @@ class Observation:
         """List the services that wait for the disk with the volumes."""
         if not self.swarm:
             return []
-        specs = [service["Spec"] for service in self.swarm.services]
-        return [spec["Name"] for spec in specs if disk.is_paused(spec)]
+        return [name for name, spec in self.swarm.specs.items() if disk.is_paused(spec)]
 
     @property
     def is_blocked(self) -> bool:

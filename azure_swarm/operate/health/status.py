@@ -17,8 +17,8 @@ from azure_swarm.engine_api import (
     judgement,
 )
 from azure_swarm.operate import messages
-from azure_swarm.operate.health import endpoints, jobs, site_checks, site_probes
-from azure_swarm.operate.health.observations import DIGEST_LENGTH, Swarm, list_drift
+from azure_swarm.operate.health import jobs, observations, site_checks, site_probes
+from azure_swarm.operate.health.observations import Observation, Swarm, list_drift
 from azure_swarm.operate.stack import pulumi_cli, state
 
 _NONE = "-"
@@ -99,12 +99,7 @@ def list_changes(changes: Sequence[pulumi_cli.Change]) -> list[dict[str, Any]]:
 
 def _list_names(urns: Sequence[str], kind: str) -> list[str]:
     """List the resources of a type such as `swarm:index:Service` by name."""
-    names = []
-    for urn in urns:
-        prefix, _, name = urn.rpartition("::")
-        if prefix.endswith(f":{kind}"):
-            names.append(name)
-    return sorted(names)
+    return sorted(state.get_name(urn) for urn in urns if f":{kind}::" in urn)
 
 
 def join_names(names: Sequence[str]) -> str:
@@ -115,18 +110,11 @@ def join_names(names: Sequence[str]) -> str:
     return ", ".join(shown) or _NONE
 
 
-def make_text(
-    status: Status,
-    answers: Mapping[str, endpoints.Answer],
-    desired: state.DesiredSwarm,
-    swarm: Swarm | None,
-    error: str,
-    survey: site_probes.Survey | None = None,
-) -> str:
-    """Return the text that `status` prints.
-
-    `error` is the reason if a manager does not answer.
-    """
+def make_text(status: Status, observation: Observation) -> str:
+    """Return the text that `status` prints."""
+    desired = observation.desired
+    swarm = observation.swarm
+    error = observation.swarm_error
     parts = []
     if swarm:
         differences = map(str, list_drift(desired, swarm))
@@ -169,23 +157,16 @@ def make_text(
         parts += [_tabulate(nodes), _tabulate(services)]
 
     urls = [
-        {"port": name, "url": url, "answer": answers[name].text}
+        {"port": name, "url": url, "answer": observation.answers[name].text}
         for name, url in status.urls.items()
     ]
     parts.append(_tabulate(urls))
-    if survey:
-        parts.append(site_checks.make_text(survey))
+    if observation.sites:
+        parts.append(site_checks.make_text(observation.sites))
     return "\n\n".join(part for part in parts if part)
 
 
-def make_report(
-    status: Status,
-    answers: Mapping[str, endpoints.Answer],
-    desired: state.DesiredSwarm,
-    swarm: Swarm | None,
-    error: str,
-    survey: site_probes.Survey | None = None,
-) -> dict[str, Any]:
+def make_report(status: Status, observation: Observation) -> dict[str, Any]:
     """Return what `status --json` prints.
 
     It has the outputs, and `swarm`, which is None if no manager answers.
@@ -194,20 +175,20 @@ def make_report(
         {
             "name": name,
             "url": url,
-            "answer": answers[name].text,
-            "succeeded": answers[name].succeeded,
+            "answer": observation.answers[name].text,
+            "succeeded": observation.answers[name].succeeded,
         }
         for name, url in status.urls.items()
     ]
 
     details: dict[str, Any] | None = None
-    if swarm:
+    if swarm := observation.swarm:
         quorum = {**dataclasses.asdict(swarm.quorum), "spare": swarm.quorum.spare}
-        drift = [dataclasses.asdict(item) for item in list_drift(desired, swarm)]
+        drift = list_drift(observation.desired, swarm)
         details = {
             **_list_rows(status, swarm),
             "quorum": quorum,
-            "drift": drift,
+            "drift": list(map(dataclasses.asdict, drift)),
         }
         if rows := _list_jobs(swarm):
             details["jobs"] = rows
@@ -215,9 +196,9 @@ def make_report(
     return {
         **dataclasses.asdict(status),
         "urls": urls,
-        "sites": site_checks.list_rows(survey) if survey else [],
+        "sites": site_checks.list_rows(observation.sites) if observation.sites else [],
         "swarm": details,
-        "trouble": error,
+        "trouble": observation.swarm_error,
     }
 
 
@@ -230,7 +211,7 @@ def _tabulate(rows: Sequence[Mapping[str, str]]) -> str:
     for row in rows:
         cells = dict(row)
         if "digest" in row:
-            cells["digest"] = row["digest"][:DIGEST_LENGTH]
+            cells["digest"] = row["digest"][: observations.DIGEST_LENGTH]
         if len(row.get("error", "")) > _LONGEST_ERROR:
             cells["error"] = f"{row['error'][:_LONGEST_ERROR]}..."
         lines.append([cell or _NONE for cell in cells.values()])

@@ -16,7 +16,7 @@ from collections.abc import Callable, Sequence
 
 from azure_swarm import hints
 from azure_swarm.boot import host_names
-from azure_swarm.engine_api import Service, comparison, judgement
+from azure_swarm.engine_api import Service, Task, comparison, judgement
 from azure_swarm.engine_api.nodes import LocalState, Role, read_hostname
 from azure_swarm.operate.hosts import host_script
 from azure_swarm.operate.stack import state
@@ -321,11 +321,7 @@ async def plan_service(
     service, tasks, nodes = await convergence.read_service(client, service_id)
     name = service["Spec"]["Name"]
     names = {node["ID"]: read_hostname(node) for node in nodes}
-    running = [
-        task
-        for task in tasks
-        if task["Status"]["State"] == task["DesiredState"] == "running"
-    ]
+    running = [task for task in tasks if Task(task).keeps_running]
     if not running:
         return f"{name} has no running task to stop, and starts again."
 

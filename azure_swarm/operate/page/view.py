@@ -45,20 +45,12 @@ class Maker:
 
     def __call__(self, observation: Observation) -> dict[str, Any]:
         """Return the view."""
-        report = status.make_report(
-            self._deployed,
-            observation.answers,
-            observation.desired,
-            observation.swarm,
-            observation.swarm_error,
-            observation.sites,
-        )
         findings = doctor.examine(observation)
         # The readiness answers that the load balancer gets, by host and port.
         balancer = {name: host.ports for name, host in observation.targets.items()}
         return {
             "time": observation.now,
-            "status": report,
+            "status": status.make_report(self._deployed, observation),
             "findings": [dataclasses.asdict(finding) for finding in findings],
             "checks": len(doctor.CHECKS),
             "balancer": balancer,

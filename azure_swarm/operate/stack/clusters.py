@@ -56,9 +56,9 @@ def select(export: Any, name: str) -> Any:
 
     exported = {node["name"] for node in _read_exported(narrowed).get("nodes", ())}
     if exported.isdisjoint(state.list_hosts(narrowed)):
-        kept[:] = [
-            {**item, "outputs": {}} if item["type"] == _ROOT else item for item in kept
-        ]
+        for index, item in enumerate(kept):
+            if item["type"] == _ROOT:
+                kept[index] = {**item, "outputs": {}}
     return narrowed
 
 

@@ -214,17 +214,14 @@ class Cli:
             )
 
         command = " ".join(arguments[:2])
-        message = _make_one_line(errors) or f"exit code {done.returncode}"
+        message = " ".join(errors.split()).removeprefix("error: ")
+        message = message or f"exit code {done.returncode}"
         raise operate.ToolError(
             f"'pulumi {command}' of stack {self.stack} failed: {message}"
         )
 
     def _command(self, arguments: tuple[str, ...]) -> list[str]:
         return ["pulumi", *arguments, "--stack", self.stack]
-
-
-def _make_one_line(errors: str) -> str:
-    return " ".join(errors.split()).removeprefix("error: ")
 
 
 def read_history(pulumi: Cli) -> Iterator[dict[str, Any]]:

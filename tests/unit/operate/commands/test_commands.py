@@ -143,7 +143,7 @@ def test_up_fails_if_an_address_does_not_answer(succeeded, code, monkeypatch, ca
             for name, url in urls.items()
         }
 
-    monkeypatch.setattr(endpoints, "wait_for_answers", wait)
+    monkeypatch.setattr(endpoints, "probe_all", wait)
     monkeypatch.setitem(OUTPUTS, "ingress", {"db_main:5432": "http://a:5432"})
 
     assert up.run(open_stack(make_pulumi())) == code

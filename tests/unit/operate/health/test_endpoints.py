@@ -176,29 +176,31 @@ def test_a_closed_port_is_a_failure_with_its_reason():
     assert answer == Answer("no answer: connection refused", False)
 
 
-def test_waiting_ends_when_every_address_has_answered():
+def test_waiting_ends_when_every_address_has_answered(monkeypatch):
     answers = {"http://a/": iter([BAD, BAD, GOOD]), "http://b/": iter([GOOD])}
 
     async def probe_once(url):
         return next(answers[url])
 
-    waiting = endpoints.wait_for_answers(
-        {"a": "http://a/", "b": "http://b/"}, 60, probe_once, 0.0
-    )
+    monkeypatch.setattr(endpoints, "probe", probe_once)
+    monkeypatch.setattr(endpoints, "_PAUSE_SECONDS", 0)
+
+    waiting = endpoints.probe_all({"a": "http://a/", "b": "http://b/"}, 60)
 
     assert virtual_time.run_in_real_time(waiting) == {"a": GOOD, "b": GOOD}
 
 
-def test_waiting_ends_when_the_time_is_up():
+def test_waiting_ends_when_the_time_is_up(monkeypatch):
     probed: list[str] = []
 
     async def probe_once(url):
         probed.append(url)
         return BAD
 
-    waiting = endpoints.wait_for_answers(
-        {"a": "http://a/", "b": "http://b/"}, 0, probe_once, 0.0
-    )
+    monkeypatch.setattr(endpoints, "probe", probe_once)
+    monkeypatch.setattr(endpoints, "_PAUSE_SECONDS", 0)
+
+    waiting = endpoints.probe_all({"a": "http://a/", "b": "http://b/"}, 0)
 
     assert virtual_time.run_in_real_time(waiting) == {"a": BAD, "b": BAD}
     assert probed == ["http://a/", "http://b/"]

@@ -457,7 +457,7 @@ def test_without_a_jump_host_any_host_may_answer(killed, error):
         ("no answer", "The jump host at 127.0.0.2:22 does not answer (no answer)"),
     ],
 )
-def test_a_jump_host_is_probed_alone(answer, error):
+def test_a_jump_host_is_probed_alone(answer, error, monkeypatch):
     access = dataclasses.replace(DIRECT, jump_host="127.0.0.2")
     probed: list[tuple[str, int]] = []
 
@@ -465,11 +465,11 @@ def test_a_jump_host_is_probed_alone(answer, error):
         probed.append((address, port))
         return answer
 
+    monkeypatch.setattr(inspection, "probe_ssh", probe)
+
     assert (
         virtual_time.run(
-            inspection.find_connection_error(
-                memory_swarm.Machines(), access, ["m"], probe
-            )
+            inspection.find_connection_error(memory_swarm.Machines(), access, ["m"])
         )
         == error
     )

@@ -63,7 +63,7 @@ def observe(*tasks, schedule="0 3 * * *", written=TODAY):
 
 
 def show(make, seen):
-    return make(status.make_status("dev", {}), {}, seen.desired, seen.swarm, "")
+    return make(status.make_status("dev", {}), seen)
 
 
 def read_line(seen):

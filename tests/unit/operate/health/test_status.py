@@ -60,11 +60,17 @@ def test_changes_name_hosts_and_services_and_count_the_rest():
     ]
 
 
+def observe(answers, desired, swarm, error):
+    return samples.make_observation(
+        answers=answers, desired=desired, swarm=swarm, swarm_error=error
+    )
+
+
 def test_the_text_shows_nodes_services_and_addresses():
     deployed = status.make_status("dev", OUTPUTS)
 
     text = status.make_text(
-        deployed, {"shop_edge:80": GOOD}, state.DesiredSwarm(), None, ""
+        deployed, observe({"shop_edge:80": GOOD}, state.DesiredSwarm(), None, "")
     )
 
     assert text == (
@@ -85,7 +91,7 @@ def test_the_json_has_full_digests():
     deployed = status.make_status("dev", OUTPUTS)
 
     report = status.make_report(
-        deployed, {"shop_edge:80": BAD}, state.DesiredSwarm(), None, "gone"
+        deployed, observe({"shop_edge:80": BAD}, state.DesiredSwarm(), None, "gone")
     )
 
     assert (
@@ -107,7 +113,9 @@ def test_a_stack_without_applications_shows_its_nodes():
     deployed = status.make_status("dev", {"nodes": OUTPUTS["nodes"]})
 
     assert (
-        status.make_text(deployed, {}, state.DesiredSwarm(), None, "").count("\n\n")
+        status.make_text(deployed, observe({}, state.DesiredSwarm(), None, "")).count(
+            "\n\n"
+        )
         == 0
     )
 
@@ -115,7 +123,8 @@ def test_a_stack_without_applications_shows_its_nodes():
 def show(swarm):
     deployed = status.make_status("dev", {**OUTPUTS, "nodes": NODES})
     return status.make_text(
-        deployed, {"shop_edge:80": GOOD}, samples.make_observation().desired, swarm, ""
+        deployed,
+        observe({"shop_edge:80": GOOD}, samples.make_observation().desired, swarm, ""),
     )
 
 
@@ -201,10 +210,9 @@ def test_without_a_manager_the_text_shows_the_outputs_and_the_reason():
 
     text = status.make_text(
         deployed,
-        {"shop_edge:80": BAD},
-        state.DesiredSwarm(),
-        None,
-        "manager-0-bb: no leader",
+        observe(
+            {"shop_edge:80": BAD}, state.DesiredSwarm(), None, "manager-0-bb: no leader"
+        ),
     )
 
     assert text.startswith(
@@ -220,10 +228,9 @@ def test_a_manager_that_does_not_answer_is_shown_beneath_the_tables():
 
     text = status.make_text(
         deployed,
-        {"shop_edge:80": GOOD},
-        desired,
-        samples.make_swarm(),
-        "manager-1 is locked",
+        observe(
+            {"shop_edge:80": GOOD}, desired, samples.make_swarm(), "manager-1 is locked"
+        ),
     )
 
     assert "\n\nTROUBLE manager-1 is locked\n\n" in text
@@ -236,7 +243,8 @@ def test_the_json_of_a_swarm_has_the_rows_the_quorum_and_the_drift():
     )
 
     report = status.make_report(
-        deployed, {"shop_edge:80": GOOD}, samples.make_observation().desired, swarm, ""
+        deployed,
+        observe({"shop_edge:80": GOOD}, samples.make_observation().desired, swarm, ""),
     )["swarm"]
 
     assert report["nodes"][1]["node"] == "worker-0"

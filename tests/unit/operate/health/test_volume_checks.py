@@ -122,9 +122,9 @@ def test_a_volume_in_no_backup_is_found_unless_it_may_be_lost():
 
 def test_the_status_has_the_home_and_the_backup_of_each_mount():
     stack = dataclasses.replace(status.make_status("dev", {}), backup="dev-1")
-    desired = samples.make_observation().desired
+    seen = samples.make_observation(swarm=make_swarm("data", "rows"))
 
-    report = status.make_report(stack, {}, desired, make_swarm("data", "rows"), "")
+    report = status.make_report(stack, seen)
 
     rows = report["swarm"]["mounts"]
     assert [(row["mount"], row["home"], row["backup"]) for row in rows] == [
