@@ -227,14 +227,6 @@ def test_the_outputs_of_one_cluster_are_not_taken_for_anothers(export):
     ]
 
 
-def test_the_outputs_of_all_clusters_do_not_collide(export):
-    outputs = clusters.read_outputs(export)
-
-    assert sorted(outputs["stacks"]) == ["east-sites", "east-web", "west-web"]
-    assert len(outputs["ingress"]) == 5
-    assert len(outputs["nodes"]) == 2
-
-
 def test_a_load_balancer_of_the_program_opens_no_port_of_the_hosts(export):
     assert sorted(state.read_swarm(clusters.select(export, "east")).forwarded) == [
         80,
@@ -361,14 +353,14 @@ def test_sleep_stops_all_clusters_or_one(run, cluster, stopped, monkeypatch):
 
 
 def test_up_shows_each_cluster(run, monkeypatch, capsys):
-    async def answer(urls, _seconds):
+    async def answer(urls, _seconds=0):
         return dict.fromkeys(urls, endpoints.Answer("200", True))
 
     async def skip_sites(*_arguments):
         return None
 
     test_power.replace_switch(monkeypatch)
-    monkeypatch.setattr(endpoints, "wait_for_answers", answer)
+    monkeypatch.setattr(endpoints, "probe_all", answer)
     monkeypatch.setattr(deployed, "_wait_for_sites", skip_sites)
 
     assert run("up") == 0

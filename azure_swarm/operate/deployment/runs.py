@@ -12,19 +12,16 @@ def select_stack(stack: Stack) -> int:
     code = stack.run("stack", "select", "--create")
 
     # A killed run leaves its lock, and no other run may start.
-    lock_folder = None
-    if not stack.cloud.is_real:
-        lock_folder = pulumi_cli.find_lock_folder(
-            os.environ, stack.project.name, stack.name
-        )
-    if code == 0 and pulumi_cli.remove_stale_locks(lock_folder):
-        terminal.log("Removed the lock of a run that was killed.")
+    if code == 0 and not stack.cloud.is_real:
+        locks = pulumi_cli.find_lock_folder(os.environ, stack.project.name, stack.name)
+        if pulumi_cli.remove_stale_locks(locks):
+            terminal.log("Removed the lock of a run that was killed.")
     return code
 
 
 def choose_unattended_options(stack: Stack) -> list[str]:
     """Return the options of `pulumi up` or `destroy` for a run that asks nothing."""
-    if state.has_protected(stack.public.whole_export):
+    if state.list_protected(stack.public.whole_export):
         # If a protected resource would go, the preview fails before anything changes.
         return ["--yes"]
     # Without protected resources, the preview only takes time.

@@ -121,6 +121,7 @@ def make_collector(stack: Stack) -> Callable[[Hosts], Awaitable[Observation]]:
     outputs = stack.outputs
     access = stack.access
     desired = stack.swarm
+    lost_nodes = stack.lost_nodes
     urls = site_probes.list_port_urls(outputs)
     plan = site_probes.find_plan(outputs)
 
@@ -181,7 +182,7 @@ def make_collector(stack: Stack) -> Callable[[Hosts], Awaitable[Observation]]:
             refused_logins=refused_logins,
             jump_host=access.jump_host or "",
             jump_failure=jump_failure,
-            lost_nodes=state.list_lost_nodes(export, outputs),
+            lost_nodes=lost_nodes,
             autolock=bool(stack.unlock_key),
             stopped=stopped.names,
             compose_files=settings_files.list_applications(
@@ -464,12 +465,11 @@ async def find_connection_error(
     hosts: Hosts,
     access: ssh.SshAccess[str],
     names: Sequence[str],
-    probe: Callable[[str, int], Awaitable[str]] = probe_ssh,
 ) -> str:
     """Return why the connection fails; empty if the jump host or any host answers."""
     if access.jump_host is not None:
         port = access.jump_port or ssh.PORT
-        error = await probe(access.jump_host, port)
+        error = await probe_ssh(access.jump_host, port)
         if not error:
             return ""
         return f"The jump host at {access.jump_host}:{port} does not answer ({error})"
