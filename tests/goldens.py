@@ -13,9 +13,8 @@ from collections.abc import Iterator, Sequence
 
 from azure_swarm import arm
 from azure_swarm.arm import catalogue, template
-from azure_swarm.providers.kit import sdk_source
 from azure_swarm.providers.swarm import plugin
-from tests import checkout, components_page, settings_page
+from tests import checkout, components_page, sdk_source, settings_page
 from tests.unit.stacks import environments
 
 __all__ = ["PAGE", "ROLE", "SNAPSHOTS", "TEMPLATES", "list_goldens", "main"]

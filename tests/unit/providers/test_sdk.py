@@ -11,8 +11,8 @@ import pytest
 
 from azure_swarm import testing
 from azure_swarm.providers import base
-from azure_swarm.providers.kit import sdk_source
 from azure_swarm.providers.swarm import plugin, sdk
+from tests import sdk_source
 
 _SCHEMA = plugin.make_plugin().schema()
 _KINDS = {
