@@ -360,14 +360,10 @@ async def await_end(
             return running
         return [task for task in running if task["ServiceID"] in services]
 
-    async def probe(waiter: waiting.Waiter) -> bool | None:
-        left = len(await list_running())
-        waiter.last_seen = f"{left} running tasks"
-        return None if left else True
-
-    running = await list_running()
-    grace = judgement.find_grace_seconds(running) + _MARGIN_SECONDS
-    await waiting.wait_for(f"{what} to end", probe, seconds=max(seconds, grace))
+    grace = judgement.find_grace_seconds(await list_running()) + _MARGIN_SECONDS
+    waiter = waiting.Waiter(f"{what} to end", max(seconds, grace))
+    while left := await list_running():
+        await waiter.pause(f"{len(left)} running tasks")
 
 
 async def release(client: SwarmClient, node_id: str, seconds: float) -> None:
@@ -409,14 +405,13 @@ async def _await_complete(client: SwarmClient, service_id: str, seconds: float) 
 
     A service that was deleted counts as complete.
     """
-
-    async def probe(_waiter: waiting.Waiter) -> bool | None:
-        service, tasks, nodes = await convergence.read_service(client, service_id)
-        result = judgement.judge(service, tasks, nodes)
-        return True if result.verdict is judgement.Verdict.DONE else None
-
+    waiter = waiting.Waiter("a service to return", seconds)
     try:
-        return await waiting.wait_for("a service to return", probe, seconds=seconds)
+        while True:
+            service, tasks, nodes = await convergence.read_service(client, service_id)
+            if judgement.judge(service, tasks, nodes).verdict is judgement.Verdict.DONE:
+                return True
+            await waiter.pause()
     except waiting.DeadlineReached:
         return False
     except EngineError as error:

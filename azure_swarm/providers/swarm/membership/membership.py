@@ -86,22 +86,17 @@ class Membership:
 
     async def take_snapshot(self) -> Snapshot:
         """Read the present state, once host and managers agree or have had time to."""
+        waiter = waiting.Waiter("the host and the managers to agree", _SETTLE_SECONDS)
         last: Snapshot | None = None
-
-        async def probe(_waiter: waiting.Waiter) -> Snapshot | None:
-            nonlocal last
-            engine = await self._client.inspect(self._host)
-            nodes = await self._client.list_nodes()
-            cluster_id = await self._client.cluster_id()
-            last = Snapshot(cluster_id, nodes, engine, self._client.wanted_managers)
-            return last if planner.is_settled(self._wanted, last) else None
-
         try:
-            return await waiting.wait_for(
-                "the host and the managers to agree",
-                probe,
-                seconds=_SETTLE_SECONDS,
-            )
+            while True:
+                engine = await self._client.inspect(self._host)
+                nodes = await self._client.list_nodes()
+                cluster_id = await self._client.cluster_id()
+                last = Snapshot(cluster_id, nodes, engine, self._client.wanted_managers)
+                if planner.is_settled(self._wanted, last):
+                    return last
+                await waiter.pause()
         except waiting.DeadlineReached:
             if last is None:
                 raise
@@ -264,26 +259,20 @@ class Membership:
                 raise
 
     async def _leave(self) -> None:
-        async def probe(waiter: waiting.Waiter) -> bool | None:
+        waiter = waiting.Waiter(f"node '{self._host}' to leave", self._seconds)
+        while True:
             try:
-                await leave_swarm(self._client, self._host, by_force=False)
+                return await leave_swarm(self._client, self._host, by_force=False)
             except EngineError as error:
                 # The engine of a demoted manager learns of it a moment after the managers.
                 if _STILL_MANAGER not in str(error):
                     raise
-                waiter.last_seen = "still a manager"
-                return None
-            return True
-
-        await waiting.wait_for(
-            f"node '{self._host}' to leave",
-            probe,
-            seconds=self._seconds,
-        )
+            await waiter.pause("still a manager")
 
     async def _await_managers(self, is_safe: Callable[[Sequence[Node]], bool]) -> None:
-        async def probe(waiter: waiting.Waiter) -> bool | None:
-            nodes = await self._client.list_nodes()
+        what = "an elected leader and reachable managers"
+        waiter = waiting.Waiter(what, self._seconds)
+        while not is_safe(nodes := await self._client.list_nodes()):
             states = []
             for node in nodes:
                 if node.role is not Role.MANAGER:
@@ -294,48 +283,32 @@ class Membership:
                     states.append(f"{node.hostname} reachable")
                 else:
                     states.append(f"{node.hostname} unreachable")
-            waiter.last_seen = ", ".join(states)
-            return is_safe(nodes) or None
-
-        await waiting.wait_for(
-            "an elected leader and reachable managers",
-            probe,
-            seconds=self._seconds,
-        )
+            await waiter.pause(", ".join(states))
 
     async def _await_member(self) -> None:
-        async def probe(waiter: waiting.Waiter) -> bool | None:
+        what = f"node '{self._host}' to be listed as ready"
+        waiter = waiting.Waiter(what, self._seconds)
+        while True:
             node = await self.find_node()
             if node is None:
-                waiter.last_seen = "not listed"
-                return None
-            waiter.last_seen = "ready" if node.ready else "not ready"
+                await waiter.pause("not listed")
             # A manager must also be back in the consensus before another one may be missing.
-            is_back = node.ready and (node.role is Role.WORKER or node.reachable)
-            return is_back or None
-
-        await waiting.wait_for(
-            f"node '{self._host}' to be listed as ready",
-            probe,
-            seconds=self._seconds,
-        )
+            elif node.ready and (node.role is Role.WORKER or node.reachable):
+                return
+            else:
+                await waiter.pause("ready" if node.ready else "not ready")
 
     async def _await_gone(self, node_id: str) -> None:
         """Wait until a node is down.
 
         Raises a `ResourceError` if it stays alive: it may belong to another machine.
         """
-
-        async def probe(waiter: waiting.Waiter) -> bool | None:
-            node = await self._find(node_id)
-            is_alive = node is not None and node.ready
-            waiter.last_seen = "ready" if is_alive else "down"
-            return None if is_alive else True
-
         # The managers notice that a machine has died once it misses a few heartbeats.
         what = f"node '{self._host}' to be listed as down"
+        waiter = waiting.Waiter(what, _GONE_SECONDS)
         try:
-            await waiting.wait_for(what, probe, seconds=_GONE_SECONDS)
+            while (node := await self._find(node_id)) and node.ready:
+                await waiter.pause("ready")
         except waiting.DeadlineReached as error:
             node = await self._find(node_id)
             if node is None:
@@ -348,24 +321,20 @@ class Membership:
 
     async def _demote(self, node_id: str) -> None:
         await self._change(node_id, Role=Role.WORKER.value)
-
-        async def probe(waiter: waiting.Waiter) -> bool | None:
-            node = await self._find(node_id)
-            waiter.last_seen = "still a manager"
-            return True if node is None or not node.manager_address else None
-
         # It must leave the managers' consensus before it can leave the swarm.
-        await waiting.wait_for(
-            f"node '{self._host}' to be a worker",
-            probe,
-            seconds=self._seconds,
-        )
+        waiter = waiting.Waiter(f"node '{self._host}' to be a worker", self._seconds)
+        while (node := await self._find(node_id)) and node.manager_address:
+            await waiter.pause("still a manager")
 
     async def _await_services(self, leaving: str) -> None:
         """Wait until the other nodes serve in place of `leaving`; all, if it is empty."""
         client = self._client
-
-        async def probe(waiter: waiting.Waiter) -> bool | None:
+        if leaving:
+            what = f"the other nodes to serve before '{self._host}' leaves"
+        else:
+            what = f"every node to serve after '{self._host}' came back"
+        waiter = waiting.Waiter(what, self._seconds)
+        while True:
             info = await client.request("GET", "/info")
             managers_now = successors.read_time(info["SystemTime"])
             services = await client.request("GET", "/services") or []
@@ -384,19 +353,12 @@ class Membership:
                 ready_seconds=self._ready_seconds,
                 retired=client.retired.values(),
             )
-            waiter.last_seen = f"not yet: {', '.join(missing)}"
-            if missing:
-                return None
-            if leaving:
-                # Two nodes that leave must not rely on each other.
-                client.retired[self._host] = leaving
-            return True
-
+            if not missing:
+                break
+            await waiter.pause(f"not yet: {', '.join(missing)}")
         if leaving:
-            what = f"the other nodes to serve before '{self._host}' leaves"
-        else:
-            what = f"every node to serve after '{self._host}' came back"
-        await waiting.wait_for(what, probe, seconds=self._seconds)
+            # Two nodes that leave must not rely on each other.
+            client.retired[self._host] = leaving
 
     async def stop_serving(self) -> None:
         """Stop the traffic to a host when no manager answers; a failure is only a warning."""
@@ -444,15 +406,13 @@ async def find_member(client: SwarmClient, host: str, node_id: str) -> Node | No
     still belong to the swarm.
     """
     down_since = math.inf
-
-    # The answer is in a tuple, since a bare None would mean to look again.
-    async def probe(waiter: waiting.Waiter) -> tuple[Node | None] | None:
-        nonlocal down_since
+    waiter = waiting.Waiter(f"node '{host}' to answer or to be gone", _CERTAIN_SECONDS)
+    while True:
         engine = await client.inspect(host)
         if engine is not None:
             is_another_node = node_id != "" and engine.node_id not in ("", node_id)
             if engine.state is LocalState.INACTIVE or is_another_node:
-                return (None,)
+                return None
 
         nodes = await client.list_nodes()
         if node_id:
@@ -466,27 +426,22 @@ async def find_member(client: SwarmClient, host: str, node_id: str) -> Node | No
         host_state = "unreachable" if engine is None else engine.state.value
         node_state = "ready" if node and node.ready else "not ready"
         waiter.last_seen = f"the host is {host_state}, its node {node_state}"
-
         if node is None:
+            # In another state, the engine continues an interrupted join by itself.
             if engine is None or engine.state is LocalState.ACTIVE:
-                return (None,)
-            # The engine continues an interrupted join by itself.
-            return None
-        if engine is not None:
-            return (node,) if node.ready else None
-
-        # The host does not answer. It may be restarting, so it has not left.
-        if node.ready:
-            down_since = math.inf
-        elif down_since == math.inf:
-            down_since = waiting.get_time()
-        if waiting.get_time() - down_since >= _DOWN_SECONDS:
-            raise waiting.DeadlineReached(f"{waiter.last_seen}.")
-        return None
-
-    what = f"node '{host}' to answer or to be gone"
-    (member,) = await waiting.wait_for(what, probe, seconds=_CERTAIN_SECONDS)
-    return member
+                return None
+        elif engine is not None:
+            if node.ready:
+                return node
+        else:
+            # The host does not answer. It may be restarting, so it has not left.
+            if node.ready:
+                down_since = math.inf
+            elif down_since == math.inf:
+                down_since = waiting.get_time()
+            if waiting.get_time() - down_since >= _DOWN_SECONDS:
+                raise waiting.DeadlineReached(f"{waiter.last_seen}.")
+        await waiter.pause()
 
 
 def _find_id(nodes: Sequence[Node], host: str) -> str:

@@ -86,9 +86,8 @@ async def wait_until_moved(
     fewest_left = math.inf
     # When there was last room for the tasks, or one of them left the node.
     had_room = waiting.get_time()
-
-    async def probe(_waiter: waiting.Waiter) -> Move | None:
-        nonlocal deadline, fewest_left, had_room
+    waiter = waiting.Waiter("tasks to move", math.inf)
+    while True:
         move = None
         try:
             service, tasks, nodes = await convergence.poll_service(client, service_id)
@@ -111,10 +110,8 @@ async def wait_until_moved(
             if has_advanced:
                 fewest_left = progress.left
                 deadline = now + seconds + judgement.get_step_seconds(service)
-
-        is_late = waiting.get_time() >= deadline
-        if move is None and is_late:
+        if move is not None:
+            return move
+        if waiting.get_time() >= deadline:
             return Move(Outcome.TOO_SLOW, text)
-        return move
-
-    return await waiting.wait_for("tasks to move", probe, seconds=math.inf)
+        await waiter.pause()

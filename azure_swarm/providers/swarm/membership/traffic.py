@@ -63,18 +63,17 @@ class Traffic:
 
     async def await_silence(self) -> None:
         """Wait as long as a load balancer may go on sending requests."""
-
-        async def probe(waiter: waiting.Waiter) -> bool | None:
+        if not self._drain_seconds:
+            return
+        what = "the load balancer to stop sending requests"
+        waiter = waiting.Waiter(what, self._drain_seconds + _MARGIN_SECONDS)
+        while True:
             # The file's time is by the host's clock, so compare with that.
             now = float(await self._client.hosts.run(self._host, "date +%s"))
             age = now - self._since
-            waiter.last_seen = f"{age:.0f} s"
-            return True if age > self._drain_seconds else None
-
-        if self._drain_seconds:
-            what = "the load balancer to stop sending requests"
-            seconds = self._drain_seconds + _MARGIN_SECONDS
-            await waiting.wait_for(what, probe, seconds=seconds)
+            if age > self._drain_seconds:
+                return
+            await waiter.pause(f"{age:.0f} s")
 
     async def await_probes(self) -> None:
         """Wait until the load balancer has found the hosts that take over."""

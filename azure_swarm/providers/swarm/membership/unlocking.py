@@ -88,8 +88,12 @@ async def await_managers(client: SwarmClient) -> None:
     After a restart, they would need the old key. A new machine does not need it, and
     joins in place of the dead manager only after the change.
     """
-
-    async def probe(waiter: waiting.Waiter) -> bool | None:
+    what = (
+        "all managers to be reachable, "
+        "since one that misses a change of the unlock key stays locked"
+    )
+    waiter = waiting.Waiter(what, _RETURN_SECONDS)
+    while True:
         managers = quorum.list_managers(await client.list_nodes())
         missing = [node.hostname for node in managers if not node.reachable]
         engines = await client.inspect_all(client.known_managers if missing else [])
@@ -101,11 +105,6 @@ async def await_managers(client: SwarmClient) -> None:
         missing = [
             name for name in missing if not host_names.matches_any(name, new_hosts)
         ]
-        waiter.last_seen = f"without {', '.join(missing)}"
-        return None if missing else True
-
-    what = (
-        "all managers to be reachable, "
-        "since one that misses a change of the unlock key stays locked"
-    )
-    await waiting.wait_for(what, probe, seconds=_RETURN_SECONDS)
+        if not missing:
+            return
+        await waiter.pause(f"without {', '.join(missing)}")

@@ -95,8 +95,9 @@ async def wait_until_complete(
     failed: list[ApiObject] = []
     course = _Course(baseline.running)
     room = ranges.Room(client, service_id, progress)
+    waiter = waiting.Waiter(f"service '{name}' to converge", limit)
 
-    async def probe(waiter: waiting.Waiter) -> bool | None:
+    async def is_complete() -> bool:
         nonlocal shown, failed
         service, tasks, nodes = await poll_service(client, service_id)
         if on_tasks is not None:
@@ -129,7 +130,6 @@ async def wait_until_complete(
 
         # On full hosts, `room` ends the update: the managers scale nothing during one.
         is_updating = judgement.get_update_state(service) == "updating"
-        waiter.next_look = course.seconds_until_up or math.inf
         if not course.seconds_until_up:
             if course.is_paused and result.is_well:
                 # Any write lets a paused update go on.
@@ -145,10 +145,11 @@ async def wait_until_complete(
                 f"did not converge. Nothing has advanced for {patience:.0f} s; "
                 f"last seen: {result.text}."
             )
-        return None
+        return False
 
     try:
-        await waiting.wait_for(f"service '{name}' to converge", probe, seconds=limit)
+        while not await is_complete():
+            await waiter.pause(most=course.seconds_until_up or math.inf)
     except (_Failure, waiting.DeadlineReached) as error:
         reason = error if isinstance(error, _Failure) else f"did not converge. {error}"
         quote = await explanations.explain(client, failed)
@@ -277,20 +278,15 @@ async def wait_until_gone(
     seconds: float,
 ) -> None:
     """Wait until a deleted service's tasks have ended, which frees its networks."""
-
-    async def probe(waiter: waiting.Waiter) -> bool | None:
+    waiter = waiting.Waiter(f"the tasks of service '{name}' to stop", seconds)
+    while True:
         named = await client.poll(_list_named_tasks, name)
         tasks = [task for task in named if task["ServiceID"] == service_id]
         nodes = await client.read_shared("/nodes", _NODES_SECONDS)
         left = judgement.list_alive(tasks, nodes)
-        waiter.last_seen = f"{len(left)} tasks that have not ended"
-        return None if left else True
-
-    await waiting.wait_for(
-        f"the tasks of service '{name}' to stop",
-        probe,
-        seconds=seconds,
-    )
+        if not left:
+            return
+        await waiter.pause(f"{len(left)} tasks that have not ended")
 
 
 async def _list_named_tasks(

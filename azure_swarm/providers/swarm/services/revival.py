@@ -174,12 +174,11 @@ def describe(name: str) -> str:
 async def start_again(client: SwarmClient, is_chosen: Choice) -> list[ApiObject]:
     """Force an update of the services that need a start, and return them."""
     settled_at = waiting.get_time() + _SETTLE_SECONDS
-
-    async def probe(_waiter: waiting.Waiter) -> list[ApiObject] | None:
-        down = await _list_down(client, is_chosen)
-        return None if down and waiting.get_time() < settled_at else down
-
-    services = await waiting.wait_for("swarm to start tasks", probe, seconds=math.inf)
+    waiter = waiting.Waiter("swarm to start tasks", math.inf)
+    services = await _list_down(client, is_chosen)
+    while services and waiting.get_time() < settled_at:
+        await waiter.pause()
+        services = await _list_down(client, is_chosen)
     for service in services:
         path = f"/services/{service['ID']}"
         await ignore_missing(client.change(path, changes.force_update))

@@ -48,16 +48,13 @@ class Forwards:
             task.cancel()
 
     async def _open(self, host: str, port: int) -> _Streams:
-        async def probe(waiter: waiting.Waiter) -> _Streams | None:
+        # A server that has just started does not listen yet.
+        waiter = waiting.Waiter(f"port {port} of host '{host}'", PATIENCE_SECONDS)
+        while True:
             try:
                 return await self._hosts.open(host, port)
             except HostUnreachable as error:
-                waiter.last_seen = str(error).rstrip(".")
-                return None
-
-        # A server that has just started does not listen yet.
-        what = f"port {port} of host '{host}'"
-        return await waiting.wait_for(what, probe, seconds=PATIENCE_SECONDS)
+                await waiter.pause(str(error).rstrip("."))
 
     async def _serve(self, listener: socket.socket, end: str) -> None:
         host, _, port = end.partition(":")

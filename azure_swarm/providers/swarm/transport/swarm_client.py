@@ -141,23 +141,16 @@ class SwarmClient:
 
         Raises `NoManager`, `QuorumLost`, `EngineError`.
         """
-
-        async def attempt(waiter: waiting.Waiter) -> tuple[Any] | None:
+        waiter = waiting.Waiter("a manager that answers", _ELECTION_SECONDS)
+        while True:
             try:
                 manager = await self.manager()
-                answer = await manager.request(method, path, **options)
+                return await manager.request(method, path, **options)
             except (EngineError, HostUnreachable) as error:
                 if isinstance(error, EngineError) and not error.is_transient:
                     raise
                 self._manager = ""
-                waiter.last_seen = str(error).rstrip(".")
-                return None
-            # In a tuple, since an empty answer is None, which would mean to try again.
-            return (answer,)
-
-        what = "a manager that answers"
-        (answer,) = await waiting.wait_for(what, attempt, seconds=_ELECTION_SECONDS)
-        return answer
+                await waiter.pause(str(error).rstrip("."))
 
     async def fetch(self, path: str, **options: Any) -> bytes:
         """Return an answer that is not JSON.
@@ -216,32 +209,21 @@ class SwarmClient:
 
         states: dict[str, str] = {}
         start = waiting.get_time()
-
-        async def attempt(_waiter: waiting.Waiter) -> str | None:
-            manager = await self._inspect_managers(states)
-            if manager:
-                return manager
-
-            # Hosts that have left the swarm answer and say so; those that do not answer
-            # may come back.
-            all_silent = all(state == UNREACHABLE for state in states.values())
-            are_away = self.has_answered and all_silent
-            may_return = are_away and waiting.get_time() - start < _RETURN_SECONDS
-            # During a refresh, the resources of the swarm tell which other managers it had.
-            unasked = any(host not in states for host in self.known_managers)
-            if self._leaderless or may_return or unasked:
-                return None
-            # Not None, so the wait ends: there is no manager.
-            return ""
-
+        waiter = waiting.Waiter("a leader", _ELECTION_SECONDS)
         with contextlib.suppress(waiting.DeadlineReached):
-            host = await waiting.wait_for(
-                "a leader",
-                attempt,
-                seconds=_ELECTION_SECONDS,
-            )
-            if host:
-                return host
+            while True:
+                if manager := await self._inspect_managers(states):
+                    return manager
+                # Hosts that have left the swarm answer and say so; those that do not
+                # answer may come back.
+                all_silent = all(state == UNREACHABLE for state in states.values())
+                are_away = self.has_answered and all_silent
+                may_return = are_away and waiting.get_time() - start < _RETURN_SECONDS
+                # During a refresh, the swarm's resources tell which other managers it had.
+                unasked = any(host not in states for host in self.known_managers)
+                if not (self._leaderless or may_return or unasked):
+                    break
+                await waiter.pause()
 
         self.possible_members = [
             host for host, state in states.items() if state not in _OUTSIDE
@@ -317,19 +299,15 @@ class SwarmClient:
         if not self.possible_members or remaining <= 0:
             return False
         progress(f"waiting for {', '.join(self.possible_members)} to answer")
-
-        async def attempt(_waiter: waiting.Waiter) -> bool | None:
-            self.expect_manager()
-            if await self.exists():
-                return True
-            return None if self.possible_members else False
-
+        waiter = waiting.Waiter("a manager that answers", remaining)
         with contextlib.suppress(waiting.DeadlineReached):
-            return await waiting.wait_for(
-                "a manager that answers",
-                attempt,
-                seconds=remaining,
-            )
+            while True:
+                self.expect_manager()
+                if await self.exists():
+                    return True
+                if not self.possible_members:
+                    break
+                await waiter.pause()
         return False
 
     async def read_shared(self, path: str, seconds: float) -> list[ApiObject]:
@@ -366,19 +344,15 @@ class SwarmClient:
 
         After an election, wait until the new leader knows which of them are alive.
         """
-
-        async def attempt(waiter: waiting.Waiter) -> list[Node] | None:
+        what = "the new leader to hear from all nodes"
+        waiter = waiting.Waiter(what, _ELECTION_SECONDS)
+        while True:
             answer = await self.request("GET", "/nodes")
             listed = [nodes.read_node(node) for node in answer]
             unheard = [node.hostname for node in listed if node.unheard]
-            waiter.last_seen = f"not yet: {', '.join(unheard)}"
-            return None if unheard else listed
-
-        return await waiting.wait_for(
-            "the new leader to hear from all nodes",
-            attempt,
-            seconds=_ELECTION_SECONDS,
-        )
+            if not unheard:
+                return listed
+            await waiter.pause(f"not yet: {', '.join(unheard)}")
 
     async def cluster_id(self) -> str:
         """Return the swarm's id."""
@@ -397,8 +371,9 @@ class SwarmClient:
         If another writer was faster, try again. So `alter` may run several times, each
         time on the present spec.
         """
-
-        async def attempt(waiter: waiting.Waiter) -> bool | None:
+        what = f"an update of {path} without a conflict"
+        waiter = waiting.Waiter(what, _ELECTION_SECONDS)
+        while True:
             current = await self.request("GET", path)
             spec = current["Spec"]
             version = {"version": str(current["Version"]["Index"])}
@@ -411,15 +386,11 @@ class SwarmClient:
                     body=spec,
                     registry_auth=registry_auth,
                 )
+                return
             except EngineError as error:
                 if _CONFLICT not in str(error):
                     raise
-                waiter.last_seen = str(error)
-                return None
-            return True
-
-        what = f"an update of {path} without a conflict"
-        await waiting.wait_for(what, attempt, seconds=_ELECTION_SECONDS)
+                await waiter.pause(str(error))
 
 
 class SwarmClientSource:

@@ -19,13 +19,31 @@ class DeadlineReached(kit.ResourceError):
 
 
 class Waiter:
-    """What a probe tells the wait that calls it."""
+    """Paces a loop that looks for a condition, at growing intervals, and ends it in time.
 
-    def __init__(self) -> None:
+    `what` completes the sentence "Waited 60 s for ...".
+    """
+
+    def __init__(self, what: str, seconds: float) -> None:
+        self._what = what
+        self._seconds = seconds
+        self._deadline = get_time() + seconds
+        self._interval = FIRST_INTERVAL
         self.last_seen = "nothing"
-        """The last state that the probe found, for the text of the error."""
-        self.next_look = math.inf
-        """The seconds until the condition may be met, if the probe knows them."""
+        """The last state that the loop found, for the text of the error."""
+
+    async def pause(self, seen: str | None = None, *, most: float = math.inf) -> None:
+        """Sleep until the next look, or for `most` seconds. Raises `DeadlineReached`."""
+        if seen is not None:
+            self.last_seen = seen
+        remaining = self._deadline - get_time()
+        if remaining <= 0:
+            raise DeadlineReached(
+                f"Waited {self._seconds:g} s for {self._what}; "
+                f"last seen: {self.last_seen}."
+            )
+        await asyncio.sleep(min(self._interval, remaining, most))
+        self._interval = min(self._interval * _GROWTH, LONGEST_INTERVAL)
 
 
 def get_time() -> float:
@@ -39,22 +57,8 @@ async def wait_for(
     *,
     seconds: float,
 ) -> _T:
-    """Call `probe` until it returns something other than None, at growing intervals.
-
-    `what` completes the sentence "Waited 60 s for ...". Raises `DeadlineReached` after
-    `seconds`, and what the probe raises.
-    """
-    waiter = Waiter()
-    deadline = get_time() + seconds
-    interval = FIRST_INTERVAL
-    while True:
-        result = await probe(waiter)
-        if result is not None:
-            return result
-        remaining = deadline - get_time()
-        if remaining <= 0:
-            raise DeadlineReached(
-                f"Waited {seconds:g} s for {what}; last seen: {waiter.last_seen}."
-            )
-        await asyncio.sleep(min(interval, remaining, waiter.next_look))
-        interval = min(interval * _GROWTH, LONGEST_INTERVAL)
+    """Call `probe` until it returns something other than None; see `Waiter`."""
+    waiter = Waiter(what, seconds)
+    while (result := await probe(waiter)) is None:
+        await waiter.pause()
+    return result

@@ -147,23 +147,8 @@ class HostReady(kit.ResourceType):
             if not inputs["existing"]:
                 raise kit.ResourceError(failure)
             context.warn(failure)
-
-        async def probe_engine(waiter: waiting.Waiter) -> Plain | None:
-            try:
-                return await self._read_outputs(host)
-            except (HostUnreachable, EngineError) as error:
-                waiter.last_seen = str(error).rstrip(".")
-                # The user may have joined the group docker after this login, and groups
-                # only change with a new one.
-                await self._client.get().hosts.disconnect(host)
-                return None
-
         context.progress("waiting for Docker's engine")
-        outputs = await waiting.wait_for(
-            f"the engine of host '{host}'",
-            probe_engine,
-            seconds=_get_remaining(deadline),
-        )
+        outputs = await self._await_engine(host, deadline)
 
         expected = inputs["dockerVersion"]
         actual = outputs["engineVersion"]
@@ -174,6 +159,18 @@ class HostReady(kit.ResourceType):
             )
             raise kit.ResourceError(failure + await self._quote_log(host))
         return kit.CreateResult(host, outputs)
+
+    async def _await_engine(self, host: str, deadline: float) -> Plain:
+        what = f"the engine of host '{host}'"
+        waiter = waiting.Waiter(what, _get_remaining(deadline))
+        while True:
+            try:
+                return await self._read_outputs(host)
+            except (HostUnreachable, EngineError) as error:
+                # The user may have joined the group docker after this login, and groups
+                # only change with a new one.
+                await self._client.get().hosts.disconnect(host)
+                await waiter.pause(str(error).rstrip("."))
 
     async def _quote_log(self, host: str) -> str:
         """Quote the end of the log of the host's installation; empty without one."""
@@ -198,16 +195,13 @@ class HostReady(kit.ResourceType):
 
         Try again while the host cannot be reached: its network may restart.
         """
-
-        async def probe(waiter: waiting.Waiter) -> str | None:
+        waiter = waiting.Waiter(what, _get_remaining(deadline))
+        while True:
             try:
                 limit = seconds or max(_get_remaining(deadline), 1)
                 return await self._client.get().hosts.run(host, command, seconds=limit)
             except HostUnreachable as error:
-                waiter.last_seen = str(error).rstrip(".")
-                return None
-
-        return await waiting.wait_for(what, probe, seconds=_get_remaining(deadline))
+                await waiter.pause(str(error).rstrip("."))
 
     async def _read_outputs(self, host: str) -> Plain:
         engine = await self._client.get().hosts.engine(host)

@@ -26,8 +26,8 @@ async def finish(client: SwarmClient) -> None:
         return
     # Services that somebody deployed after an interrupted run need the network.
     is_used = bool(await client.request("GET", "/services"))
-
-    async def probe(waiter: waiting.Waiter) -> bool | None:
+    waiter = waiting.Waiter("the swarm's new network 'ingress'", _SECONDS)
+    while True:
         networks = await client.request("GET", "/networks")
         existing = next((item for item in networks if item.get("Ingress")), None)
         if existing is None:
@@ -40,20 +40,15 @@ async def finish(client: SwarmClient) -> None:
                 waiter.last_seen = str(error).rstrip(".")
             else:
                 waiter.last_seen = "created"
-            return None
-
-        if is_used or network.has_mtu(existing):
-            return True
-
+        elif is_used or network.has_mtu(existing):
+            break
         # A new network has no driver until the managers have given it its options.
-        if existing["Driver"]:
+        elif existing["Driver"]:
             try:
                 await client.request("DELETE", f"/networks/{existing['Id']}")
             except EngineError as error:
                 # Until the engine has forgotten a deleted network, its status is 500.
                 if "not found" not in str(error):
                     raise
-        return None
-
-    await waiting.wait_for("the swarm's new network 'ingress'", probe, seconds=_SECONDS)
+        await waiter.pause()
     await client.change("/swarm", lambda spec: spec["Labels"].pop(_UNFINISHED, None))

@@ -318,18 +318,11 @@ class DiskMove:
     async def _unmount(self, host: str) -> None:
         """Wait until no container of a host uses the disk, and unmount it."""
         on_host = HostDisk(self._client, host)
-
-        async def probe(waiter: waiting.Waiter) -> bool | None:
-            users = await on_host.list_users()
-            waiter.last_seen = ", ".join(users)
-            return None if users else True
-
+        what = f"the containers on {host} that use its volumes to end"
         seconds = self._context.timeout or disk_services.STOP_SECONDS
-        await waiting.wait_for(
-            f"the containers on {host} that use its volumes to end",
-            probe,
-            seconds=seconds,
-        )
+        waiter = waiting.Waiter(what, seconds)
+        while users := await on_host.list_users():
+            await waiter.pause(", ".join(users))
         await on_host.release()
 
     async def _take(self, host: str, uncopied: dict[str, str]) -> None:

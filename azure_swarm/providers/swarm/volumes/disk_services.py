@@ -67,21 +67,17 @@ async def stop(
         # After another write, swarm would no longer list a task that is still stopping.
         if not disk.is_paused(service["Spec"]):
             await client.change(f"/services/{service['ID']}", pause)
-
-    async def probe(waiter: waiting.Waiter) -> bool | None:
-        ids = [service["ID"] for service in services]
+    ids = [service["ID"] for service in services]
+    what = f"the tasks of {name(services)} to end"
+    waiter = waiting.Waiter(what, context.timeout or STOP_SECONDS)
+    while True:
         tasks = await convergence.list_tasks(client, {"service": ids})
         nodes = await client.request("GET", "/nodes")
         meant = [task for task in tasks if is_meant(Task(task).spec)]
         left = _list_placed(meant, nodes)
-        waiter.last_seen = f"{len(left)} that run"
-        return None if left else True
-
-    await waiting.wait_for(
-        f"the tasks of {name(services)} to end",
-        probe,
-        seconds=context.timeout or STOP_SECONDS,
-    )
+        if not left:
+            return
+        await waiter.pause(f"{len(left)} that run")
 
 
 def refuse_strangers(
@@ -108,23 +104,17 @@ async def _wait_for_job(
     job: ApiObject,
 ) -> None:
     """Wait until a job has ended, or is between two attempts: it may never succeed."""
-
-    async def probe(waiter: waiting.Waiter) -> bool | None:
-        live, tasks, nodes = await convergence.read_service(client, job["ID"])
-        result = judgement.judge(live, tasks, nodes)
-        is_between_attempts = result.failures and not result.running
-        if is_between_attempts or not _list_placed(tasks, nodes):
-            return True
-        context.progress(f"waiting for the job {name([job])} to end")
-        waiter.last_seen = result.text
-        return None
-
+    what = f"the job {name([job])} to end"
+    waiter = waiting.Waiter(what, context.timeout or STOP_SECONDS)
     try:
-        await waiting.wait_for(
-            f"the job {name([job])} to end",
-            probe,
-            seconds=context.timeout or STOP_SECONDS,
-        )
+        while True:
+            live, tasks, nodes = await convergence.read_service(client, job["ID"])
+            result = judgement.judge(live, tasks, nodes)
+            is_between_attempts = result.failures and not result.running
+            if is_between_attempts or not _list_placed(tasks, nodes):
+                return
+            context.progress(f"waiting for {what}")
+            await waiter.pause(result.text)
     except waiting.DeadlineReached:
         # Nobody chose to run it now, and it may take hours.
         if not automation.find_schedule(job["Spec"]):
@@ -164,18 +154,11 @@ async def start(
         if Service(service).update.get("FailureAction") == "rollback":
             # Swarm rolls back to the spec before the last write, which is the pause.
             await client.change(path, _resume)
-
-    async def probe(waiter: waiting.Waiter) -> bool | None:
-        missing = [service for service in paused if not await _is_back(client, service)]
-        waiter.last_seen = f"not yet: {name(missing)}"
-        return None if missing else True
-
+    seconds = context.timeout or _START_SECONDS
+    waiter = waiting.Waiter("the services to run again", seconds)
     try:
-        await waiting.wait_for(
-            "the services to run again",
-            probe,
-            seconds=context.timeout or _START_SECONDS,
-        )
+        while missing := [item for item in paused if not await _is_back(client, item)]:
+            await waiter.pause(f"not yet: {name(missing)}")
     except waiting.DeadlineReached as error:
         # This `up` may repair them.
         context.warn(str(error))

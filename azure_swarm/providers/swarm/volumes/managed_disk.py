@@ -168,17 +168,14 @@ class ManagedDisk:
 
     async def _read_settled(self, resource_id: str, version: str) -> kit.Plain:
         """Return a resource once no change is under way, such as one of a killed run."""
-
-        async def probe(waiter: waiting.Waiter) -> kit.Plain | None:
+        waiter = waiting.Waiter(f"Azure to change {resource_id}", _SECONDS)
+        while True:
             found = await self._azure.send("GET", resource_id, version=version)
-            waiter.last_seen = found["properties"]["provisioningState"]
-            if waiter.last_seen in ("Succeeded", "Failed", "Canceled"):
+            state = found["properties"]["provisioningState"]
+            if state in ("Succeeded", "Failed", "Canceled"):
                 return found
             await asyncio.sleep(resource_manager.POLL_SECONDS)
-            return None
-
-        what = f"Azure to change {resource_id}"
-        return await waiting.wait_for(what, probe, seconds=_SECONDS)
+            await waiter.pause(state)
 
     async def stop(self, machine_id: str) -> None:
         """Stop a machine that hangs, so that it writes no more."""
