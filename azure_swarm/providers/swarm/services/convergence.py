@@ -12,8 +12,10 @@ from azure_swarm.engine_api.judgement import Verdict
 from azure_swarm.providers import kit
 from azure_swarm.providers.swarm.services import explanations, ranges
 from azure_swarm.providers.swarm.transport import waiting
-from azure_swarm.providers.swarm.transport.hosts import GONE, EngineError
-from azure_swarm.providers.swarm.transport.swarm_client import SwarmClient
+from azure_swarm.providers.swarm.transport.swarm_client import (
+    SwarmClient,
+    ignore_missing,
+)
 
 _LONGEST_FAILURE = 120
 _MOST_RESTARTS = 3
@@ -52,11 +54,8 @@ async def _read_services(
     """Return services by id, and their tasks; nothing if one of them is deleted."""
     query = {"filters": json.dumps({"id": ids})}
     services = await client.request("GET", "/services", query=query) or []
-    try:
-        tasks = await list_tasks(client, {"service": ids})
-    except EngineError as error:
-        if error.status != GONE:
-            raise
+    tasks = await ignore_missing(list_tasks(client, {"service": ids}))
+    if tasks is None:
         return {}, []
     return {service["ID"]: service for service in services}, tasks
 

@@ -16,6 +16,9 @@ CONNECT_SECONDS = 15
 """How long to wait for a host that does not answer."""
 GONE = 404
 """The engine's answer for an object that does not exist."""
+
+HOST_INPUT = kit.Property("string", "The host's name.", required=True, replaces=True)
+"""The input `host` of the resources that belong to one host."""
 # The managers' answers while they elect a leader or one of them steps down (moby,
 # swarmkit); this takes seconds. Each text is too long to be part of a name by chance:
 # "minecraft" contains "raft".

@@ -398,20 +398,13 @@ class SwarmClientSource:
 
     def __init__(self) -> None:
         self._client: SwarmClient | None = None
-        self._planned: set[str] = set()
+        self.planned: set[str] = set()
+        """What a preview has seen this run create: `net:x`, `config:x`, `secret:x`."""
         self.replaced_networks: dict[str, str | None] = {}
         """The networks that this run replaces, by id, with their applications.
 
         The services of these applications stay attached.
         """
-
-    def plan(self, reference: str) -> None:
-        """Note in a preview that this run creates an object (`net:x`, `config:x`, `secret:x`)."""
-        self._planned.add(reference)
-
-    def is_planned(self, reference: str) -> bool:
-        """True if this run creates the object."""
-        return reference in self._planned
 
     def set(self, client: SwarmClient) -> None:
         """Set the client of the configured swarm."""
@@ -454,10 +447,11 @@ class SwarmClientSource:
         return self._client
 
 
-async def ignore_missing(request: Awaitable[Any]) -> None:
-    """Await a request; it is no error if the object does not exist."""
+async def ignore_missing(request: Awaitable[_T]) -> _T | None:
+    """Return the answer to a request, or None if the object does not exist."""
     try:
-        await request
+        return await request
     except EngineError as error:
         if error.status != GONE:
             raise
+        return None

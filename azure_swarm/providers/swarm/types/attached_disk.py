@@ -15,7 +15,8 @@ from azure_swarm.providers.swarm.volumes.disk_move import DiskMove
 class AttachedDisk(kit.ResourceType):
     """A managed disk that follows its host; volumes/disk_move.py does the work.
 
-    Services stop while it moves, and volumes of hosts are copied to it.
+    Services stop while it moves, and volumes of hosts are copied to it. A deletion
+    leaves the disk where it is: services that have used it go on.
     """
 
     token = "swarm:index:AttachedDisk"
@@ -153,14 +154,6 @@ class AttachedDisk(kit.ResourceType):
         move = self._make_move(self._client.get(), context, inputs, state)
         await move.perform(self._precaution)
         return {}
-
-    async def delete(
-        self,
-        context: kit.Context,
-        resource_id: str,
-        state: Plain,
-    ) -> None:
-        """Leave the disk where it is: services that have used it go on."""
 
 
 def _warn_of_new_names(context: kit.Context, state: Plain, inputs: Plain) -> None:

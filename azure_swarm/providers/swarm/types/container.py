@@ -7,9 +7,8 @@ import shlex
 from azure_swarm.providers import kit
 from azure_swarm.providers.kit import Plain
 from azure_swarm.providers.swarm.transport.hosts import (
-    GONE,
+    HOST_INPUT,
     Engine,
-    EngineError,
     HostUnreachable,
 )
 from azure_swarm.providers.swarm.transport.swarm_client import (
@@ -29,12 +28,7 @@ class Container(kit.ResourceType):
     token = "swarm:index:Container"
     description = "A container on one host, outside the swarm."
     inputs = {
-        "host": kit.Property(
-            "string",
-            "The host's name.",
-            required=True,
-            replaces=True,
-        ),
+        "host": HOST_INPUT,
         "name": kit.Property(
             "string",
             "The container's name.",
@@ -101,13 +95,10 @@ class Container(kit.ResourceType):
     ) -> kit.ReadResult | None:
         """Return what is in the state, unless somebody has deleted the container."""
         container = state["containerId"]
-        try:
-            engine = await self._engine(state["host"])
-            await engine.request("GET", f"/containers/{container}/json")
-        except EngineError as error:
-            if error.status == GONE:
-                return None
-            raise
+        engine = await self._engine(state["host"])
+        request = engine.request("GET", f"/containers/{container}/json")
+        if await ignore_missing(request) is None:
+            return None
         inputs = self.pick_inputs(state)
         return kit.ReadResult(container, {"containerId": container}, inputs)
 

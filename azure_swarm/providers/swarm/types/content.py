@@ -99,7 +99,7 @@ class _Content(kit.ResourceType, abc.ABC):
 
     async def preview_create(self, context: kit.Context, inputs: Plain) -> Plain:
         """Return the id and name of an object to adopt."""
-        self._client.plan(f"{self.kind}:{inputs['name']}")
+        self._client.planned.add(f"{self.kind}:{inputs['name']}")
         if kit.contains_unknown(inputs):
             return self.predict_create(inputs)
         adopted = await self._client.try_read(

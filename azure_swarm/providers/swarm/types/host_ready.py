@@ -8,7 +8,11 @@ from azure_swarm.providers import kit
 from azure_swarm.providers.kit import Plain
 from azure_swarm.providers.swarm.membership import membership, planner
 from azure_swarm.providers.swarm.transport import waiting
-from azure_swarm.providers.swarm.transport.hosts import EngineError, HostUnreachable
+from azure_swarm.providers.swarm.transport.hosts import (
+    HOST_INPUT,
+    EngineError,
+    HostUnreachable,
+)
 from azure_swarm.providers.swarm.transport.swarm_client import SwarmClientSource
 
 _READY_SECONDS = 900
@@ -40,12 +44,7 @@ class HostReady(kit.ResourceType):
         "and fails with the host's own cloud-init errors."
     )
     inputs = {
-        "host": kit.Property(
-            "string",
-            "The host's name.",
-            required=True,
-            replaces=True,
-        ),
+        "host": HOST_INPUT,
         "existing": kit.Property(
             "boolean",
             "Whether the machine is older than the program; "

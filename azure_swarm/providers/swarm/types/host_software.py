@@ -9,6 +9,7 @@ from azure_swarm import boot
 from azure_swarm.boot import automation, host_config, upkeep
 from azure_swarm.providers import kit
 from azure_swarm.providers.kit import Plain
+from azure_swarm.providers.swarm.transport.hosts import HOST_INPUT
 from azure_swarm.providers.swarm.transport.swarm_client import SwarmClientSource
 
 # Packages may have to be installed.
@@ -16,7 +17,10 @@ _SECONDS = 600
 
 
 class HostSoftware(kit.ResourceType):
-    """The files of a host that booted with an older program or other settings."""
+    """The files of a host that booted with an older program or other settings.
+
+    A deletion does nothing: the files go with their host.
+    """
 
     token = "swarm:index:HostSoftware"
     description = (
@@ -24,12 +28,7 @@ class HostSoftware(kit.ResourceType):
         "date. No task restarts."
     )
     inputs = {
-        "host": kit.Property(
-            "string",
-            "The host's name.",
-            required=True,
-            replaces=True,
-        ),
+        "host": HOST_INPUT,
         "version": kit.Property(
             "string",
             "A hash of the files, so that other files are a change.",
@@ -165,14 +164,6 @@ class HostSoftware(kit.ResourceType):
             await self._update_config(context, inputs["host"], host_config.NO_UPDATE)
         _warn_of_packages(context, state, inputs)
         return (await self.create(context, inputs)).outputs
-
-    async def delete(
-        self,
-        context: kit.Context,
-        resource_id: str,
-        state: Plain,
-    ) -> None:
-        """Do nothing: the files go with their host."""
 
 
 def _index_files(config: Plain | None) -> dict[str, str]:

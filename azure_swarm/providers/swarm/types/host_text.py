@@ -6,7 +6,7 @@ import shlex
 
 from azure_swarm.providers import kit
 from azure_swarm.providers.kit import Plain
-from azure_swarm.providers.swarm.transport.hosts import HostUnreachable
+from azure_swarm.providers.swarm.transport.hosts import HOST_INPUT, HostUnreachable
 from azure_swarm.providers.swarm.transport.swarm_client import SwarmClientSource
 
 # Each text has a file of its own in a hidden folder. The file that programs read joins
@@ -37,12 +37,7 @@ class HostText(kit.ResourceType):
         "Other resources may add texts to the same file."
     )
     inputs = {
-        "host": kit.Property(
-            "string",
-            "The host's name.",
-            required=True,
-            replaces=True,
-        ),
+        "host": HOST_INPUT,
         "path": kit.Property(
             "string",
             "The file's path.",

@@ -125,7 +125,7 @@ class Network(kit.ResourceType):
 
         Raises a `ResourceError` if the network cannot be created.
         """
-        self._client.plan(f"net:{inputs['name']}")
+        self._client.planned.add(f"net:{inputs['name']}")
         if kit.contains_unknown(inputs):
             return self.predict_create(inputs)
         adopted = await self._client.try_read(

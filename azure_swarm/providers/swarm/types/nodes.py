@@ -17,6 +17,7 @@ from azure_swarm.providers.swarm.membership import (
     traffic,
 )
 from azure_swarm.providers.swarm.transport import waiting
+from azure_swarm.providers.swarm.transport.hosts import HOST_INPUT
 from azure_swarm.providers.swarm.transport.swarm_client import (
     SwarmClient,
     SwarmClientSource,
@@ -130,12 +131,7 @@ class SwarmNode(kit.ResourceType):
         "quorum."
     )
     inputs = {
-        "host": kit.Property(
-            "string",
-            "The host's name.",
-            required=True,
-            replaces=True,
-        ),
+        "host": HOST_INPUT,
         "role": kit.Property(
             "string",
             "worker or manager; changes in place.",

@@ -13,7 +13,7 @@ from azure_swarm.providers import kit
 from azure_swarm.providers.kit import Plain
 from azure_swarm.providers.swarm.transport import waiting
 from azure_swarm.providers.swarm.transport.absence import NoManager
-from azure_swarm.providers.swarm.transport.hosts import GONE, EngineError
+from azure_swarm.providers.swarm.transport.hosts import EngineError
 from azure_swarm.providers.swarm.transport.swarm_client import (
     SwarmClient,
     SwarmClientSource,
@@ -78,13 +78,9 @@ async def _find_id(client: SwarmClient, reference: str) -> str | None:
 
     # Unlike the list of networks, this also finds the engine's own `host`.
     path = f"/networks/{urllib.parse.quote(name, safe='')}"
-    try:
-        network = await client.request("GET", path, query={"scope": "swarm"})
-        return str(network["Id"])
-    except EngineError as error:
-        if error.status != GONE:
-            raise
-        return None
+    request = client.request("GET", path, query={"scope": "swarm"})
+    network = await ignore_missing(request)
+    return None if network is None else str(network["Id"])
 
 
 async def create_or_find(
@@ -262,15 +258,12 @@ async def read_object(
     The id is the name if the run that created the object was killed. Then `find`
     returns what the next run would adopt.
     """
+    client = source.get()
+    if resource_id != state.get("name"):
+        return await ignore_missing(client.request("GET", f"{path}/{resource_id}"))
     try:
-        if resource_id == state.get("name"):
-            return await find(source.get(), state)
-        return await source.get().request("GET", f"{path}/{resource_id}")
+        return await ignore_missing(find(client, state))
     except Taken:
-        return None
-    except EngineError as error:
-        if error.status != GONE:
-            raise
         return None
 
 

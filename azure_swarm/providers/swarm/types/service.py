@@ -362,7 +362,7 @@ class Service(kit.ResourceType):
         missing = [
             names.describe_reference(reference)
             for reference in references
-            if reference not in ids and not self._client.is_planned(reference)
+            if reference not in ids and reference not in self._client.planned
         ]
         if missing:
             raise kit.ResourceError(
