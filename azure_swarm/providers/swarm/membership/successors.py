@@ -5,7 +5,6 @@ It also matters since when they serve: the load balancer sends a new host nothin
 
 import dataclasses
 import datetime
-import re
 from collections.abc import Container, Sequence
 
 from azure_swarm.engine_api import ApiObject, Service, constraints, judgement
@@ -13,8 +12,8 @@ from azure_swarm.engine_api.nodes import read_hostname
 
 # The clocks of hosts may differ by minutes, but not by an hour.
 _LONGEST_DIFFERENCE = 3_600
-# The engine writes nanoseconds, datetime reads microseconds.
-_TIME = re.compile(r"(\d{4}-\d\d-\d\dT\d\d:\d\d:\d\d)(?:\.(\d{1,6})\d*)?Z")
+read_time = datetime.datetime.fromisoformat
+"""Reads a time as the engine writes it; of its nanoseconds, the microseconds stay."""
 
 
 @dataclasses.dataclass(frozen=True)
@@ -118,14 +117,3 @@ def _list_successors(
     }
     # If all others are leaving too, one of them must have moved first.
     return successors or {"": ""}
-
-
-def read_time(text: str) -> datetime.datetime:
-    """Read a time as the engine writes it (RFC 3339 with nanoseconds, UTC)."""
-    match = _TIME.fullmatch(text)
-    if match is None:
-        raise ValueError(
-            f"expected a time such as 2026-11-25T01:02:03.123456789Z; got {text!r}"
-        )
-    fraction = (match[2] or "").ljust(6, "0")
-    return datetime.datetime.fromisoformat(f"{match[1]}.{fraction}+00:00")
