@@ -360,16 +360,6 @@ class Membership:
             # Two nodes that leave must not rely on each other.
             client.retired[self._host] = leaving
 
-    async def stop_serving(self) -> None:
-        """Stop the traffic to a host when no manager answers; a failure is only a warning."""
-        try:
-            await self._traffic.stop()
-            await self._traffic.await_silence()
-        except kit.ResourceError as error:
-            self._warn(
-                f"Node '{self._host}' leaves although requests may still arrive: {error}"
-            )
-
     async def _resume_traffic(self) -> None:
         self._client.retired.pop(self._host, None)
         await self._traffic.resume()

@@ -5,7 +5,9 @@ host is not ready.
 """
 
 import asyncio
+from collections.abc import Callable
 
+from azure_swarm.providers import kit
 from azure_swarm.providers.swarm.transport import waiting
 from azure_swarm.providers.swarm.transport.swarm_client import SwarmClient
 
@@ -96,6 +98,21 @@ class Traffic:
         """Forget an interrupted `reboot`: the host serves again."""
         command = f"test ! -e {_RESTARTING} || sudo unlink {_RESTARTING}"
         await self._client.hosts.run(self._host, command)
+
+
+async def stop_serving(
+    client: SwarmClient,
+    host: str,
+    drain_seconds: float,
+    warn: Callable[[str], None],
+) -> None:
+    """Stop the traffic to a host when no manager answers; a failure is only a warning."""
+    traffic = Traffic(client, host, drain_seconds=drain_seconds, ready_seconds=0)
+    try:
+        await traffic.stop()
+        await traffic.await_silence()
+    except kit.ResourceError as error:
+        warn(f"Node '{host}' leaves although requests may still arrive: {error}")
 
 
 async def gets_traffic(client: SwarmClient, host: str) -> bool:

@@ -3,10 +3,9 @@
 import asyncio
 import json
 
-from azure_swarm.engine_api.nodes import Role
 from azure_swarm.providers import kit
 from azure_swarm.providers.kit import Plain
-from azure_swarm.providers.swarm.membership import membership, planner
+from azure_swarm.providers.swarm.membership import traffic
 from azure_swarm.providers.swarm.transport import waiting
 from azure_swarm.providers.swarm.transport.hosts import (
     HOST_INPUT,
@@ -294,18 +293,9 @@ class HostReady(kit.ResourceType):
 
         Its successor gets requests already.
         """
-        if not state.get("drainSeconds"):
-            return
-        leaving = membership.Membership(
-            self._client.get(),
-            planner.NodeSpec(resource_id, Role.WORKER, "active", {}),
-            seconds=_LOGIN_SECONDS,
-            drain_seconds=state["drainSeconds"],
-            ready_seconds=0,
-            progress=context.progress,
-            warn=context.warn,
-        )
-        await leaving.stop_serving()
+        if seconds := state.get("drainSeconds"):
+            client = self._client.get()
+            await traffic.stop_serving(client, resource_id, seconds, context.warn)
 
 
 def _get_remaining(deadline: float) -> float:

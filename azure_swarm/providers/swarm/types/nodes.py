@@ -475,7 +475,8 @@ class SwarmNode(kit.ResourceType):
                 f"No manager of the swarm answers ({silent}), "
                 f"so node '{host}' leaves by force once its traffic has stopped."
             )
-            await self._make_membership(context, state).stop_serving()
+            seconds = state.get("drainSeconds", 0)
+            await traffic.stop_serving(client, host, seconds, context.warn)
         await membership.leave_swarm(client, host, by_force=True)
 
 
