@@ -4,7 +4,8 @@ azure-identity is imported with the first request, since most runs send none.
 """
 
 import asyncio
-from typing import TYPE_CHECKING, Any
+from collections.abc import Awaitable
+from typing import TYPE_CHECKING, Any, TypeVar
 
 from azure_swarm.providers import kit
 from azure_swarm.providers.swarm.transport import azure_login
@@ -14,6 +15,8 @@ if TYPE_CHECKING:
     from azure.core.rest import HttpRequest, HttpResponse
 
     _Client = PipelineClient[HttpRequest, HttpResponse]
+
+_T = TypeVar("_T")
 
 _API_VERSION = "2023-07-01"
 _OPERATION_SECONDS = 600
@@ -158,6 +161,16 @@ class ResourceManager:
 
         answer = response.json() if response.content else {}
         return response.status_code, response.headers, answer
+
+
+async def ignore_gone(request: Awaitable[_T]) -> _T | None:
+    """Return the answer to a request, or None if the resource does not exist."""
+    try:
+        return await request
+    except RequestRefused as error:
+        if not error.is_gone:
+            raise
+        return None
 
 
 def read_subscription(url: str) -> str:

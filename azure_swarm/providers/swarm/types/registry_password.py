@@ -154,12 +154,8 @@ class RegistryPassword(kit.ResourceType):
 
     async def _find_passwords(self, state: Plain) -> list[dict[str, Any]]:
         """List the token's passwords; none if it is gone."""
-        try:
-            return await self._list_passwords(state["tokenId"])
-        except resource_manager.RequestRefused as error:
-            if error.is_gone:
-                return []
-            raise
+        request = self._list_passwords(state["tokenId"])
+        return await resource_manager.ignore_gone(request) or []
 
     async def _list_passwords(self, token_id: str) -> list[dict[str, Any]]:
         """List the token's passwords as Azure describes them, without their values."""

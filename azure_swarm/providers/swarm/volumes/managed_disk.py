@@ -80,21 +80,12 @@ class ManagedDisk:
 
     async def exists(self) -> bool:
         """True if Azure has it."""
-        try:
-            await self.read()
-        except resource_manager.RequestRefused as error:
-            if not error.is_gone:
-                raise
-            return False
-        return True
+        return await resource_manager.ignore_gone(self.read()) is not None
 
     async def delete(self) -> None:
         """Delete it, if it is there."""
-        try:
-            await self._azure.send("DELETE", self._id, version=VERSION)
-        except resource_manager.RequestRefused as error:
-            if not error.is_gone:
-                raise
+        request = self._azure.send("DELETE", self._id, version=VERSION)
+        await resource_manager.ignore_gone(request)
 
     async def attach(self, machine_id: str, lun: int = 0) -> None:
         """Attach the disk, also after a failure. It stays when the machine is deleted."""

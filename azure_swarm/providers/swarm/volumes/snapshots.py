@@ -73,11 +73,8 @@ async def back_up(
 ) -> Snapshot:
     """Take a backup, and delete all but the newest `keep`."""
     group_id = make_backup_group(get_group(disk_id))
-    try:
-        await azure.send("GET", group_id, version=_GROUPS_VERSION)
-    except resource_manager.RequestRefused as error:
-        if not error.is_gone:
-            raise
+    request = azure.send("GET", group_id, version=_GROUPS_VERSION)
+    if await resource_manager.ignore_gone(request) is None:
         # Only now: an existing group may have another region, and tags of its own.
         found = await managed_disk.ManagedDisk(azure, disk_id).read()
         body = managed_disk.get_place(found)
