@@ -1,5 +1,7 @@
 """AttachedDisk: the disk with the volumes, on the host whose services use it."""
 
+import functools
+
 from azure_swarm.engine_api import disk
 from azure_swarm.providers import kit
 from azure_swarm.providers.kit import Plain
@@ -64,7 +66,7 @@ class AttachedDisk(kit.ResourceType):
         precaution: snapshots.Precaution,
     ) -> None:
         self._client = client
-        self._azure = azure
+        self._make_move = functools.partial(DiskMove, azure)
         self._precaution = precaution
 
     async def find_drift(
@@ -91,15 +93,6 @@ class AttachedDisk(kit.ResourceType):
         if await self._client.try_read(read) is False:
             return {"host": kit.Change(kit.ChangeKind.UPDATE)}
         return {}
-
-    def _make_move(
-        self,
-        client: SwarmClient,
-        context: kit.Context,
-        inputs: Plain,
-        state: Plain,
-    ) -> DiskMove:
-        return DiskMove(client, self._azure, context, inputs, state)
 
     async def preview_create(self, context: kit.Context, inputs: Plain) -> Plain:
         """Say which services stop.

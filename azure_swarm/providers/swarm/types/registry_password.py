@@ -175,20 +175,19 @@ async def _wait_for_firewall(
     login = {"username": inputs["tokenId"].rpartition("/")[2], "password": password}
     repository = image_registry.Repository(inputs["server"], "any", login)
 
-    async def is_open(waiter: waiting.Waiter) -> bool | None:
+    async def find_refusal() -> str:
         try:
             await asyncio.to_thread(repository.find_digest, "any")
         except image_registry.RegistryError as error:
-            waiter.last_seen = str(error)
-            return None if error.status == _FORBIDDEN else True
-        return True
+            if error.status == _FORBIDDEN:
+                return str(error)
+        return ""
 
+    what = "the registry's firewall to let this machine in"
+    waiter = waiting.Waiter(what, _FIREWALL_SECONDS)
     try:
-        await waiting.wait_for(
-            "the registry's firewall to let this machine in",
-            is_open,
-            seconds=_FIREWALL_SECONDS,
-        )
+        while refusal := await find_refusal():
+            await waiter.pause(refusal)
     except waiting.DeadlineReached as error:
         context.warn(f"{error} Push images from operatorNetworks.")
 

@@ -52,8 +52,8 @@ class DiskMove:
 
     def __init__(
         self,
-        client: SwarmClient,
         azure: resource_manager.ResourceManager,
+        client: SwarmClient,
         context: kit.Context,
         inputs: kit.Plain,
         state: kit.Plain,
