@@ -5,7 +5,9 @@ host is not ready.
 """
 
 import asyncio
+from collections.abc import Callable
 
+from azure_swarm.providers import kit
 from azure_swarm.providers.swarm.transport import waiting
 from azure_swarm.providers.swarm.transport.swarm_client import SwarmClient
 
@@ -63,18 +65,17 @@ class Traffic:
 
     async def await_silence(self) -> None:
         """Wait as long as a load balancer may go on sending requests."""
-
-        async def probe(waiter: waiting.Waiter) -> bool | None:
+        if not self._drain_seconds:
+            return
+        what = "the load balancer to stop sending requests"
+        waiter = waiting.Waiter(what, self._drain_seconds + _MARGIN_SECONDS)
+        while True:
             # The file's time is by the host's clock, so compare with that.
             now = float(await self._client.hosts.run(self._host, "date +%s"))
             age = now - self._since
-            waiter.last_seen = f"{age:.0f} s"
-            return True if age > self._drain_seconds else None
-
-        if self._drain_seconds:
-            what = "the load balancer to stop sending requests"
-            seconds = self._drain_seconds + _MARGIN_SECONDS
-            await waiting.wait_for(what, probe, seconds=seconds)
+            if age > self._drain_seconds:
+                return
+            await waiter.pause(f"{age:.0f} s")
 
     async def await_probes(self) -> None:
         """Wait until the load balancer has found the hosts that take over."""
@@ -97,6 +98,21 @@ class Traffic:
         """Forget an interrupted `reboot`: the host serves again."""
         command = f"test ! -e {_RESTARTING} || sudo unlink {_RESTARTING}"
         await self._client.hosts.run(self._host, command)
+
+
+async def stop_serving(
+    client: SwarmClient,
+    host: str,
+    drain_seconds: float,
+    warn: Callable[[str], None],
+) -> None:
+    """Stop the traffic to a host when no manager answers; a failure is only a warning."""
+    traffic = Traffic(client, host, drain_seconds=drain_seconds, ready_seconds=0)
+    try:
+        await traffic.stop()
+        await traffic.await_silence()
+    except kit.ResourceError as error:
+        warn(f"Node '{host}' leaves although requests may still arrive: {error}")
 
 
 async def gets_traffic(client: SwarmClient, host: str) -> bool:

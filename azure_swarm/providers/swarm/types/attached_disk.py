@@ -1,5 +1,7 @@
 """AttachedDisk: the disk with the volumes, on the host whose services use it."""
 
+import functools
+
 from azure_swarm.engine_api import disk
 from azure_swarm.providers import kit
 from azure_swarm.providers.kit import Plain
@@ -15,7 +17,8 @@ from azure_swarm.providers.swarm.volumes.disk_move import DiskMove
 class AttachedDisk(kit.ResourceType):
     """A managed disk that follows its host; volumes/disk_move.py does the work.
 
-    Services stop while it moves, and volumes of hosts are copied to it.
+    Services stop while it moves, and volumes of hosts are copied to it. A deletion
+    leaves the disk where it is: services that have used it go on.
     """
 
     token = "swarm:index:AttachedDisk"
@@ -63,7 +66,7 @@ class AttachedDisk(kit.ResourceType):
         precaution: snapshots.Precaution,
     ) -> None:
         self._client = client
-        self._azure = azure
+        self._make_move = functools.partial(DiskMove, azure)
         self._precaution = precaution
 
     async def find_drift(
@@ -90,15 +93,6 @@ class AttachedDisk(kit.ResourceType):
         if await self._client.try_read(read) is False:
             return {"host": kit.Change(kit.ChangeKind.UPDATE)}
         return {}
-
-    def _make_move(
-        self,
-        client: SwarmClient,
-        context: kit.Context,
-        inputs: Plain,
-        state: Plain,
-    ) -> DiskMove:
-        return DiskMove(client, self._azure, context, inputs, state)
 
     async def preview_create(self, context: kit.Context, inputs: Plain) -> Plain:
         """Say which services stop.
@@ -153,14 +147,6 @@ class AttachedDisk(kit.ResourceType):
         move = self._make_move(self._client.get(), context, inputs, state)
         await move.perform(self._precaution)
         return {}
-
-    async def delete(
-        self,
-        context: kit.Context,
-        resource_id: str,
-        state: Plain,
-    ) -> None:
-        """Leave the disk where it is: services that have used it go on."""
 
 
 def _warn_of_new_names(context: kit.Context, state: Plain, inputs: Plain) -> None:

@@ -3,12 +3,15 @@
 import asyncio
 import json
 
-from azure_swarm.engine_api.nodes import Role
 from azure_swarm.providers import kit
 from azure_swarm.providers.kit import Plain
-from azure_swarm.providers.swarm.membership import membership, planner
+from azure_swarm.providers.swarm.membership import traffic
 from azure_swarm.providers.swarm.transport import waiting
-from azure_swarm.providers.swarm.transport.hosts import EngineError, HostUnreachable
+from azure_swarm.providers.swarm.transport.hosts import (
+    HOST_INPUT,
+    EngineError,
+    HostUnreachable,
+)
 from azure_swarm.providers.swarm.transport.swarm_client import SwarmClientSource
 
 _READY_SECONDS = 900
@@ -40,12 +43,7 @@ class HostReady(kit.ResourceType):
         "and fails with the host's own cloud-init errors."
     )
     inputs = {
-        "host": kit.Property(
-            "string",
-            "The host's name.",
-            required=True,
-            replaces=True,
-        ),
+        "host": HOST_INPUT,
         "existing": kit.Property(
             "boolean",
             "Whether the machine is older than the program; "
@@ -147,23 +145,8 @@ class HostReady(kit.ResourceType):
             if not inputs["existing"]:
                 raise kit.ResourceError(failure)
             context.warn(failure)
-
-        async def probe_engine(waiter: waiting.Waiter) -> Plain | None:
-            try:
-                return await self._read_outputs(host)
-            except (HostUnreachable, EngineError) as error:
-                waiter.last_seen = str(error).rstrip(".")
-                # The user may have joined the group docker after this login, and groups
-                # only change with a new one.
-                await self._client.get().hosts.disconnect(host)
-                return None
-
         context.progress("waiting for Docker's engine")
-        outputs = await waiting.wait_for(
-            f"the engine of host '{host}'",
-            probe_engine,
-            seconds=_get_remaining(deadline),
-        )
+        outputs = await self._await_engine(host, deadline)
 
         expected = inputs["dockerVersion"]
         actual = outputs["engineVersion"]
@@ -174,6 +157,18 @@ class HostReady(kit.ResourceType):
             )
             raise kit.ResourceError(failure + await self._quote_log(host))
         return kit.CreateResult(host, outputs)
+
+    async def _await_engine(self, host: str, deadline: float) -> Plain:
+        what = f"the engine of host '{host}'"
+        waiter = waiting.Waiter(what, _get_remaining(deadline))
+        while True:
+            try:
+                return await self._read_outputs(host)
+            except (HostUnreachable, EngineError) as error:
+                # The user may have joined the group docker after this login, and groups
+                # only change with a new one.
+                await self._client.get().hosts.disconnect(host)
+                await waiter.pause(str(error).rstrip("."))
 
     async def _quote_log(self, host: str) -> str:
         """Quote the end of the log of the host's installation; empty without one."""
@@ -198,16 +193,13 @@ class HostReady(kit.ResourceType):
 
         Try again while the host cannot be reached: its network may restart.
         """
-
-        async def probe(waiter: waiting.Waiter) -> str | None:
+        waiter = waiting.Waiter(what, _get_remaining(deadline))
+        while True:
             try:
                 limit = seconds or max(_get_remaining(deadline), 1)
                 return await self._client.get().hosts.run(host, command, seconds=limit)
             except HostUnreachable as error:
-                waiter.last_seen = str(error).rstrip(".")
-                return None
-
-        return await waiting.wait_for(what, probe, seconds=_get_remaining(deadline))
+                await waiter.pause(str(error).rstrip("."))
 
     async def _read_outputs(self, host: str) -> Plain:
         engine = await self._client.get().hosts.engine(host)
@@ -301,18 +293,9 @@ class HostReady(kit.ResourceType):
 
         Its successor gets requests already.
         """
-        if not state.get("drainSeconds"):
-            return
-        leaving = membership.Membership(
-            self._client.get(),
-            planner.NodeSpec(resource_id, Role.WORKER, "active", {}),
-            seconds=_LOGIN_SECONDS,
-            drain_seconds=state["drainSeconds"],
-            ready_seconds=0,
-            progress=context.progress,
-            warn=context.warn,
-        )
-        await leaving.stop_serving()
+        if seconds := state.get("drainSeconds"):
+            client = self._client.get()
+            await traffic.stop_serving(client, resource_id, seconds, context.warn)
 
 
 def _get_remaining(deadline: float) -> float:
