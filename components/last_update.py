@@ -28,6 +28,11 @@ def read_resources() -> list[tuple[str, Mapping[str, Any]]]:
     return resources
 
 
+def list_states(kind: str) -> list[Mapping[str, Any]]:
+    """List the outputs of the resources of a type."""
+    return [state for found, state in read_resources() if found == kind]
+
+
 def find_states(kind: str, name: str) -> list[Mapping[str, Any]]:
     """Return the outputs of the resources of a type that have this output `name`."""
     root = pulumi.runtime.get_root_resource()

@@ -115,8 +115,7 @@ def _choose_setting_name(owner: str, key: str) -> str:
         return short
 
     workspace = f"/workspaces/{owner}-workspace".lower()
-    for kind, state in last_update.read_resources():
-        is_same = kind == _SETTING and state.get("name") == short
-        if is_same and workspace in state["workspaceId"].lower():
+    for state in last_update.find_states(_SETTING, short):
+        if workspace in state["workspaceId"].lower():
             return short
     return f"{owner}-{short}"

@@ -43,11 +43,9 @@ class Host:
 
 def list_hosts(name: str) -> Iterator[Host]:
     """List the hosts with a logical name: more than one if a replacement was interrupted."""
-    resources = last_update.read_resources()
-    ready = {state["host"]: state for kind, state in resources if kind == _READY}
-    software = {state["host"]: state for kind, state in resources if kind == _SOFTWARE}
-    machines = [state for kind, state in resources if kind == _MACHINE]
-    for machine in machines:
+    ready = {state["host"]: state for state in last_update.list_states(_READY)}
+    software = {state["host"]: state for state in last_update.list_states(_SOFTWARE)}
+    for machine in last_update.list_states(_MACHINE):
         host = machine.get("name", "")
         if host in ready and host_names.strip_generation(host) == name:
             version = int(software.get(host, {}).get("bootVersion", 0))
@@ -61,8 +59,8 @@ def list_docker_versions(name: str) -> Iterator[str]:
 
     A host whose machine is lost counts, too.
     """
-    for kind, state in last_update.read_resources():
-        if kind == _READY and host_names.strip_generation(state["host"]) == name:
+    for state in last_update.list_states(_READY):
+        if host_names.strip_generation(state["host"]) == name:
             yield state.get("dockerVersion", "")
 
 

@@ -20,11 +20,8 @@ def has_cronjob(projects: Sequence[compose.Project]) -> bool:
     """
     if any(map(compose.runs_cronjob, projects)):
         return True
-    deployed = {
-        state["name"]: state["spec"]
-        for kind, state in last_update.read_resources()
-        if kind == _SERVICE
-    }
+    states = last_update.list_states(_SERVICE)
+    deployed = {state["name"]: state["spec"] for state in states}
     if any(map(automation.runs_cronjob, deployed.values())):
         return False
     names = [f"{each.stack}_{key}" for each in projects for key in each.services]

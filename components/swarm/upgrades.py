@@ -27,9 +27,8 @@ def explain(
     Once a service was deployed with a reading, such a change is the user's own.
     """
     counts: dict[str, float] = {}
-    for kind, state in last_update.read_resources():
-        if kind == _STACK:
-            counts |= state.get("readings", {})
+    for state in last_update.list_states(_STACK):
+        counts |= state.get("readings", {})
 
     behind = []
     for name, spec in model.services.items():
@@ -56,9 +55,8 @@ def explain(
 def _map_references() -> dict[str, str]:
     """Return, by id, the references to the stack's objects as `readings.Fields` has them."""
     references = {}
-    for kind, state in last_update.read_resources():
-        if kind in _OBJECTS:
-            field, prefix = _OBJECTS[kind]
+    for kind, (field, prefix) in _OBJECTS.items():
+        for state in last_update.list_states(kind):
             data = state.get("data", "")
             references[state.get(field, "")] = f"{prefix}:{state.get('name')}{data}"
     return references

@@ -105,8 +105,8 @@ class SiteOptions(inputs.Options):
 def make_routes(projects: list[compose.Project], options: SiteOptions) -> sites.Routes:
     """Read the labels of the applications. What already runs is not refused as too open."""
     tolerated = []
-    for kind, state in last_update.read_resources():
-        if kind == TYPE and "names" in state:
+    for state in last_update.list_states(TYPE):
+        if "names" in state:
             # Earlier versions have checked no site.
             tolerated += state.get("exposed", [*state["names"], ""])
     try:

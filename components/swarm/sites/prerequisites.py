@@ -145,18 +145,15 @@ class Sites(pulumi.ComponentResource):
 
 def _has_first_proxies() -> bool:
     """True if a release without the setting traefikVersion has deployed the proxies."""
-    return any(
-        kind == built_in.TYPE and "names" in state and "acmeDirectory" not in state
-        for kind, state in last_update.read_resources()
-    )
+    states = last_update.list_states(built_in.TYPE)
+    return any("names" in state and "acmeDirectory" not in state for state in states)
 
 
 def _read_known_names() -> set[str]:
     """Return the names that Let's Encrypt was asked for before this update."""
     names = set()
-    for kind, state in last_update.read_resources():
-        directory = state.get("acmeDirectory", _LETS_ENCRYPT)
-        if kind == built_in.TYPE and directory == _LETS_ENCRYPT:
+    for state in last_update.list_states(built_in.TYPE):
+        if state.get("acmeDirectory", _LETS_ENCRYPT) == _LETS_ENCRYPT:
             names.update(state.get("names", ()))
     return names
 
