@@ -343,7 +343,7 @@ class ComposeStack(pulumi.ComponentResource):
             self.ids |= stack.ids
             self.object_names |= stack.object_names
 
-        on_managers = self._make_options(self._cluster.managers)
+        on_managers = self._cluster.make_options(self, self._cluster.managers)
         for key, spec in model.networks.items():
             if spec["Name"] in networks:
                 continue
@@ -405,14 +405,6 @@ class ComposeStack(pulumi.ComponentResource):
         The name of an application has no "_", so no other one gets it.
         """
         return f"{self._name}_{key}"
-
-    def _make_options(self, depends_on: Any) -> pulumi.ResourceOptions:
-        return pulumi.ResourceOptions(
-            parent=self,
-            provider=self._cluster.provider,
-            depends_on=depends_on,
-            deleted_with=self._cluster.deleted_with,
-        )
 
     def _hide_secrets(
         self,
@@ -542,7 +534,8 @@ class ComposeStack(pulumi.ComponentResource):
         nodes = self._cluster.list_needed(spec)
         parts = pulumi.Output.all(nodes, needed, failures.list_succeeded(earlier))
         depends_on = parts.apply(lambda lists: [*itertools.chain(*lists)])
-        hidden, options = self._hide_secrets(args, self._make_options(depends_on))
+        on_swarm = self._cluster.make_options(self, depends_on)
+        hidden, options = self._hide_secrets(args, on_swarm)
         self.services[service] = sdk.Service(name, hidden, options)
 
     def _mirror_image(self, name: str, image: str) -> copied_image.CopiedImage | None:

@@ -286,19 +286,17 @@ class SwarmCluster(pulumi.ComponentResource):
         swarm_args["subnet_size"] = args.get("subnet_size")
         swarm_args["data_path_port"] = args.get("data_path_port")
         booted = [ready[manager] for manager in manager_names]
-        self.swarm = sdk.Swarm(name, swarm_args, self._make_options(booted))
+        self.swarm = sdk.Swarm(name, swarm_args, self.make_options(self, booted))
 
         self.managers = []
         self._planned: dict[sdk.SwarmNode, plans.HostPlan] = {}
         for host in managers:
             # Each manager depends on the one before, because the quorum allows only one
             # change at a time. Pulumi deletes in reverse order.
-            needs = [*prepared[host.host_name], self.swarm]
-            needs += self.managers[-1:]
+            needs = [*prepared[host.host_name], self.swarm, *self.managers[-1:]]
             self.managers.append(self._create_node(host, "manager", needs))
         for host in workers:
-            needs = [*prepared[host.host_name], self.swarm]
-            needs.append(self.managers[0])
+            needs = [*prepared[host.host_name], self.swarm, self.managers[0]]
             self._create_node(host, "worker", needs)
 
         boots = dict(zip(self._planned, ready.values(), strict=True))
@@ -338,14 +336,16 @@ class SwarmCluster(pulumi.ComponentResource):
 
         return self._joined.apply(add_missing)
 
-    def _make_options(
+    def make_options(
         self,
-        depends_on: Sequence[pulumi.Resource],
+        parent: pulumi.Resource,
+        depends_on: pulumi.Input[Sequence[pulumi.Resource]],
     ) -> pulumi.ResourceOptions:
+        """Return the options of a resource that is on this swarm, and goes with its hosts."""
         return pulumi.ResourceOptions(
-            parent=self,
+            parent=parent,
             provider=self.provider,
-            depends_on=list(depends_on),
+            depends_on=depends_on,
             deleted_with=self.deleted_with,
         )
 
@@ -371,14 +371,14 @@ class SwarmCluster(pulumi.ComponentResource):
             }
             if isinstance(host, _MaintainedHost):
                 ready_args["boot_config"] = host.boot_config
-            opts = self._make_options(host.machine)
+            opts = self.make_options(self, list(host.machine))
             ready[name] = sdk.HostReady(f"{name}-ready", ready_args, opts)
 
         # If the new files fail on the first host, the other hosts stay as they are.
         first: list[pulumi.Resource] = []
         for host in hosts:
             if isinstance(host, _MaintainedHost):
-                opts = self._make_options([ready[host.host_name], *first])
+                opts = self.make_options(self, [ready[host.host_name], *first])
                 software = host.maintain(opts)
                 if not first:
                     first.append(software)
@@ -388,7 +388,7 @@ class SwarmCluster(pulumi.ComponentResource):
         prepared: dict[str, list[pulumi.Resource]] = {}
         for host in hosts:
             name = host.host_name
-            opts = self._make_options([ready[name]])
+            opts = self.make_options(self, [ready[name]])
             # Not deleted one by one if the host is.
             opts.deleted_with = next(iter(host.machine), None)
             prepared[name] = [ready[name]]
@@ -406,7 +406,7 @@ class SwarmCluster(pulumi.ComponentResource):
         self,
         host: Host,
         role: str,
-        depends_on: Sequence[pulumi.Resource],
+        depends_on: list[pulumi.Resource],
     ) -> sdk.SwarmNode:
         name = host.host_name
         labels = self._args.get("labels", {}).get(name)
@@ -421,7 +421,7 @@ class SwarmCluster(pulumi.ComponentResource):
             args["labels"] = dict(labels)
         if drained:
             args["availability"] = "drain"
-        node = sdk.SwarmNode(name, args, self._make_options(depends_on))
+        node = sdk.SwarmNode(name, args, self.make_options(self, depends_on))
 
         logical_name = host_names.strip_generation(name)
         self._planned[node] = plans.HostPlan(

@@ -75,12 +75,7 @@ class Sites(pulumi.ComponentResource):
             )
 
         cluster = args["cluster"]
-        on_swarm = pulumi.ResourceOptions(
-            parent=self,
-            provider=cluster.provider,
-            depends_on=cluster.managers,
-            deleted_with=cluster.deleted_with,
-        )
+        on_swarm = cluster.make_options(self, cluster.managers)
         public = dict(args["model"].networks["public"])
         public_args: sdk.NetworkArgs = {"name": public.pop("Name"), "spec": public}
         network = sdk.Network(f"{name}_public", public_args, on_swarm)
