@@ -233,15 +233,8 @@ def order_services(name: str, model: compose.StackSpec) -> dict[str, list[str]]:
 
     Raise a `ComponentError` if there is a cycle.
     """
-    dependencies = list_dependencies(model)
-    try:
-        order = list(graphlib.TopologicalSorter(dependencies).static_order())
-    except graphlib.CycleError as error:
-        cycle = " -> ".join(reversed(error.args[1]))
-        raise inputs.ComponentError(
-            f"ComposeStack '{name}': depends_on must not form a cycle; got {cycle}."
-        ) from error
-    return {service: dependencies[service] for service in order}
+    rule = f"ComposeStack '{name}': depends_on must not form a cycle"
+    return _sort_by_needs(list_dependencies(model), rule)
 
 
 def order_stacks(models: Mapping[str, compose.StackSpec]) -> dict[str, list[str]]:
@@ -263,15 +256,19 @@ def order_stacks(models: Mapping[str, compose.StackSpec]) -> dict[str, list[str]
         external = references - declared[name]
         uses[name] = [other for other in models if declared[other] & external]
 
+    objects = "networks, configs and secrets"
+    rule = f"Applications must not use each other's {objects} in a cycle"
+    return _sort_by_needs(uses, rule)
+
+
+def _sort_by_needs(needs: Mapping[str, list[str]], rule: str) -> dict[str, list[str]]:
+    """Return the entries, each after those that it needs. Refuse a cycle with `rule`."""
     try:
-        order = list(graphlib.TopologicalSorter(uses).static_order())
+        order = list(graphlib.TopologicalSorter(needs).static_order())
     except graphlib.CycleError as error:
         cycle = " -> ".join(reversed(error.args[1]))
-        raise inputs.ComponentError(
-            "Applications must not use each other's networks, configs and secrets in a "
-            f"cycle; got {cycle}."
-        ) from error
-    return {name: uses[name] for name in order}
+        raise inputs.ComponentError(f"{rule}; got {cycle}.") from error
+    return {name: needs[name] for name in order}
 
 
 class ComposeStack(pulumi.ComponentResource):
@@ -329,11 +326,9 @@ class ComposeStack(pulumi.ComponentResource):
             pulumi.warn(str(notice), self)
 
         images = self._create_images()
-        self.built_images = {
-            model.services[service]["Name"]: image.reference
-            for service, image in images.items()
-        }
+        self.built_images = {}
         for service, image in images.items():
+            self.built_images[model.services[service]["Name"]] = image.reference
             self.built_images[self._make_name(service)] = image.reference
 
         networks = args.get("networks", {})
@@ -367,7 +362,7 @@ class ComposeStack(pulumi.ComponentResource):
             self.object_names[f"config:{spec['Name']}"] = config.object_name
 
         for key, spec in model.secrets.items():
-            value = args.get("secrets", {}).get(key)
+            value = given.get(key)
             if value is None:
                 data = secret_values.fill_data(spec["Data"], model.outputs)
             else:
@@ -508,9 +503,7 @@ class ComposeStack(pulumi.ComponentResource):
             own = container.get("Sysctls", {})
             container["Sysctls"] = {**comparison.KEEPALIVE, **own}
 
-        if image is None:
-            image = self._mirror_image(name, container["Image"])
-
+        image = image or self._mirror_image(name, container["Image"])
         if image is None:
             login = self._find_login(container["Image"])
         else:
