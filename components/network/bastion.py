@@ -93,12 +93,5 @@ class Bastion(pulumi.ComponentResource):
         group_id = bastion.id.apply(
             lambda resource_id: str(resource_id).partition("/providers/")[0]
         )
-        self.proxy_command = pulumi.Output.concat(
-            _PROXY,
-            " ",
-            name,
-            " ",
-            group_id,
-            " %h %p",
-        )
+        self.proxy_command = group_id.apply(lambda id_: f"{_PROXY} {name} {id_} %h %p")
         self.register_outputs({})

@@ -194,13 +194,8 @@ class ContainerImage(pulumi.ComponentResource):
             ),
         )
         self.digest = self.pushed.sha256_digest
-        self.reference = pulumi.Output.concat(
-            registry.server,
-            "/",
-            repository,
-            "@",
-            self.digest,
-        )
+        path = f"/{repository}@"
+        self.reference = pulumi.Output.concat(registry.server, path, self.digest)
         self.register_outputs({"reference": self.reference})
 
 

@@ -75,13 +75,9 @@ class CopiedImage(pulumi.ComponentResource):
         digest = args.get("digest", "")
         service = args.get("service", name)
         source = args.get("source", ImageSource("", {}, {}))
-        present = pulumi.Output.concat(
-            registry.push_login["serveraddress"],
-            "/",
-            repository,
-            "@",
-            digest,
-        )
+        path = f"/{repository}@"
+        push_server = registry.push_login["serveraddress"]
+        present = pulumi.Output.concat(push_server, path, digest)
         image = pulumi.Output.all(source.images, present).apply(
             lambda known: _choose(service, name, source.name, digest, *known)
         )
@@ -103,13 +99,7 @@ class CopiedImage(pulumi.ComponentResource):
             ),
         )
         self.digest = copy.digest
-        self.reference = pulumi.Output.concat(
-            registry.server,
-            "/",
-            repository,
-            "@",
-            copy.digest,
-        )
+        self.reference = pulumi.Output.concat(registry.server, path, copy.digest)
         self.register_outputs({"reference": self.reference})
 
 

@@ -1,7 +1,6 @@
 """How the registry program, Distribution, runs: its ports, container and configuration."""
 
 import hashlib
-import json
 from collections.abc import Mapping
 from typing import Any
 
@@ -77,18 +76,11 @@ def make_spec(
 ) -> dict[str, Any]:
     """Return the container for an account. With `tls` it is for hosts, and read-only."""
     for_hosts = bool(tls)
+    driver = store.make_driver_config()
 
     def configure(*, read_only: bool) -> pulumi.Output[str]:
-        def write(driver: Mapping[str, Any]) -> str:
-            config = make_config(
-                driver,
-                account,
-                for_hosts=for_hosts,
-                read_only=read_only,
-            )
-            return json.dumps(config)
-
-        return store.make_driver_config().apply(write)
+        config = make_config(driver, account, for_hosts=for_hosts, read_only=read_only)
+        return pulumi.Output.json_dumps(config)
 
     files: dict[str, pulumi.Input[str]] = {"CERTIFICATE": "", "KEY": "", **tls}
     files["CONFIG"] = configure(read_only=for_hosts)
@@ -114,7 +106,7 @@ def make_spec(
 
 
 def make_config(
-    driver: Mapping[str, Any],
+    driver: pulumi.Input[Mapping[str, Any]],
     account: str,
     *,
     for_hosts: bool,
