@@ -14,6 +14,8 @@ from azure_swarm.components import inputs
 from azure_swarm.components.host import plans
 from azure_swarm.engine_api import ApiObject, Service, automation, constraints
 
+_CPUS = "NanoCPUs"
+_MEMORY = "MemoryBytes"
 _NANO = 1e9
 _MIB = 2**20
 _GIB = 2**30
@@ -115,6 +117,12 @@ def can_run(spec: ApiObject, host: plans.HostPlan) -> bool:
     return not _find_obstacle(Service(spec), host)
 
 
+def find_offer(host: plans.HostPlan) -> dict[str, float]:
+    """Return what a host has, by the keys of reservations; nothing if its size is unknown."""
+    capacity = sizes.find_capacity(host.size)
+    return {_CPUS: capacity.cpus * _NANO, _MEMORY: capacity.memory} if capacity else {}
+
+
 def _check_service(
     service: PlannedService,
     global_services: Sequence[PlannedService],
@@ -156,13 +164,10 @@ def _find_room(
         limits.append((service.most_per_node, "max_replicas_per_node"))
     if service.host_ports:
         limits.append((1, f"port {service.host_ports[0].published} of the host"))
-    if capacity := sizes.find_capacity(host.size):
+    if offer := find_offer(host):
         beside = [other for other in global_services if can_run(other.source, host)]
-        for key, total, word in (
-            ("NanoCPUs", capacity.cpus * _NANO, "processors"),
-            ("MemoryBytes", capacity.memory, "memory"),
-        ):
-            free = max(total - sum(other.get_reserved(key) for other in beside), 0)
+        for key, word in ((_CPUS, "processors"), (_MEMORY, "memory")):
+            free = max(offer[key] - sum(other.get_reserved(key) for other in beside), 0)
             reserved = service.get_reserved(key)
             limits.append((free // reserved if reserved else math.inf, word))
     return min(limits)
@@ -187,34 +192,23 @@ def _check_total(
 ) -> list[str]:
     """Refuse reservations that exceed what all hosts have together."""
     hosts = [host for host in hosts if not host.drained]
-    cpus = 0.0
-    memory = 0.0
-    for host in hosts:
-        capacity = sizes.find_capacity(host.size)
-        if capacity is None:
-            return []
-        cpus += capacity.cpus * _NANO
-        memory += capacity.memory
+    offers = [find_offer(host) for host in hosts]
+    if not all(offers):
+        return []
+    # Scheduled jobs can take turns.
+    running = [each for each in services if not automation.awaits_schedule(each.source)]
 
-    reserved_cpus = 0
-    reserved_memory = 0
-    for service in services:
-        # Scheduled jobs can take turns.
-        if automation.awaits_schedule(service.source):
-            continue
-        reserved_cpus += service.get_reserved("NanoCPUs") * service.number
-        reserved_memory += service.get_reserved("MemoryBytes") * service.number
-
-    lacks = []
-    if reserved_cpus > cpus:
-        lacks.append((_show_cpus(reserved_cpus), _show_cpus(cpus)))
-    if reserved_memory > memory:
-        lacks.append((_show_memory(reserved_memory), _show_memory(memory)))
+    refusals = []
     nodes = _count(len(hosts), "node")
-    return [
-        f"The services reserve {reserved}, but {nodes} can offer only {total}."
-        for reserved, total in lacks
-    ]
+    for key, show in ((_CPUS, _show_cpus), (_MEMORY, _show_memory)):
+        total = sum(offer[key] for offer in offers)
+        reserved = sum(each.get_reserved(key) * each.number for each in running)
+        if reserved > total:
+            refusals.append(
+                f"The services reserve {show(reserved)}, "
+                f"but {nodes} can offer only {show(total)}."
+            )
+    return refusals
 
 
 def _check_ports(services: Sequence[PlannedService]) -> list[str]:
@@ -269,16 +263,13 @@ def _find_obstacle(service: Service, host: plans.HostPlan) -> str:
         kinds = [spec.get("Kind", "") for spec in generic[0].values()]
         return f"offers no '{' '.join(kinds)}'"
 
-    capacity = sizes.find_capacity(host.size)
-    if capacity is None:
-        return ""
-    cpus = service.get_reserved("NanoCPUs")
-    if cpus > capacity.cpus * _NANO:
-        offered = _show_cpus(capacity.cpus * _NANO)
-        return f"{host.size} has {offered}, {cpus / _NANO:g} reserved"
-    memory = service.get_reserved("MemoryBytes")
-    if memory > capacity.memory:
-        offered = _show_memory(capacity.memory)
+    offer = find_offer(host)
+    cpus = service.get_reserved(_CPUS)
+    if offer and cpus > offer[_CPUS]:
+        return f"{host.size} has {_show_cpus(offer[_CPUS])}, {cpus / _NANO:g} reserved"
+    memory = service.get_reserved(_MEMORY)
+    if offer and memory > offer[_MEMORY]:
+        offered = _show_memory(offer[_MEMORY])
         return f"{host.size} has {offered}, {_show_memory(memory, '')} reserved"
     return ""
 

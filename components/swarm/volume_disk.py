@@ -8,11 +8,10 @@ import pulumi
 import pulumi_azure_native.compute as compute
 
 from azure_swarm import compose
-from azure_swarm.arm import sizes
 from azure_swarm.components import inputs, validators
 from azure_swarm.components.azure import resources
 from azure_swarm.components.host import container_host, plans, present
-from azure_swarm.components.swarm import placement, storage, swarm_cluster
+from azure_swarm.components.swarm import placement, schedules, storage, swarm_cluster
 from azure_swarm.engine_api import Service, disk, homes
 from azure_swarm.providers.swarm import sdk
 
@@ -69,18 +68,14 @@ def put_on_disk(
         return {}
     host = dataclasses.replace(found, drained=False)
 
-    specs = {}
+    specs = {spec["Name"]: spec for spec in schedules.list_specs(models)}
     used = {}
-    for model in models.values():
-        for spec in model.services.values():
-            specs[spec["Name"]] = spec
-            if volumes := disk.list_volumes(spec):
-                used[spec["Name"]] = volumes
+    for name, spec in specs.items():
+        if volumes := disk.list_volumes(spec):
+            used[name] = volumes
 
     # What the host has left beside the global services. Nothing limits an unknown size.
-    free = {}
-    if capacity := sizes.find_capacity(host.size):
-        free = {"NanoCPUs": capacity.cpus * 10**9, "MemoryBytes": capacity.memory}
+    free = placement.find_offer(host)
     for spec in specs.values():
         if Service(spec).is_daemon and placement.can_run(spec, host):
             free = _reserve(free, spec)
