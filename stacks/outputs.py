@@ -1,18 +1,11 @@
-"""The outputs of a stack: for people, for the commands, and for other stacks."""
+"""Reads the outputs of another stack, which `Cluster.export` has set."""
 
 from typing import Any
 
 import pulumi
 
-from azure_swarm.components import cluster
 from azure_swarm.components.registry import copied_image
 from azure_swarm.providers.swarm import sdk
-from azure_swarm.stacks.settings import MONITORING
-
-
-def export(deployed: cluster.Cluster) -> None:
-    """Export the outputs."""
-    deployed.export(built_everywhere=[MONITORING])
 
 
 def read_images(stack: str) -> copied_image.ImageSource:

@@ -6,7 +6,7 @@ from azure_swarm import transformations
 from azure_swarm.components import cluster, cluster_settings, options, validators
 from azure_swarm.components.azure import lock
 from azure_swarm.stacks import extras, outputs
-from azure_swarm.stacks.settings import Settings
+from azure_swarm.stacks.settings import MONITORING, Settings
 
 
 def deploy(settings: Settings) -> cluster.Cluster:
@@ -29,7 +29,7 @@ def deploy(settings: Settings) -> cluster.Cluster:
     everything: pulumi.Output[list[pulumi.Resource]]
     everything = pulumi.Output.from_input(_wait_for_all(declared))
     lock.StackLock("stack-lock", everything, protect=settings.cluster["protect"])
-    outputs.export(deployed)
+    deployed.export(built_everywhere=[MONITORING])
     return deployed
 
 

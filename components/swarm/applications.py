@@ -24,8 +24,6 @@ from azure_swarm.engine_api import Service
 _READY_LABEL = "azure-swarm.ready"
 _LABEL_ONE_HOST = 'give exactly one HostPlan the labels {"storage": "true"}'
 
-make_environment = secret_values.make_environment
-
 
 @dataclasses.dataclass(frozen=True)
 class Applications:
@@ -114,7 +112,7 @@ def read(
 ) -> Applications:
     """Read the compose file of each application, for these hosts."""
     engine = images.find_engine(hosts.host_image, hosts.docker_version)
-    environment = make_environment(variables or {})
+    environment = secret_values.make_environment(variables or {})
     projects = []
     for name, path in paths.items():
         project = compose_stack.load_project(

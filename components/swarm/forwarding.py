@@ -76,9 +76,9 @@ def make_forwarding(
     kept = {("tcp", number) for number in open_ports}
     publishers = []
     held = set()
-    for publisher in _list_publishers(models, hosts):
+    for service in placement.plan_services(models, hosts):
         ports = []
-        for port in publisher.ports:
+        for port in service.file_ports:
             is_wanted = not port.is_local or port.key in kept
             is_automatic = is_wanted and port_lists.AUTO in public_ports
             is_held = port.protocol == "udp" and port.published in closed_udp_ports
@@ -86,7 +86,9 @@ def make_forwarding(
                 ports.append(port)
             elif is_automatic:
                 held.add(port.published)
-        publishers.append(dataclasses.replace(publisher, ports=ports))
+        if ports:
+            names = [host.name for host in service.suitable]
+            publishers.append(_Publisher(service.name, ports, service.number, names))
     _refuse_too_many(publishers, open_ports)
     publishers, warnings = _drop_closed_ports(publishers)
 
@@ -138,18 +140,6 @@ def make_forwarding(
         warnings=warnings,
         held_udp_ports=sorted(held),
     )
-
-
-def _list_publishers(
-    models: Mapping[str, compose.StackSpec],
-    hosts: Sequence[plans.HostPlan],
-) -> list[_Publisher]:
-    publishers = []
-    for service in placement.plan_services(models, hosts):
-        if ports := service.file_ports:
-            names = [host.name for host in service.suitable]
-            publishers.append(_Publisher(service.name, ports, service.number, names))
-    return publishers
 
 
 def _refuse_too_many(

@@ -101,14 +101,14 @@ def read_updates(stack: Stack) -> Iterator[dict[str, Any]]:
 def list_built(stack: Stack) -> list[str]:
     """List the services of a stack whose images are built, such as shop_web."""
     # Imported here because every command would wait for Pulumi's SDK.
-    from azure_swarm.components.swarm import applications, compose_stack
+    from azure_swarm.components.swarm import compose_stack, secret_values
 
     settings = stack.settings
     allow_outside = str(settings["composeAllowOutside"]).lower() == "true"
     variables = settings["variables"]
     if isinstance(variables, str):
         variables = json.loads(variables)
-    environment = applications.make_environment(pulumi_files.decrypt(variables or {}))
+    environment = secret_values.make_environment(pulumi_files.decrypt(variables or {}))
     files = settings_files.list_applications(stack.name, stack.project.folder)
 
     built = []
