@@ -7,6 +7,7 @@ import dataclasses
 import enum
 import itertools
 import re
+from collections.abc import Callable
 from typing import Any, Final
 
 _BARE_KEY = re.compile(r"[A-Za-z_$][\w$]*")
@@ -15,12 +16,9 @@ _BARE_KEY = re.compile(r"[A-Za-z_$][\w$]*")
 class Unknown:
     """The type of `UNKNOWN`, its only instance; compare with `is`."""
 
-    _instance: "Unknown | None" = None
-
-    def __new__(cls) -> "Unknown":
-        if cls._instance is None:
-            cls._instance = super().__new__(cls)
-        return cls._instance
+    def __reduce__(self) -> str:
+        # So a copy is the same object.
+        return "UNKNOWN"
 
     def __repr__(self) -> str:
         return "UNKNOWN"
@@ -39,13 +37,18 @@ class Secret:
         return "a secret"
 
 
+def contains(value: Any, is_wanted: Callable[[Any], bool]) -> bool:
+    """True if `value` is a wanted one, or holds one at any depth."""
+    if isinstance(value, dict):
+        return any(contains(item, is_wanted) for item in value.values())
+    if isinstance(value, list | tuple):
+        return any(contains(item, is_wanted) for item in value)
+    return is_wanted(value)
+
+
 def contains_unknown(value: Any) -> bool:
     """True if `value` is `UNKNOWN` or holds it at any depth."""
-    if isinstance(value, dict):
-        return any(contains_unknown(item) for item in value.values())
-    if isinstance(value, list):
-        return any(contains_unknown(item) for item in value)
-    return value is UNKNOWN
+    return contains(value, lambda item: item is UNKNOWN)
 
 
 class ChangeKind(enum.Enum):

@@ -51,12 +51,11 @@ def _make_arguments(
         for key in sorted(given.keys() - fields.keys()):
             checks.require("every input", key, f"one of {', '.join(sorted(fields))}")
         for key, field in fields.items():
+            may_be_secret = field.name in (*_SECRET_FIELDS, _VARIABLES)
             if key not in given:
                 is_required = field.default is dataclasses.MISSING
                 checks.require(field.name, None, "given" if is_required else None)
-            elif field.name not in (*_SECRET_FIELDS, _VARIABLES) and _has_secret(
-                given[key]
-            ):
+            elif not may_be_secret and values.contains(given[key], _is_secret):
                 checks.require(field.name, given[key], _NO_SECRET)
             else:
                 found[field.owner][field.name] = _convert(field, given[key])
@@ -67,11 +66,7 @@ def _make_arguments(
     return args(**found[args], **made)
 
 
-def _has_secret(value: object) -> bool:
-    if isinstance(value, dict):
-        return any(map(_has_secret, value.values()))
-    if isinstance(value, tuple):
-        return any(map(_has_secret, value))
+def _is_secret(value: object) -> bool:
     return isinstance(value, values.Secret)
 
 

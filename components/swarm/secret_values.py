@@ -6,6 +6,7 @@ from typing import Any
 
 import pulumi
 
+from azure_swarm import values
 from azure_swarm.components import inputs
 from azure_swarm.compose import interpolation, scalars, secret_texts
 
@@ -47,8 +48,8 @@ def hide(value: Any, outputs: _Outputs, quote: Callable[[str], str] = str) -> An
     if not secret_texts.is_secret(value):
         return value
 
-    def fill(values: Mapping[str, Any]) -> str:
-        texts = {name: quote(scalars.format_scalar(values[name])) for name in values}
+    def fill(given: Mapping[str, Any]) -> str:
+        texts = {name: quote(scalars.format_scalar(given[name])) for name in given}
         return secret_texts.replace_placeholders(str(value), texts.get)
 
     names = secret_texts.list_placeholders(value)
@@ -75,15 +76,7 @@ def encode(text: pulumi.Input[str]) -> pulumi.Output[str]:
 
 def list_secret_inputs(args: Mapping[str, Any]) -> list[str]:
     """List the inputs of a resource that have a secret text."""
-    return [key for key, value in args.items() if _has_secret(value)]
-
-
-def _has_secret(value: object) -> bool:
-    if isinstance(value, dict):
-        return any(map(_has_secret, value.values()))
-    if isinstance(value, list):
-        return any(map(_has_secret, value))
-    return secret_texts.is_secret(value)
+    return [key for key in args if values.contains(args[key], secret_texts.is_secret)]
 
 
 def _quote_template(text: str) -> str:
