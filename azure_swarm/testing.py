@@ -245,17 +245,13 @@ def _run_and_read_outputs(
     pulumi.runtime.register_stack_transformation(_run_hooks)
     program()
 
-    async def read(name: str, output: pulumi.Output[Any]) -> None:
+    async def read(name: str, value: object) -> None:
+        output = pulumi.Output.from_input(value)
         if await output.is_secret():
             deployment.secret_outputs.add(name)
         deployment.outputs[name] = await output.future()
 
-    outputs = {
-        name: pulumi.Output.from_input(value) for name, value in root.outputs.items()
-    }
-    reads: list[pulumi.Output[None]] = []
-    for name, output in outputs.items():
-        reads.append(pulumi.Output.from_input(read(name, output)))
+    reads = [read(name, value) for name, value in root.outputs.items()]
     return pulumi.Output.all(*reads)
 
 

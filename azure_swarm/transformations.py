@@ -65,12 +65,8 @@ def _merge_tags(
 ) -> dict[str, str]:
     """Return both sets of tags; `more` wins. Azure ignores the case of a tag's name."""
     overridden = {name.lower() for name in more}
-    merged = {}
-    for name, value in tags.items():
-        if name.lower() not in overridden:
-            merged[name] = value
-    merged.update(more)
-    return merged
+    kept = {name: tags[name] for name in tags if name.lower() not in overridden}
+    return {**kept, **more}
 
 
 def collect_resources(parent: pulumi.Resource | None = None) -> list[pulumi.Resource]:

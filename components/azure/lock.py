@@ -30,10 +30,7 @@ def create_lock(
         scope=resource_id,
         level="CanNotDelete",
         notes=_NOTES,
-        opts=pulumi.ResourceOptions.merge(
-            resources.make_options(parent),
-            pulumi.ResourceOptions(depends_on=list(after)),
-        ),
+        opts=resources.make_options(parent, depends_on=after),
     )
 
 

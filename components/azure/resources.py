@@ -64,6 +64,7 @@ def make_options(
     *,
     protect: bool = False,
     ignore_changes: Sequence[str] = (),
+    depends_on: Sequence[pulumi.Resource] = (),
 ) -> pulumi.ResourceOptions:
     """Return the options of an Azure resource.
 
@@ -84,6 +85,7 @@ def make_options(
         deleted_with=None if protected else deleted_with,
         delete_before_replace=False,
         ignore_changes=list(ignore_changes),
+        depends_on=list(depends_on),
     )
 
 

@@ -59,7 +59,6 @@ class Bastion(pulumi.ComponentResource):
             security_rules=security_rules.make_bastion_rules(args["operator_networks"]),
             opts=child,
         )
-        after_hosts = pulumi.ResourceOptions(depends_on=[args["host_subnet"]])
         subnet = azure_network.Subnet(
             f"{name}-subnet",
             resource_group_name=place.group_name,
@@ -68,7 +67,7 @@ class Bastion(pulumi.ComponentResource):
             address_prefix=validators.find_bastion_subnet(args["address_space"]),
             network_security_group={"id": security_group.id},
             default_outbound_access=False,
-            opts=pulumi.ResourceOptions.merge(child, after_hosts),
+            opts=resources.make_options(self, depends_on=[args["host_subnet"]]),
         )
         address = public_address.create(f"{name}-ip", place, child)
         bastion = azure_network.BastionHost(

@@ -261,6 +261,4 @@ class ClusterNetwork(pulumi.ComponentResource):
             self.bastion_id = host.resource_id
             return dataclasses.replace(direct, proxy_command=host.proxy_command)
 
-        if access.proxy_command:
-            return dataclasses.replace(direct, proxy_command=access.proxy_command)
-        return direct
+        return dataclasses.replace(direct, proxy_command=access.proxy_command or None)

@@ -33,26 +33,23 @@ def make_host_rules(
     what Azure leaves open by default, the load balancer's probes included, so these
     have a rule of their own.
     """
-    gossip = str(GOSSIP_PORT)
-    overlay_ports = [gossip, str(data_path_port)]
+    overlay_ports = [GOSSIP_PORT, data_path_port]
+    balancer = ["AzureLoadBalancer"]
     rules = [
         _make_rule("operator-ssh", "Tcp", operator_networks, ["22"]),
         _make_rule("inside-ssh", "Tcp", ssh_subnets, ["22"]),
-        _make_rule("swarm-management", "Tcp", [subnet], ["2377", gossip]),
+        _make_rule("swarm-management", "Tcp", [subnet], ["2377", GOSSIP_PORT]),
         _make_rule("swarm-gossip-and-overlay", "Udp", [subnet], overlay_ports),
         _make_rule("swarm-encrypted-overlay", "Esp", [subnet], ["*"]),
-        _make_rule("probe", "Tcp", ["AzureLoadBalancer"], [str(boot.READINESS_PORT)]),
+        _make_rule("probe", "Tcp", balancer, [boot.READINESS_PORT]),
     ]
     if open_ports:
-        ports = [str(port) for port in open_ports]
-        rules.append(_make_rule("published", "Tcp", ["Internet"], ports))
+        rules.append(_make_rule("published", "Tcp", ["Internet"], open_ports))
     if inside_ports:
-        ports = [str(port) for port in inside_ports]
-        rules.append(_make_rule("inside", "Tcp", [subnet], ports))
+        rules.append(_make_rule("inside", "Tcp", [subnet], inside_ports))
     if open_udp_ports:
-        ports = [str(port) for port in open_udp_ports]
-        rules.append(_make_rule("published-udp", "Udp", ["Internet"], ports))
-        rules.append(_make_rule("probe-member", "Tcp", ["AzureLoadBalancer"], [gossip]))
+        rules.append(_make_rule("published-udp", "Udp", ["Internet"], open_udp_ports))
+        rules.append(_make_rule("probe-member", "Tcp", balancer, [GOSSIP_PORT]))
     return _close(rules)
 
 
@@ -98,7 +95,7 @@ def _make_rule(
     name: str,
     protocol: str,
     sources: Sequence[str],
-    ports: Sequence[str],
+    ports: Sequence[str | int],
     destination: str = "*",
 ) -> dict[str, Any]:
     return {
@@ -116,7 +113,8 @@ def _make_rule(
 def _one_or_many(
     singular: str,
     plural: str,
-    values: Sequence[str],
+    values: Sequence[str | int],
 ) -> dict[str, Any]:
+    texts = [str(value) for value in values]
     # Azure accepts a service tag or `*` in the singular form only.
-    return {singular: values[0]} if len(values) == 1 else {plural: list(values)}
+    return {singular: texts[0]} if len(texts) == 1 else {plural: texts}
