@@ -99,9 +99,7 @@ class Ingress(pulumi.ComponentResource):
             kept = resources.make_options(self, protect=args.get("protect", False))
             zones = args.get("zones", ())
             public = public_address.create(f"{name}-ip", place, kept, zones)
-            address = resources.keep_known(
-                f"{name}-ip", public, public.ip_address, self
-            )
+            address = public_address.keep_known(public, self)
             self.address_id = public.id
             frontend = {"name": "public", "public_ip_address": {"id": public.id}}
         else:

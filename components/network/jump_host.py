@@ -80,12 +80,7 @@ class JumpHost(pulumi.ComponentResource):
             lambda keys: boot.make_jump_host(keys, ssh.ADMIN_USER, software),
             public_address_id=address.id,
         )
-        ip = resources.keep_known(
-            f"{self.host_name}-ip",
-            address,
-            address.ip_address,
-            self,
-        )
+        ip = public_address.keep_known(address, self)
         # Nobody can use the address before the machine exists.
         self.address = resources.make_dependent(ip, virtual_machine.id)
         self.register_outputs({"hostName": self.host_name, "address": self.address})

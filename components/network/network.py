@@ -214,12 +214,7 @@ class ClusterNetwork(pulumi.ComponentResource):
             place,
             subnet_id=self._subnet.id,
             interface_group_id=None,
-            way_out=resources.keep_known(
-                f"{self._name}-nat-ip",
-                way_out,
-                way_out.ip_address,
-                self,
-            ),
+            way_out=public_address.keep_known(way_out, self),
         )
 
     def _create_access(

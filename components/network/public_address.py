@@ -30,3 +30,12 @@ def create(
         zones=list(zones) or None,
         opts=pulumi.ResourceOptions.merge(opts, fixed),
     )
+
+
+def keep_known(
+    address: azure_network.PublicIPAddress,
+    parent: pulumi.Resource,
+) -> pulumi.Output[str]:
+    """Return the IP address, which the preview of an update knows too."""
+    name = address.pulumi_resource_name
+    return resources.keep_known(name, address, address.ip_address, parent)
