@@ -11,7 +11,7 @@ from azure_swarm import compose
 from azure_swarm.components import inputs, validators
 from azure_swarm.components.azure import resources
 from azure_swarm.components.host import container_host, plans, present
-from azure_swarm.components.swarm import placement, schedules, storage, swarm_cluster
+from azure_swarm.components.swarm import placement, storage, swarm_cluster
 from azure_swarm.engine_api import Service, disk, homes
 from azure_swarm.providers.swarm import sdk
 
@@ -68,11 +68,13 @@ def put_on_disk(
         return {}
     host = dataclasses.replace(found, drained=False)
 
-    specs = {spec["Name"]: spec for spec in schedules.list_specs(models)}
+    specs = {}
     used = {}
-    for name, spec in specs.items():
-        if volumes := disk.list_volumes(spec):
-            used[name] = volumes
+    for model in models.values():
+        for spec in model.services.values():
+            specs[spec["Name"]] = spec
+            if volumes := disk.list_volumes(spec):
+                used[spec["Name"]] = volumes
 
     # What the host has left beside the global services. Nothing limits an unknown size.
     free = placement.find_offer(host)
