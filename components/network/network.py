@@ -214,12 +214,7 @@ class ClusterNetwork(pulumi.ComponentResource):
             place,
             subnet_id=self._subnet.id,
             interface_group_id=None,
-            way_out=resources.keep_known(
-                f"{self._name}-nat-ip",
-                way_out,
-                way_out.ip_address,
-                self,
-            ),
+            way_out=public_address.keep_known(way_out, self),
         )
 
     def _create_access(
@@ -261,6 +256,4 @@ class ClusterNetwork(pulumi.ComponentResource):
             self.bastion_id = host.resource_id
             return dataclasses.replace(direct, proxy_command=host.proxy_command)
 
-        if access.proxy_command:
-            return dataclasses.replace(direct, proxy_command=access.proxy_command)
-        return direct
+        return dataclasses.replace(direct, proxy_command=access.proxy_command or None)

@@ -8,7 +8,6 @@ import pulumi
 import pulumi_azure_native.compute as compute
 
 from azure_swarm import compose
-from azure_swarm.arm import sizes
 from azure_swarm.components import inputs, validators
 from azure_swarm.components.azure import resources
 from azure_swarm.components.host import container_host, plans, present
@@ -78,9 +77,7 @@ def put_on_disk(
                 used[spec["Name"]] = volumes
 
     # What the host has left beside the global services. Nothing limits an unknown size.
-    free = {}
-    if capacity := sizes.find_capacity(host.size):
-        free = {"NanoCPUs": capacity.cpus * 10**9, "MemoryBytes": capacity.memory}
+    free = placement.find_offer(host)
     for spec in specs.values():
         if Service(spec).is_daemon and placement.can_run(spec, host):
             free = _reserve(free, spec)
