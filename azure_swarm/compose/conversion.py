@@ -107,7 +107,7 @@ def convert(project: model.Project, engine: int | None = None) -> StackSpec:
                 raise project.refuse(path, refusal.text) from refusal
         elif name not in built:
             path = ("services", name, "image")
-            if project.lacks_variable(path):
+            if project.list_unset(path):
                 raise project.refuse(path, "must name an image; got nothing.")
             raise project.refuse(("services", name), "must have an image.")
     for path, text in engine_rules.find_refusals(project):
@@ -371,7 +371,9 @@ def _read_data(project: model.Project, section: str, key: str) -> bytes:
                 f"names the environment variable {shown}, which is not set; a deployment "
                 "takes it from the setting variables or from .env, never from the shell."
             )
-            raise project.refuse((section, key, "environment"), text)
+            raise project.refuse(
+                (section, key, "environment"), text, ("variable", variable)
+            )
         data = project.options.environment[variable].encode()
     else:
         try:
@@ -379,9 +381,11 @@ def _read_data(project: model.Project, section: str, key: str) -> bytes:
         except (OSError, ValueError) as error:
             reason = getattr(error, "strerror", error)
             text = f"must be a readable file; got {declaration['file']}: {reason}."
+            missing: errors.Missing = None
             if section == "secrets" and isinstance(error, FileNotFoundError):
                 text += f" Or give it a value with the encrypted setting secrets.{key}."
-            raise project.refuse((section, key, "file"), text) from error
+                missing = ("secret", key)
+            raise project.refuse((section, key, "file"), text, missing) from error
 
     limit = MAXIMUM_DATA[section]
     if not 1 <= len(data) <= limit:

@@ -22,6 +22,9 @@ from typing import Any
 from azure_swarm import user_files
 from azure_swarm.compose import characters, errors, interpolation, model, secret_texts
 
+ABSENT = "AZURE_SWARM_ABSENT_ENV_FILES"
+"""The variable with the paths of env files that a test does without, one a line."""
+
 _BLANK = r"\t\v\f\r \x85\xa0"
 _BETWEEN = re.compile(r"(?:\s|#[^\n]*)*")
 _NAME = re.compile(
@@ -76,9 +79,10 @@ def resolve(
     for index, entry in enumerate(service.pop("env_file", [])):
         file = pathlib.Path(entry["path"])
         if not user_files.is_file(file):
-            if entry.get("required", True):
+            is_excused = str(file) in environment.get(ABSENT, "").split("\n")
+            if entry.get("required", True) and not is_excused:
                 text = f"must name a file that exists; {file.name} does not."
-                raise errors.Refusal(text, ("env_file", index))
+                raise errors.Refusal(text, ("env_file", index), ("env_file", str(file)))
         elif entry.get("format") == "raw":
             # Whoever asks for this format means every character.
             _read_literal(file, variables, environment)
@@ -167,7 +171,8 @@ def read_dotenv(
         try:
             value, reasons = _read_value(match, known)
         except errors.Refusal as refusal:
-            raise errors.FileError(file, f"{name} {refusal.text}", line) from refusal
+            text = f"{name} {refusal.text}"
+            raise errors.FileError(file, text, line, (), refusal.missing) from refusal
         variables[name] = secret_texts.SecretText(value)
         for reason in reasons:
             notices.append(model.Notice(str(file), line, "", name, reason))

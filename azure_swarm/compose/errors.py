@@ -15,11 +15,14 @@ and line.
 import contextlib
 import pathlib
 from collections.abc import Iterable, Iterator
+from typing import Literal
 
 from azure_swarm.compose import secret_texts
 
 Path = tuple[str | int, ...]
 """The keys and list indexes that lead to a value."""
+Missing = tuple[Literal["variable", "secret", "env_file"], str] | None
+"""What a refused value lacks, with its name or path."""
 
 
 class ComposeError(Exception):
@@ -35,11 +38,13 @@ class ComposeError(Exception):
         text: str,
         line: int = 0,
         path: Path = (),
+        missing: Missing = None,
     ) -> None:
         self.file = str(file)
         self.text = text
         self.line = line
         self.path = path
+        self.missing = missing
         self.key = dotted(path)
         place = f"{file}:{line}" if line else self.file
         sentence = f"{self.key} {text}".strip()
@@ -62,10 +67,11 @@ class StrictError(ComposeError):
 class Refusal(Exception):
     """A reader refused a value. `path` leads from that value to the wrong part."""
 
-    def __init__(self, text: str, path: Path = ()) -> None:
+    def __init__(self, text: str, path: Path = (), missing: Missing = None) -> None:
         super().__init__(text)
         self.text = text
         self.path = path
+        self.missing = missing
 
 
 @contextlib.contextmanager
@@ -74,7 +80,8 @@ def under(*path: str | int) -> Iterator[None]:
     try:
         yield
     except Refusal as refusal:
-        raise Refusal(refusal.text, (*path, *refusal.path)) from refusal
+        refusal.path = (*path, *refusal.path)
+        raise
 
 
 def expected(what: str, got: object) -> Refusal:

@@ -61,25 +61,28 @@ def describe_unset(name: str) -> str:
     return f"uses the variable {name}, which is not set"
 
 
-def explain_unset(text: str, raw: Any, environment: Mapping[str, str]) -> str:
-    """Add to the text of a refusal which variables in the refused value are not set.
+def list_unset(raw: Any, environment: Mapping[str, str]) -> list[str]:
+    """List the variables in a value of a file that are not set and have no default."""
+    matches = _WITHOUT_DEFAULT.finditer(raw) if isinstance(raw, str) else ()
+    names = {match["named"] or match["braced"] for match in matches}
+    return sorted(name for name in names if name and name not in environment)
 
-    `raw` is the value in the file.
-    """
-    if not isinstance(raw, str):
-        return text
 
-    unset = set()
-    for match in _WITHOUT_DEFAULT.finditer(raw):
-        name = match["named"] or match["braced"]
-        if name and name not in environment:
-            unset.add(name)
-    if not unset:
-        return text
-
-    names = ", ".join(sorted(unset))
-    subject = f"variable {names} is" if len(unset) == 1 else f"variables {names} are"
-    return f"{text.removesuffix('.')}, since the {subject} not set."
+def refuse(
+    place: tuple[str, int],
+    refusal: errors.Refusal,
+    unset: list[str],
+) -> errors.KeyRefused:
+    """Return the error at a file and line. It names the `unset` variables of the value."""
+    file, line = place
+    text = refusal.text
+    missing = refusal.missing
+    if unset:
+        names = ", ".join(unset)
+        subject = f"variables {names} are" if unset[1:] else f"variable {names} is"
+        text = f"{text.removesuffix('.')}, since the {subject} not set."
+        missing = missing or ("variable", unset[0])
+    return errors.KeyRefused(file, text, line, refusal.path, missing)
 
 
 def interpolate(
@@ -179,7 +182,8 @@ def _evaluate(
         return value or "", False
     if operator.endswith("?"):
         message = f": {argument}" if argument else ""
-        raise errors.Refusal(f"needs the variable {name}, which is not set{message}.")
+        text = f"needs the variable {name}, which is not set{message}."
+        raise errors.Refusal(text, missing=("variable", name))
     return argument, True
 
 

@@ -283,7 +283,7 @@ class _Loader:
     def _read_env_files(
         self,
         services: model.Section,
-        refuse: Callable[[errors.Path, str], errors.KeyRefused],
+        refuse: Callable[[errors.Path, str, errors.Missing], errors.KeyRefused],
     ) -> None:
         """Give services the variables of their `env_file`."""
         environment = self._options.environment
@@ -296,7 +296,7 @@ class _Loader:
                 )
             except errors.Refusal as refusal:
                 path = ("services", name, *refusal.path)
-                raise refuse(path, refusal.text) from refusal
+                raise refuse(path, refusal.text, refusal.missing) from refusal
 
             if self._dialect is model.Dialect.STACK:
                 # As with Docker, an empty variable takes the caller's value.
@@ -400,6 +400,7 @@ class _Loader:
                     refusal.text,
                     line,
                     path,
+                    refusal.missing,
                 ) from refusal
 
         value = interpolation.interpolate(document.value, replace)

@@ -224,7 +224,6 @@ class Project:
             return interpolation.replace_variables(
                 str(raw),
                 self.options.environment,
-                lambda name: None,
                 literal=self.dialect is Dialect.STACK,
             )
         except errors.Refusal:
@@ -243,24 +242,24 @@ class Project:
                     return str(document.file), document.line_of(nearest)
         return str(self.files[0].file), 1
 
-    def refuse(self, path: errors.Path, text: str) -> errors.KeyRefused:
+    def refuse(
+        self,
+        path: errors.Path,
+        text: str,
+        missing: errors.Missing = None,
+    ) -> errors.KeyRefused:
         """Return the error that refuses a key of the merged files."""
         path = self.get_written(path)
-        file, line = self.locate(self._find_entry(path))
-        raw = self._get_raw(path)
-        explained = interpolation.explain_unset(text, raw, self.options.environment)
-        return errors.KeyRefused(file, explained, line, path)
+        place = self.locate(self._find_entry(path))
+        refusal = errors.Refusal(text, path, missing)
+        return interpolation.refuse(place, refusal, self.list_unset(path))
 
-    def lacks_variable(self, path: errors.Path) -> bool:
-        """True if the value of a key has a variable that is not set and has no default."""
-        raw = self._get_raw(path)
-        return bool(interpolation.explain_unset("", raw, self.options.environment))
-
-    def _get_raw(self, path: errors.Path) -> Any:
-        """Return the value of a key as the last file with it has it."""
+    def list_unset(self, path: errors.Path) -> list[str]:
+        """List the variables in the value of a key that are not set and have no default."""
         entry = self._find_entry(path)
         holding = [document for document in self.files if document.holds(entry)]
-        return holding[-1].get(entry) if holding else None
+        raw = holding[-1].get(entry) if holding else None
+        return interpolation.list_unset(raw, self.options.environment)
 
     def warn(self, path: errors.Path, reason: str) -> None:
         """Add a notice about a key."""

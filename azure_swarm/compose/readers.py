@@ -235,7 +235,8 @@ def read_at(read: Reader, key: str | int, value: Any) -> Any:
     try:
         return read(value)
     except errors.Refusal as refusal:
-        raise errors.Refusal(refusal.text, (key, *refusal.path)) from refusal
+        refusal.path = (key, *refusal.path)
+        raise
 
 
 def drop_repeated(items: list[Any]) -> list[Any]:

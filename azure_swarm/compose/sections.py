@@ -46,12 +46,16 @@ class SourceFile:
     environment: Mapping[str, str]
     """The variables that interpolation used."""
 
-    def refuse(self, path: errors.Path, text: str) -> errors.KeyRefused:
+    def refuse(
+        self,
+        path: errors.Path,
+        text: str,
+        missing: errors.Missing = None,
+    ) -> errors.KeyRefused:
         """Return the error that refuses a key of this file."""
-        raw = self.document.get(path)
-        explained = interpolation.explain_unset(text, raw, self.environment)
-        line = self.document.line_of(path)
-        return errors.KeyRefused(self.document.file, explained, line, path)
+        place = (str(self.document.file), self.document.line_of(path))
+        unset = interpolation.list_unset(self.document.get(path), self.environment)
+        return interpolation.refuse(place, errors.Refusal(text, path, missing), unset)
 
 
 def read(

@@ -69,16 +69,11 @@ def create(
 ) -> Report:
     """Write what the project lacks. `folder` is the working one. Raise a `ToolError`."""
     try:
-        with trial.excuse_env_files() as absent:
-            report = _create(folder.resolve(), file, name, location, pin)
+        return _create(folder.resolve(), file, name, location, pin)
     except (compose.ComposeError, inputs.ComponentError) as error:
         raise operate.ToolError(str(error)) from error
     except OSError as error:
         raise operate.ToolError(f"{error.filename}: {error.strerror}.") from error
-    report.missing += [
-        f"{path} must exist: it is an env_file." for path in sorted(absent)
-    ]
-    return report
 
 
 def _create(

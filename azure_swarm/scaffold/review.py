@@ -49,7 +49,7 @@ def describe_costs(deployed: testing.Deployment) -> dict[str, Any]:
 
 
 def list_missing(application: trial.Application) -> Iterator[str]:
-    """List what `up` will refuse for lack of a value, each with the command that sets it."""
+    """List what `up` will refuse for lack of a value or a file."""
     missing = {"variables": application.variables, "secrets": application.secrets}
     for setting, names in missing.items():
         for name in names:
@@ -58,6 +58,8 @@ def list_missing(application: trial.Application) -> Iterator[str]:
             path = f"'{setting}[\"{name}\"]'" if "." in name else f"{setting}.{name}"
             command = hints.current().pulumi(f"config set {flags} {path}")
             yield f"{setting}.{name} needs a value in each stack: {command}"
+    for path in sorted(application.absent):
+        yield f"{path} must exist: it is an env_file."
 
 
 def list_outages(specs: Sequence[ApiObject]) -> Iterator[str]:

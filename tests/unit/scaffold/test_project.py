@@ -7,8 +7,8 @@ import subprocess
 
 import pytest
 
-from azure_swarm import hints, operate
-from azure_swarm.scaffold import project, trial
+from azure_swarm import hints, operate, scaffold
+from azure_swarm.scaffold import project
 from tests import checkout, command_line
 
 PIN = "git+https://example.org/azure-swarm.git@1234567"
@@ -222,7 +222,7 @@ def test_a_build_still_gets_what_the_team_has_in_deploy(risky):
 def test_prod_has_availability_sets_in_a_region_without_zones(risky):
     folder, _ = risky
 
-    deployed = trial.deploy(folder / "deploy", "prod")
+    deployed = scaffold.deploy(folder / "deploy", "prod")
 
     machines = deployed.all("azure-native:compute:VirtualMachine")
     assert not any(machine.inputs.get("zones") for machine in machines)

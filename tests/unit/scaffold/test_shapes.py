@@ -90,7 +90,31 @@ def test_the_files_of_real_applications_get_hosts(tmp_path, name):
     (tmp_path / "stacks/uploads.ini").write_text("upload_max_filesize = 64M")
     file = tmp_path / f"stacks/{name}.yaml"
 
-    with trial.excuse_env_files():
-        model = trial.read("app", file, {"composeAllowOutside": True}).model
+    model = trial.read("app", file, {"composeAllowOutside": True}).model
 
     assert shapes.choose_hosts("app", model, 1, shapes.CHEAPEST)["workers"] <= 3
+
+
+def test_each_way_to_lack_a_value_gets_a_stand_in(tmp_path):
+    (tmp_path / ".env").write_text("TAG=${IN_DOTENV:?}\n")
+    (tmp_path / "compose.yaml").write_text(
+        "services:\n"
+        "  web:\n"
+        "    image: $IMAGE\n"
+        "    env_file: web.env\n"
+        "    hostname: ${DEMANDED:?}\n"
+        "    cpus: $CPUS\n"
+        "secrets: {key: {file: key.txt}, token: {environment: TOKEN}}\n"
+    )
+
+    application = trial.read("app", tmp_path / "compose.yaml", {})
+
+    assert {*application.variables} == {
+        "CPUS",
+        "DEMANDED",
+        "IMAGE",
+        "IN_DOTENV",
+        "TOKEN",
+    }
+    assert [*application.secrets] == ["key"]
+    assert application.absent == [f"{tmp_path}/web.env"]
