@@ -81,15 +81,10 @@ def format_snapshot(resources: Iterable[Resource]) -> str:
 
     document = {
         "generations": generations,
+        # The copy shares no lists, so YAML writes no aliases.
         "resources": _replace_names(described, names),
     }
-    return yaml.dump(
-        document,
-        Dumper=_Dumper,
-        sort_keys=False,
-        width=120,
-        allow_unicode=True,
-    )
+    return yaml.safe_dump(document, sort_keys=False, width=120, allow_unicode=True)
 
 
 def describe(resource: Resource) -> dict[str, Any]:
@@ -173,13 +168,6 @@ def mask(resource: Resource) -> Any:
         return SECRET if hidden else value
 
     return mask_value(resource.inputs, "", hidden=False)
-
-
-class _Dumper(yaml.SafeDumper):
-    """Repeats equal lists instead of using YAML's aliases."""
-
-    def ignore_aliases(self, data: Any) -> bool:
-        return True
 
 
 def make_body(resource: Resource) -> dict[str, Any]:

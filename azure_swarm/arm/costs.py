@@ -91,8 +91,4 @@ def format_table(stacks: Mapping[str, Iterable[Cost]], currency: str) -> str:
         totals.append(f"{add_up(months):.0f}{unknown}")
     rows.append(totals)
 
-    table = ""
-    for row in rows:
-        cells = " | ".join(row)
-        table += f"| {cells} |\n"
-    return table
+    return "".join(f"| {' | '.join(row)} |\n" for row in rows)

@@ -61,7 +61,7 @@ class Names:
         self._prefixes = tuple(prefixes)
 
         # The expression for each value that Azure computes, such as an address.
-        self._outputs: dict[str, str] = {}
+        self.outputs: dict[str, str] = {}
         for resource in resources:
             output = catalogue.find_type(resource.token).template_output
             if output is None:
@@ -69,7 +69,7 @@ class Names:
             _, path = output
             value = resource.outputs.get(path)
             if isinstance(value, str):
-                self._outputs[value] = self.make_output(resource, path)
+                self.outputs[value] = self.make_output(resource, path)
 
     def get_parameter(self, resource: arm.Resource) -> str:
         """Return the name of the parameter that holds a resource's name."""
@@ -78,10 +78,6 @@ class Names:
     def make_output(self, resource: arm.Resource, path: str) -> str:
         """Return the expression of what Azure computes for a resource."""
         return f"reference({self.make_own_reference(resource)}).{path}"
-
-    def find_output(self, text: str) -> str | None:
-        """Return the expression of a text that Azure computes for a resource, or None."""
-        return self._outputs.get(text)
 
     def make_reference(self, text: str) -> str | None:
         """Return the expression of an id.
@@ -172,7 +168,7 @@ def convert(
         return value
 
     expression = (
-        replacements.get(key) or names.find_output(value) or names.make_reference(value)
+        replacements.get(key) or names.outputs.get(value) or names.make_reference(value)
     )
     if expression:
         return f"[{expression}]"

@@ -29,10 +29,7 @@ _FLATCAR_PUBLISHER = "kinvolk"
 # Marketplace offers with a plan, whose terms must be accepted once in a subscription.
 _OFFERS_WITH_PLAN = ("flatcar-container-linux-free", "flatcar-container-linux")
 # In these offers, a SKU without "gen2" in its name is of generation 1.
-_FIRST_GENERATION = (
-    ("debian", re.compile(r"debian-.*")),
-    ("canonical", re.compile(r"0001-com-ubuntu-.*")),
-)
+_FIRST_GENERATION = ("debian:debian-", "canonical:0001-com-ubuntu-")
 _WINDOWS = "microsoftwindows"
 _ARM = re.compile(r"(?<![a-z])arm(64)?(?![a-z])")
 # The offer for x64 has the same name with an ending.
@@ -48,18 +45,10 @@ _COMPUTE = (
 # The forms of ids, the key that holds each in an image reference, and whether Azure can
 # launch the image trusted.
 _IDS = (
-    (re.compile(rf"{_COMPUTE}/galleries/{_GALLERY_IMAGE}"), "id", True),
-    (re.compile(rf"{_COMPUTE}/images/{_NAME}"), "id", False),
-    (
-        re.compile(rf"/CommunityGalleries/{_GALLERY_IMAGE}"),
-        "community_gallery_image_id",
-        True,
-    ),
-    (
-        re.compile(rf"/SharedGalleries/{_GALLERY_IMAGE}"),
-        "shared_gallery_image_id",
-        True,
-    ),
+    (rf"{_COMPUTE}/galleries/{_GALLERY_IMAGE}", "id", True),
+    (rf"{_COMPUTE}/images/{_NAME}", "id", False),
+    (rf"/CommunityGalleries/{_GALLERY_IMAGE}", "community_gallery_image_id", True),
+    (rf"/SharedGalleries/{_GALLERY_IMAGE}", "shared_gallery_image_id", True),
 )
 _FLATCAR_PREFIX = "flatcar="
 EXPECTED = (
@@ -112,7 +101,7 @@ def find_image(text: str) -> Image | None:
     is_flatcar = text.startswith(_FLATCAR_PREFIX)
     user_data = boot.Format.IGNITION if is_flatcar else boot.Format.CLOUD_CONFIG
     for pattern, key, trusted in _IDS:
-        if pattern.fullmatch(image_id):
+        if re.fullmatch(pattern, image_id):
             return Image(
                 text,
                 {key: image_id},
@@ -145,10 +134,7 @@ def rule(text: str) -> str | None:
     if publisher.startswith(_WINDOWS):
         return "an image of Linux"
 
-    old_offer = any(
-        publisher == name and pattern.fullmatch(offer)
-        for name, pattern in _FIRST_GENERATION
-    )
+    old_offer = f"{publisher}:{offer}".startswith(_FIRST_GENERATION)
     old_sku = old_offer and "gen2" not in sku and not image.arm
     first_generation = "gen1" in sku or old_sku
     if first_generation and image.trusted_launch:

@@ -97,16 +97,11 @@ class Offers:
     def _find_lack(self, machine: Machine) -> str:
         """Return why the subscription cannot use a machine's size, or an empty string."""
         size = self.sizes.get(machine.size)
+        refusal = f"Azure does not offer {machine.size} to your subscription"
         if size is None or not size.offered:
-            return (
-                f"Azure does not offer {machine.size} to your subscription "
-                f"in {self.location}"
-            )
+            return f"{refusal} in {self.location}"
         if machine.zone and machine.zone not in size.zones:
-            return (
-                f"Azure does not offer {machine.size} to your subscription in zone "
-                f"{machine.zone} of {self.location}"
-            )
+            return f"{refusal} in zone {machine.zone} of {self.location}"
         if machine.trusted and not size.trusted:
             return f"Azure has no Trusted Launch for {machine.size}"
         return ""

@@ -46,22 +46,17 @@ def make_template(resources: Sequence[arm.Resource]) -> dict[str, Any]:
 
     # Hosts of one kind share their user-data, which one variable holds.
     variable_by_text: dict[str, str] = {}
-    variable_by_machine = {}
+    templated = []
     for resource in listed:
+        variable = ""
         if resource.token == catalogue.MACHINE:
             text = strip_identity(resource.inputs["osProfile"]["customData"])
-            if text not in variable_by_text:
-                number = len(variable_by_text) + 1
-                variable_by_text[text] = f"userData{number}"
-            variable_by_machine[resource.name] = variable_by_text[text]
+            unused = f"userData{len(variable_by_text) + 1}"
+            variable = variable_by_text.setdefault(text, unused)
+        templated.append(_make_resource(resource, listed, names, variable))
     variables = {
         name: expressions.escape(text) for text, name in variable_by_text.items()
     }
-
-    templated = []
-    for resource in listed:
-        variable = variable_by_machine.get(resource.name, "")
-        templated.append(_make_resource(resource, listed, names, variable))
     _insert_parameters(templated)
     parameters = _declare_parameters(listed, names)
 
@@ -245,13 +240,10 @@ def _make_resource(
     `user_data` names the variable that a machine uses if its own parameter is empty.
     """
     type_ = catalogue.find_type(resource.token)
-    dependencies = [
-        item
-        for item in resources
-        if item is not resource and item.name in resource.depends_on
-    ]
     references = sorted(
-        f"[{names.make_own_reference(dependency)}]" for dependency in dependencies
+        f"[{names.make_own_reference(other)}]"
+        for other in resources
+        if other is not resource and other.name in resource.depends_on
     )
     scope_id = resource.inputs.get(type_.scope, "")
     scope = names.make_reference(scope_id)
