@@ -10,7 +10,7 @@ import pathlib
 import re
 import signal
 import sys
-from collections.abc import Callable, Mapping, Sequence
+from collections.abc import Callable, Sequence
 from typing import Any
 
 from azure_swarm.compose import (
@@ -302,15 +302,13 @@ def _convert(options: argparse.Namespace) -> int:
     for notice in (*spec.warnings, *spec.list_too_new(options.engine)):
         print(notice, file=sys.stderr)
 
-    secrets = {}
-    for key, secret in spec.secrets.items():
-        secrets[key] = dict(secret)
-        del secrets[key]["Data"]
+    for secret in spec.secrets.values():
+        del secret["Data"]
     sections = {
         "services": spec.services,
         "networks": spec.networks,
         "configs": spec.configs,
-        "secrets": secrets,
+        "secrets": spec.secrets,
         "volumes": spec.volumes,
     }
 
@@ -364,34 +362,27 @@ def _diff(options: argparse.Namespace) -> int:
 
     changes = differences.compare(*specs)
     if options.json:
-        masked = [dataclasses.asdict(difference.masked()) for difference in changes]
-        print(json.dumps(masked, indent=2))
+        _print_json([difference.masked() for difference in changes])
     else:
         for difference in changes:
             print(difference)
     return _DIFFERENT if changes else 0
 
 
-def _print_json(
-    lists: Mapping[str, Sequence[model.Notice | errors.ComposeError]],
-) -> None:
-    """Print lists of refusals and notices as one JSON object."""
-    printed = {}
-    for key, items in lists.items():
-        described = []
-        for item in items:
-            if isinstance(item, errors.ComposeError):
-                fields = {
-                    "file": item.file,
-                    "line": item.line or None,
-                    "key": item.key or None,
-                    "reason": item.text,
-                }
-            else:
-                fields = dataclasses.asdict(item)
-            described.append(fields)
-        printed[key] = described
-    print(json.dumps(printed, indent=2))
+def _print_json(value: object) -> None:
+    print(json.dumps(value, indent=2, default=_describe))
+
+
+def _describe(item: Any) -> dict[str, Any]:
+    """Return the fields of a refusal, a notice or a difference."""
+    if not isinstance(item, errors.ComposeError):
+        return dataclasses.asdict(item)
+    return {
+        "file": item.file,
+        "line": item.line or None,
+        "key": item.key or None,
+        "reason": item.text,
+    }
 
 
 if __name__ == "__main__":

@@ -281,12 +281,7 @@ def _identify_object(
     key: str,
 ) -> dict[str, Any]:
     """Return the ID and the name by which a service refers to a secret or config."""
-    if key not in getattr(project, section):
-        text = (
-            f"must be declared under the top-level {section}; "
-            f"{errors.show(key)} is not."
-        )
-        raise project.refuse(path, text)
+    project.require_declared(path, section, key)
     name = project.object_name(section, key)
     return {
         f"{kind}ID": f"{kind.lower()}:{name}",

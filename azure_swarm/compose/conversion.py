@@ -203,12 +203,7 @@ def _make_build(project: model.Project, name: str) -> Build:
     secrets = []
     for index, secret in enumerate(build.get("secrets", [])):
         source = secret.get("source", "")
-        if source not in project.secrets:
-            text = (
-                "must be declared under the top-level secrets; "
-                f"{errors.show(source)} is not."
-            )
-            raise project.refuse((*path, "secrets", index), text)
+        project.require_declared((*path, "secrets", index), "secrets", source)
         declaration = project.secrets[source]
         if file := declaration.get("file") or declaration.get("build_file"):
             target = secret.get("target") or source

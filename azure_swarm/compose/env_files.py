@@ -20,7 +20,14 @@ from collections.abc import Mapping, MutableMapping
 from typing import Any
 
 from azure_swarm import user_files
-from azure_swarm.compose import characters, errors, interpolation, model, secret_texts
+from azure_swarm.compose import (
+    characters,
+    documents,
+    errors,
+    interpolation,
+    model,
+    secret_texts,
+)
 
 ABSENT = "AZURE_SWARM_ABSENT_ENV_FILES"
 """The variable with the paths of env files that a test does without, one a line."""
@@ -228,10 +235,6 @@ def _unescape(match: re.Match[str]) -> str:
 
 
 def _read(file: pathlib.Path) -> str:
-    try:
-        text = characters.decode(user_files.read(file), file)
-    except OSError as error:
-        sentence = f"the file cannot be read: {error.strerror}."
-        raise errors.FileError(file, sentence) from error
+    text = characters.decode(documents.read_bytes(file), file)
     # Some spreadsheets on a Mac end lines with a carriage return alone.
     return text if "\n" in text else text.replace("\r", "\n")

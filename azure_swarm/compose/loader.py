@@ -580,15 +580,12 @@ def _keep_secret(path: errors.Path, written: str, text: str) -> str:
 
 def _remove(value: Any, path: errors.Path) -> Any:
     """Return a copy of a value without the one at a path, if there is one."""
-    if not path or not isinstance(value, dict):
+    if not path or not isinstance(value, dict) or path[0] not in value:
         return value
-    key = path[0]
-    if key not in value:
-        return value
-
+    key, *rest = path
     copy = dict(value)
-    if len(path) == 1:
-        del copy[key]
-    else:
+    if rest:
         copy[key] = _remove(value[key], path[1:])
+    else:
+        del copy[key]
     return copy

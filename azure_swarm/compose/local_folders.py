@@ -43,7 +43,7 @@ def find_entries(folder: pathlib.Path) -> Iterator[pathlib.Path]:
 def is_empty(folder: pathlib.Path) -> bool:
     """True if a folder shows no files with content, except placeholders."""
     files = filter(user_files.is_file, find_entries(folder))
-    return all(file.name in _PLACEHOLDERS or not file.stat().st_size for file in files)
+    return all(map(_is_negligible, files))
 
 
 def is_ignored(folder: pathlib.Path, compose_file: pathlib.Path) -> bool:
@@ -54,14 +54,12 @@ def is_ignored(folder: pathlib.Path, compose_file: pathlib.Path) -> bool:
     if not _ask_git(compose_file):
         return False
     kept = _ask_git(folder)
-    if kept is None:
-        return False
-    for file in kept:
-        is_placeholder = file.name in _PLACEHOLDERS or is_leftover(file.name)
-        is_blank = user_files.is_file(file) and not file.stat().st_size
-        if not is_placeholder and not is_blank:
-            return False
-    return True
+    return kept is not None and all(map(_is_negligible, kept))
+
+
+def _is_negligible(file: pathlib.Path) -> bool:
+    is_blank = user_files.is_file(file) and not file.stat().st_size
+    return is_blank or file.name in _PLACEHOLDERS or is_leftover(file.name)
 
 
 def _ask_git(path: pathlib.Path) -> list[pathlib.Path] | None:

@@ -152,11 +152,7 @@ def _merge_dependency(base: _Entry, over: _Entry | None) -> _Entry:
 def _merge_pools(base: list[_Entry], over: list[_Entry]) -> list[_Entry]:
     """Keep the later file's pools, each merged over the one with the same subnet."""
     known = {pool.get("subnet"): pool for pool in base}
-    merged = []
-    for pool in over:
-        earlier = known.get(pool.get("subnet"), {})
-        merged.append(earlier | pool)
-    return merged
+    return [known.get(pool.get("subnet"), {}) | pool for pool in over]
 
 
 def _identify_port(port: _Entry) -> tuple[Any, ...]:

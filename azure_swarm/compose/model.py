@@ -254,6 +254,13 @@ class Project:
         refusal = errors.Refusal(text, path, missing)
         return interpolation.refuse(place, refusal, self.list_unset(path))
 
+    def require_declared(self, path: errors.Path, section: str, key: str) -> None:
+        """Refuse the reference at `path`, unless a section has its key."""
+        if key not in getattr(self, section):
+            shown = errors.show(key)
+            text = f"must be declared under the top-level {section}; {shown} is not."
+            raise self.refuse(path, text)
+
     def list_unset(self, path: errors.Path) -> list[str]:
         """List the variables in the value of a key that are not set and have no default."""
         entry = self._find_entry(path)

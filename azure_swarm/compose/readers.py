@@ -400,10 +400,7 @@ def variables(value: Any) -> dict[str, str | None]:
         raise errors.expected("a mapping, or a list of key=value", value)
     if "" in value:
         raise errors.Refusal("must not have an empty key.")
-    return {
-        key: None if item is None else read_at(scalar, key, item)
-        for key, item in value.items()
-    }
+    return _scalars(value)
 
 
 def labels(value: Any) -> dict[str, str]:
@@ -417,15 +414,9 @@ def hosts(value: Any) -> list[str]:
     Return `name:address` without brackets.
     """
     if isinstance(value, dict):
-        lists = {
-            name: read_at(text_or_texts, name, item)
-            for name, item in value.items()
-            if item is not None
-        }
         entries = []
-        for name, addresses in lists.items():
-            for address in addresses:
-                entries.append(f"{name}:{address}")
+        for name, addresses in Named(text_or_texts)(value).items():
+            entries += [f"{name}:{address}" for address in addresses or ()]
         entries.sort()
     elif isinstance(value, list):
         entries = [entry.replace("=", ":", 1) for entry in texts(value)]
@@ -502,6 +493,7 @@ def one_of(*words: str) -> Reader:
     return read_word
 
 
+_scalars = Named(scalar)
 texts = Listed(text)
 unique_texts = Listed(text, unique=True)
 text_or_texts = Listed(text, single=True, unique=True)

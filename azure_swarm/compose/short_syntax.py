@@ -153,15 +153,11 @@ def read_volume(text: str) -> dict[str, Any]:
 
     parts = [""]
     for character in text:
-        if character != ":":
-            parts[-1] += character
-            continue
-        is_drive = len(parts[-1]) == 1 and parts[-1].isalpha()
-        if is_drive:
-            # The colon belongs to a Windows drive.
-            parts[-1] += ":"
-        else:
+        # The colon after a single letter belongs to a Windows drive.
+        if character == ":" and not (len(parts[-1]) == 1 and parts[-1].isalpha()):
             parts.append("")
+        else:
+            parts[-1] += character
     if "" in parts:
         raise errors.expected("a volume with no empty part between colons", text)
     if len(parts) > 3:
