@@ -158,39 +158,44 @@ class DockerDriver(Driver):
         await self._engine.execute(container.name, load)
 
     async def create_server(self, record: Record) -> None:
-        if record.token == topology.REGISTRY:
-            await self._create_registry(record)
-        else:
-            await self._create_storage(record)
+        """Start a server at a public address unless it is running.
 
-    async def _create_registry(self, record: Record) -> None:
+        Replace the container of an older checkout.
+        """
+        name = self._name(record)
+        is_registry = record.token == topology.REGISTRY
+        start = registries.START if is_registry else storage_accounts.START
+        command = ["sh", "-euc", start]
+        running = await self._engine.find_running(name)
+        if running is not None and running["Config"]["Cmd"] == command:
+            return
+
+        labels = self._labels(record)
+        volume = {
+            "Type": "volume",
+            "Source": f"{name}-data",
+            "Target": "/var/lib/registry",
+            "VolumeOptions": {"Labels": labels},
+        }
+        body: kit.Plain = {"Labels": labels, "Cmd": command}
+        body["HostConfig"] = {"Mounts": [volume]}
         address = record.facts["address"]
         port = balancers.listen_port(packet_filter.REGISTRY_PORT)
-        files = registries.make_files(address, port, self._certify(address))
-        await self._serve(
-            record,
-            names.services_image(),
-            registries.START,
-            files,
-            ready=registries.ANSWERS,
-        )
+        if is_registry:
+            body["Image"] = names.services_image()
+            files = registries.make_files(address, port, self._certify(address))
+            await self._serve(name, body, files, ready=registries.ANSWERS)
+            return
 
-    async def _create_storage(self, record: Record) -> None:
-        address = record.facts["address"]
-        environment = storage_accounts.make_environment(
+        body["Image"] = names.storage_image()
+        body["Env"] = storage_accounts.make_environment(
             record.name,
             address,
-            port=balancers.listen_port(packet_filter.REGISTRY_PORT),
+            port=port,
             metadata_port=balancers.listen_port(topology.METADATA_PORT),
         )
-        await self._serve(
-            record,
-            names.storage_image(),
-            storage_accounts.START,
-            {f"{registries.STATE}/tls.pem": self._certify(address)},
-            ready=storage_accounts.ANSWERS,
-            environment=environment,
-        )
+        files = {f"{registries.STATE}/tls.pem": self._certify(address)}
+        await self._serve(name, body, files, ready=storage_accounts.ANSWERS)
 
     async def create_blob_container(self, record: Record, name: str) -> None:
         script = storage_accounts.render_container(name)
@@ -234,42 +239,19 @@ class DockerDriver(Driver):
 
     async def _serve(
         self,
-        record: Record,
-        image: str,
-        start: str,
+        name: str,
+        body: kit.Plain,
         files: dict[str, bytes],
         *,
         ready: str,
-        environment: Iterable[str] = (),
     ) -> None:
-        """Start a server at a public address unless it is running.
+        """Replace a container in this machine's network namespace.
 
-        Replace the container of an older checkout.
+        There, public addresses are local and the bridges are interfaces.
         """
-        name = self._name(record)
-        command = ["sh", "-euc", start]
-        running = await self._engine.find_running(name)
-        if running is not None and running["Config"]["Cmd"] == command:
-            return
-
         await self._engine.remove_container(name)
-        volume = {
-            "Type": "volume",
-            "Source": f"{name}-data",
-            "Target": "/var/lib/registry",
-            "VolumeOptions": {"Labels": self._labels(record)},
-        }
-        body = {
-            "Image": image,
-            "Labels": self._labels(record),
-            "Env": list(environment),
-            "Cmd": command,
-            "HostConfig": {
-                "NetworkMode": "host",
-                "Mounts": [volume],
-                "RestartPolicy": {"Name": "on-failure"},
-            },
-        }
+        body["HostConfig"]["NetworkMode"] = "host"
+        body["HostConfig"]["RestartPolicy"] = {"Name": "on-failure"}
         await self._start(name, body, files, ready=ready)
 
     async def _start(
@@ -490,21 +472,14 @@ class DockerDriver(Driver):
             await self._apply(edge, script)
 
     async def _start_edge(self) -> Any:
-        await self._engine.remove_container(self._edge)
         body = {
             "Image": names.services_image(),
             "Labels": {**self._home.labels, ROLE_LABEL: "Edge"},
             "Cmd": ["sh", "-c", balancers.START],
-            # In this machine's network namespace, where public addresses are local and
-            # the bridges are interfaces.
-            "HostConfig": {
-                "NetworkMode": "host",
-                "CapAdd": ["NET_ADMIN"],
-                "RestartPolicy": {"Name": "on-failure"},
-            },
+            "HostConfig": {"CapAdd": ["NET_ADMIN"]},
         }
         files = {balancers.CONFIG: balancers.render_haproxy([]).encode()}
-        await self._start(self._edge, body, files, ready=balancers.ANSWERS)
+        await self._serve(self._edge, body, files, ready=balancers.ANSWERS)
         return await self._engine.find(f"/containers/{self._edge}/json")
 
     async def _update_acme(self, layout: Topology) -> None:
@@ -522,7 +497,6 @@ class DockerDriver(Driver):
         if running and running["Config"]["Cmd"] == command and roots.exists():
             return
 
-        await self._engine.remove_container(self._acme)
         files = {acme.CERTIFICATE: self._certify(ACME_ADDRESS)}
         # The container only appends to the file, so it stays the user's.
         roots.touch()
@@ -531,13 +505,9 @@ class DockerDriver(Driver):
             "Image": names.acme_image(),
             "Labels": {**self._home.labels, ROLE_LABEL: "Acme"},
             "Cmd": command,
-            "HostConfig": {
-                "NetworkMode": "host",
-                "Mounts": [mount],
-                "RestartPolicy": {"Name": "on-failure"},
-            },
+            "HostConfig": {"Mounts": [mount]},
         }
-        await self._start(self._acme, body, files, ready=acme.ANSWERS)
+        await self._serve(self._acme, body, files, ready=acme.ANSWERS)
 
 
 async def _run_all(steps: Iterable[Awaitable[Any]]) -> list[BaseException]:

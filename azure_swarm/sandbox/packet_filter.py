@@ -165,25 +165,22 @@ def render_filter(rules: Iterable[Rule], routes: Routes) -> str:
         "COMMIT",
     ]
 
-    lines += ["*nat", ":REGISTRY - [0:0]"]
+    redirects = []
     if routes.outbound:
         # A registry's address is in 127.0.0.0/8, where a machine would reach itself, so
         # the gateway stands in for it.
         for address, port in sorted(routes.registries.items()):
-            lines.append(
-                f"-A REGISTRY -d {address} -p tcp --dport {REGISTRY_PORT} -j DNAT "
-                f"--to-destination {routes.gateway}:{port}"
-            )
-    for (address, port), destination in sorted(routes.translated.items()):
+            redirects.append(((address, REGISTRY_PORT), f"{routes.gateway}:{port}"))
+    redirects += sorted(routes.translated.items())
+    reaches_acme = routes.outbound and routes.acme_port is not None
+    if reaches_acme:
+        authority = (home.ACME_ADDRESS, home.ACME_PORT)
+        redirects.append((authority, f"{routes.gateway}:{routes.acme_port}"))
+    lines += ["*nat", ":REGISTRY - [0:0]"]
+    for (address, port), destination in redirects:
         lines.append(
             f"-A REGISTRY -d {address} -p tcp --dport {port} -j DNAT "
             f"--to-destination {destination}"
-        )
-    reaches_acme = routes.outbound and routes.acme_port is not None
-    if reaches_acme:
-        lines.append(
-            f"-A REGISTRY -d {home.ACME_ADDRESS} -p tcp --dport {home.ACME_PORT} -j DNAT "
-            f"--to-destination {routes.gateway}:{routes.acme_port}"
         )
     lines.append("COMMIT")
 

@@ -65,6 +65,11 @@ class Store:
         with self.transaction() as records:
             records[record.id.lower()] = record
 
+    def set_facts(self, resource_id: str, facts: kit.Plain) -> None:
+        """Add facts to a record, or change them."""
+        with self.transaction() as records:
+            records[resource_id.lower()].facts.update(facts)
+
     def remove(self, resource_id: str) -> None:
         """Remove a record if it exists."""
         with self.transaction() as records:

@@ -27,7 +27,7 @@ def set_fault(env, token, name, fault):
     """Let Azure fail for the only resource of a type whose name begins so."""
     records = store.Store(env.state / "resources.json")
     (record,) = (one for one in records.list_of(token) if one.name.startswith(name))
-    disks.set_fault(records, record.id, fault)
+    records.set_facts(record.id, {"fault": fault})
 
 
 def wait_until_down(env, machine):

@@ -5,6 +5,7 @@ import re
 from azure_swarm.providers import kit
 from azure_swarm.sandbox import addresses, arm, topology
 from azure_swarm.sandbox.store import Record
+from azure_swarm.sandbox.types import management
 
 _ACCOUNT_NAME = re.compile(r"[a-z0-9]{3,24}")
 
@@ -116,7 +117,7 @@ class UserAssignedIdentity(arm.ArmType):
         }
 
 
-class RoleAssignment(arm.ArmType):
+class RoleAssignment(management.ExtensionType):
     """The assignment of a role, without effect here."""
 
     token = "azure-native:authorization:RoleAssignment"
@@ -133,6 +134,3 @@ class RoleAssignment(arm.ArmType):
         "principalType": arm.string("ServicePrincipal."),
         "roleDefinitionId": arm.string("The role's id.", required=True),
     }
-
-    def validate(self, record: Record, inputs: kit.Plain, old: Record | None) -> None:
-        self.require(inputs["scope"])

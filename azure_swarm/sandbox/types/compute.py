@@ -4,7 +4,6 @@ A machine is a container that boots systemd and runs its user-data.
 """
 
 import binascii
-import dataclasses
 import re
 
 from azure_swarm.providers import kit
@@ -241,8 +240,7 @@ class VirtualMachine(arm.ArmType):
             # A machine of this name was deleted with the disk attached.
             owner = disk.facts.get("machine", "")
             if owner.lower() == record.id.lower():
-                facts = {**disk.facts, "machine": ""}
-                self._store.put(dataclasses.replace(disk, facts=facts))
+                self._store.set_facts(disk.id, {"machine": ""})
 
         interface = self.require(record.facts["interface"])
         await self._driver.create_machine(record, inputs, interface)

@@ -5,13 +5,12 @@ kit.ResourceError
     └── OperationFailed   Azure accepts a request, and fails it afterwards
 """
 
-import dataclasses
 import datetime
 import enum
 
 from azure_swarm.providers import kit
 from azure_swarm.sandbox import arm, topology
-from azure_swarm.sandbox.store import Record, Store
+from azure_swarm.sandbox.store import Record
 
 # The documentation says 4 TiB; this is from Azure's refusal
 # (https://github.com/MicrosoftDocs/azure-docs/issues/89430).
@@ -19,7 +18,7 @@ _MOST_GROWN_GIB = 4095
 
 
 class Fault(enum.StrEnum):
-    """How Azure fails, if a test says so."""
+    """How Azure fails, if a test sets the fact `fault`."""
 
     NONE = ""
     ATTACHMENT = "attachment"
@@ -34,18 +33,6 @@ class Fault(enum.StrEnum):
 
 class OperationFailed(arm.ArmError):
     """Azure has accepted a request, and its operation fails."""
-
-
-def set_fault(store: Store, resource_id: str, fault: Fault) -> None:
-    """Let Azure fail for a disk or a machine."""
-    _set_facts(store, resource_id, {"fault": fault})
-
-
-def _set_facts(store: Store, resource_id: str, facts: kit.Plain) -> None:
-    with store.transaction() as records:
-        record = records[resource_id.lower()]
-        changed = dataclasses.replace(record, facts={**record.facts, **facts})
-        records[resource_id.lower()] = changed
 
 
 class _Copied(arm.ArmType):
@@ -203,7 +190,7 @@ class Disk(_Copied):
 
         leaving = {disk.id for disk in self._list_of(machine)} - set(lun_by_disk)
         for disk_id in leaving:
-            _set_facts(self._store, disk_id, {"toBeDetached": True})
+            self._store.set_facts(disk_id, {"toBeDetached": True})
         if leaving & forced:
             # Azure cuts the machine off from the disk. Here it would keep its mount.
             await self._driver.stop_machines([machine.id])
@@ -211,13 +198,13 @@ class Disk(_Copied):
             self._fail_without_zone(machine)
 
         for disk_id in leaving:
-            _set_facts(self._store, disk_id, {"machine": ""})
+            self._store.set_facts(disk_id, {"machine": ""})
         failed = [
             disk_id
             for disk_id, lun in lun_by_disk.items()
             if not self._attach(self.require(disk_id), machine, lun)
         ]
-        _set_facts(self._store, machine.id, {"hasFailed": bool(failed)})
+        self._store.set_facts(machine.id, {"hasFailed": bool(failed)})
         await self._driver.prepare_boot(machine)
         await self._driver.reconcile()
         if failed:
@@ -260,13 +247,13 @@ class Disk(_Copied):
         fails = not has_device and disk.facts.get("fault") == Fault.ATTACHMENT
         if fails:
             facts["fault"] = Fault.NONE
-        _set_facts(self._store, disk.id, {**facts, "lacksDevice": fails})
+        self._store.set_facts(disk.id, {**facts, "lacksDevice": fails})
         return not fails
 
     def _fail_without_zone(self, machine: Record) -> None:
         """Raise `OperationFailed` if the machine's zone is down."""
         if machine.facts.get("fault") == Fault.ZONE:
-            _set_facts(self._store, machine.id, {"hasFailed": True})
+            self._store.set_facts(machine.id, {"hasFailed": True})
             text = f"The host of VM '{machine.name}' cannot be reached."
             raise OperationFailed(500, "InternalExecutionError", text)
 

@@ -151,7 +151,7 @@ class World(world.World):
 
     def _set_fault(self, token: str, name: str, fault: disks.Fault) -> None:
         if record := self.find_record(token, name):
-            disks.set_fault(world.Store(self.records), record.id, fault)
+            world.Store(self.records).set_facts(record.id, {"fault": fault})
 
 
 @contextlib.contextmanager

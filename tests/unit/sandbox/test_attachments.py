@@ -9,7 +9,7 @@ from azure_swarm.engine_api.disk import MOST_GROWN_GIB
 from azure_swarm.providers.swarm.transport import resource_manager
 from azure_swarm.providers.swarm.volumes import managed_disk
 from azure_swarm.sandbox import arm, disks, driver, endpoint, store, topology
-from azure_swarm.sandbox.types.disks import Fault, set_fault
+from azure_swarm.sandbox.types.disks import Fault
 from tests.doubles import virtual_time
 from tests.unit.sandbox import azure
 from tests.unit.sandbox.test_backups import ask
@@ -100,7 +100,7 @@ def run(coroutine):
 
 
 def test_a_failed_attachment_names_its_reason_and_can_be_repeated(records):
-    set_fault(records, _DISK, Fault.ATTACHMENT)
+    records.set_facts(_DISK, {"fault": Fault.ATTACHMENT})
 
     async def scenario(disk):
         with pytest.raises(
@@ -120,7 +120,7 @@ def test_a_failed_attachment_names_its_reason_and_can_be_repeated(records):
 
 
 def test_a_disk_leaves_the_machine_where_its_attachment_failed(cloud, records):
-    set_fault(records, _DISK, Fault.ATTACHMENT)
+    records.set_facts(_DISK, {"fault": Fault.ATTACHMENT})
     with pytest.raises(resource_manager.RequestRefused):
         run(cloud.disk.attach(_NEW))
 
@@ -133,10 +133,10 @@ def test_a_disk_leaves_the_machine_where_its_attachment_failed(cloud, records):
 
 def test_a_disk_comes_back_after_a_failed_detachment(cloud, records):
     run(cloud.disk.attach(_OLD))
-    set_fault(records, _OLD, Fault.ZONE)
+    records.set_facts(_OLD, {"fault": Fault.ZONE})
     with pytest.raises(resource_manager.RequestRefused, match="cannot be reached"):
         run(cloud.disk.detach(_OLD))
-    set_fault(records, _OLD, Fault.NONE)
+    records.set_facts(_OLD, {"fault": Fault.NONE})
     assert not virtual_time.run(cloud.disk.is_attached(_OLD))
 
     run(cloud.disk.attach(_OLD))
@@ -154,7 +154,7 @@ def test_a_disk_leaves_a_zone_that_is_down(records, monkeypatch):
 
     async def scenario(disk):
         await disk.attach(_OLD)
-        set_fault(records, _OLD, Fault.ZONE)
+        records.set_facts(_OLD, {"fault": Fault.ZONE})
         with pytest.raises(resource_manager.RequestRefused, match="cannot be reached"):
             await disk.stop(_OLD)
 
