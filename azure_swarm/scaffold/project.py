@@ -1,5 +1,6 @@
 """Writes the Pulumi project. Whatever can be refused is refused before the first write."""
 
+import contextlib
 import dataclasses
 import importlib.metadata
 import json
@@ -8,7 +9,7 @@ import pathlib
 import shlex
 import string
 import tempfile
-from collections.abc import Mapping
+from collections.abc import Iterator, Mapping
 from typing import Any
 
 import yaml
@@ -60,6 +61,17 @@ class Report:
     missing: list[str] = dataclasses.field(default_factory=list)
 
 
+@contextlib.contextmanager
+def _raise_tool_errors() -> Iterator[None]:
+    try:
+        yield
+    except (compose.ComposeError, inputs.ComponentError) as error:
+        raise operate.ToolError(str(error)) from error
+    except OSError as error:
+        raise operate.ToolError(f"{error.filename}: {error.strerror}.") from error
+
+
+@_raise_tool_errors()
 def create(
     folder: pathlib.Path,
     file: str = "",
@@ -68,21 +80,7 @@ def create(
     pin: str = "",
 ) -> Report:
     """Write what the project lacks. `folder` is the working one. Raise a `ToolError`."""
-    try:
-        return _create(folder.resolve(), file, name, location, pin)
-    except (compose.ComposeError, inputs.ComponentError) as error:
-        raise operate.ToolError(str(error)) from error
-    except OSError as error:
-        raise operate.ToolError(f"{error.filename}: {error.strerror}.") from error
-
-
-def _create(
-    folder: pathlib.Path,
-    file: str,
-    name: str,
-    location: str,
-    pin: str,
-) -> Report:
+    folder = folder.resolve()
     source = folder / file
     root = folder
     if not file and not (folder / projects.FOLDER / projects.FILE).exists():

@@ -103,14 +103,14 @@ def test_each_way_to_lack_a_value_gets_a_stand_in(tmp_path):
         "    image: $IMAGE\n"
         "    env_file: web.env\n"
         "    hostname: ${DEMANDED:?}\n"
-        "    cpus: $CPUS\n"
+        "    stop_grace_period: $GRACE\n"
         "secrets: {key: {file: key.txt}, token: {environment: TOKEN}}\n"
     )
 
     application = trial.read("app", tmp_path / "compose.yaml", {})
 
     assert {*application.variables} == {
-        "CPUS",
+        "GRACE",
         "DEMANDED",
         "IMAGE",
         "IN_DOTENV",
