@@ -20,7 +20,17 @@ from collections.abc import Mapping, MutableMapping
 from typing import Any
 
 from azure_swarm import user_files
-from azure_swarm.compose import characters, errors, interpolation, model, secret_texts
+from azure_swarm.compose import (
+    characters,
+    documents,
+    errors,
+    interpolation,
+    model,
+    secret_texts,
+)
+
+ABSENT = "AZURE_SWARM_ABSENT_ENV_FILES"
+"""The variable with the paths of env files that a test does without, one a line."""
 
 _BLANK = r"\t\v\f\r \x85\xa0"
 _BETWEEN = re.compile(r"(?:\s|#[^\n]*)*")
@@ -76,9 +86,10 @@ def resolve(
     for index, entry in enumerate(service.pop("env_file", [])):
         file = pathlib.Path(entry["path"])
         if not user_files.is_file(file):
-            if entry.get("required", True):
+            is_excused = str(file) in environment.get(ABSENT, "").split("\n")
+            if entry.get("required", True) and not is_excused:
                 text = f"must name a file that exists; {file.name} does not."
-                raise errors.Refusal(text, ("env_file", index))
+                raise errors.Refusal(text, ("env_file", index), ("env_file", str(file)))
         elif entry.get("format") == "raw":
             # Whoever asks for this format means every character.
             _read_literal(file, variables, environment)
@@ -167,7 +178,8 @@ def read_dotenv(
         try:
             value, reasons = _read_value(match, known)
         except errors.Refusal as refusal:
-            raise errors.FileError(file, f"{name} {refusal.text}", line) from refusal
+            text = f"{name} {refusal.text}"
+            raise errors.FileError(file, text, line, (), refusal.missing) from refusal
         variables[name] = secret_texts.SecretText(value)
         for reason in reasons:
             notices.append(model.Notice(str(file), line, "", name, reason))
@@ -223,10 +235,6 @@ def _unescape(match: re.Match[str]) -> str:
 
 
 def _read(file: pathlib.Path) -> str:
-    try:
-        text = characters.decode(user_files.read(file), file)
-    except OSError as error:
-        sentence = f"the file cannot be read: {error.strerror}."
-        raise errors.FileError(file, sentence) from error
+    text = characters.decode(documents.read_bytes(file), file)
     # Some spreadsheets on a Mac end lines with a carriage return alone.
     return text if "\n" in text else text.replace("\r", "\n")

@@ -283,7 +283,7 @@ class _Loader:
     def _read_env_files(
         self,
         services: model.Section,
-        refuse: Callable[[errors.Path, str], errors.KeyRefused],
+        refuse: Callable[[errors.Path, str, errors.Missing], errors.KeyRefused],
     ) -> None:
         """Give services the variables of their `env_file`."""
         environment = self._options.environment
@@ -296,7 +296,7 @@ class _Loader:
                 )
             except errors.Refusal as refusal:
                 path = ("services", name, *refusal.path)
-                raise refuse(path, refusal.text) from refusal
+                raise refuse(path, refusal.text, refusal.missing) from refusal
 
             if self._dialect is model.Dialect.STACK:
                 # As with Docker, an empty variable takes the caller's value.
@@ -400,6 +400,7 @@ class _Loader:
                     refusal.text,
                     line,
                     path,
+                    refusal.missing,
                 ) from refusal
 
         value = interpolation.interpolate(document.value, replace)
@@ -579,15 +580,12 @@ def _keep_secret(path: errors.Path, written: str, text: str) -> str:
 
 def _remove(value: Any, path: errors.Path) -> Any:
     """Return a copy of a value without the one at a path, if there is one."""
-    if not path or not isinstance(value, dict):
+    if not path or not isinstance(value, dict) or path[0] not in value:
         return value
-    key = path[0]
-    if key not in value:
-        return value
-
+    key, *rest = path
     copy = dict(value)
-    if len(path) == 1:
-        del copy[key]
-    else:
+    if rest:
         copy[key] = _remove(value[key], path[1:])
+    else:
+        del copy[key]
     return copy
