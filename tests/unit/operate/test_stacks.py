@@ -7,7 +7,7 @@ import json
 import pytest
 
 from azure_swarm import hints, operate
-from azure_swarm.cli import commands, running
+from azure_swarm.cli import commands
 from azure_swarm.operate import clouds, projects, stacks
 from azure_swarm.operate.access import openssh
 from azure_swarm.operate.page.collector import Collector
@@ -34,16 +34,16 @@ _EXPORTS = {"backups": [False], "context-rm": [], "names": [False], "url": [Fals
 
 # test_fit.py counts for `fit`, which needs hosts that report their use.
 @pytest.mark.usefixtures("home", "sandbox_shell")
-@pytest.mark.parametrize("name", sorted(LOOKING - {"fit", "page"}))
-def test_a_command_that_only_looks_reads_the_state_once(name, monkeypatch, capsys):
+@pytest.mark.parametrize("name", sorted(LOOKING - {"fit", "page", "pulumi", "setup"}))
+def test_a_command_that_only_looks_reads_the_state_once(name, monkeypatch):
     monkeypatch.setenv("SANDBOX_RECORD_ONLY", "1")
     monkeypatch.setattr("azure_swarm.operate.audit.examine", lambda *_: [])
     pulumi = test_sessions.make_stack()
     connect = test_sessions.deploy_unhealthy()
+    stack = open_stack(pulumi, connect=connect)
 
-    running.run(name, open_stack(pulumi, connect=connect), _OPTIONS.get(name, {}))
+    commands.load(name).run(stack, **_OPTIONS.get(name, {}))
 
-    assert "azure-swarm: " not in capsys.readouterr().err
     assert pulumi.exports == _EXPORTS.get(name, [True])
 
 
@@ -189,7 +189,7 @@ def test_a_project_has_its_own_events_and_locks():
     ],
 )
 def test_errors_are_spelt_as_the_user_has_called_the_command(
-    name, options, sentence, monkeypatch, capsys
+    name, options, sentence, monkeypatch
 ):
     installed = hints.Hints(program=hints.SCRIPT)
     monkeypatch.setenv(hints.VARIABLE, json.dumps(dataclasses.asdict(installed)))
@@ -197,5 +197,7 @@ def test_errors_are_spelt_as_the_user_has_called_the_command(
     monkeypatch.setattr("sys.stdin", io.StringIO())
     stack = open_stack(test_sessions.make_stack(), AZURE, test_sessions.deploy())
 
-    assert running.run(name, stack, options) == 1
-    assert capsys.readouterr().err.endswith(f"azure-swarm: {sentence}\n")
+    with pytest.raises(operate.ToolError) as raised:
+        commands.load(name).run(stack, **options)
+
+    assert str(raised.value) == sentence

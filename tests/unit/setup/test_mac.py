@@ -72,7 +72,9 @@ class Mac:
         environment = releases.read("6c9ab74/dev")
         # Nothing answers there, so `up` would wait for it.
         state = copy.deepcopy(environment.state)
-        state["deployment"]["resources"][0]["outputs"]["ingress"] = {}
+        for resource in state["deployment"]["resources"]:
+            if resource["type"] == "pulumi:pulumi:Stack":
+                resource["outputs"]["ingress"] = {}
         (folder / "state").write_text(json.dumps(state))
 
     def add(self, name, text):
