@@ -45,7 +45,26 @@ def run(name: str, project: projects.Project, options: dict[str, Any]) -> int:
         settings_files.require_operator(stack.name, project.folder)
 
     with power.explain_silence(stack):
-        return int(module.run(stack, **options))
+        code = int(module.run(stack, **options))
+    if code and command.needs_docker:
+        _require_readable_secrets(stack)
+    return code
+
+
+def _require_readable_secrets(stack: Stack) -> None:
+    """Explain secrets that were encrypted elsewhere. Pulumi only names its cipher."""
+    file = stack.project.find_settings_file(stack.name)
+    if not file.exists() or b"secure:" not in file.read_bytes():
+        return
+    try:
+        stack.pulumi.read("config", "--show-secrets", "--json")
+    except operate.ToolError as error:
+        if "message authentication failed" in str(error):
+            raise operate.ToolError(
+                f"{file.name} has a secret that was encrypted for another place, since "
+                "each sandbox and Azure have their own keys: set it again here, or give "
+                "this place a stack of its own."
+            ) from error
 
 
 def _require_name(stack: str) -> str:

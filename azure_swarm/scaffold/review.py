@@ -1,6 +1,7 @@
 """What a project costs, and what in it would lose requests or data."""
 
 import contextlib
+import dataclasses
 import logging
 import logging.handlers
 import pathlib
@@ -51,13 +52,16 @@ def describe_costs(deployed: testing.Deployment) -> dict[str, Any]:
 def list_missing(application: trial.Application) -> Iterator[str]:
     """List what `up` will refuse for lack of a value or a file."""
     missing = {"variables": application.variables, "secrets": application.secrets}
+    # What one sandbox has encrypted, neither a colleague's nor Azure can read.
+    prod = dataclasses.replace(hints.current(), stack="prod", cloud="azure")
     for setting, names in missing.items():
+        place = "its file" if setting == "secrets" else ".env"
         for name in names:
             hidden = setting == "secrets" or name in application.passwords
             flags = "--secret --path" if hidden else "--path"
             path = f"'{setting}[\"{name}\"]'" if "." in name else f"{setting}.{name}"
-            command = hints.current().pulumi(f"config set {flags} {path}")
-            yield f"{setting}.{name} needs a value in each stack: {command}"
+            command = prod.pulumi(f"config set {flags} {path}")
+            yield f"{setting}.{name}: for the sandbox, write it into {place}; for Azure: {command}"
     for path in sorted(application.absent):
         yield f"{path} must exist: it is an env_file."
 

@@ -255,6 +255,21 @@ def test_plain_pulumi_finds_nothing_to_change_after_a_commit(user, url):
     assert user.list_changes() == []
 
 
+def test_a_secret_of_another_sandbox_is_explained(user, report, tmp_path):
+    settings = user.repository / "deploy/Pulumi.test.yaml"
+    before = settings.read_bytes()
+    colleague = copy.copy(user)
+    colleague.variables = {**user.variables, "SANDBOX_HOME": str(tmp_path)}
+    words = ("config", "set", "--secret", "--path", "secrets.db_password", "theirs")
+    colleague.run("azure-swarm", "pulumi", *words, "-s", "test")
+
+    refused = user.start("azure-swarm", "preview", "-s", "test")
+
+    settings.write_bytes(before)
+    assert refused.returncode == 1
+    assert "Pulumi.test.yaml has a secret that was encrypted for" in refused.stderr
+
+
 def test_prod_is_previewed_on_azure_and_changed_only_with_consent(
     user, report, tmp_path
 ):

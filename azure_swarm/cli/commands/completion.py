@@ -86,7 +86,9 @@ def _ask_names(flag: str, before: Sequence[str]) -> list[str]:
     for option, value in itertools.pairwise(before):
         if option in ("-s", "--stack", "--cloud", "--cluster"):
             command += [option, value]
-    done = subprocess.run(command, capture_output=True, encoding="utf-8")
+    # In the working folder, a module of the application might hide one of ours.
+    folder = projects.find(pathlib.Path.cwd()).folder
+    done = subprocess.run(command, cwd=folder, capture_output=True, encoding="utf-8")
 
     prefix = f"{flag.removeprefix('--').upper()}="
     lines = done.stdout.splitlines()

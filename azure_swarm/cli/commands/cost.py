@@ -43,9 +43,10 @@ def run(
         return 0
 
     print(costs.format_table({stack: month_costs}, prices["currency"]), end="")
-    file = settings_files.find_prices(project.folder)
-    if file.is_relative_to(project.folder):
-        file = file.relative_to(project.folder)
+    found = settings_files.find_prices(project.folder)
+    file = "azure-swarm's prices.yaml"
+    if found != settings_files.find_prices():
+        file = str(found.relative_to(project.folder))
     for cost in month_costs:
         if cost.month is None:
             terminal.log(f"{file} has no price for {cost.item}.")

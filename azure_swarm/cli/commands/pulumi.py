@@ -2,7 +2,7 @@
 
 Examples:
     azure-swarm pulumi config set workers 3
-    azure-swarm pulumi config set --secret --path variables.DB_PASSWORD
+    azure-swarm pulumi config set --secret --path secrets.token -s prod --cloud azure
     azure-swarm pulumi preview --diff -s prod --cloud azure
 """
 

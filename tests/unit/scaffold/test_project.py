@@ -192,8 +192,8 @@ def test_missing_values_come_with_their_commands(risky):
     folder, report = risky
 
     assert report.missing == [
-        "variables.TOKEN needs a value in each stack: azure-swarm pulumi config set --secret --path variables.TOKEN -s dev",
-        "variables.ADMIN_PORT needs a value in each stack: azure-swarm pulumi config set --path variables.ADMIN_PORT -s dev",
+        "variables.TOKEN: for the sandbox, write it into .env; for Azure: azure-swarm pulumi config set --secret --path variables.TOKEN -s prod --cloud azure",
+        "variables.ADMIN_PORT: for the sandbox, write it into .env; for Azure: azure-swarm pulumi config set --path variables.ADMIN_PORT -s prod --cloud azure",
         f"{folder}/docker/web.env must exist: it is an env_file.",
     ]
 
