@@ -60,12 +60,15 @@ def install(project: projects.Project) -> bool:
             return False
 
         terminal.log(f"Installing {requirements} in {environment.name} ...")
-        stamp.unlink(missing_ok=True)
         pip = [str(python), "-m", "pip", "--disable-pip-version-check"]
         if not python.exists() or subprocess.run(pip, capture_output=True).returncode:
             for link in environment.glob("bin/python*"):
                 link.unlink()
             _run(project, sys.executable, "-m", "venv", str(environment))
+        if stamp.exists():
+            # If the new version cannot be had, the old one must stay usable.
+            _run(project, *pip, "install", "--dry-run", "-r", requirements.name)
+            stamp.unlink()
         # pip takes another commit with the same number for the one that it has.
         _run(project, *pip, "uninstall", "--yes", pin[1].decode())
         # Compiling the SDK of Azure would double the time, and little of it is used.

@@ -75,11 +75,16 @@ def test_the_pinned_version_is_installed_once_and_follows_the_pin(repository):
     assert first.stderr.startswith("Installing ")
     assert (again.stdout, again.stderr) == ("first status\n", "")
 
+    before = (repository.deploy / "requirements.txt").read_text()
     repository.require("azure-swarm @ file:///nowhere/azure_swarm-1-py3-none-any.whl")
     broken = repository.run("status", "--json")
     assert broken.returncode == 1
     assert "/nowhere/" in broken.stderr
     assert "requirements.txt could not be installed" in broken.stdout
+
+    (repository.deploy / "requirements.txt").write_text(before)
+    taken_back = repository.run("status")
+    assert (taken_back.stdout, taken_back.stderr) == ("first status\n", "")
 
     repository.pin("second")
     assert repository.run("status").stdout == "second status\n"
