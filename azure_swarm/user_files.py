@@ -16,14 +16,6 @@ _MOST_BYTES = 1024**2
 _PASSED = pathlib.Path("/dev/fd")
 
 
-def is_file(path: pathlib.Path) -> bool:
-    """True if a file exists; False also for a text that cannot be a path."""
-    try:
-        return path.is_file()
-    except (OSError, ValueError):
-        return False
-
-
 def read(file: pathlib.Path, most: int = _MOST_BYTES) -> bytes:
     """Return the content of a file.
 

@@ -26,15 +26,12 @@ def choose_cloud(command: commands.Command) -> str:
     return "azure"
 
 
-def make_caller() -> main.Caller:
-    """Return how this module calls the commands."""
-    return main.Caller(
-        "python -m tools.operate",
-        hint_program=hints.MAKE,
-        folder=tools.find_project(),
-        choose_cloud=choose_cloud,
-    )
-
+CALLER = main.Caller(
+    "python -m tools.operate",
+    hint_program=hints.MAKE,
+    folder=tools.find_project(),
+    choose_cloud=choose_cloud,
+)
 
 if __name__ == "__main__":
-    sys.exit(main.main(sys.argv[1:], make_caller()))
+    sys.exit(main.main(sys.argv[1:], CALLER))

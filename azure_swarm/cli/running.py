@@ -4,7 +4,7 @@ import os
 import re
 from typing import Any
 
-from azure_swarm import hints, operate, setup
+from azure_swarm import operate, setup
 from azure_swarm.cli import commands
 from azure_swarm.operate import clouds, projects, settings_files, terminal
 from azure_swarm.operate.hosts import power
@@ -71,10 +71,7 @@ def _require_name(stack: str) -> str:
     """Refuse what is no stack's name. It becomes a part of the names of files."""
     if re.fullmatch(r"\w[\w.-]*", stack, re.ASCII):
         return stack
-    advice = ""
+    expected = "a name, such as prod"
     if "/" in stack:
-        advice = "; choose its organization with 'pulumi org set-default'"
-    raise operate.ToolError(
-        f"{hints.current().option('STACK')} must be a name, such as prod{advice}; "
-        f"got '{stack}'."
-    )
+        expected += "; choose its organization with 'pulumi org set-default'"
+    raise operate.OptionError("STACK", expected, stack)

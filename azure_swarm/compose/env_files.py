@@ -14,12 +14,12 @@ the caller's value, or is left out.
 Values may be passwords, so each is a `SecretText`, and no message shows a part of one.
 """
 
+import os
 import pathlib
 import re
 from collections.abc import Mapping, MutableMapping
 from typing import Any
 
-from azure_swarm import user_files
 from azure_swarm.compose import (
     characters,
     documents,
@@ -85,7 +85,7 @@ def resolve(
     notices = []
     for index, entry in enumerate(service.pop("env_file", [])):
         file = pathlib.Path(entry["path"])
-        if not user_files.is_file(file):
+        if not os.path.isfile(file):
             is_excused = str(file) in environment.get(ABSENT, "").split("\n")
             if entry.get("required", True) and not is_excused:
                 text = f"must name a file that exists; {file.name} does not."

@@ -12,7 +12,6 @@ import re
 from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence
 from typing import Any
 
-from azure_swarm import user_files
 from azure_swarm.compose import (
     characters,
     documents,
@@ -266,7 +265,7 @@ class _Loader:
     ) -> Mapping[str, str]:
         """Return the variables of the files that exist, overridden by `environment`."""
         variables = interpolation.Variables()
-        for file in filter(user_files.is_file, files):
+        for file in filter(os.path.isfile, files):
             self._env_files.add(file)
             try:
                 notices = env_files.read_dotenv(file, variables, environment)
@@ -546,7 +545,7 @@ class _Loader:
         file: str,
     ) -> pathlib.Path:
         located = self._locate(source, path, file)
-        if not user_files.is_file(located):
+        if not os.path.isfile(located):
             raise source.refuse(path, f"must name a file; {file} does not exist.")
         return located
 

@@ -55,7 +55,7 @@ def attach(project: model.Project) -> None:
             else:
                 dockerfile = build.get("dockerfile", "Dockerfile")
                 wanted = f"a folder with the file {dockerfile}"
-                exists = user_files.is_file(context / dockerfile)
+                exists = os.path.isfile(context / dockerfile)
             if not exists:
                 text = f"must be {wanted}; got '{build['context']}'."
                 raise project.refuse(("services", name, "build", "context"), text)
@@ -121,7 +121,7 @@ def _replace_mount(
             f"{source} does not exist."
         )
 
-    is_file = user_files.is_file(source)
+    is_file = os.path.isfile(source)
     if not is_file:
         _check_folder(project, path, volume)
     elif not volume.get("read_only"):
@@ -193,7 +193,7 @@ def _list_files(
     empty = []
     links = []
     for entry in sorted(local_folders.find_entries(folder)):
-        is_file = user_files.is_file(entry)
+        is_file = os.path.isfile(entry)
         if is_file and entry.stat().st_size:
             files.append(entry)
         elif is_file:

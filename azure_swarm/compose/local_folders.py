@@ -6,8 +6,6 @@ import pathlib
 import re
 from collections.abc import Iterator
 
-from azure_swarm import user_files
-
 _LEFTOVERS = (
     # macOS and Windows
     ".DS_Store",
@@ -42,7 +40,7 @@ def find_entries(folder: pathlib.Path) -> Iterator[pathlib.Path]:
 
 def is_empty(folder: pathlib.Path) -> bool:
     """True if a folder shows no files with content, except placeholders."""
-    files = filter(user_files.is_file, find_entries(folder))
+    files = filter(os.path.isfile, find_entries(folder))
     return all(map(_is_negligible, files))
 
 
@@ -58,7 +56,7 @@ def is_ignored(folder: pathlib.Path, compose_file: pathlib.Path) -> bool:
 
 
 def _is_negligible(file: pathlib.Path) -> bool:
-    is_blank = user_files.is_file(file) and not file.stat().st_size
+    is_blank = os.path.isfile(file) and not file.stat().st_size
     return is_blank or file.name in _PLACEHOLDERS or is_leftover(file.name)
 
 

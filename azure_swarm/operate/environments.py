@@ -1,12 +1,48 @@
 """Runs a project's program against mocks, with the settings that Pulumi would pass."""
 
 import contextlib
-from collections.abc import Mapping
+import re
+from collections.abc import Mapping, Sequence
 from typing import Any
 
-from azure_swarm import hints, operate, testing
+import pulumi
+
+from azure_swarm import arm, hints, operate, testing
 from azure_swarm.operate import projects, settings_files
 from azure_swarm.stacks import settings
+
+_COMMAND_LINE = "On the command line: "
+
+
+def list_resources(
+    project: projects.Project,
+    stack: str,
+    settings: Sequence[str],
+) -> Sequence[arm.Resource]:
+    """Run the program with changed settings, each of the form key=value.
+
+    As in Pulumi's config, a value that is not text is JSON. Raise a `ToolError`.
+    """
+    changes = {}
+    for setting in settings:
+        key, equals, value = setting.partition("=")
+        if not equals or key.startswith("-"):
+            raise operate.ToolError(
+                f"{_COMMAND_LINE}a setting must be KEY=VALUE, such as workers=5; "
+                f"got '{setting}'."
+            )
+        changes[key] = value
+    settings_files.require_declared(_COMMAND_LINE, changes, project.folder)
+
+    try:
+        return dry_run(project, stack, changes).resources
+    except pulumi.RunError as error:
+        # The program blames the stack's file, even for a setting from the command line.
+        sentence = str(error)
+        for key in changes:
+            in_file = re.escape(f"Pulumi.{stack}.yaml: {project.name}:{key}")
+            sentence = re.sub(rf"^{in_file}\b", f"{_COMMAND_LINE}{key}", sentence)
+        raise operate.ToolError(sentence) from error
 
 
 def dry_run(
@@ -17,10 +53,8 @@ def dry_run(
     """Run the program of a stack. Raise a `ToolError`, or the program's own error."""
     stacks = project.list_stacks()
     if stacks and stack not in stacks:
-        raise operate.ToolError(
-            f"{hints.current().option('STACK')} must be one of {', '.join(stacks)}, "
-            f"which have a Pulumi.<stack>.yaml; got '{stack}'."
-        )
+        expected = f"one of {', '.join(stacks)}, which have a Pulumi.<stack>.yaml"
+        raise operate.OptionError("STACK", expected, stack)
 
     if (project.folder / "__main__.py").exists():
         config = testing.make_config(

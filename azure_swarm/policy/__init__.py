@@ -9,16 +9,7 @@ from azure_swarm import arm
 from azure_swarm.policy import machines, network, services
 from azure_swarm.policy.rule import Breach, Rule, StackRule
 
-__all__ = [
-    "ADVISORY_RULES",
-    "ADVISORY_STACKS",
-    "RULES",
-    "STACK_RULES",
-    "Breach",
-    "Rule",
-    "StackRule",
-    "find_breaches",
-]
+__all__ = ["Breach", "Rule", "StackRule"]
 
 # In these stacks a breach is reported but does not fail.
 ADVISORY_STACKS = ("dev",)

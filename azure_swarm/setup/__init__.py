@@ -88,11 +88,6 @@ def _end(process: subprocess.Popen[bytes]) -> None:
         process.wait()
 
 
-def find_toolchain() -> pathlib.Path:
-    """Return the folder that has `pulumi`, or will have it after `provide`."""
-    return pathlib.Path(ask_scripts(os.environ)["toolchain"])
-
-
 def make_environment(
     environment: Mapping[str, str],
     project: pathlib.Path,

@@ -8,7 +8,6 @@ import tomllib
 from collections.abc import Iterator
 from typing import Any
 
-from azure_swarm import user_files
 from azure_swarm.compose import (
     characters,
     documents,
@@ -105,7 +104,7 @@ class Files:
             file, _ = self._proxy.project.locate(source.path)
             shown = pathlib.Path(f"{file} ({errors.dotted(source.path)})")
             return shown, source.content.encode()
-        if not source or not source.file or not user_files.is_file(source.file):
+        if not source or not source.file or not os.path.isfile(source.file):
             return pathlib.Path(name), None
         return source.file, documents.read_bytes(source.file)
 

@@ -7,9 +7,8 @@ Examples:
 from collections.abc import Sequence
 
 from azure_swarm.arm import template
-from azure_swarm.cli import dry_runs
 from azure_swarm.cli.commands import STACK, Command, Scope, Subject
-from azure_swarm.operate import projects, terminal
+from azure_swarm.operate import environments, projects, terminal
 
 COMMAND = Command(
     Subject.PLAN,
@@ -21,7 +20,7 @@ COMMAND = Command(
 
 def run(project: projects.Project, stack: str, words: Sequence[str]) -> int:
     """Print the Azure part of what the program declares."""
-    resources = dry_runs.list_resources(project, stack, words)
+    resources = environments.list_resources(project, stack, words)
     print(template.format_template(resources), end="")
     for line in template.make_commands(resources, f"{stack}.json"):
         terminal.log(line)

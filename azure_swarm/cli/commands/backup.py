@@ -26,9 +26,6 @@ COMMAND = Command(
     announces_stack=True,
 )
 
-# Scheduled jobs call these without a terminal, and they have never asked.
-_KEEP_IS_CONSENT = (hints.MAKE, "python -m tools.operate")
-
 
 def run(stack: Stack, keep: str, as_json: bool) -> int:
     """Take one snapshot of the disk, as of one moment, and name the data that it lacks."""
@@ -40,7 +37,8 @@ def run(stack: Stack, keep: str, as_json: bool) -> int:
             terminal.log(f"No backup has {home.title} of {name}, since {home.reason}.")
     disk_id = backups.require_disk(stack.public)["diskId"]
 
-    if limit and stack.hints.program not in _KEEP_IS_CONSENT:
+    # Scheduled jobs call make without a terminal, and it has never asked.
+    if limit and stack.hints.program != hints.MAKE:
         question = f"Take a backup, and delete all but the newest {limit}?"
         # The result may be JSON.
         with contextlib.redirect_stdout(sys.stderr):

@@ -10,9 +10,8 @@ import json
 from collections.abc import Sequence
 
 from azure_swarm.arm import costs
-from azure_swarm.cli import dry_runs
 from azure_swarm.cli.commands import JSON, STACK, Command, Scope, Subject
-from azure_swarm.operate import projects, settings_files, terminal
+from azure_swarm.operate import environments, projects, settings_files, terminal
 
 COMMAND = Command(
     Subject.PLAN,
@@ -29,7 +28,7 @@ def run(
     words: Sequence[str],
 ) -> int:
     """Price what the program declares."""
-    resources = dry_runs.list_resources(project, stack, words)
+    resources = environments.list_resources(project, stack, words)
     prices = settings_files.read_prices(project.folder)
     month_costs = costs.list_costs(resources, prices)
     if as_json:

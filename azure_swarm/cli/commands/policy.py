@@ -9,9 +9,8 @@ Examples:
 from collections.abc import Sequence
 
 from azure_swarm import policy
-from azure_swarm.cli import dry_runs
 from azure_swarm.cli.commands import STACK, Command, Scope, Subject
-from azure_swarm.operate import projects, terminal
+from azure_swarm.operate import environments, projects, terminal
 
 COMMAND = Command(
     Subject.PLAN,
@@ -23,7 +22,7 @@ COMMAND = Command(
 
 def run(project: projects.Project, stack: str, words: Sequence[str]) -> int:
     """Print the broken rules, as the policy pack would."""
-    breaches = policy.find_breaches(dry_runs.list_resources(project, stack, words))
+    breaches = policy.find_breaches(environments.list_resources(project, stack, words))
     for breach in breaches:
         print(breach)
     count = len(policy.RULES) + len(policy.STACK_RULES)

@@ -11,9 +11,8 @@ from collections.abc import Sequence
 import yaml
 
 from azure_swarm import arm
-from azure_swarm.cli import dry_runs
 from azure_swarm.cli.commands import JSON, STACK, Command, Scope, Subject, Switch
-from azure_swarm.operate import projects
+from azure_swarm.operate import environments, projects
 
 COMMAND = Command(
     Subject.PLAN,
@@ -31,7 +30,7 @@ def run(
     words: Sequence[str],
 ) -> int:
     """Print the resources, with secrets masked and generations listed at the top."""
-    resources = dry_runs.list_resources(project, stack, words)
+    resources = environments.list_resources(project, stack, words)
     if azure:
         resources = arm.list_azure(resources)
     text = arm.format_snapshot(resources)

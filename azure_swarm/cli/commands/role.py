@@ -6,7 +6,7 @@ Examples:
 
 import json
 
-from azure_swarm import hints, operate
+from azure_swarm import operate
 from azure_swarm.arm import catalogue
 from azure_swarm.cli.commands import Command, Option, Scope, Subject
 
@@ -20,10 +20,7 @@ COMMAND = Command(
 def run(subscription: str) -> int:
     """Print the role, which allows what this version does and no more."""
     if not subscription:
-        raise operate.ToolError(
-            f"{hints.current().option('SUBSCRIPTION')} must be the id that "
-            "'az account show' prints; got none."
-        )
+        raise operate.OptionError("SUBSCRIPTION", "the id in 'az account show'", "")
     role = catalogue.make_role()
     role["AssignableScopes"] = [f"/subscriptions/{subscription}"]
     print(json.dumps(role, indent=2))

@@ -45,7 +45,7 @@ def runs(tmp_path, monkeypatch):
 
 
 def run_older(*words):
-    return command_line.main(words, caller=older.make_caller())
+    return command_line.main(words, caller=older.CALLER)
 
 
 @pytest.mark.parametrize("name", ALL)

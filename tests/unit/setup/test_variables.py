@@ -48,7 +48,9 @@ def test_a_project_in_another_language_gets_pulumi_and_no_python(tmp_path):
     variables = setup.make_environment(dict(os.environ, VIRTUAL_ENV="mine"), tmp_path)
 
     assert variables["VIRTUAL_ENV"] == "mine"
-    assert variables["PATH"].startswith(f"{setup.find_toolchain()}:")
+    assert variables["PATH"].startswith(
+        f"{setup.ask_scripts(os.environ)['toolchain']}:"
+    )
 
 
 @pytest.mark.parametrize(
