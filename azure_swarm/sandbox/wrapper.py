@@ -303,7 +303,7 @@ def create_stack(project: pathlib.Path) -> None:
     """Create the stack that the command names, if it has settings and no state."""
     words = sys.argv[1:]
     parser = argparse.ArgumentParser(add_help=False, allow_abbrev=False)
-    parser.add_argument("-s", "--stack", nargs="?")
+    parser.add_argument("-s", "--stack", nargs="?", default=os.getenv("PULUMI_STACK"))
     name = parser.parse_known_args(words)[0].stack
 
     stacks = project.parent / "state/.pulumi/stacks"

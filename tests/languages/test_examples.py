@@ -6,6 +6,7 @@ They have one name, and so take turns on one stack: each brings a page of its ow
 import json
 import os
 import shutil
+import sys
 
 import pytest
 
@@ -33,6 +34,15 @@ def _pulumi(folder, *arguments):
         "--non-interactive",
         PATH=f"{os.environ['PATH']}:{programs.find_hosts()}",
         SANDBOX_PROJECT=str(folder),
+        SANDBOX_PREFIX=f"azsw-languages-{os.getpid()}",
+    )
+
+
+def _command(folder, *words):
+    return programs.run(
+        folder,
+        *(sys.executable, "-m", "azure_swarm", *words),
+        PYTHONPATH=str(checkout.ROOT),
         SANDBOX_PREFIX=f"azsw-languages-{os.getpid()}",
     )
 
@@ -87,3 +97,6 @@ def test_an_example_serves_its_page(project, language):
     waiting.wait_for(
         lambda: waiting.read_page(url) == language, 60, "the new page answers"
     )
+    assert _command(project, "url").split() == [url]
+    status = json.loads(_command(project, "status", "--json"))
+    assert list(status["services"]) == ["web_page"]

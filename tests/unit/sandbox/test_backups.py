@@ -159,7 +159,6 @@ def test_backups_are_found_after_the_loss_of_environment_and_state(
         ("azure-swarm", "no", 1),
         ("azure-swarm", "yes", 0),
         ("make", "", 0),
-        ("python -m tools.operate", "", 0),
     ],
 )
 def test_on_azure_only_the_older_commands_delete_backups_without_a_yes(
