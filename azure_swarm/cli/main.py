@@ -57,16 +57,14 @@ def main(arguments: Sequence[str], caller: Caller) -> int:
         )
         return 2
 
-    _, command = commands.describe(names[word])
-    parser = parsing.make_parser(caller.program, word, names[word])
-    options = parsing.parse(parser, command, rest)
+    options = parsing.parse(caller.program, word, names[word], rest)
 
     from azure_swarm.arm.catalogue import UncoveredTypeError
     from azure_swarm.providers.kit import ResourceError
 
     _end_on_signals()
     try:
-        code = _run(names[word], command, options, caller)
+        code = _run(names[word], options, caller)
         # Flush here, where a broken pipe is handled. At exit, Python would report it.
         sys.stdout.flush()
         return code
@@ -86,15 +84,11 @@ def main(arguments: Sequence[str], caller: Caller) -> int:
         return 130
 
 
-def _run(
-    name: str,
-    command: commands.Command,
-    options: dict[str, Any],
-    caller: Caller,
-) -> int:
+def _run(name: str, options: dict[str, Any], caller: Caller) -> int:
     from azure_swarm.operate import projects
 
     hints.Hints(program=caller.hint_program or caller.program).publish()
+    command: commands.Command = commands.load(name).COMMAND
     run: Callable[..., int] = commands.load(name).run
     if command.scope is commands.Scope.NOTHING:
         return run(**options)

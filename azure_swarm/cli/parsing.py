@@ -5,14 +5,13 @@ import difflib
 import os
 import shlex
 import sys
-from collections.abc import Mapping, Sequence
+from collections.abc import Mapping
 from typing import Any
 
 from azure_swarm.cli import commands
 
 # Under their headings, these come before the others.
 _FIRST = ("init", "up", "status")
-_HELP = {"-h", "--help"}
 _HEAD = """\
 usage: {program} COMMAND [-s STACK] [--cloud azure] [OPTIONS]
 
@@ -69,11 +68,13 @@ def explain_unknown(program: str, word: str, names: Mapping[str, str]) -> str:
     return f"{sentence}: '{program} --help' lists them."
 
 
-def make_parser(program: str, word: str, name: str) -> argparse.ArgumentParser:
-    """Return the parser of a command, which refuses the options of others."""
+def parse(program: str, word: str, name: str, arguments: list[str]) -> dict[str, Any]:
+    """Return the options of a command by parameter. Exit for `--help` and mistakes."""
     docstring, command = commands.describe(name)
     description, _, examples = docstring.partition("\n\nExamples:")
     examples = examples.replace("    azure-swarm", f"  {program}")
+    # After a word for another program, the help is that program's.
+    hands_on = command.words and not command.options
     parser = argparse.ArgumentParser(
         prog=f"{program} {word}",
         usage=f"%(prog)s [OPTIONS] {command.words}" if command.words else None,
@@ -81,35 +82,18 @@ def make_parser(program: str, word: str, name: str) -> argparse.ArgumentParser:
         epilog=f"examples:{examples}",
         formatter_class=argparse.RawDescriptionHelpFormatter,
         allow_abbrev=not command.words,
-        add_help=not command.words,
+        add_help=not hands_on or arguments[:1] in (["-h"], ["--help"]),
     )
     for option in command.list_options():
         option.add_to(parser)
-    return parser
 
-
-def parse(
-    parser: argparse.ArgumentParser,
-    command: commands.Command,
-    arguments: Sequence[str],
-) -> dict[str, Any]:
-    """Return the options of a command by parameter. Exit for `--help` and mistakes."""
-    ours = list(arguments)
-    rest = []
-    if "--" in ours:
-        end = ours.index("--")
-        rest = ours[end:]
-        del ours[end:]
-
+    end = arguments.index("--") if "--" in arguments else len(arguments)
+    rest = arguments[end:]
     if command.words:
-        found, words = parser.parse_known_args(ours)
-        # After a word for another program, the help is that program's.
-        if _HELP.intersection(words if command.options else words[:1]):
-            parser.print_help()
-            parser.exit()
+        found, words = parser.parse_known_args(arguments[:end])
         return {**vars(found), "words": words + rest}
 
-    options = vars(parser.parse_intermixed_args(ours))
+    options = vars(parser.parse_intermixed_args(arguments[:end]))
     if rest and "cmd" not in options:
         parser.error(f"unrecognized arguments: {shlex.join(rest)}")
     if words := rest[1:]:

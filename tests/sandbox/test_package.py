@@ -121,23 +121,26 @@ def read_requirements(lines):
     "way", ["wheel", "sdist", "git", "zip", "folder without links"]
 )
 @pytest.mark.parametrize("name", _FOLDERS)
-def test_every_way_installs_the_library_and_the_components(
+def test_every_way_installs_the_whole_package_with_its_command(
     python, repository, sources, name, way, tmp_path
 ):
     library = read_files(repository / "azure_swarm")
     del library["providers/swarm/bin/pulumi-resource-swarm"]
-    components = read_files(repository / "components")
-    expected = library | {
-        f"components/{path}": data for path, data in components.items()
-    }
+    expected = dict(library)
+    for linked in ("components", "stacks"):
+        for path, data in read_files(repository / linked).items():
+            expected[f"{linked}/{path}"] = data
 
     install(python, "--target", tmp_path, sources[name][way])
 
     assert read_files(tmp_path / "azure_swarm") == expected
     assert {path.name for path in tmp_path.iterdir()} == {
         "azure_swarm",
+        "bin",
         f"{name.replace('-', '_')}-{azure_swarm.__version__}.dist-info",
     }
+    assert os.access(tmp_path / "bin/azure-swarm", os.X_OK)
+    assert os.access(tmp_path / "azure_swarm/setup/toolchain", os.X_OK)
 
 
 def test_an_editable_install_uses_the_files_of_the_checkout(
