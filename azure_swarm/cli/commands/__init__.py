@@ -148,13 +148,14 @@ def describe(name: str) -> tuple[str, Command]:
     use only the names of this module.
     """
     file = _FOLDER / f"{name.replace('-', '_')}.py"
-    module = ast.parse(file.read_bytes())
+    head, _, _ = file.read_bytes().partition(b"\ndef ")
+    module = ast.parse(head)
     for statement in module.body:
         match statement:
             case ast.Assign(targets=[ast.Name("COMMAND")], value=value):
                 command = eval(compile(ast.Expression(value), file, "eval"))
                 return ast.get_docstring(module) or "", command
-    raise LookupError(f"{file} must assign COMMAND.")
+    raise LookupError(f"{file} must assign COMMAND before its functions.")
 
 
 def load(name: str) -> types.ModuleType:
