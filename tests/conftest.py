@@ -3,6 +3,9 @@
 import gc
 import logging
 import os
+import signal
+
+import pytest
 
 from azure_swarm.providers.swarm.transport import tags
 
@@ -13,3 +16,12 @@ gc.set_threshold(100_000)
 # A program that is refused leaves futures with its error. Within a test, pytest captures
 # their reports; between two tests, they would fill the terminal.
 logging.getLogger("asyncio").addHandler(logging.NullHandler())
+
+
+@pytest.fixture(autouse=True)
+def survive_closed_sockets():
+    """Ignore SIGPIPE, as Python does.
+
+    A command line that a test has run in this process may have let it end the process.
+    """
+    signal.signal(signal.SIGPIPE, signal.SIG_IGN)
