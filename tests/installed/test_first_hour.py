@@ -178,7 +178,7 @@ def test_init_pins_the_wheel_and_closes_the_database(user, report):
 
 
 def test_the_unit_test_passes(user, report):
-    assert "7 passed" in user.run("deploy/.venv/bin/python", "-m", "pytest", "deploy")
+    assert "7 passed" in user.run("deploy/.venv/bin/pytest", "deploy")
 
 
 def test_status_shows_the_application(user, url):
