@@ -50,8 +50,8 @@ def _hand_over(program: str, arguments: Sequence[str]) -> None:
 
     if environment and arguments[:1] != ["init"]:
         is_quick = not arguments or not _QUICK.isdisjoint(arguments[:2])
-        is_new = not is_quick and pins.install(project)
-        package = pins.find_other_package(project)
+        is_new = not is_quick and pins.install(project, environment)
+        package = pins.find_other_package(project, environment)
         if package or is_new:
             python = str(environment / "bin/python")
         if package and package.parent == project.folder:

@@ -26,10 +26,12 @@ def find_environment(project: projects.Project) -> pathlib.Path | None:
     return None
 
 
-def find_other_package(project: projects.Project) -> pathlib.Path | None:
+def find_other_package(
+    project: projects.Project,
+    environment: pathlib.Path,
+) -> pathlib.Path | None:
     """Return the project's own azure_swarm, if it has a command and is not this one."""
-    environment = find_environment(project)
-    if environment is None or not (environment / "bin/python").exists():
+    if not (environment / "bin/python").exists():
         return None
     # A fork has it in its own folder.
     for place in (project.folder, *environment.glob("lib/*/site-packages")):
@@ -39,14 +41,13 @@ def find_other_package(project: projects.Project) -> pathlib.Path | None:
     return None
 
 
-def install(project: projects.Project) -> bool:
+def install(project: projects.Project, environment: pathlib.Path) -> bool:
     """Install requirements.txt if it pins azure-swarm, and has changed since last time.
 
     Return whether anything was installed. Raise a `ToolError`.
     """
-    environment = find_environment(project)
     requirements = project.folder / "requirements.txt"
-    if environment is None or not requirements.is_file():
+    if not requirements.is_file():
         return False
 
     with requirements.open("rb") as file:

@@ -182,8 +182,7 @@ class Sandbox:
     def has_stack(self, name: str) -> bool:
         """True if somebody has worked on a stack here."""
         variables = environment.locate(os.environ, self._project.folder)
-        stacks = pathlib.Path(variables["SANDBOX_HOME"], "state/.pulumi/stacks")
-        return any(stacks.glob(f"*/{name}.json"))
+        return home.find_home(variables, self._project.folder).has_stack(name)
 
     def make_environment(self, variables: Mapping[str, str]) -> dict[str, str]:
         return environment.enter(variables, self._project.folder)

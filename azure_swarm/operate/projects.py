@@ -12,6 +12,7 @@ from azure_swarm import hints, operate
 FILE = "Pulumi.yaml"
 FOLDER = "deploy"
 """`init` writes the project into this folder of the application's repository."""
+_LOADER = getattr(yaml, "CSafeLoader", yaml.SafeLoader)
 
 
 @dataclasses.dataclass(frozen=True)
@@ -46,9 +47,6 @@ class Project:
         """List the stacks that have a file of settings."""
         files = self.folder.glob("Pulumi.*.yaml")
         return sorted(file.stem.removeprefix("Pulumi.") for file in files)
-
-
-_LOADER = getattr(yaml, "CSafeLoader", yaml.SafeLoader)
 
 
 def find(start: pathlib.Path) -> Project:

@@ -70,6 +70,10 @@ class Home:
         """The file that verifies the certificates of sites, once there can be any."""
         return self.folder / "ca/sites.pem"
 
+    def has_stack(self, name: str) -> bool:
+        """True if this sandbox has the state of a stack."""
+        return any((self.folder / "state/.pulumi/stacks").glob(f"*/{name}.json"))
+
     def is_backend(self, environment: Mapping[str, str]) -> bool:
         """True if Pulumi works on this sandbox's states in an environment."""
         return find_backend_folder(environment) == self.folder / "state"

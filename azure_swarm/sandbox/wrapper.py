@@ -299,15 +299,14 @@ def run(project: pathlib.Path, environment: dict[str, str]) -> int:
     return process.wait()
 
 
-def create_stack(project: pathlib.Path) -> None:
+def create_stack(place: home.Home, project: pathlib.Path) -> None:
     """Create the stack that the command names, if it has settings and no state."""
     words = sys.argv[1:]
     parser = argparse.ArgumentParser(add_help=False, allow_abbrev=False)
     parser.add_argument("-s", "--stack", nargs="?", default=os.getenv("PULUMI_STACK"))
     name = parser.parse_known_args(words)[0].stack
 
-    stacks = project.parent / "state/.pulumi/stacks"
-    has_state = name and any(stacks.glob(f"*/{name}.json"))
+    has_state = name and place.has_stack(name)
     needs_stack = words[:1] in (["config"], ["preview"], ["up"])
     settings = project / f"Pulumi.{name}.yaml"
     if needs_stack and not has_state and settings.exists():
@@ -332,7 +331,7 @@ def main() -> int:
         mirror(project)
         synchronize(project)
     try:
-        create_stack(project)
+        create_stack(place, project)
         status = run(project, place.make_environment(os.environ))
     finally:
         with take_turns(place.folder):

@@ -19,7 +19,7 @@ from azure_swarm.components import inputs
 from azure_swarm.components.swarm import port_lists
 from azure_swarm.compose import sections
 from azure_swarm.engine_api import homes
-from azure_swarm.operate import projects
+from azure_swarm.operate import projects, settings_files
 from azure_swarm.scaffold import choices, ignores, pins, review, shapes, trial
 
 _TEMPLATES = pathlib.Path(__file__).with_name("templates")
@@ -148,10 +148,8 @@ def _has_project(target: pathlib.Path) -> bool:
         target.parent / "Pulumi.yml",
         target / "Pulumi.yml",
     ]
-    if (target / projects.FILE).exists():
-        declared = projects.Project(target).description.get("config") or {}
-        if "applications" in declared:
-            return True
+    if (target / projects.FILE).exists() and settings_files.runs_our_program(target):
+        return True
     for path in (*others, *(target / name for name in _FILES)):
         if os.path.lexists(path):
             raise operate.ToolError(
