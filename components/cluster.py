@@ -532,6 +532,8 @@ class Cluster:
 
         # By default, what was on a host's own disk fits.
         size = self._args.get("storage_disk_gib") or self._host_options.host_disk_gib
+        accounts = self._args.get("registry_accounts", {})
+        logins = [container_image.make_login(*pair) for pair in accounts.items()]
         args: volume_disk.VolumeDiskArgs = {
             "network": self.network,
             "host": self.hosts[host.name.removeprefix(self._prefix)],
@@ -541,6 +543,7 @@ class Cluster:
             "disk_type": self._host_options.host_disk_type,
             "source": self._args.get("storage_source", ""),
             "zone_redundant": bool(host.zone),
+            "registry_logins": [self.registry.pull_login, *logins],
         }
         return volume_disk.VolumeDisk(self._disk_name, args, self._opts)
 

@@ -99,6 +99,11 @@ def get_registry(image: str) -> str:
     return DOCKER_HUB
 
 
+def read_server(address: str) -> str:
+    """Return the registry of an account's `serveraddress`, as `get_registry` names it."""
+    return get_registry(f"{address.rpartition('://')[2]}/")
+
+
 def split_reference(image: str) -> tuple[str, str, str]:
     """Return server, name and digest or tag of an image, as Docker reads it."""
     server = get_registry(image)

@@ -146,6 +146,10 @@ class VolumeDiskArgs(TypedDict):
     """The id of a snapshot or a disk whose data it begins with; default none."""
     zone_redundant: NotRequired[bool]
     """Whether it outlives a zone, fixed once it is created; default no."""
+    registry_logins: NotRequired[Sequence[Mapping[str, pulumi.Input[str]]]]
+    """The accounts with which another host pulls the services' images before they stop
+    for a move, as in a registry's `pull_login`; default none.
+    """
 
 
 class VolumeDisk(pulumi.ComponentResource):
@@ -212,6 +216,7 @@ class VolumeDisk(pulumi.ComponentResource):
             "services": {
                 service: list(volumes) for service, volumes in args["services"].items()
             },
+            "registry_auths": _list_known(args.get("registry_logins", ())),
         }
         on_swarm = pulumi.ResourceOptions(
             parent=self,
@@ -223,3 +228,9 @@ class VolumeDisk(pulumi.ComponentResource):
         cluster.disk = self.place
         cluster.disk_id = managed.id
         self.register_outputs({"diskId": managed.id})
+
+
+async def _list_known(logins: Sequence[Mapping[str, pulumi.Input[str]]]) -> list[Any]:
+    """Return values without dependencies: the disk must move although a registry fails."""
+    outputs = map(pulumi.Output.from_input, logins)
+    return [await login.future() for login in outputs if await login.is_known()]

@@ -99,6 +99,13 @@ class Engine:
             return self._info()
         if path.startswith("/containers/"):
             return self._machine.containers[path.split("/")[2]]
+        if path == "/images/create":
+            if "missing" in query["fromImage"]:
+                raise EngineError(404, f"manifest for {query['fromImage']} not found")
+            self._machine.pulled.append((query["fromImage"], auth))
+            return {
+                "status": f"Status: Downloaded newer image for {query['fromImage']}"
+            }
         own = {
             "init": self._init,
             "join": self._join,

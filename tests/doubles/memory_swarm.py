@@ -41,6 +41,8 @@ class Machine:
     swarm: "Swarm | None" = None
     containers: dict[str, Any] = dataclasses.field(default_factory=dict)
     """What the engine says of its containers, by id."""
+    pulled: list[tuple[str, Any]] = dataclasses.field(default_factory=list)
+    """The images that the engine was asked to pull, each with its account."""
     files: memory_volumes.Files = dataclasses.field(
         default_factory=memory_volumes.Files
     )

@@ -664,6 +664,14 @@ def test_what_a_service_uses_cannot_be_deleted(swarm, kind):
         swarm.request("DELETE", f"/{kind}s/{used}")
 
 
+def test_an_engine_pulls_an_image_or_says_that_it_is_missing(swarm):
+    path = f"/images/create?tag=1&fromImage={contract_swarm.REGISTRY}"
+
+    assert swarm.request("POST", f"{path}/box:1")["status"].startswith("Status: ")
+    with pytest.raises(EngineError, match="not found"):
+        swarm.request("POST", f"{path}/missing:1")
+
+
 def test_a_registry_says_which_digest_a_tag_means_now(swarm):
     tags = [f"{contract_swarm.REGISTRY}/box:{number}" for number in (1, 2)]
 

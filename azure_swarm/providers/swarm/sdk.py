@@ -366,12 +366,16 @@ class AttachedDiskArgs(TypedDict):
     """The id of its machine on Azure; default in the resource group of the disk."""
     zone: NotRequired[pulumi.Input[str | None]]
     """The zone of that machine; empty for none. Default empty."""
+    registry_auths: NotRequired[pulumi.Input[Sequence[Any] | None]]
+    """The accounts with which a host pulls the services' images before they stop, each with username, password and
+    serveraddress; default none. Always a secret."""
 
 
 class AttachedDisk(base.Resource):
     """Keeps the volumes of services on a managed disk, and the disk on the host that is to have it."""
 
     token = "swarm:index:AttachedDisk"
+    secret_inputs = ["registry_auths"]
 
     def __init__(self, name: str, args: AttachedDiskArgs, opts: pulumi.ResourceOptions | None = None) -> None:
         super().__init__(name, args, opts)

@@ -282,7 +282,7 @@ class RealEngine:
         body: Any = None,
         account: Mapping[str, str] | None = None,
     ) -> Any:
-        """Send a request and return its JSON value.
+        """Send a request and return its JSON value; of a stream, the last one.
 
         Raise `Refused` with the engine's message if it is refused.
         """
@@ -296,7 +296,7 @@ class RealEngine:
         request = urllib.request.Request(url, data, headers, method=method)
         try:
             with urllib.request.urlopen(request, timeout=30) as answer:
-                return json.loads(answer.read() or b"null")
+                return json.loads((answer.readlines() or [b"null"])[-1])
         except urllib.error.HTTPError as error:
             raise Refused(error.code, json.loads(error.read())["message"]) from error
 

@@ -42,7 +42,7 @@ class HttpEngine:
         status, content = await self._client.send(method, path, query=query, body=body)
         if status >= 400:
             raise EngineError(status, kit.read_message(content))
-        return json.loads(content) if content.strip() else None
+        return json.loads(content.splitlines()[-1]) if content.strip() else None
 
     async def fetch(
         self, path: str, *, query: Mapping[str, str] | None = None

@@ -3,6 +3,7 @@
 import pytest
 import yaml
 
+from azure_swarm import AccessOptions, Cluster, testing
 from azure_swarm.components.host import plans
 from azure_swarm.components.swarm import compose_stack, volume_disk
 
@@ -29,6 +30,26 @@ def test_an_ordinary_service_with_a_volume_is_on_the_disk(tmp_path):
     assert put(tmp_path, store=_DATA, web={"image": "box"}) == {
         "shop_store": ["shop_data"]
     }
+
+
+@pytest.mark.parametrize(
+    ("failing", "users"),
+    [([], ["images-pull", "me"]), (["registry-pull-password"], ["me"])],
+)
+def test_the_disk_gets_the_registries_accounts_and_fails_with_none(
+    tmp_path, failing, users
+):
+    put(tmp_path, store=_DATA)
+    args = {
+        "access_options": AccessOptions(operator_networks=("203.0.113.0/24",)),
+        "applications": {"shop": str(tmp_path / "compose.yaml")},
+        "registry_accounts": {"docker.io": "me:password"},
+    }
+
+    deployed = testing.deploy(lambda: Cluster("", args), failing=failing)
+
+    place = deployed.one("swarm:index:AttachedDisk")
+    assert [login["username"] for login in place.inputs["registryAuths"]] == users
 
 
 def test_services_share_a_volume_only_if_all_can_follow_the_disk(tmp_path):

@@ -75,8 +75,9 @@ class Engine(Protocol):
         """Send a request and return the decoded JSON, or None if the answer is empty.
 
         `path` has neither version nor query (`/services/create`); `registry_auth`
-        becomes X-Registry-Auth. Raises `EngineError` on a status of 400 or more,
-        `HostUnreachable` when the connection fails.
+        becomes X-Registry-Auth. Of a stream, as from a pull, return the last message.
+        Raises `EngineError` on a status of 400 or more, `HostUnreachable` when the
+        connection fails.
         """
 
     async def fetch(

@@ -260,7 +260,8 @@ class SocketEngine:
             body=body,
             headers=headers,
         )
-        return json.loads(content) if content.strip() else None
+        _, _, last = content.strip().rpartition(b"\n")
+        return json.loads(last) if last else None
 
     async def fetch(
         self,

@@ -57,6 +57,12 @@ class AttachedDisk(kit.ResourceType):
             "The volumes on the disk, by the service that uses them.",
             required=True,
         ),
+        "registryAuths": kit.Property(
+            "array",
+            "The accounts with which a host pulls the services' images before they stop, "
+            "each with username, password and serveraddress; default none.",
+            secret=True,
+        ),
     }
 
     def __init__(
@@ -68,6 +74,11 @@ class AttachedDisk(kit.ResourceType):
         self._client = client
         self._make_move = functools.partial(DiskMove, azure)
         self._precaution = precaution
+
+    def diff(self, state: Plain, inputs: Plain) -> dict[str, kit.Change]:
+        """Return the changes. Other accounts matter only to the next move."""
+        apart = {"registryAuths": None}
+        return super().diff(state | apart, inputs | apart)
 
     async def find_drift(
         self,

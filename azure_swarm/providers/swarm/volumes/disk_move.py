@@ -117,6 +117,8 @@ class DiskMove:
         """Move the disk, copy the hosts' volumes to it, and start the services."""
         plan = await self._plan()
         specs = [service["Spec"] for service in plan.stopping]
+        auths = self._inputs.get("registryAuths", ())
+        await disk_services.pull(self._client, self._context, self._host, specs, auths)
 
         # A paused service writes nothing, and the run that paused it took a snapshot.
         if any(disk.follows(spec) and not disk.is_paused(spec) for spec in specs):

@@ -4,7 +4,7 @@ The pause is part of a service's spec (`disk.pause`). So the swarm itself knows 
 interrupted run has left.
 """
 
-from collections.abc import Callable, Iterable, Sequence
+from collections.abc import Callable, Iterable, Mapping, Sequence
 from typing import Any
 
 from azure_swarm.engine_api import (
@@ -16,6 +16,7 @@ from azure_swarm.engine_api import (
     disk,
     homes,
     judgement,
+    names,
 )
 from azure_swarm.providers import kit
 from azure_swarm.providers.swarm.services import changes, convergence
@@ -37,6 +38,34 @@ async def list_unfinished(
         if judgement.list_alive(tasks, nodes) or not judgement.runs_once(live, tasks):
             unfinished.append(live)
     return unfinished
+
+
+async def pull(
+    client: SwarmClient,
+    context: kit.Context,
+    host: str,
+    specs: Sequence[ApiObject],
+    auths: Iterable[Mapping[str, str]],
+) -> None:
+    """Let a host pull the images of services while they still run elsewhere.
+
+    Swarm would pull them during their outage, and still does so if this fails.
+    """
+    by_server = {names.read_server(auth["serveraddress"]): auth for auth in auths}
+    for image in sorted({Service(spec).image for spec in specs}):
+        context.progress(f"waiting for {host} to pull {image.partition('@')[0]}")
+        # Without a tag, the engine would pull all of them.
+        _, _, tag = names.split_reference(image)
+        try:
+            engine = await client.hosts.engine(host)
+            await engine.request(
+                "POST",
+                "/images/create",
+                query={"fromImage": image, "tag": tag},
+                registry_auth=by_server.get(names.get_registry(image)),
+            )
+        except kit.ResourceError as error:
+            context.info(f"{host} pulls {image} when its service starts. {error}")
 
 
 async def stop(

@@ -68,12 +68,13 @@ class World:
         tasks = self.provider.swarm.objects.tasks.values()
         return [task for task in tasks if task["ServiceID"] == service.id]
 
-    def bring(self, host, services=_STORE):
+    def bring(self, host, services=_STORE, **more):
         inputs = {
             "diskId": "/disk",
             "host": host,
             "machineId": f"/machines/{host}",
             "sizeGib": 8,
+            **more,
         }
         return self.provider.create("AttachedDisk", {**inputs, "services": services})
 
@@ -151,6 +152,49 @@ def test_a_snapshot_is_taken_before_the_services_stop_for_a_move(world, store):
         "attach to worker-1 while nothing runs",
     ]
     assert world.list_running() == ["store@worker-1"]
+
+
+@pytest.mark.parametrize(
+    ("image", "address"),
+    [
+        ("postgres:17@sha256:1", "https://index.docker.io/v1/"),
+        ("images.example:5000/db@sha256:1", "images.example:5000"),
+    ],
+)
+def test_the_new_host_pulls_before_the_services_stop(
+    world, monkeypatch, image, address
+):
+    world.bring("worker-0")
+    spec = following(make_spec(_VOLUME))
+    spec["TaskTemplate"]["ContainerSpec"]["Image"] = image
+    world.deploy("store", spec)
+    accounts = [{"serveraddress": address}, {"serveraddress": "other.example"}]
+    pulled = world.provider.machines.all["worker-1"].pulled
+    # The snapshot is the last step while the services run.
+    seen = []
+    monkeypatch.setattr(world, "note", lambda _step: seen.append(list(pulled)))
+
+    world.bring("worker-1", registryAuths=accounts)
+
+    assert seen[0] == [(image, accounts[0])]
+
+
+def test_a_move_goes_on_if_that_pull_fails(world, store):
+    live = world.provider.swarm.objects.stored["services"][store.id]
+    live["Spec"]["TaskTemplate"]["ContainerSpec"]["Image"] = "missing:1"
+
+    world.bring("worker-1")
+
+    assert world.machine == "/machines/worker-1"
+    assert (
+        "worker-1 pulls missing:1 when its service starts." in world.provider.infos[-2]
+    )
+
+
+def test_other_accounts_alone_are_no_change(world):
+    place = world.bring("worker-0")
+
+    assert world.provider.diff(place, registryAuths=[{"password": "new"}]) == {}
 
 
 def test_a_snapshot_is_taken_before_a_service_on_the_disk_restarts(world, store):
