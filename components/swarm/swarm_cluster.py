@@ -302,8 +302,8 @@ class SwarmCluster(pulumi.ComponentResource):
             self._create_node(host, "worker", needs)
 
         boots = dict(zip(self._planned, ready.values(), strict=True))
-        self._joined: pulumi.Output[list[pulumi.Resource]] = pulumi.Output.from_input(
-            _list_joined(self.managers, boots)
+        self._joined: pulumi.Output[_Joined] = pulumi.Output.from_input(
+            _wait_for_nodes(self, boots)
         )
         self.register_outputs({"swarmId": self.swarm.swarm_id})
 
@@ -322,19 +322,18 @@ class SwarmCluster(pulumi.ComponentResource):
         could run on, or fails with them. One whose volumes change waits for the disk,
         too: that may stop it, and tells what it holds only once it is mounted.
         """
-        on_disk = self.disk
-        if on_disk is not None and disk.follows(service):
-            return self._joined.apply(lambda joined: [*joined, on_disk])
-        disks = [on_disk] if on_disk and storage.changes_volumes(service) else []
+        follows = self.disk is not None and disk.follows(service)
+        needs_disk = follows or storage.changes_volumes(service)
+        disks = [self.disk] if self.disk and needs_disk else []
 
-        def suits(node: pulumi.Resource) -> bool:
-            assert isinstance(node, sdk.SwarmNode)
+        def suits(node: sdk.SwarmNode) -> bool:
             return placement.can_run(service, self._planned[node])
 
-        def add_missing(joined: list[pulumi.Resource]) -> list[pulumi.Resource]:
-            if any(map(suits, joined)):
-                return [*joined, *disks]
-            return [*joined, *disks, *filter(suits, self._planned)]
+        def add_missing(joined: _Joined) -> list[pulumi.Resource]:
+            needed = [joined.cluster, *self.managers, *disks]
+            if follows or any(map(suits, joined.nodes)):
+                return needed
+            return [*needed, *filter(suits, self._planned)]
 
         return self._joined.apply(add_missing)
 
@@ -440,16 +439,30 @@ class SwarmCluster(pulumi.ComponentResource):
         return node
 
 
-async def _list_joined(
-    managers: Sequence[sdk.SwarmNode],
+@dataclasses.dataclass(frozen=True)
+class _Joined:
+    """The nodes that have joined."""
+
+    nodes: Sequence[sdk.SwarmNode]
+    cluster: pulumi.Resource
+    """One dependency that stands for all of them.
+
+    The SDK would replace the component itself by a list of its children, in the state of
+    each service. Given only its URN, the engine still deletes a service before them.
+    """
+
+
+async def _wait_for_nodes(
+    cluster: SwarmCluster,
     boots: Mapping[sdk.SwarmNode, sdk.HostReady],
-) -> list[pulumi.Resource]:
+) -> _Joined:
     """Return the nodes that joined, once every other one has failed or had time to boot.
 
     Pulumi knows the outputs of every resource that did not fail. Changes of existing
     nodes, such as a drain, have no such limit: while a node drains, its services must
     not change.
     """
+    managers = cluster.managers
     for node in managers:
         await node.node_id.is_known()
 
@@ -466,11 +479,14 @@ async def _list_joined(
             f"which did not boot within {BOOT_SECONDS:g} s."
         )
 
-    return [
+    nodes = [
         node
         for node in boots
         if node in managers or (node not in late and await node.node_id.is_known())
     ]
+    urn = await cluster.urn.future()
+    assert urn is not None
+    return _Joined(nodes, pulumi.resource.DependencyResource(urn))
 
 
 def _check(owner: str, args: SwarmClusterArgs) -> None:

@@ -3,6 +3,7 @@ or parent, or that is silent.
 """
 
 import dataclasses
+import re
 
 import pytest
 
@@ -45,6 +46,22 @@ def test_a_swarm_whose_component_was_renamed_or_moved_goes_on(project, edit):
         tasks,
         set(),
     )
+
+
+def test_a_service_is_deleted_before_a_worker_that_goes_with_it(project):
+    """Its state names only the component, whose children the engine has to add."""
+    del project.plan.services["api"]
+    del project.plan.workers["worker-1"]
+
+    run = project.up("--skip-preview")
+
+    steps = re.findall(r"(shop_api|SwarmNode worker-1) (delet\w+)", run.output)
+    assert list(dict.fromkeys(steps)) == [
+        ("shop_api", "deleting"),
+        ("shop_api", "deleted"),
+        ("SwarmNode worker-1", "deleting"),
+        ("SwarmNode worker-1", "deleted"),
+    ]
 
 
 def test_a_service_is_deleted_in_a_run_that_refreshes_first(project):

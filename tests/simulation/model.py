@@ -167,7 +167,7 @@ class _Run:
             free = [
                 entry
                 for entry in condemned
-                if not _list_needed(entry) & rest - {entry["urn"]}
+                if not self._list_earlier(entry) & rest - {entry["urn"]}
             ]
             chains.append(free or condemned)
             condemned = [entry for entry in condemned if entry not in chains[-1]]
@@ -180,6 +180,17 @@ class _Run:
                     if entry["urn"] not in needed
                 )
             )
+
+    def _list_earlier(self, entry: Entry) -> set[str]:
+        """Return what a resource needs, and the children of the components among its
+        dependencies (dependency_graph.go: DependenciesOf).
+        """
+        children = {
+            other["urn"]
+            for other in self._model.resources
+            if other["parent"] in entry["dependencies"]
+        }
+        return _list_needed(entry) | children
 
     def _find_needed(self, urns: set[str]) -> set[str]:
         """Return resources with all that they depend on."""

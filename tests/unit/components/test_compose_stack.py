@@ -93,7 +93,7 @@ def test_two_applications_never_have_a_resource_of_the_same_name():
 def test_services_depend_on_the_nodes_and_use_their_provider():
     service = testing.deploy(_program(samples.make_model())).one(_SERVICE)
 
-    assert service.depends_on == ["manager-0"]
+    assert service.depends_on == ["manager-0", "swarm"]
     assert service.provider == "swarm-provider"
 
 
@@ -187,9 +187,9 @@ def test_a_service_is_created_after_its_dependencies():
     )
 
     assert [service.depends_on for service in deployed.all(_SERVICE)] == [
-        ["manager-0", "shop_store"],
-        ["manager-0"],
-        ["manager-0", "shop_api"],
+        ["manager-0", "shop_store", "swarm"],
+        ["manager-0", "swarm"],
+        ["manager-0", "shop_api", "swarm"],
     ]
 
 
@@ -214,7 +214,7 @@ def test_a_global_service_with_published_ports_is_updated_last(depends_on, order
     deployed = testing.deploy(_program(model)).all(_SERVICE)
 
     assert {service.name: service.depends_on for service in deployed} == {
-        f"shop_{name}": ["manager-0", *names] for name, names in order.items()
+        f"shop_{name}": ["manager-0", *names, "swarm"] for name, names in order.items()
     }
 
 

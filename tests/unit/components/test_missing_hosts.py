@@ -27,14 +27,21 @@ def _program():
     compose_stack.ComposeStack("shop", {"cluster": cluster, "model": model})
 
 
-def test_services_wait_for_all_nodes_and_configs_for_the_managers():
+def test_services_wait_for_all_nodes_and_configs_for_the_managers(monkeypatch):
+    order = []
+    answer = testing.Mocks.new_resource
+
+    def note(mocks, args):
+        order.append(args.name)
+        return answer(mocks, args)
+
+    monkeypatch.setattr(testing.Mocks, "new_resource", note)
+
     deployed = testing.deploy(_program)
 
-    assert deployed.one(_SERVICE, "shop_web").depends_on == [
-        "manager-0",
-        "worker-0",
-        "worker-1",
-    ]
+    assert order.index("shop_web") > max(map(order.index, ["worker-0", "worker-1"]))
+    # The state of a service does not grow with the number of workers.
+    assert deployed.one(_SERVICE, "shop_web").depends_on == ["manager-0", "swarm"]
     assert deployed.one("swarm:index:Config").depends_on == ["manager-0"]
 
 
@@ -43,7 +50,7 @@ def test_a_host_that_fails_stops_only_the_services_that_need_it(failing):
     deployed = testing.deploy(_program, failing=[failing])
 
     assert deployed.names(_SERVICE) == ["shop_web"]
-    assert deployed.one(_SERVICE).depends_on == ["manager-0", "worker-0"]
+    assert deployed.one(_SERVICE).depends_on == ["manager-0", "swarm"]
 
 
 def test_no_service_starts_without_the_managers():
@@ -69,7 +76,7 @@ def test_a_host_that_hangs_stops_only_the_services_that_need_it(monkeypatch, cap
     deployed = testing.deploy(_program)
 
     assert order[-4:] == ["shop_web", "worker-1-ready", "worker-1", "shop_store"]
-    assert deployed.one(_SERVICE, "shop_web").depends_on == ["manager-0", "worker-0"]
+    assert deployed.one(_SERVICE, "shop_web").depends_on == ["manager-0", "swarm"]
     assert (
         "Services start without worker-1, which did not boot within 1 s." in caplog.text
     )
