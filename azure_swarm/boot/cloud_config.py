@@ -4,8 +4,12 @@ Hosts of one kind differ only in their keys. The rest is known in every preview,
 can go into the generation.
 """
 
+import functools
+import json
 from collections.abc import Mapping
 from typing import Any
+
+import yaml
 
 from azure_swarm.boot import host_config, software, ssh_keys
 from azure_swarm.boot.software import PLAIN, HostKeys, Software
@@ -119,7 +123,14 @@ def _render(keys: HostKeys, facts: Mapping[str, Any]) -> str:
         "ed25519_public": keys.public,
         "ed25519_certificate": keys.certificate,
     }
-    return host_config.dump({**facts, "ssh_keys": identity})
+    shared = _dump_shared(json.dumps(facts))
+    return shared + yaml.safe_dump({"ssh_keys": identity})
+
+
+@functools.lru_cache
+def _dump_shared(facts: str) -> str:
+    """Write the facts once for all hosts of a kind: that takes a twentieth of a second."""
+    return host_config.dump(json.loads(facts))
 
 
 def _write_files(texts: Mapping[str, str]) -> list[dict[str, str]]:

@@ -86,8 +86,7 @@ class Store:
             fcntl.flock(lock, fcntl.LOCK_EX)
             records = self._read()
             yield records
-            plain = [dataclasses.asdict(record) for record in records.values()]
-            content = json.dumps(plain, indent=1)
+            content = json.dumps([vars(record) for record in records.values()])
             user_files.write_private(self._path, content.encode())
 
     def _read(self) -> dict[str, Record]:

@@ -6,8 +6,6 @@ import asyncio
 import contextlib
 import contextvars
 import dataclasses
-import functools
-import json
 from collections.abc import Callable, Iterator, Mapping, Sequence
 from concurrent import futures
 from typing import Any
@@ -17,7 +15,6 @@ from pulumi.runtime import mocks, resource, rpc, settings
 from pulumi.runtime.proto import source_pb2
 
 from azure_swarm import testing
-from azure_swarm.boot import host_config
 
 PROJECT = "azure-swarm"
 STACK = "dev"
@@ -72,8 +69,7 @@ def record(program: Callable[[], None]) -> list[Registration]:
 
     with (
         _open_loop(),
-        # These two would take half of the time.
-        mock.patch.object(host_config, "dump", _dump),
+        # It would take a quarter of the time.
         mock.patch.object(resource, "_get_stack_trace", source_pb2.StackTrace),
     ):
         contextvars.Context().run(run)
@@ -103,15 +99,6 @@ def _open_loop() -> Iterator[None]:
         loop.close()
         # Other tests with Pulumi's mocks expect one.
         asyncio.set_event_loop(asyncio.new_event_loop())
-
-
-def _dump(document: Mapping[str, Any]) -> str:
-    return _dump_once(json.dumps(document))
-
-
-@functools.lru_cache(maxsize=256)
-def _dump_once(document: str, dump: Callable[[Any], str] = host_config.dump) -> str:
-    return dump(json.loads(document))
 
 
 class _Monitor(mocks.MockMonitor):
