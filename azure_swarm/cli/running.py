@@ -55,7 +55,8 @@ def run(name: str, project: projects.Project, options: dict[str, Any]) -> int:
             contexts.enter_context(_admit(stack, address, command, source))
         contexts.enter_context(power.explain_silence(stack))
         code = int(module.run(stack, **options))
-    if stack.has_read_secrets and not address:
+    has_deployed = command.deploys and stack.has_read_state
+    if (has_deployed or stack.has_read_secrets) and not address:
         admission.sweep(stack)
     if code and command.needs_docker:
         _require_readable_secrets(stack)

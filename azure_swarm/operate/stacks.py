@@ -2,6 +2,8 @@
 
 import copy
 import dataclasses
+import importlib
+import threading
 from collections.abc import Awaitable, Callable
 from typing import Any, TypeVar
 
@@ -11,6 +13,7 @@ from azure_swarm.operate.stack import clusters, pulumi_cli, state
 from azure_swarm.providers.swarm.transport.hosts import Hosts
 
 _T = TypeVar("_T")
+_SSH = "azure_swarm.providers.swarm.transport.ssh_hosts"
 
 
 def connect_over_ssh(access: ssh.SshAccess[str], work: Callable[[Hosts], Any]) -> Any:
@@ -100,10 +103,9 @@ class Stack:
         return self.pulumi.run_with_report(*arguments)
 
     def reload(self) -> Any:
-        """Read the whole state anew, with its secrets, and return it."""
+        """Read the whole state anew, and return it."""
         self._exports.clear()
-        self._exports[True] = self.pulumi.read("stack", "export", "--show-secrets")
-        return self._exports[True]
+        return self.whole_export
 
     def replace_state(self, before: Any, after: Any) -> None:
         """Write a whole state, unless somebody else has written one.
@@ -123,6 +125,11 @@ class Stack:
             )
 
     @property
+    def has_read_state(self) -> bool:
+        """True if the state is at hand, with or without its secrets."""
+        return bool(self._exports)
+
+    @property
     def has_read_secrets(self) -> bool:
         """True if the state with the keys of hosts is at hand."""
         return True in self._exports
@@ -136,7 +143,7 @@ class Stack:
 
     def list_clusters(self) -> list["Stack"]:
         """List a view for each cluster; only one unless there are several."""
-        names = clusters.list_names(self.whole_export)
+        names = clusters.list_names(self._exports.get(False) or self.whole_export)
         views = []
         for name in names if len(names) > 1 else [""]:
             view = copy.copy(self)
@@ -153,7 +160,10 @@ class Stack:
         """The state of all clusters; None if there is no such stack."""
         if self._shows_secrets not in self._exports:
             if self._shows_secrets:
-                self.reload()
+                # Most who read the keys connect, and Pulumi takes longer than this.
+                threading.Thread(target=importlib.import_module, args=[_SSH]).start()
+                options = ("stack", "export", "--show-secrets")
+                self._exports[True] = self.pulumi.read(*options)
             elif True in self._exports:
                 self._exports[False] = state.drop_plaintext(self._exports[True])
             else:

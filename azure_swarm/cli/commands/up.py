@@ -12,6 +12,7 @@ from collections.abc import Mapping, Sequence
 from azure_swarm import operate
 from azure_swarm.cli.commands import Command, Subject, rotate_keys, ssh_config
 from azure_swarm.operate import messages, terminal
+from azure_swarm.operate.access import openssh
 from azure_swarm.operate.azure import dns_zone, operator_role, shortages
 from azure_swarm.operate.branches import logins
 from azure_swarm.operate.deployment import origins, releases, repairs, rollbacks, runs
@@ -76,6 +77,9 @@ def run(stack: Stack, *, ask: bool = True) -> int:
             terminal.log(suggestion)
         return report.code
 
+    # The state's secrets cost a second, and what follows rarely needs them otherwise.
+    needs_keys = report.changes or openssh.list_installed(stack)
+    (stack if needs_keys else stack.public).reload()
     rotate_keys.resume(stack)
     logins.renew(stack, report.changes)
     ssh_config.update(stack)

@@ -23,7 +23,10 @@ _RELOAD_SECONDS = 10.0
 
 def is_under_way(stack: Stack) -> bool:
     """True if a rotation has begun, and not finished."""
-    access = state.find_access(stack.export)
+    # The public key says so without the state's secrets, unless a program has hidden it.
+    access = state.find_access(stack.public.export)
+    if access and not isinstance(access.ca_public_key, str):
+        access = stack.access
     if access is None or not ssh.is_rotating(access.ca_public_key):
         return False
     return bool(key_overlap.find_authority(stack.whole_export, access.ca_public_key))

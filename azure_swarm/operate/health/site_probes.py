@@ -129,7 +129,7 @@ def list_port_urls(outputs: Mapping[str, Any]) -> dict[str, str]:
 
 async def take_survey(stack: Stack, plan: Plan) -> Survey:
     """Ask DNS and the proxies once."""
-    labels = Service(stack.swarm.services.get(CERTIFICATES)).labels
+    labels = Service(stack.public.swarm.services.get(CERTIFICATES)).labels
     wanted = labels.get(sites.VERSION_LABEL, "")
 
     if authority := stack.cloud.find_site_roots():

@@ -97,6 +97,10 @@ def test_a_secret_in_the_outputs_is_not_shown(name, monkeypatch, capsys):
     test_power.replace_switch(monkeypatch)
     outputs = {"stacks": {"shop": {"web": make_secret("web:hunter2")}}}
     pulumi = test_power.make_stack(outputs=outputs)
+    report = pulumi_cli.Report(
+        0, changes=[pulumi_cli.Change("updated", MACHINE["urn"])]
+    )
+    monkeypatch.setattr(pulumi, "run_with_report", lambda *_: report)
     machines = test_inspection.make_machines("manager-0")
     if name == "status":
         # It shows the outputs if no manager answers.
@@ -109,6 +113,14 @@ def test_a_secret_in_the_outputs_is_not_shown(name, monkeypatch, capsys):
     assert True in pulumi.exports
     assert "[secret]" in shown.out
     assert "hunter2" not in shown.out + shown.err
+
+
+def test_an_up_that_changes_nothing_decrypts_nothing(monkeypatch):
+    test_power.replace_switch(monkeypatch)
+    pulumi = test_power.make_stack()
+
+    assert commands.load("up").run(open_stack(pulumi)) == 0
+    assert pulumi.exports == [False, False]
 
 
 def test_the_public_view_of_a_state_with_secrets_has_none():
