@@ -253,9 +253,12 @@ def _choose_settings(
 
 
 def _format(name: str, settings: Mapping[str, Any]) -> str:
-    config = {f"{name}:{key}": value for key, value in settings.items()}
+    """Write settings as Pulumi does. Otherwise the first `up` would change the file."""
+    config = {}
+    for key, value in settings.items():
+        config[f"{name}:{key}"] = json.dumps(value) if isinstance(value, int) else value
     text = yaml.safe_dump({"config": config}, sort_keys=False)
-    return text.removeprefix("config:\n").rstrip()
+    return text.removeprefix("config:\n").replace("\n  - ", "\n    - ").rstrip()
 
 
 def _plan_ignores(

@@ -35,7 +35,9 @@ def report(user):
 @pytest.fixture(scope="module")
 def url(user, report):
     """The address of the deployed application."""
+    settings = (user.repository / "deploy/Pulumi.dev.yaml").read_text()
     user.run("azure-swarm", "up")
+    assert (user.repository / "deploy/Pulumi.dev.yaml").read_text() == settings
     (address,) = user.run("azure-swarm", "url", folder="db").split()
     waiting.wait_for(lambda: waiting.read_page(address), 60, "the application answers")
     return address.rstrip("/")
