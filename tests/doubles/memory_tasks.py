@@ -73,10 +73,14 @@ class Orchestrator:
         # began with. The times of a slot's restarts count for one version (restart.go).
         self._versions: dict[str, int] = {}
         self._restarts: dict[tuple[str, Any], tuple[int, list[float]]] = {}
+        # The tasks of each service during a step.
+        self._task_ids: dict[str, list[str]] = {}
 
     def step(self) -> None:
         """Move every task and every service on by one step."""
+        self._task_ids = {}
         for task in list(self._objects.tasks.values()):
+            self._task_ids.setdefault(task["ServiceID"], []).append(task["ID"])
             self._run(task)
         for service in self._objects.stored["services"].values():
             if service["ID"] in self.written:
@@ -123,11 +127,9 @@ class Orchestrator:
                 }
 
     def _list_tasks(self, service: Service) -> list[Task]:
-        return [
-            task
-            for task in self._objects.tasks.values()
-            if task["ServiceID"] == service["ID"]
-        ]
+        tasks = self._objects.tasks
+        ids = self._task_ids.get(service["ID"], ())
+        return [tasks[task_id] for task_id in ids if task_id in tasks]
 
     def _scale_down(self, service: Service, slots: list[Any]) -> None:
         """Remove the tasks beyond the slots (replicated/services.go: reconcile).
@@ -363,6 +365,7 @@ class Orchestrator:
             "UpdatedAt": task_id,
         }
         self._objects.tasks[task_id] = task if is_global else task | {"Slot": slot}
+        self._task_ids.setdefault(service["ID"], []).append(task_id)
         self._endpoints[task_id] = copy.deepcopy(service["Spec"].get("EndpointSpec"))
         self._accounts[task_id] = self._objects.accounts.get(service["ID"])
         self._versions[task_id] = self._versions.get(service["ID"], 0)
@@ -413,6 +416,9 @@ class Orchestrator:
 
     def _has_free_ports(self, task: Task, node_id: str) -> bool:
         """True if no other task publishes the same port on the node itself."""
+        wanted = set(_list_host_ports(self._endpoints.get(task["ID"])))
+        if not wanted:
+            return True
         others = [
             other
             for other in self._objects.tasks.values()
@@ -425,7 +431,7 @@ class Orchestrator:
             for other in others
             for port in _list_host_ports(self._endpoints.get(other["ID"]))
         ]
-        return not set(taken) & set(_list_host_ports(self._endpoints.get(task["ID"])))
+        return wanted.isdisjoint(taken)
 
     def _update(self, service: Service) -> None:
         """Replace outdated tasks, as many at once as the service allows."""

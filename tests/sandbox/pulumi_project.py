@@ -26,9 +26,13 @@ FLAGS = ("--non-interactive", "--color=never")
 
 def make_environment(folder: pathlib.Path) -> dict[str, str]:
     """Return the variables for a project that has everything in its folder."""
+    # Pulumi spends a third of its time on a log of its own, unless it has no folder for it.
+    (folder / ".pulumi").mkdir(parents=True, exist_ok=True)
+    (folder / ".pulumi/logs").touch()
     return {
         "PATH": PATH,
         "HOME": str(folder),
+        "PULUMI_HOME": str(folder / ".pulumi"),
         "PYTHONPATH": str(_ROOT),
         "PULUMI_BACKEND_URL": f"file://{folder}/state?metadata=skip",
         **key_service.start(),
