@@ -51,7 +51,7 @@ def prepare(
 
 def run(variables: dict[str, str]) -> float:
     """Run the script and return how many seconds it took."""
-    return commands.time_command([str(_SCRIPT)], _SCRIPT.parent, variables)
+    return commands.run([str(_SCRIPT)], _SCRIPT.parent, variables).seconds
 
 
 def _write_files(folder: pathlib.Path) -> None:

@@ -7,6 +7,7 @@ BenchError   a measured command failed; the message has the end of its output
 """
 
 import contextlib
+import dataclasses
 import os
 import pathlib
 import signal
@@ -28,41 +29,49 @@ def log(sentence: str) -> None:
     print(sentence, file=sys.stderr, flush=True)
 
 
-def time_command(
-    command: Sequence[str], folder: pathlib.Path, variables: Mapping[str, str]
-) -> float:
-    """Run a command and return how many seconds it took. Raises `BenchError`."""
-    return run(command, folder, variables)[0]
+@dataclasses.dataclass(frozen=True)
+class Run:
+    """What a command took and printed."""
+
+    seconds: float
+    output: str
+    megabytes: float
+    """The peak memory of the largest process among it and its descendants."""
 
 
 def run(
-    command: Sequence[str], folder: pathlib.Path, variables: Mapping[str, str]
-) -> tuple[float, str]:
-    """Run a command in its own session, and return its seconds and its output."""
+    command: Sequence[str],
+    folder: pathlib.Path,
+    variables: Mapping[str, str],
+    typed: str = "",
+) -> Run:
+    """Run a command in its own session. Raises `BenchError`."""
     started = time.monotonic()
     with subprocess.Popen(
         command,
         cwd=folder,
         env=dict(variables),
-        stdin=subprocess.DEVNULL,
+        stdin=subprocess.PIPE,
         stdout=subprocess.PIPE,
         stderr=subprocess.STDOUT,
         text=True,
         start_new_session=True,
     ) as process:
         try:
-            output, _ = process.communicate()
+            with process.stdin:
+                process.stdin.write(typed)
+            process.stdin = None
+            output = process.stdout.read()
+            _, status, usage = os.wait4(process.pid, 0)
         except BaseException:
             _end(process)
             raise
     seconds = time.monotonic() - started
-    if process.returncode != 0:
+    if code := os.waitstatus_to_exitcode(status):
         last = "\n".join(output.splitlines()[-_LINES:])
-        raise BenchError(
-            f"{' '.join(command)} ended with {process.returncode}:\n{last}"
-        )
+        raise BenchError(f"{' '.join(command)} ended with {code}:\n{last}")
     log(f"  {seconds:.2f} s")
-    return seconds, output
+    return Run(seconds, output, usage.ru_maxrss / 1024)
 
 
 def _end(process: subprocess.Popen[str]) -> None:

@@ -7,35 +7,35 @@ from collections.abc import Sequence
 
 @dataclasses.dataclass(frozen=True)
 class Figure:
-    """What was timed, and how many seconds each run took."""
+    """What was measured, and its value in each run."""
 
     what: str
-    seconds: Sequence[float]
+    values: Sequence[float]
+    unit: str = "s"
 
     @property
     def median(self) -> float:
-        """The median in seconds."""
-        return statistics.median(self.seconds)
+        """The median of the runs."""
+        return statistics.median(self.values)
 
 
 @dataclasses.dataclass(frozen=True)
 class Result:
     """Figure `a` divided by figure `b`, which should be at most `bound`.
 
-    Without `b`, the bound is for the seconds of `a`. `beside` has other figures from
-    the same run, for information only.
+    `beside` has other figures from the same run, for information only.
     """
 
     name: str
     a: Figure
-    b: Figure | None
+    b: Figure
     bound: float
     beside: Sequence[Figure] = ()
 
     @property
     def value(self) -> float:
-        """The ratio of the medians, or the seconds."""
-        return self.a.median / self.b.median if self.b else self.a.median
+        """The ratio of the medians."""
+        return self.a.median / self.b.median
 
     @property
     def is_met(self) -> bool:

@@ -22,7 +22,7 @@ from tests.sandbox import pulumi_project
 PAGE = "docs/speed.md"
 README = "README.md"
 _SECTION = re.compile(r"(?<=^## Measured\n).*?(?=^## )", re.MULTILINE | re.DOTALL)
-_SUMMARY = re.compile(r"^- An `up` without changes .*\n(  .*\n)*", re.MULTILINE)
+_SUMMARY = re.compile(r"^- A changed line is live .*\n(  .*\n)*", re.MULTILINE)
 _HEAD = """\
 | name | A | B | result | goal | met |
 | --- | ---: | ---: | ---: | ---: | --- |
@@ -46,7 +46,7 @@ def describe_run(seconds: float, load: float) -> str:
 
 
 def make_text(run: str, results: Sequence[Result]) -> str:
-    """Return a table, and below it the method and all seconds of each row."""
+    """Return a table, and below it the method and the spread of each row."""
     rows = "".join(map(_make_row, results))
     methods = "".join(map(_explain, results))
     return f"{_wrap(run)}\n{_HEAD}{rows}\n{methods}"
@@ -69,14 +69,13 @@ def make_json(run: str, results: Sequence[Result]) -> str:
 def write(
     run: str, results: Sequence[Result], root: pathlib.Path = checkout.ROOT
 ) -> None:
-    """Put the results of a whole run into the page, and two of them into the README."""
+    """Put the results of a whole run into the page, and one of them into the README."""
     by_name = {result.name: result for result in results}
-    unchanged = by_name["unchanged-up"]
+    line = by_name["one-line"]
     summary = (
-        f"- An `up` without changes takes {unchanged.a.median:.1f} s, which is "
-        f"{unchanged.value:.2f} times the preview of an empty program. Adding 30 "
-        f"services takes {by_name['compose-deploy'].value:.2f} times as long as "
-        f"`docker stack deploy` plus such an `up`. [{PAGE}]({PAGE}) has the method."
+        f"- A changed line is live after {line.a.median:.0f} s on two cores: "
+        f"{line.value:.1f} times as long as `docker build`, `push` and `service update` "
+        f"by hand ([speed]({PAGE}))."
     )
     _replace(root / PAGE, _SECTION, f"{make_text(run, results)}\n")
     _replace(root / README, _SUMMARY, _wrap(summary, "  "))
@@ -89,29 +88,24 @@ def _replace(file: pathlib.Path, pattern: re.Pattern[str], new: str) -> None:
 
 
 def _make_row(result: Result) -> str:
-    if result.b:
-        cells = [f"{result.b.median:.2f} s", f"{result.value:.2f}", f"{result.bound:g}"]
-    else:
-        cells = ["", f"{result.value:.0f} s", f"{result.bound:g} s"]
+    figures = [f"{each.median:.1f} {each.unit}" for each in (result.a, result.b)]
+    ratios = [f"{result.value:.2f}", f"{result.bound:g}"]
     met = "yes" if result.is_met else "**no**"
-    row = " | ".join([f"`{result.name}`", f"{result.a.median:.2f} s", *cells, met])
-    return f"| {row} |\n"
+    return f"| {' | '.join([f'`{result.name}`', *figures, *ratios, met])} |\n"
 
 
 def _explain(result: Result) -> str:
-    sentences = [_describe("A", result.a)]
-    if result.b:
-        sentences.append(_describe("B", result.b))
+    sentences = [_describe("A", result.a), _describe("B", result.b)]
     sentences += [_describe("Beside", figure) for figure in result.beside]
     return _wrap(f"- `{result.name}`. {' '.join(sentences)}", "  ")
 
 
 def _describe(key: str, figure: Figure) -> str:
-    spread = f"{figure.median:.2f} s"
-    if len(figure.seconds) > 1:
+    values = figure.values
+    spread = f"{figure.median:.1f} {figure.unit}"
+    if len(values) > 1:
         spread = (
-            f"{len(figure.seconds)} runs, "
-            f"{min(figure.seconds):.2f} to {max(figure.seconds):.2f} s"
+            f"{len(values)} runs, {min(values):.1f} to {max(values):.1f} {figure.unit}"
         )
     return f"{key}: {figure.what} ({spread})."
 

@@ -5,13 +5,14 @@ import shutil
 import pytest
 
 from tests import checkout
-from tests.bench import page, ratios
+from tests.bench import __main__ as bench
+from tests.bench import page
 from tests.bench.figures import Figure, Result
 
 _RESULTS = [
-    Result("unchanged-up", Figure("up", [9, 4, 5]), Figure("empty", [2]), 2.5),
+    Result("one-line", Figure("up", [9, 4, 5]), Figure("by hand", [2]), 2.5),
     Result("compose-deploy", Figure("up", [12]), Figure("docker", [10]), 1.1),
-    Result("first-up", Figure("make up", [280]), None, 300),
+    Result("memory", Figure("large", [280], "MB"), Figure("small", [400], "MB"), 1),
 ]
 
 
@@ -31,11 +32,11 @@ def test_each_row_says_whether_its_goal_is_met(root):
     page.write("One run.", _RESULTS, root)
 
     speed, readme = _read(root)
-    assert "| `unchanged-up` | 5.00 s | 2.00 s | 2.50 | 2.5 | yes |\n" in speed
-    assert "| `compose-deploy` | 12.00 s | 10.00 s | 1.20 | 1.1 | **no** |\n" in speed
-    assert "| `first-up` | 280.00 s |  | 280 s | 300 s | yes |\n" in speed
-    assert "A: up (3 runs, 4.00 to 9.00 s). B: empty (2.00 s)." in speed
-    assert "takes 5.0 s, which is 2.50 times" in readme
+    assert "| `one-line` | 5.0 s | 2.0 s | 2.50 | 2.5 | yes |\n" in speed
+    assert "| `compose-deploy` | 12.0 s | 10.0 s | 1.20 | 1.1 | **no** |\n" in speed
+    assert "| `memory` | 280.0 MB | 400.0 MB | 0.70 | 1 | yes |\n" in speed
+    assert "A: up (3 runs, 4.0 to 9.0 s). B: by hand (2.0 s)." in speed
+    assert "live after 5 s on two cores: 2.5 times" in readme
 
 
 def test_a_second_run_changes_only_the_results(root):
@@ -52,4 +53,4 @@ def test_a_second_run_changes_only_the_results(root):
 def test_the_page_has_a_row_for_every_goal():
     speed, _ = _read(checkout.ROOT)
 
-    assert [name for name in ratios.MEASURES if f"| `{name}` |" not in speed] == []
+    assert [name for name in bench.NAMES if f"| `{name}` |" not in speed] == []
