@@ -112,7 +112,7 @@ test-smoke:
 test-ci: test ## Run `test` and the other test suites, without the long proofs (about 70 minutes)
 	@$(MAKE) --no-print-directory -j 2 test-edits test-suites marked='not long'
 
-test-long: setup ## Run the long proofs, which CONTRIBUTING.md lists (over an hour)
+test-long: setup ## Run the tests with the mark `long` (over an hour)
 	@azure_swarm/sandbox/images/build blobs
 	@tools/setup/judge registry >/dev/null
 	@$(MAKE) --no-print-directory -j 2 test-edits test-suites marked=long
@@ -157,7 +157,7 @@ simulate: ## Play outages, edits and killed commands on environments in memory u
 	@tools/setup/run venv toolchain
 	@$(python) -m tests.simulation $(if $(ONLY),--only "$$ONLY") $(if $(SEED),--seed "$$SEED") $(if $(CASES),--count "$$CASES")
 
-bench: setup ## Measure the goals for speed, and write docs/speed.md (under 40 minutes; ONLY=cold-up: one of them; JSON=1: as JSON)
+bench: setup ## Measure the goals for speed, and write docs/speed.md (under 40 minutes; ONLY=one-line: one of them; JSON=1: as JSON)
 	@$(python) -m tests.bench $(if $(ONLY),--only $(ONLY)) $(call flag,JSON,--json)
 
 mutants: ## Mutate the planner and count the mutants that its tests kill

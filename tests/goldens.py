@@ -13,8 +13,9 @@ from collections.abc import Iterator, Sequence
 
 from azure_swarm import arm
 from azure_swarm.arm import catalogue, template
+from azure_swarm.compose import reference
 from azure_swarm.providers.swarm import plugin
-from tests import checkout, components_page, sdk_source, settings_page
+from tests import checkout, components_page, reference_pages, sdk_source, settings_page
 from tests.unit.stacks import environments
 
 __all__ = ["PAGE", "ROLE", "SNAPSHOTS", "TEMPLATES", "list_goldens", "main"]
@@ -34,6 +35,10 @@ def list_goldens() -> Iterator[tuple[pathlib.Path, str]]:
     yield checkout.ROOT / "docs/settings.md", settings_page.write_page()
     yield SDK, sdk_source.write_sdk(plugin.make_plugin().schema())
     yield PAGE, components_page.write_page()
+    yield from reference_pages.list_pages()
+    compose = checkout.ROOT / "docs/compose.md"
+    head, _, _ = compose.read_text(encoding="utf-8").partition(reference.HEADING)
+    yield compose, f"{head}{reference.make_markdown()}\n"
     yield ROLE, json.dumps(catalogue.make_role(), indent=2) + "\n"
     for stack in environments.STACKS:
         resources = environments.deploy_environment(stack).resources

@@ -55,7 +55,7 @@ def make_markdown() -> str:
     """Return the keys as a table."""
     lines = [
         HEADING,
-        "`python -m azure_swarm.compose.reference docs/compose.md` writes this table.",
+        "`make goldens` writes this table from the sources.",
         "",
         "| key | what becomes of it | engine from | why |",
         "| --- | --- | --- | --- |",

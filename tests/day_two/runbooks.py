@@ -1,102 +1,34 @@
-"""The commands in the runbooks of docs/, and how scenarios run them: as printed, with
-values for the placeholders.
-"""
+"""Runs the commands of the manual on the shop: as printed, with values for the placeholders."""
 
 import json
 import re
-import shlex
-from collections.abc import Callable, Iterator
 
+from tests import manual
 from tests.e2e import environment
 
-PAGES = (
-    "docs/operations.md",
-    "docs/people.md",
-    "docs/backups.md",
-    "docs/troubleshooting.md",
-    "docs/registry.md",
-)
-_BLOCK = re.compile(r"^```\w+\n(.*?)^```$", re.MULTILINE | re.DOTALL)
-_COMMAND = re.compile(
-    r"`(?:azure-swarm (?=pulumi ))?((?:make|pulumi|docker|git|az|eval|sudo|sandbox/run)\s[^`]*)`"
-)
 # A checkout has not installed the command.
-_AZURE_SWARM = 'azure-swarm() { .venv/bin/python -m azure_swarm "$@" -s "$STACK"; }\n'
+_AZURE_SWARM = (
+    'azure-swarm() { .venv/bin/python -m azure_swarm "$1" -s "$STACK" "${@:2}"; }\n'
+)
+# The manual's example is another application.
+_NAMES = {"notes_db": "shop_store", "notes_data": "shop_data"}
 
 
-def read_blocks() -> dict[str, str]:
-    """Return the pages' code blocks by the heading above them."""
-    texts = [(environment.CHECKOUT / page).read_text() for page in PAGES]
-    sections = [
-        section
-        for text in texts
-        for section in re.split("^##+ ", text, flags=re.MULTILINE)[1:]
-    ]
-    return {
-        section.partition("\n")[0]: block
-        for section in sections
-        for block in _BLOCK.findall(section)
-    }
-
-
-def list_commands() -> list[str]:
-    """List the commands with options or values in the pages' sentences and tables."""
-    texts = [
-        _BLOCK.sub("", (environment.CHECKOUT / page).read_text()) for page in PAGES
-    ]
-    found = [command.split() for text in texts for command in _COMMAND.findall(text)]
-    # Sentences also name commands, such as `make up`, which have plain words only.
-    plain = re.compile("[a-z][a-z/-]*")
-    return [" ".join(words) for words in found if not all(map(plain.fullmatch, words))]
-
-
-def split(block: str) -> Iterator[tuple[int, str]]:
-    """Yield the commands of a block, each with the number in the comment above it, such as `# 2.
-
-    Copy the volume.`
-    """
-    step = 0
-    lines = list[str]()
-    for line in block.splitlines():
-        if not lines and (numbered := re.match(r"# (\d+)\. ", line)):
-            step = int(numbered[1])
-        lines.append(line)
-        try:
-            words = shlex.split("\n".join(lines), comments=True)
-        except ValueError:
-            # A quotation or an escaped line end: the command goes on.
-            continue
-        if words:
-            yield step, "\n".join(lines)
-        lines = []
+def is_printed(command: str) -> bool:
+    """True if a page has this command."""
+    return any(command in manual.read_page(page) for page in manual.PAGES)
 
 
 def run(env: environment.Environment, command: str, **values: str) -> str:
-    """Run a command that a page prints, with values for its placeholders, and return its output."""
-    assert command in list_commands(), f"no page prints {command!r}"
-    return env.shell(_fill(command, values))
+    """Run a command that a page prints, and return its output."""
+    assert is_printed(command), f"no page prints {command!r}"
+    return env.shell(_AZURE_SWARM + _fill(command, values))
 
 
-def follow(
-    env: environment.Environment,
-    heading: str,
-    *steps: int,
-    **values: Callable[[str], str],
-) -> None:
-    """Run the code block below a heading, or some of its steps.
-
-    `values` return what an operator writes for a placeholder after reading the output
-    of the command before.
-    """
-    output = ""
-    for step, command in split(read_blocks()[heading]):
-        if step in steps or not steps:
-            found = {
-                name: find(output)
-                for name, find in values.items()
-                if re.search(rf"\b{name}\b", command)
-            }
-            output = env.shell(_AZURE_SWARM + _fill(command, found))
+def follow(env: environment.Environment, section: str) -> None:
+    """Run the commands of a section."""
+    for command in manual.list_commands(section):
+        run(env, command, **{name: _NAMES[name] for name in _NAMES if name in command})
 
 
 def follow_doctor(env: environment.Environment, problem: str, **values: str) -> None:

@@ -2,8 +2,6 @@
 
 import pytest
 
-from tests.day_two import runbooks
-
 COMPOSE = "examples/shop/compose.yaml"
 TWO = "    deploy:\n      replicas: 2\n      endpoint_mode: dnsrr\n"
 
@@ -29,7 +27,7 @@ def test_the_only_task_of_a_service_leaves_a_drained_node_without_a_lost_request
         env.edit(COMPOSE, lambda text: text.replace(f"== {name}", "!= nowhere", 1))
         env.up()
         before = env.tasks("shop_web")
-        runbooks.run(env, "pulumi config set --path 'drainedHosts[0]' worker-1")
+        env.pulumi("config", "set", "--path", "drainedHosts[0]", "worker-1")
 
         scenarios.lossless(
             "a service with one replica, start-first, its node drained", env.up
@@ -42,7 +40,7 @@ def test_the_only_task_of_a_service_leaves_a_drained_node_without_a_lost_request
             "worker-0": "Active",
             "worker-1": "Drain",
         }
-        runbooks.run(env, "pulumi config rm --path 'drainedHosts[0]'")
+        env.pulumi("config", "rm", "--path", "drainedHosts[0]")
 
     assert set(_get_availabilities(env).values()) == {"Active"}
 

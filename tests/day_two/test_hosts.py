@@ -198,7 +198,7 @@ def test_a_manager_is_locked_for_good(scenarios):
         environment.docker(
             "exec", env.find("manager-1"), "systemctl", "restart", "docker"
         )
-        runbooks.run(env, "make ssh HOST=manager-1 CMD='docker swarm leave --force'")
+        runbooks.run(env, "azure-swarm ssh manager-1 -- docker swarm leave --force")
         env.make("refresh")
         env.make("up")
 

@@ -1,6 +1,4 @@
-"""The runbooks of docs/operations.md and docs/troubleshooting.md are followed word for
-word in a small prod.
-"""
+"""The runbooks of the manual are followed in a small prod, under load."""
 
 import pathlib
 import time
@@ -13,8 +11,6 @@ from tests.day_two.test_hosts import NOTICED_SECONDS
 from tests.e2e import environment, mishaps
 
 PAGE = "examples/shop/web/site/index.html"
-COPY = "Copy a volume to your machine"
-RESTORE = "Copy a volume back"
 
 
 @pytest.fixture(scope="module")
@@ -24,7 +20,7 @@ def session(tmp_path_factory):
     with create(folder, "azsw-runbooks", "10.126.0.0/16", "prod") as scenarios:
         yield scenarios
         # A failed test may leave protected hosts, which `make down` keeps.
-        runbooks.run(scenarios.env, "sandbox/run .venv/bin/python -m sandbox.sweep")
+        scenarios.env.shell(".venv/bin/python -m sandbox.sweep")
 
 
 def list_others(tally, since=0):
@@ -49,7 +45,7 @@ def test_every_host_is_replaced_and_the_volume_moves(scenarios, version):
     with scenarios.under_load(
         "runbook: every host replaced, the volume moved"
     ) as tally:
-        runbooks.follow(env, "Replace all hosts")
+        env.make("up")
 
     assert list_others(tally) == []
     assert env.count_orders() == orders
@@ -86,7 +82,7 @@ def test_a_volume_comes_back_from_a_snapshot(scenarios):
     env = scenarios.env
     orders = env.count_orders("PUT", "orders/customer/first-order")
 
-    runbooks.follow(env, "Back up and restore volumes")
+    runbooks.follow(env, "docs/backups.md#back-up-and-restore-volumes")
 
     assert env.count_orders() == orders
     assert env.changes() == {}
@@ -96,24 +92,22 @@ def test_a_volume_is_copied_and_restored(scenarios):
     scenarios.settle()
     env = scenarios.env
     orders = env.count_orders("PUT", "orders/customer/first-order")
-    runbooks.follow(env, COPY)
+    runbooks.follow(env, "docs/backups.md#copy-a-volume-to-your-machine")
     assert env.count_orders("PUT", "orders/customer/second-order") == orders + 1
 
-    runbooks.follow(env, RESTORE)
+    runbooks.follow(env, "docs/backups.md#copy-a-volume-back")
 
     assert env.count_orders() == orders
 
 
 def test_a_state_is_restored_that_is_older_than_a_host(scenarios):
     def restore():
-        runbooks.run(env, "pulumi stack import -s prod --file state.json")
-        for target in ("refresh", "preview", "up"):
-            env.make(target)
+        runbooks.follow(env, "docs/operations.md#restore-the-state")
 
     scenarios.settle()
     env = scenarios.env
     swarm_id = env.swarm_id()
-    runbooks.run(env, "pulumi stack export -s prod --file state.json")
+    runbooks.follow(env, "docs/operations.md#back-up-the-state")
     scenarios.configure(workers=3)
     env.up()
     hosts = scenarios.list_hosts()
@@ -128,7 +122,7 @@ def test_a_state_is_restored_that_is_older_than_a_host(scenarios):
 # The following tests keep the third worker, to save the time of its leaving.
 def test_a_lost_jump_host_is_replaced(scenarios):
     def replace():
-        runbooks.run(env, "make refresh FORCE=1")
+        runbooks.run(env, "azure-swarm refresh --force")
         env.make("up")
 
     scenarios.settle(workers=3)
@@ -146,10 +140,10 @@ def test_a_lost_jump_host_is_replaced(scenarios):
 
 def test_releases_are_rolled_back(scenarios):
     def roll_back():
-        runbooks.run(env, "git revert COMMIT", COMMIT="HEAD")
+        env.shell("git revert HEAD")
         env.make("up")
         images.append(env.outputs["stacks"])
-        runbooks.run(env, "git checkout OLD", OLD="HEAD~1")
+        env.shell("git checkout HEAD~1")
         env.make("preview")
         env.make("up")
         images.append(env.outputs["stacks"])
@@ -188,13 +182,12 @@ def test_join_tokens_and_unlock_key_are_rotated(scenarios):
         }
 
     def rotate():
-        runbooks.run(env, "pulumi config set tokenRotation 2027-01 -s prod")
-        runbooks.run(env, "pulumi config set registryRotation 2027-01 -s prod")
-        env.make("up")
+        runbooks.run(env, "azure-swarm pulumi config set tokenRotation 2027-01")
+        runbooks.follow(env, "docs/registry.md#rotate-the-passwords")
 
     scenarios.settle(workers=3)
     env = scenarios.env
-    runbooks.follow(env, "Lock the managers")
+    runbooks.follow(env, "docs/operations.md#lock-the-managers")
     before = read_secrets()
 
     scenarios.lossless("runbook: join tokens and unlock key rotated", rotate)
@@ -204,16 +197,13 @@ def test_join_tokens_and_unlock_key_are_rotated(scenarios):
 
 
 def test_a_generated_secret_is_replaced(scenarios):
-    command = (
-        "pulumi up -s prod --replace "
-        "'urn:pulumi:prod::azure-swarm::swarm:index:RandomToken::shop_store_password'"
-    )
+    command = "azure-swarm pulumi up --replace '**:RandomToken::notes_db_password'"
     scenarios.settle(workers=3)
     env = scenarios.env
     orders = env.count_orders("PUT", "orders/customer/first-order")
 
     with scenarios.under_load("runbook: a generated secret replaced") as tally:
-        runbooks.run(env, command)
+        runbooks.run(env, command, notes_db_password="shop_store_password")
 
     assert list_others(tally) == []
     assert not tally.lost_at or max(tally.lost_at) - min(tally.lost_at) <= 30
@@ -223,7 +213,7 @@ def test_a_generated_secret_is_replaced(scenarios):
 def test_an_external_secret_is_created(scenarios):
     scenarios.settle(workers=3)
     env = scenarios.env
-    command = "make ssh HOST=manager-0 CMD='docker secret create NAME -' < FILE"
+    command = "azure-swarm ssh manager-0 -- docker secret create NAME - < FILE"
 
     runbooks.run(env, command, NAME="licence", FILE=PAGE)
 
@@ -253,7 +243,7 @@ def test_ci_finds_no_difference_after_a_killed_up(scenarios):
 def test_scripts_get_the_findings(scenarios):
     scenarios.settle(workers=3)
 
-    runbooks.follow(scenarios.env, "In scripts")
+    runbooks.follow(scenarios.env, "docs/troubleshooting.md#ask-the-doctor")
 
 
 def test_the_sandbox_shows_the_logs_of_the_load_balancer(scenarios):
@@ -273,12 +263,8 @@ def test_prod_is_destroyed_only_without_protection(scenarios):
 
     env.make("down", check=False)
     kept = sorted(env.containers())
-    runbooks.follow(env, "Destroy prod", 1, 2)
-    left = env.leftovers()
-    # The sandbox has deleted the state with the resources.
-    env.pulumi("stack", "init")
-    runbooks.follow(env, "Destroy prod", 3)
+    runbooks.follow(env, "docs/operations.md#delete-an-environment")
 
     assert kept == before
     # The backups stay.
-    assert left == [f"{env.prefix}-shared"]
+    assert env.leftovers() == [f"{env.prefix}-shared"]

@@ -121,7 +121,7 @@ def read_page(env):
 def test_a_running_environment_moves_to_it_and_keeps_its_hosts(env):
     manager = env.find("manager-0")
 
-    runbooks.follow(env, "Move to another kind")
+    runbooks.follow(env, "docs/registry.md#move-to-another-kind")
 
     (image,) = env.outputs["stacks"]["site"].values()
     assert image.startswith(f"{SERVER}/site/page@sha256:")
@@ -223,7 +223,7 @@ def test_a_rotation_keeps_the_old_accounts_until_all_services_have_the_new_ones(
     tasks = env.tasks("site_page")
     pulling = client.start("pull", "watch", client.push())
 
-    runbooks.follow(env, "Rotate the passwords")
+    runbooks.follow(env, "docs/registry.md#rotate-the-passwords")
 
     results = pulling.communicate("")[0].splitlines()
     refused = [result.startswith("failed") for result in results]

@@ -1,14 +1,16 @@
-"""docs/azure.md, as a newcomer follows it word for word.
+"""The manual, as a newcomer follows it word for word.
 
-The hosts are real; Azure, `az` and `curl` are stand-ins. The one for Azure allows what
-the guide's role allows, and nothing else.
+For docs/azure.md, the hosts are real; Azure, `az` and `curl` are stand-ins. The one for
+Azure allows what the guide's role allows, and nothing else.
 """
 
 import copy
-import re
+import os
+import signal
+import subprocess
 
 from azure_swarm.sandbox import certificates, home
-from tests import checkout
+from tests import checkout, manual
 from tests.e2e import environment
 
 _AZ = f"""
@@ -25,8 +27,34 @@ esac"""
 
 def read_commands():
     """Return the guide's blocks of commands as one script."""
-    guide = (checkout.ROOT / "docs/azure.md").read_text(encoding="utf-8")
-    return "".join(re.findall(r"^```sh\n(.*?)^```", guide, re.MULTILINE | re.DOTALL))
+    return "".join(map(manual.read_code, manual.read_sections("docs/azure.md")))
+
+
+def follow(user, section, typed=""):
+    """Run the commands of a section that need no Azure, and return what each has printed."""
+    printed = []
+    for command in manual.list_commands(section):
+        if "until Ctrl-C" in command:
+            printed.append(_read_first_line(user, command))
+        # The wheel stands in for that; see `team.install`.
+        elif not command.startswith("pipx install"):
+            printed.append(user.run("bash", "-c", command, typed=typed))
+    return printed
+
+
+def _read_first_line(user, command):
+    with subprocess.Popen(
+        ["bash", "-c", command],
+        cwd=user.repository,
+        env=user.variables,
+        stdout=subprocess.PIPE,
+        text=True,
+        start_new_session=True,
+    ) as process:
+        line = process.stdout.readline()
+        # A test that runs in the background passes on that SIGINT is ignored.
+        os.killpg(process.pid, signal.SIGTERM)
+    return line
 
 
 def make_operator(user, folder, **variables):

@@ -31,8 +31,8 @@ _SHARED = "AZURE_SWARM_CACHE"
 class User:
     """Somebody who has installed the wheel, and works in the repository of an application."""
 
-    def __init__(self, folder, prefix):
-        self.repository = folder / "notes"
+    def __init__(self, folder, prefix, name="notes"):
+        self.repository = folder / name
         self.sandbox = environment.Environment(
             self.repository, folder / "sandbox", prefix
         )
@@ -112,17 +112,26 @@ def install(folder, tools):
 
 @contextlib.contextmanager
 def create(folder, prefix):
-    """Yield a user whose repository has no project yet."""
-    user = User(folder, prefix)
+    """Yield a user whose repository has `notes`, and no project yet."""
+    with create_empty(folder, prefix, "notes") as user:
+        shutil.copytree(
+            pathlib.Path(__file__).with_name("notes"),
+            user.repository,
+            ignore=shutil.ignore_patterns("__pycache__"),
+            dirs_exist_ok=True,
+        )
+        user.create_repository()
+        user.commit()
+        (user.repository / "db_password.txt").write_text(PASSWORD)
+        yield user
+
+
+@contextlib.contextmanager
+def create_empty(folder, prefix, name):
+    """Yield a user who has an empty folder of this name."""
+    user = User(folder, prefix, name)
     install(folder / "pipx", user.tools)
-    shutil.copytree(
-        pathlib.Path(__file__).with_name("notes"),
-        user.repository,
-        ignore=shutil.ignore_patterns("__pycache__"),
-    )
-    user.create_repository()
-    user.commit()
-    (user.repository / "db_password.txt").write_text(PASSWORD)
+    user.repository.mkdir()
     try:
         yield user
     finally:

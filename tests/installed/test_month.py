@@ -17,7 +17,7 @@ import yaml
 
 from azure_swarm.engine_api import disk
 from azure_swarm.operate.stack import state
-from tests import checkout, load, waiting
+from tests import checkout, load, manual, waiting
 from tests.e2e import logins, with_sites
 from tests.installed import team
 
@@ -25,14 +25,8 @@ pytestmark = pytest.mark.long
 
 SITE = f"notes.{with_sites.DOMAIN}"
 REQUESTS = [("GET", "/", None), ("GET", "/notes", None)]
-MANUAL = (checkout.ROOT / "docs/releases.md").read_text()
+SECTION = "docs/releases.md#change-a-databases-password"
 PASSWORDS = {"app_a": secrets.token_hex(16), "app_b": secrets.token_hex(16)}
-
-
-def read_blocks(language):
-    """List the code blocks of the manual's section about a database's password."""
-    section = MANUAL.partition("## Change a database's password")[2]
-    return re.findall(f"^```{language}\n(.*?)^```$", section, re.MULTILINE | re.DOTALL)
 
 
 def write_application(repository):
@@ -41,12 +35,11 @@ def write_application(repository):
     compose = yaml.safe_load(file.read_text())
     services = compose["services"]
 
-    (block,) = read_blocks("yaml")
-    services |= yaml.safe_load(block)["services"]
+    services |= yaml.safe_load(manual.read_code(SECTION, "yaml"))["services"]
     # Docker Hub is out of reach, and the database's image has psql, too.
     del services["login"]["image"]
     services["login"]["build"] = "db"
-    (repository / "login.sql").write_text(*read_blocks("sql"))
+    (repository / "login.sql").write_text(manual.read_code(SECTION, "sql"))
 
     for name in ("web", "migrate"):
         del services[name]["secrets"]
@@ -221,9 +214,8 @@ def test_a_bad_release_is_taken_back_once(serving):
 
 def test_the_password_changes_as_the_manual_says(serving):
     (database,) = serving.user.sandbox.tasks("notes_db")
-    (block,) = read_blocks("sh")
 
-    for line in block.splitlines():
+    for line in manual.list_commands(SECTION):
         _, *words = shlex.split(line, comments=True)
         serving.run(*words, typed=PASSWORDS["app_b"])
 

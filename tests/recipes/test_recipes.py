@@ -39,10 +39,7 @@ def test_each_example_applies():
     ("recipe", "most_files", "generator"),
     [
         ("component", 4, "tests.goldens"),
-        pytest.param(
-            *("service-option", 3, "azure_swarm.compose.reference docs/compose.md"),
-            marks=pytest.mark.long,
-        ),
+        pytest.param("service-option", 3, "tests.goldens", marks=pytest.mark.long),
         pytest.param("registry", 2, "", marks=pytest.mark.long),
         pytest.param("setting", 1, "tests.goldens", marks=pytest.mark.long),
     ],

@@ -138,6 +138,7 @@ class _Run:
         self._model = model
         self._processes: dict[str, experimental.Provider] = {}
         self._steps: dict[str, asyncio.Task[None]] = {}
+        self._nodes: list[Registration] = []
         self._failed: set[str] = set()
         self._known: dict[str, Any] = {}
         """By output of the mocks, the real one."""
@@ -146,6 +147,7 @@ class _Run:
         """Create and update what the program registers, then delete the rest unless
         something has failed.
         """
+        self._nodes = [item for item in program if item.token.endswith(":SwarmNode")]
         for item in program:
             self._steps[item.urn] = asyncio.ensure_future(self._register(item))
         await asyncio.gather(*self._steps.values())
@@ -226,6 +228,8 @@ class _Run:
 
     async def _register(self, item: Registration) -> None:
         needed = [urn for urn in (*item.dependencies, item.provider) if urn]
+        # The program registers what depends on a swarm once its nodes have joined.
+        needed += [node.urn for node in self._nodes if node.parent in item.dependencies]
         await asyncio.gather(*(self._steps[urn] for urn in needed))
         if self._failed.intersection(needed):
             self._failed.add(item.urn)

@@ -1,4 +1,4 @@
-"""The programs in README.md and docs/programs.md work, and pass their own tests and mypy."""
+"""The programs in the manual work, and pass their own tests and mypy."""
 
 import pathlib
 import re
@@ -13,7 +13,9 @@ from tests import components_page, goldens
 
 _ROOT = pathlib.Path(__file__).parents[2]
 _EXAMPLES = sorted((_ROOT / "examples").glob("*/__main__.py"))
-HEADINGS = {"README.md": "## Your own program", "docs/programs.md": "## Test it"}
+_PAGE = "docs/programs.md"
+# Releases have a program in their README, too.
+HEADINGS = {"README.md": "## Your own program", _PAGE: "## Test it"}
 
 
 def write_program(root, document, folder):
@@ -59,9 +61,8 @@ def run_tests(folder):
     )
 
 
-@pytest.mark.parametrize("document", HEADINGS)
-def test_a_documented_program_passes_its_tests(document, tmp_path):
-    write_program(_ROOT, document, tmp_path)
+def test_the_documented_program_passes_its_tests(tmp_path):
+    write_program(_ROOT, _PAGE, tmp_path)
 
     done = run_tests(tmp_path)
 
@@ -69,10 +70,8 @@ def test_a_documented_program_passes_its_tests(document, tmp_path):
 
 
 def test_mypy_accepts_the_programs_and_every_short_name_but_no_misspelt_one(tmp_path):
-    for document in HEADINGS:
-        folder = tmp_path / pathlib.Path(document).stem
-        folder.mkdir()
-        write_program(_ROOT, document, folder)
+    (tmp_path / "programs").mkdir()
+    write_program(_ROOT, _PAGE, tmp_path / "programs")
     for program in _EXAMPLES:
         shutil.copy(program, tmp_path / f"{program.parent.name}.py")
     description = (_ROOT / "docs/package.md").read_text()

@@ -3,14 +3,12 @@
 What runs already goes on.
 """
 
-import re
-
 import pytest
 
+from tests import manual
 from tests.sandbox import pulumi_project
 from tests.upgrade import project, releases
 
-README = project.ROOT / "README.md"
 COMMAND = (
     "pulumi config set --path 'operatorNetworks[0]' \"$(curl -4s "
     'https://ifconfig.me)/32" -s dev'
@@ -49,12 +47,8 @@ def test_a_new_environment_needs_the_operators_own_network(azure):
     assert [urn for urn in refused.changes if "::azure-native:" in urn] == []
 
 
-def test_the_readmes_commands_deploy_prod(azure):
-    (block,) = re.findall(
-        r"^```sh\n(pulumi stack init prod\n.*?)^```",
-        README.read_text(),
-        re.MULTILINE | re.DOTALL,
-    )
+def test_the_manuals_commands_deploy_prod(azure):
+    block = manual.read_code("docs/azure-reference.md#with-plain-pulumi")
 
     azure.type(block)
 

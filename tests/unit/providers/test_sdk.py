@@ -1,9 +1,8 @@
-"""The schema, the classes of the SDK and the tables in ARCHITECTURE.md agree; what the
+"""The schema and the classes of the SDK agree; what the
 classes register.
 """
 
 import pathlib
-import re
 from typing import Any
 
 import pulumi
@@ -18,8 +17,6 @@ _SCHEMA = plugin.make_plugin().schema()
 _KINDS = {
     token.rsplit(":", 1)[1]: shape for token, shape in _SCHEMA["resources"].items()
 }
-_ARCHITECTURE = pathlib.Path(__file__).parents[3] / "ARCHITECTURE.md"
-_MENTION = re.compile(r"`([a-z]\w*)(\*?)`(?: \(([^)]*)\))?")
 
 
 def _wire_names(names):
@@ -34,69 +31,10 @@ def _secrets_of(kind, names):
     return {name for name in names if _KINDS[kind]["properties"][name].get("secret")}
 
 
-def _rows(names):
-    lines = [
-        line
-        for line in _ARCHITECTURE.read_text(encoding="utf-8").splitlines()
-        if line.startswith("| `")
-    ]
-    cells = []
-    for line in lines:
-        cells.append([cell.strip() for cell in line.strip("|").split(" | ")])
-    return [
-        [row[0].strip("`"), *row[1:]] for row in cells if row[0].strip("`") in names
-    ]
-
-
-def _mentions(cell):
-    mentions = [
-        (name, bool(star), note or "") for name, star, note in _MENTION.findall(cell)
-    ]
-    return {
-        name: (star, "secret" in note)
-        for name, star, note in mentions
-        if not note.startswith("none")
-    }
-
-
 def test_the_classes_are_those_of_the_schema():
     assert pathlib.Path(sdk.__file__).read_text(
         encoding="utf-8"
     ) == sdk_source.write_sdk(_SCHEMA)
-
-
-@pytest.mark.parametrize("row", _rows(_KINDS), ids=lambda row: row[0])
-def test_the_table_of_resources_is_the_schema(row):
-    kind = row[0]
-    inputs = _mentions(row[1])
-    outputs = _mentions(row[2])
-
-    shape = _KINDS[kind]["inputProperties"]
-    assert inputs == {
-        name: (bool(prop.get("willReplaceOnChanges")), bool(prop.get("secret")))
-        for name, prop in shape.items()
-    }
-    assert set(outputs) == _outputs_of(kind)
-    assert {name for name, (_, secret) in outputs.items() if secret} == _secrets_of(
-        kind, _outputs_of(kind)
-    )
-
-
-@pytest.mark.parametrize("row", _rows(plugin.CONFIG), ids=lambda row: row[0])
-def test_the_table_of_the_configuration_is_the_schema(row):
-    kinds = {"str": "string", "int": "integer", "list": "array", "map": "object"}
-    words = re.findall(r"\w+", row[1])
-
-    shape = _SCHEMA["provider"]["inputProperties"][row[0]]
-    assert next(kinds[word] for word in words if word in kinds) == shape["type"]
-    assert ("secret" in words) is bool(shape.get("secret"))
-
-
-def test_the_tables_name_every_type_and_every_key():
-    named = {row[0] for row in _rows({*_KINDS, *plugin.CONFIG})}
-
-    # RandomToken came after the table.
-    assert named | {"RandomToken"} == {*_KINDS, *plugin.CONFIG}
 
 
 _ARGS: dict[str, dict[str, Any]] = {

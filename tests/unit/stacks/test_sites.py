@@ -180,20 +180,19 @@ def test_a_wrong_label_is_refused_with_its_file_and_line():
     assert "DOMAIN" in refusal
 
 
-def test_the_page_about_sites_gives_two_sites(tmp_path):
+def test_the_page_about_sites_gives_a_site(tmp_path):
     page = (environments.ROOT / "docs/sites.md").read_text()
     file, settings = re.findall(r"```yaml\n(.*?) *```", page, re.DOTALL)[:2]
     (tmp_path / "compose.yaml").write_text(textwrap.dedent(file))
-    config = yaml.safe_load(settings.replace("examples/hello", str(tmp_path)))["config"]
-    changes = {key.removeprefix("azure-swarm:"): config[key] for key in config}
+    config = yaml.safe_load(settings)["config"]
+    changes = {key.removeprefix("notes:"): config[key] for key in config}
+    changes["applications"] = [f"notes={tmp_path}/compose.yaml"]
 
     deployed = environments.deploy_changed("dev", **changes)
 
-    assert {site["service"] for site in deployed.outputs["sites"]} == {
-        "hello_web",
-        "shop_api",
-        "shop_web",
-    }
+    assert deployed.outputs["sites"] == [
+        {"service": "notes_web", "url": "https://notes.example.org"}
+    ]
 
 
 def test_prod_keeps_the_policy_with_sites():

@@ -8,7 +8,7 @@ import urllib.parse
 
 import pytest
 
-from azure_swarm import operate
+from azure_swarm import hints, operate
 from azure_swarm.arm import catalogue
 from azure_swarm.cli.commands import fit
 from azure_swarm.components.host import plans
@@ -179,7 +179,8 @@ def test_nine_machines_become_four_or_six_smaller_ones(run):
     )
 
 
-def test_the_manual_shows_what_the_command_prints(run):
+def test_the_manual_shows_what_the_command_prints(run, monkeypatch):
+    monkeypatch.setenv(hints.VARIABLE, json.dumps({"program": hints.SCRIPT}))
     _, text = run(make_example())
 
     assert text in (checkout.ROOT / "docs/sizing.md").read_text()

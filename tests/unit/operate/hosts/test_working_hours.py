@@ -7,10 +7,10 @@ import pytest
 import yaml
 
 from azure_swarm.components.azure import names
-from tests.day_two import runbooks
+from tests import manual
 from tests.doubles import azure_cli
 
-WORKFLOW = yaml.safe_load(runbooks.read_blocks()["Working hours"])
+WORKFLOW = yaml.safe_load(manual.read_code("docs/operations.md#working-hours", "yaml"))
 JOB = WORKFLOW["jobs"]["power"]
 
 
@@ -30,7 +30,7 @@ def run_step(folder, verb, answer):
 
 @pytest.mark.parametrize("verb", ["start", "deallocate"])
 def test_every_machine_of_the_group_of_dev_is_switched(tmp_path, verb):
-    group = names.derive_group_name("azure-swarm", "dev", "net")
+    group = names.derive_group_name("notes", "dev", "net")
 
     code, (listing, *calls) = run_step(tmp_path, verb, "")
 

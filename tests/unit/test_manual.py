@@ -1,0 +1,200 @@
+"""Whether the manual agrees with the project: links, commands, messages and tables."""
+
+import pathlib
+import posixpath
+import re
+import shlex
+from typing import Any
+
+import pytest
+import yaml
+
+from azure_swarm.cli import commands, parsing
+from tests import checkout, manual, reference_pages
+from tests.day_two import runbooks
+from tests.upgrade import offers
+
+ROOT = checkout.ROOT
+STACKS = ["dev", "test", "prod"]
+# These files run all shell blocks of a page.
+_RUN_WHOLE = {
+    "README.md": "tests/e2e/test_readme.py",
+    "docs/azure.md": "tests/installed/guide.py",
+    "docs/forks.md": "tests/installed/test_fork.py",
+}
+# Its examples are only parsed.
+_GENERATED = "docs/commands.md"
+_SECTION = re.compile(r'"(docs/[\w-]+\.md#[\w-]+)"')
+
+
+def list_broken_links(page):
+    """List the links to files or headings that do not exist."""
+    links = re.findall(r"\]\(([^)\s]+)\)", manual.read_page(page))
+    return [link for link in links if "://" not in link and not link_exists(page, link)]
+
+
+def link_exists(page, link):
+    """True if a file exists, relative to a page, and has the heading."""
+    file, _, anchor = link.partition("#")
+    target = (
+        posixpath.normpath(f"{posixpath.dirname(page) or '.'}/{file}") if file else page
+    )
+    if not (ROOT / target).exists():
+        return False
+    return not anchor or f"{target}#{anchor}" in manual.read_sections(target)
+
+
+def list_printed(page, program):
+    """List the words of a program's commands, in a page's blocks and sentences."""
+    text = manual.read_page(page)
+    lines = [code for kind, code in manual.BLOCK.findall(text) if kind == "sh"]
+    lines = "".join(lines).splitlines()
+    lines += re.findall(r"`([^`]+)`", manual.BLOCK.sub("", text))
+    for line in lines:
+        if line.startswith(f"{program} "):
+            # What follows is for the shell.
+            command, *_ = re.split(r" (?:<|>|>>) ", line)
+            yield shlex.split(command, comments=True)[1:]
+
+
+def list_played():
+    """List the sections that tests name."""
+    files = (ROOT / "tests").rglob("test_*.py")
+    return {found for file in files for found in _SECTION.findall(file.read_text())}
+
+
+def list_unknown_messages():
+    """List the messages in the tables of docs/troubleshooting.md that no source file has."""
+    folders = ("azure_swarm", "components", "sandbox", "tools")
+    files = [
+        file
+        for folder in folders
+        for file in (ROOT / folder).rglob("*")
+        if file.suffix in (".py", ".sh", "")
+    ]
+    texts = [file.read_text() for file in files if file.is_file()]
+    # A long string spans several lines.
+    source = re.sub(r'"\n *f?"', "", "\n".join(texts))
+    quoted = re.findall(
+        r"^\| `([^`]+)`", (ROOT / "docs/troubleshooting.md").read_text(), re.MULTILINE
+    )
+    # Values differ from run to run.
+    missing = []
+    for text in quoted:
+        if any(part.strip() not in source for part in re.split(r"…|[\d./]+", text)):
+            missing.append(text)
+    return missing
+
+
+def list_missing_pages():
+    """List the pages that the source refers to and that do not exist."""
+    folders = ("azure_swarm", "components", "sandbox", "stacks", "tools")
+    texts = [
+        file.read_text() for folder in folders for file in (ROOT / folder).rglob("*.py")
+    ]
+    named = {name for text in texts for name in re.findall(r"docs/[\w/-]+\.md", text)}
+    return sorted(named - {*manual.PAGES})
+
+
+def read_row(stack):
+    """Return the cells of a stack in the table of environments."""
+    row = re.findall(
+        rf"^\| `{stack}` \|(.*)\|$",
+        manual.read_page("docs/azure-reference.md"),
+        re.MULTILINE,
+    )[0]
+    return [cell.strip() for cell in row.split("|")]
+
+
+def make_row(stack):
+    """Return the cells that a stack's settings give."""
+    own = {
+        key.partition(":")[2]: value
+        for key, value in _read_config(f"Pulumi.{stack}.yaml").items()
+    }
+    chosen = {
+        **{key: entry["default"] for key, entry in _read_config("Pulumi.yaml").items()},
+        **own,
+    }
+    return [
+        str(chosen["managers"]),
+        str(chosen["workers"]),
+        ", ".join(chosen["zones"]) or "none",
+        f"{chosen['managerSize']}, {chosen['workerSize']}",
+        chosen["registrySku"],
+        "yes" if str(chosen["protect"]).lower() == "true" else "no",
+    ]
+
+
+def _read_config(file):
+    config: dict[str, Any] = yaml.safe_load(pathlib.Path(ROOT / file).read_text())[
+        "config"
+    ]
+    return config
+
+
+@pytest.mark.parametrize("page", manual.PAGES)
+def test_links_lead_to_files_and_headings(page):
+    assert list_broken_links(page) == []
+
+
+def test_the_readme_leads_to_every_page():
+    linked = re.findall(r"\]\((docs/[\w-]+\.md)", manual.read_page("README.md"))
+    pages = {page for page in manual.PAGES if posixpath.dirname(page) == "docs"}
+
+    # This one describes the wheel.
+    assert pages - {*linked} == {"docs/package.md"}
+
+
+def test_the_makefile_has_every_command():
+    used = {words[0] for page in manual.PAGES for words in list_printed(page, "make")}
+
+    assert used - {*offers.read_help(ROOT)} == set()
+
+
+@pytest.mark.parametrize("page", manual.PAGES)
+def test_every_command_has_these_options_and_settings(page):
+    settings = _read_config("Pulumi.yaml")
+    for name, *words in list_printed(page, "azure-swarm"):
+        if name not in ("--help", "COMMAND"):
+            assert name in commands.list_names()
+            parsing.parse("azure-swarm", name, name, words)
+        if words[:2] == ["config", "set"]:
+            key = next(word for word in words[2:] if not word.startswith("-"))
+            assert re.match(r"\w+", key)[0] in settings
+
+
+def test_a_test_runs_every_shell_block_that_needs_no_azure():
+    pages = {*manual.PAGES} - {*_RUN_WHOLE, _GENERATED}
+    sections = {section for page in pages for section in manual.read_sections(page)}
+    with_commands = {each for each in sections if any(manual.list_commands(each))}
+
+    assert with_commands - list_played() == set()
+    assert list_played() - sections == set()
+
+
+def test_day_two_runs_only_what_the_manual_prints():
+    files = (ROOT / "tests/day_two").glob("test_*.py")
+    texts = "".join(file.read_text() for file in files)
+    run = re.findall(r'runbooks\.run\(\s*[\w.]+,\s*"(.*?)"', texts)
+
+    assert run
+    assert [command for command in run if not runbooks.is_printed(command)] == []
+
+
+def test_the_generated_pages_are_current():
+    for file, text in reference_pages.list_pages():
+        assert file.read_text(encoding="utf-8") == text, "`make goldens` writes it."
+
+
+def test_quoted_messages_exist():
+    assert list_unknown_messages() == []
+
+
+def test_the_pages_that_the_source_names_exist():
+    assert list_missing_pages() == []
+
+
+@pytest.mark.parametrize("stack", STACKS)
+def test_the_table_of_environments_is_what_the_settings_say(stack):
+    assert read_row(stack) == make_row(stack)
