@@ -42,6 +42,8 @@ class _EngineHandler(http.server.BaseHTTPRequestHandler):
             return self._send(409, json.dumps({"message": "rpc error: name conflicts"}))
         if self.path.startswith("/nothing"):
             return self._send(200, "")
+        if self.path.startswith("/stream"):
+            return self._send(200, f'{{"status": "Pulling"}}\r\n{body}\r\n')
         if self.path.startswith("/cut"):
             return self._cut_off()
         answer = {

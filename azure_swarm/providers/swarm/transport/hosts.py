@@ -76,8 +76,8 @@ class Engine(Protocol):
 
         `path` has neither version nor query (`/services/create`); `registry_auth`
         becomes X-Registry-Auth. Of a stream, as from a pull, return the last message.
-        Raises `EngineError` on a status of 400 or more, `HostUnreachable` when the
-        connection fails.
+        Raises `EngineError` on a status of 400 or more and for a stream that ends with
+        an error, `HostUnreachable` when the connection fails.
         """
 
     async def fetch(

@@ -31,6 +31,7 @@ DOCKER_SOCKET = "/var/run/docker.sock"
 PROXY_SECONDS = 60
 REQUEST_SECONDS = 120
 _BAD_REQUEST = 400
+_SERVER_ERROR = 500
 _PLACEHOLDER = re.compile(r"%[hp%]")
 # No host can have this name.
 _JUMP = " jump host"
@@ -217,6 +218,18 @@ def _describe(error: Exception) -> str:
     return str(error).rstrip(".") or type(error).__name__
 
 
+def _decode(content: bytes) -> Any:
+    """Decode an answer, or the last message of a stream.
+
+    A stream has sent its status before it fails, so that message is its error.
+    """
+    _, _, last = content.strip().rpartition(b"\n")
+    answer = json.loads(last) if last else None
+    if isinstance(answer, dict) and "errorDetail" in answer:
+        raise EngineError(_SERVER_ERROR, answer["errorDetail"]["message"])
+    return answer
+
+
 class SocketEngine:
     """The `Engine` behind a host's Docker socket; `SshHosts` owns the connection."""
 
@@ -260,8 +273,7 @@ class SocketEngine:
             body=body,
             headers=headers,
         )
-        _, _, last = content.strip().rpartition(b"\n")
-        return json.loads(last) if last else None
+        return _decode(content)
 
     async def fetch(
         self,

@@ -152,6 +152,19 @@ def test_an_answer_without_a_body_is_none(server):
     assert _run(server, use) is None
 
 
+def test_a_stream_ends_with_its_result_or_its_error(server):
+    def end_with(last):
+        async def use(hosts):
+            engine = await hosts.engine(_HOST)
+            return await engine.request("POST", "/stream", body=last)
+
+        return _run(server, use)
+
+    assert end_with({"status": "Downloaded"}) == {"status": "Downloaded"}
+    with pytest.raises(EngineError, match=r"^no space left$"):
+        end_with({"errorDetail": {"message": "no space left"}})
+
+
 def test_an_answer_that_is_cut_off_is_an_unreachable_engine(server):
     async def use(hosts):
         return await (await hosts.engine(_HOST)).request("GET", "/cut")
