@@ -95,11 +95,12 @@ cp --sparse=always "{FOLDER}/{source}.img" "{FOLDER}/{target}.img"
 
 
 def render_release(prefix: str) -> str:
-    """Return the script that frees the devices of all files with this prefix.
+    """Return the script that frees the devices of the sandbox with this prefix.
 
-    A device that is still mounted goes with its machine.
+    A device that is still mounted goes with its machine. The prefix of another sandbox
+    may begin with this one.
     """
-    return f"{_LIST}list_devices '{prefix}[^/]*' | xargs -r losetup -d\n"
+    return f"{_LIST}list_devices '{prefix}-[0-9a-f]*' | xargs -r losetup -d\n"
 
 
 def render_removal(file: str) -> str:

@@ -59,7 +59,7 @@ async def sweep(home: Home, engine: LocalEngine) -> list[str]:
 
 async def remove_filter(home: Home, engine: LocalEngine) -> None:
     """Free the loop devices of the sandbox's disks, and remove its packet filter."""
-    release = disks.render_release(f"{home.prefix}-")
+    release = disks.render_release(home.prefix)
     clean_up = balancers.render_clean_up(home.chain)
     await run(home, engine, release + clean_up)
 
