@@ -3,6 +3,7 @@
 import asyncio
 import contextlib
 import copy
+import re
 import time
 import urllib.parse
 from collections.abc import Callable, Iterator, Mapping
@@ -38,10 +39,8 @@ class Swarm(Protocol):
     def restart(self) -> None:
         """Restart the machine."""
 
-    def restart_locked(self) -> None:
-        """Restart the machine when it has encrypted its files with the unlock key, a
-        moment after that has changed.
-        """
+    def restart_locked(self, version: int) -> None:
+        """Restart the machine once it uses the unlock key that followed this version."""
 
     def expire(self) -> None:
         """Restart the engine after its certificate has expired."""
@@ -99,7 +98,7 @@ class MemorySwarm:
     async def _start(self) -> None:
         self._machines.start("manager-0")
 
-    def restart_locked(self) -> None:
+    def restart_locked(self, version: int) -> None:
         """Restart the machine after a moment."""
         self.sleep(1)
         self.restart()
@@ -154,16 +153,16 @@ class EngineSwarm:
         """Restart the machine."""
         self._engine.restart()
 
-    def restart_locked(self) -> None:
+    def restart_locked(self, version: int) -> None:
         """Restart the machine when it has encrypted its files."""
-        encrypted = (
-            f"kek-version: {self.request('GET', '/swarm')['Version']['Index']}\n"
-        )
-        waiting.wait_for(
-            lambda: encrypted in self._engine.execute("cat", _KEY_FILE),
-            60,
-            "the new unlock key is in use",
-        )
+
+        def has_newer_key() -> bool:
+            # Other changes raise the swarm's version too, but not that of this file.
+            text = self._engine.execute("cat", _KEY_FILE)
+            found = re.search(r"kek-version: (\d+)", text)
+            return found is not None and int(found[1]) > version
+
+        waiting.wait_for(has_newer_key, 60, "the new unlock key is in use")
         self.restart()
 
     def expire(self) -> None:

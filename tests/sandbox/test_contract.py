@@ -854,10 +854,13 @@ def test_an_engine_that_restarts_is_the_same_node_and_the_tasks_that_it_ended_pa
 def test_a_manager_needs_the_unlock_key_after_a_restart(swarm):
     first = _set_autolock(swarm, True)
     assert _set_autolock(swarm, True) == first
+    version = swarm.request("GET", "/swarm")["Version"]["Index"]
     key = _set_autolock(swarm, True, "&rotateManagerUnlockKey=true")
+    # A manager also changes the swarm by itself, as when it renews the keys of networks.
+    assert _set_autolock(swarm, True) == key
     with pytest.raises(EngineError, match="swarm is not locked") as unlocked:
         _unlock(swarm, key)
-    swarm.restart_locked()
+    swarm.restart_locked(version)
 
     info = wait_for(swarm, lambda: swarm.request("GET", "/info")["Swarm"])
     with pytest.raises(
