@@ -268,6 +268,19 @@ class Environment:
         with load.Load(80, fresh=4, kept=4, pause=pause, host=self.address) as running:
             yield running.tally
 
+    @contextlib.contextmanager
+    def come_first(self) -> Iterator[None]:
+        """Give the hosts the processor before the containers of other tests.
+
+        Beside ten busy ones, a connection to PostgreSQL takes seconds, and an
+        application with a timeout of its own would lose requests that `up` did not.
+        """
+        docker("update", "--cpu-shares=16384", *self.containers())
+        try:
+            yield
+        finally:
+            docker("update", "--cpu-shares=1024", *self.containers())
+
     def kill_up(self, seconds: float) -> bool:
         """Start `make up` and kill it with all its processes after some seconds.
 
@@ -393,13 +406,13 @@ def copy_checkout(folder: pathlib.Path) -> pathlib.Path:
     return copy
 
 
-def check_health_seldom(examples: pathlib.Path) -> None:
-    """Let the shop's tasks be checked twice a minute once they are healthy.
+def check_health_seldom(application: pathlib.Path) -> None:
+    """Let an application's tasks be checked twice a minute once they are healthy.
 
     Each check starts runc. At the example's pace, three idle environments take half of
     a machine with two cores.
     """
-    file = examples / "shop/compose.yaml"
+    file = application / "compose.yaml"
     text, count = re.subn(
         r"\n( +)interval: \d+s",
         r"\n\1interval: 30s\n\1start_interval: 1s",

@@ -136,7 +136,7 @@ def create(folder: pathlib.Path) -> Iterator[PlainUser]:
         or pathlib.Path.home() / ".cache/azure-swarm"
     )
     copy = environment.copy_checkout(user.home).rename(user.home / CHECKOUT)
-    environment.check_health_seldom(copy / "examples")
+    environment.check_health_seldom(copy / "examples/shop")
     own = user.home / ".cache/azure-swarm"
     own.mkdir(parents=True)
     for name in ("toolchain", "images"):

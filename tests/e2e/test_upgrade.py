@@ -38,7 +38,7 @@ class Laptop:
         self._examples = folder / "examples"
         releases.unpack_files(release, folder / "release")
         shutil.move(folder / "release/examples", self._examples)
-        environment.check_health_seldom(self._examples)
+        environment.check_health_seldom(self._examples / "shop")
         self._program = folder / "release"
         # It gets the packages of this checkout, which other tests are using meanwhile.
         (self._program / "tools/setup/venv").write_text("#!/bin/sh\n")

@@ -21,7 +21,7 @@ def create(folder, prefix, settings):
     build = environment.CHECKOUT / "sandbox/images/sites/build"
     with environment.create(folder, prefix, settings) as env:
         env.shell(str(build))
-        environment.check_health_seldom(env.folder / "examples")
+        environment.check_health_seldom(env.folder / "examples/shop")
         chat = pathlib.Path(__file__).parent / "chat"
         shutil.copytree(chat, (env.folder / CHAT_FILE).parent)
         paths = {

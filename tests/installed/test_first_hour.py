@@ -21,6 +21,8 @@ from tests.installed import guide, team
 def user(tmp_path_factory):
     folder = tmp_path_factory.mktemp("first-hour")
     with team.create(folder, f"azsw-hour-{os.getpid()}") as created:
+        environment.check_health_seldom(created.repository)
+        created.run("git", "commit", "--all", "--message=Check seldom")
         yield created
 
 
@@ -109,10 +111,9 @@ def test_a_new_version_loses_no_request(user, url):
     program.write_text(program.read_text().replace('"first"', '"second"'))
     requests = [("GET", "/", None), ("GET", "/notes", None)]
     host = urllib.parse.urlsplit(url).hostname
+    running = load.Load(80, fresh=2, kept=0, pause=0.1, host=host, requests=requests)
 
-    with load.Load(
-        80, fresh=2, kept=0, pause=0.1, host=host, requests=requests
-    ) as running:
+    with user.sandbox.come_first(), running:
         user.run("azure-swarm", "up", folder="db")
         running.wait_for_more(20)
 
