@@ -120,10 +120,11 @@ test-long: setup ## Run the tests with the mark `long` (over an hour)
 
 test-all: test-ci test-long ## Run `test-ci` and `test-long`
 
-# In a process of its own: updates that it kills leave Pulumi's tasks behind, which has crashed Python in later tests.
+# In processes of their own: updates that it kills leave Pulumi's tasks behind, which has crashed Python in later tests.
 # MAKEFLAGS would tell each `make` of a test about jobs that it cannot share.
+# These never wait for a host, so they take what the other suites leave of the two cores.
 test-edits:
-	@env -u MAKEFLAGS $(python) -m pytest -q -m '$(marked)' tests/upgrade tests/edits tests/simulation
+	@env -u MAKEFLAGS nice -n 4 $(python) -m pytest -q -m '$(marked)' -n 2 --dist loadfile tests/upgrade tests/edits tests/simulation
 
 # These tests wait about half of their time, so run three files in parallel.
 test-suites:

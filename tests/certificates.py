@@ -1,12 +1,15 @@
-"""Swarm certificates that have expired, as after a sleep of months."""
+"""Certificates for tests: a bundle that loads fast, and those of a swarm that expired."""
 
 import datetime
+import pathlib
+import shutil
 from collections.abc import Callable, Sequence
 
 from cryptography import x509
 from cryptography.hazmat.primitives import hashes, serialization
 from cryptography.hazmat.primitives.asymmetric import ec
 
+from azure_swarm.sandbox import certificates
 from tests import waiting
 
 Run = Callable[..., str]
@@ -15,6 +18,15 @@ Run = Callable[..., str]
 _FOLDER = "/var/lib/docker/swarm/certificates"
 _ROTATE = "docker swarm ca --rotate --quiet --ca-cert /run/ca.pem --ca-key /run/ca.key"
 _DAY = datetime.timedelta(days=1)
+
+
+def trust_only_sandbox(folder: pathlib.Path) -> None:
+    """Write the bundle of the sandbox in this folder without the system's authorities.
+
+    Each connection to the stand-in for Azure would load those: 50 ms or more.
+    """
+    bundle = certificates.ensure_bundle(folder / "ca")
+    shutil.copy(folder / "ca/ca.pem", bundle)
 
 
 def expire(hosts: Sequence[str], run: Run) -> None:

@@ -24,11 +24,12 @@ from pulumi.runtime.proto import provider_pb2
 
 from azure_swarm.providers import kit
 from azure_swarm.providers.swarm.types import registry_password
-from azure_swarm.sandbox import certificates, home
+from azure_swarm.sandbox import home
 from azure_swarm.sandbox.driver import Driver
 from azure_swarm.sandbox.images import names
 from azure_swarm.sandbox.store import Store
 from azure_swarm.sandbox.types import make_types
+from tests import certificates
 from tests.doubles import plugin_client, virtual_time
 from tests.sandbox import docker
 from tests.waiting import wait_for
@@ -90,7 +91,7 @@ class Azure:
     def __init__(self, place: home.Home, client: plugin_client.PluginClient) -> None:
         self.home = place
         self.client = client
-        certificates.ensure_bundle(place.folder / "ca")
+        certificates.trust_only_sandbox(place.folder)
         # One of 4096 ranges, so that parallel sandboxes do not conflict.
         # The lower half is the subnet, the upper half is outside the virtual network.
         second, third, *_ = hashlib.sha256(place.prefix.encode()).digest()

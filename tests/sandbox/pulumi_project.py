@@ -9,7 +9,8 @@ import sys
 from typing import Any
 
 from azure_swarm.providers.swarm.transport import tags
-from azure_swarm.sandbox import certificates, home
+from azure_swarm.sandbox import home
+from tests import certificates
 from tests.doubles import key_service
 
 _ROOT = pathlib.Path(__file__).parents[2]
@@ -21,6 +22,8 @@ _TOOLS = subprocess.run(
 ).stdout
 PATH = f"{pathlib.Path(sys.executable).parent}:{_TOOLS.strip()}:{os.environ['PATH']}"
 PULUMI = shutil.which("pulumi", path=PATH)
+# As `stacks.main` does. tests/edits has programs without it.
+_TUNING = "from azure_swarm import speed\nspeed.tune_process()\n"
 FLAGS = ("--non-interactive", "--color=never")
 
 
@@ -61,7 +64,7 @@ class Project:
         self.folder = folder
         self.environment = environment
         text = (pathlib.Path(__file__).parent / program).read_text(encoding="utf-8")
-        (folder / "__main__.py").write_text(text)
+        (folder / "__main__.py").write_text(_TUNING + text)
         # Pulumi wants the plugin of every SDK that is installed. It would try for
         # seconds to download azure-native.
         paths = {
@@ -128,7 +131,7 @@ def make_on_paper(folder: pathlib.Path, program: str) -> Project:
     """
     sandbox = {"SANDBOX_RECORD_ONLY": "1", "SANDBOX_HOME": str(folder / "sandbox")}
     place = home.find_home(sandbox, _ROOT)
-    certificates.ensure_bundle(place.folder / "ca")
+    certificates.trust_only_sandbox(place.folder)
     environment = {
         **place.make_environment(sandbox),
         "PATH": f"{PATH}:{_ROOT}/azure_swarm/sandbox/bin",

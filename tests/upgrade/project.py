@@ -17,7 +17,8 @@ from unittest import mock
 
 import yaml
 
-from sandbox import certificates, home
+from sandbox import home
+from tests import certificates
 from tests.sandbox import pulumi_project
 from tests.upgrade import releases, swarm_file, world
 
@@ -40,7 +41,7 @@ class Project:
         self._own = variables or {}
         self._settings = folder / f"Pulumi.{stack}.yaml"
         sandbox = folder.parent / "sandbox"
-        certificates.ensure_bundle(sandbox / "ca")
+        certificates.trust_only_sandbox(sandbox)
         (folder.parent / "state").mkdir()
         variables = {"SANDBOX_RECORD_ONLY": "1", "SANDBOX_HOME": str(sandbox)}
         self._azure = home.find_home(variables, ROOT).make_environment(variables)

@@ -10,7 +10,8 @@ import pytest
 from azure_swarm.providers import kit
 from azure_swarm.providers.swarm.transport import azure_login, image_registry
 from azure_swarm.providers.swarm.types import registry_password
-from azure_swarm.sandbox import certificates, endpoint, home, registries
+from azure_swarm.sandbox import endpoint, home, registries
+from tests import certificates
 from tests.doubles import virtual_time
 from tests.unit.sandbox import azure
 
@@ -121,7 +122,7 @@ def cloud(tmp_path, monkeypatch):
     )
     scope = {"scopeMapId": f"{_ID}/scopeMaps/images-pull"}
     cloud.azure.create("Token", {**_REGISTRY, "tokenName": "images-pull", **scope})
-    certificates.ensure_bundle(tmp_path / "ca")
+    certificates.trust_only_sandbox(tmp_path)
     for name, value in cloud.place.make_environment(os.environ).items():
         monkeypatch.setenv(name, value)
     return cloud
