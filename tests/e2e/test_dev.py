@@ -193,21 +193,6 @@ def test_an_edit_that_was_killed_and_undone_does_not_stay(dev):
     dev.up("--expect-no-changes")
 
 
-def test_data_follows_another_storage_host(dev):
-    orders = dev.count_orders("PUT", "orders/customer/first-order")
-    dev.configure(storageHost="worker-0")
-
-    previewed = dev.pulumi("preview")
-    dev.make("up")
-
-    assert "Stops while the disk with its volumes moves to worker-0-" in previewed
-    assert [task["Node"].rpartition("-")[0] for task in dev.tasks("shop_store")] == [
-        "worker-0"
-    ]
-    assert dev.count_orders() == orders
-    dev.up("--expect-no-changes")
-
-
 def test_a_volume_comes_back_from_a_snapshot(dev):
     orders = dev.count_orders()
     (taken,) = dev.make_json("backup")

@@ -280,6 +280,21 @@ def test_an_edit_is_previewed_and_a_restart_of_sshd_during_its_up_does_no_harm(d
     assert code == 0, output
 
 
+def test_data_follows_another_storage_host(dev):
+    orders = dev.count_orders("PUT", "orders/customer/first-order")
+    dev.configure(storageHost="worker-0")
+
+    previewed = dev.pulumi("preview")
+    dev.make("up")
+
+    assert "Stops while the disk with its volumes moves to worker-0-" in previewed
+    assert [task["Node"].rpartition("-")[0] for task in dev.tasks("shop_store")] == [
+        "worker-0"
+    ]
+    assert dev.count_orders() == orders
+    dev.up("--expect-no-changes")
+
+
 def test_a_wrong_setting_is_refused_in_one_sentence_and_changes_nothing(dev):
     dev.configure(workerSize="huge")
 

@@ -106,14 +106,12 @@ def test_this_program_takes_over_with_all_data(laptop):
     assert laptop.env.changes() == {}
 
 
-@pytest.mark.long
 def test_the_release_can_have_it_back(laptop):
     laptop.check_out(release=True)
 
     assert update(laptop.env) == []
 
 
-@pytest.mark.long
 def test_a_killed_update_that_replaces_the_host_with_the_data_continues(laptop):
     env = laptop.env
     laptop.check_out(release=False)

@@ -43,22 +43,19 @@ def stack(tmp_path_factory):
         yield opened
 
 
-def list_cases():
-    """List each refusal in an update, and in a preview. CI has a preview of each kind."""
-    for row in _REFUSALS:
-        setting = row[0]
-        marks = () if setting in ("location", "workerSize") else pytest.mark.long
-        yield pytest.param(*row, ["up", "--continue-on-error"], id=f"{setting}-up")
-        yield pytest.param(*row, ["preview"], id=f"{setting}-preview", marks=marks)
-
-
-@pytest.mark.parametrize(("setting", "value", "refusal", "command"), [*list_cases()])
+@pytest.mark.parametrize("command", ["up --continue-on-error", "preview"])
+@pytest.mark.parametrize(
+    ("setting", "value", "refusal"),
+    _REFUSALS,
+    ids=[setting for setting, _, _ in _REFUSALS],
+)
 def test_a_refused_setting_changes_nothing(stack, setting, value, refusal, command):
     before = stack.project.save()
     # The tags alone would change nearly every resource.
     stack.configure(tags={"team": "shop"}, **{setting: value})
 
-    refused = getattr(stack.project, command[0])(*command[1:])
+    verb, *flags = command.split()
+    refused = getattr(stack.project, verb)(*flags)
 
     after = stack.project.save()
     assert refusal in refused.error

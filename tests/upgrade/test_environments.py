@@ -8,26 +8,28 @@ import pytest
 from azure_swarm import values
 from tests.upgrade import losses, project, releases
 
-
-def list_environments(stacks=(), *, in_ci):
-    """List the environments with these stacks, by default all. Others than `in_ci` are long."""
-    return [
-        pytest.param(name, marks=() if name in in_ci.split() else pytest.mark.long)
-        for name in releases.list_environments()
-        if not stacks or name.partition("/")[2] in stacks
-    ]
+_FIRST = "6c9ab74"
 
 
+def list_environments(stacks=(), *, later_in_ci=()):
+    """List the environments with these stacks, by default all.
+
+    Those of later releases are long proofs, except for some stacks.
+    """
+    listed = []
+    for name in releases.list_environments():
+        release, _, stack = name.partition("/")
+        marks = () if release == _FIRST or stack in later_in_ci else pytest.mark.long
+        if not stacks or stack in stacks:
+            listed.append(pytest.param(name, marks=marks))
+    return listed
+
+
+ENVIRONMENTS = list_environments(later_in_ci=("prod", "private", "existing-hosts"))
 # An update takes longer than a preview. Together, these have most kinds of resources.
-UPDATED = list_environments(("dev", "private"), in_ci="6c9ab74/private f74b921/dev")
-ENVIRONMENTS = list_environments(
-    in_ci="6c9ab74/bastion 6c9ab74/existing-hosts 6c9ab74/prod 6c9ab74/smallest "
-    "6c9ab74/uat f74b921/existing-hosts f74b921/private f74b921/prod"
-)
+UPDATED = list_environments(("dev", "private"), later_in_ci=("dev",))
 # Other tests create environments with the repository's own settings.
-CREATED = list_environments(
-    ("bastion", "private", "uat"), in_ci="6c9ab74/bastion 6c9ab74/private"
-)
+CREATED = list_environments(("bastion", "private", "uat"))
 
 
 @pytest.fixture
