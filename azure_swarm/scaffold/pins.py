@@ -50,6 +50,9 @@ def make_requirement(given: str, folder: pathlib.Path) -> tuple[str, list[str]]:
             f"requirements.txt takes {_NAME} from this machine, which does not serve "
             f"colleagues or CI; write a URL there, such as {_EXAMPLE}."
         )
+    if url.scheme.endswith("+file"):
+        # Debian 12's pip refuses a repository's URL without a host.
+        host = host or "localhost"
     pinned = f"{url.scheme}://{host}{url.path}#{fragment}".removesuffix("#")
     return f"{_NAME} @ {pinned}", warnings
 

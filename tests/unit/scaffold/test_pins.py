@@ -35,7 +35,7 @@ def metadata(tmp_path, monkeypatch):
             "git+https://example.org/a@abc",
             "credentials",
         ),
-        ("file:///src/a", GIT, "git+file:///src/a@abc", "colleagues"),
+        ("file:///src/a", GIT, "git+file://localhost/src/a@abc", "colleagues"),
         ("file:///src/a", {"dir_info": {}}, "file:///src/a", "colleagues"),
         (
             "https://example.org/a.whl?sig=token",
@@ -78,4 +78,4 @@ def test_a_given_wheel_gets_its_hash(tmp_path):
 def test_a_checkout_pins_itself(tmp_path, pytestconfig):
     line, _ = pins.make_requirement("", tmp_path)
 
-    assert pytestconfig.rootpath.as_uri() in line
+    assert pytestconfig.rootpath.as_uri() in line.replace("//localhost/", "///")
