@@ -103,13 +103,13 @@ unit: ## Run the unit tests
 	@tools/setup/run venv
 	@env -u MAKEFLAGS $(python) -m pytest -q -n auto --dist worksteal $(wildcard tests/unit examples/*/test_*.py)
 
-test: setup ## Run `check` and `smoke` on your machine (about 11 minutes)
+test: setup ## Run `check` and `smoke` on your machine (6 to 11 minutes)
 	@$(MAKE) --no-print-directory -j 2 check test-smoke
 
 test-smoke:
 	@env -u MAKEFLAGS $(python) -m tests.smoke
 
-test-ci: test ## Run `test` and the other test suites, without the long proofs (about 70 minutes)
+test-ci: test ## Run `test` and the other test suites, without the long proofs (45 to 70 minutes)
 	@$(MAKE) --no-print-directory -j 2 test-edits test-suites marked='not long'
 
 test-long: setup ## Run the tests with the mark `long` (over an hour)
@@ -126,10 +126,10 @@ test-all: test-ci test-long ## Run `test-ci` and `test-long`
 test-edits:
 	@env -u MAKEFLAGS nice -n 4 $(python) -m pytest -q -m '$(marked)' -n 2 --dist loadfile tests/upgrade tests/edits tests/simulation
 
-# These tests wait about half of their time, so run three files in parallel.
+# These tests wait about half of their time, so run three files in parallel. Short files come last.
 test-suites:
 	@env -u MAKEFLAGS $(python) -m pytest -p tests.progress -m '$(marked)' -n 3 --dist loadfile --no-loadscope-reorder \
-		tests/installed tests/e2e tests/setup tests/sandbox tests/languages tests/client tests/azure tests/apps tests/page tests/recipes
+		tests/installed tests/e2e tests/setup tests/languages tests/sandbox tests/recipes tests/apps tests/client tests/azure tests/page
 
 test-kernel: ## Test the sandbox on an ordinary kernel in a virtual machine (4 to 10 minutes)
 	@tools/setup/run venv images
