@@ -8,13 +8,11 @@ from typing import Any
 from azure_swarm import operate, setup
 from azure_swarm.arm import doors
 from azure_swarm.cli import commands
-from azure_swarm.operate import clouds, projects, settings_files, stacks, terminal
+from azure_swarm.operate import clouds, projects, settings_files, terminal
 from azure_swarm.operate.azure import admission
 from azure_swarm.operate.deployment import promotion
 from azure_swarm.operate.hosts import power
 from azure_swarm.operate.stacks import Stack
-
-_ON_HOSTS = (commands.Subject.LOOK, commands.Subject.ENTER)
 
 
 def run(name: str, project: projects.Project, options: dict[str, Any]) -> int:
@@ -51,8 +49,6 @@ def run(name: str, project: projects.Project, options: dict[str, Any]) -> int:
         # On Azure, the program checks this itself, and only for a new environment.
         settings_files.require_operator(stack.name, project.folder)
 
-    if command.subject in _ON_HOSTS:
-        stacks.prepare_ssh()
     with contextlib.ExitStack() as contexts:
         if address:
             source = options["source"] if name == "promote" else ""
@@ -75,16 +71,16 @@ def _admit(
 ) -> contextlib.AbstractContextManager[None]:
     """Let an address reach what a command needs, also of the stack that has its images."""
     admission.require_address(stack, address)
-    if command.subject in _ON_HOSTS:
+    if command.subject in (commands.Subject.LOOK, commands.Subject.ENTER):
         # A registry's firewall takes minutes to open.
         return admission.admit([stack], address, doors.GROUP)
 
-    needed = [stack]
+    stacks = [stack]
     if not source and settings_files.runs_our_program(stack.project.folder):
         source = stack.settings[promotion.FROM]
     if source not in ("", stack.name):
-        needed.append(stack.open_other(source))
-    return admission.admit(needed, address, doors.GROUP, doors.REGISTRY)
+        stacks.append(stack.open_other(source))
+    return admission.admit(stacks, address, doors.GROUP, doors.REGISTRY)
 
 
 def _require_readable_secrets(stack: Stack) -> None:

@@ -16,11 +16,6 @@ _T = TypeVar("_T")
 _SSH = "azure_swarm.providers.swarm.transport.ssh_hosts"
 
 
-def prepare_ssh() -> None:
-    """Import SSH in the background, while Pulumi reads the state with the keys."""
-    threading.Thread(target=importlib.import_module, args=[_SSH]).start()
-
-
 def connect_over_ssh(access: ssh.SshAccess[str], work: Callable[[Hosts], Any]) -> Any:
     """Run `work` on the hosts, close every connection, and return its result."""
     # Imported here so that `up` and `url`, which never connect, start sooner.
@@ -165,6 +160,8 @@ class Stack:
         """The state of all clusters; None if there is no such stack."""
         if self._shows_secrets not in self._exports:
             if self._shows_secrets:
+                # Most who read the keys connect, and Pulumi takes longer than this.
+                threading.Thread(target=importlib.import_module, args=[_SSH]).start()
                 options = ("stack", "export", "--show-secrets")
                 self._exports[True] = self.pulumi.read(*options)
             elif True in self._exports:
