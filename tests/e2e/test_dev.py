@@ -194,7 +194,7 @@ def test_an_edit_that_was_killed_and_undone_does_not_stay(dev):
 
 
 def test_a_volume_comes_back_from_a_snapshot(dev):
-    orders = dev.count_orders()
+    orders = dev.count_orders("PUT", "orders/customer/first-order")
     (taken,) = dev.make_json("backup")
     assert dev.count_orders("PUT", "orders/customer/later-order") == orders + 1
 
