@@ -179,6 +179,12 @@ config:
       The host with the disk that volumes are on; it has the node label storage=true. After a change, the disk moves,
       and its services stop meanwhile. With several managers, choose a worker.
     default: "manager-0"
+  defaultsVersion:
+    type: integer
+    description: >-
+      The version of the default behaviour. New projects use 2. With 2, a failed update restores the previous version of
+      the service, image tags keep their digests, and a deployment to Azure refuses values from untracked files.
+    default: 1
   maxUnavailable:
     type: integer
     description: >-
@@ -188,11 +194,12 @@ config:
   resolveImage:
     type: string
     description: >-
-      When services get the digest that the tag of their image means, as in `docker stack deploy`. always: at every
-      `up`; changed: when the image in the file changes; never: each node pulls what the tag means at that moment, and
+      When services get the digest that the tag of their image means, as in `docker stack deploy`; default auto, which
+      is always with `defaultsVersion` 1, and changed with later versions. always: at every `up`; changed: when the
+      image in the file changes, and with `up --pull`; never: each node pulls what the tag means at that moment, and
       tasks are placed without regard to the image's platforms. A tag that has not moved costs no pull if your machine
-      reaches the registry. Copies of `mirroredImages` always follow their tag.
-    default: "always"
+      reaches the registry. With `defaultsVersion` 1, copies of `mirroredImages` always follow their tag.
+    default: "auto"
   allowDataLoss:
     type: array
     items: {type: string}

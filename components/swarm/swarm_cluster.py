@@ -8,7 +8,7 @@ from typing import Annotated, Any, NotRequired, Protocol, TypedDict, runtime_che
 
 import pulumi
 
-from azure_swarm import failures
+from azure_swarm import defaults, failures
 from azure_swarm.boot import host_names
 from azure_swarm.components import inputs, validators
 from azure_swarm.components.azure import resources
@@ -105,6 +105,18 @@ class SwarmInputs(TypedDict):
     the one of `sdk.Provider` and `sdk.Swarm` that has an input of its name.
     """
 
+    defaults_version: NotRequired[
+        Annotated[
+            int,
+            validators.between(defaults.OLDEST, defaults.LATEST),
+            inputs.StackDefault(defaults.OLDEST),
+        ]
+    ]
+    """The version of the default behaviour; default 1. New projects use 2.
+
+    With 2, a failed update restores the previous version of the service, image tags keep
+    their digests, and a deployment to Azure refuses values from untracked files.
+    """
     max_unavailable: NotRequired[
         Annotated[int, validators.at_least(1), inputs.StackDefault(4)]
     ]
@@ -116,17 +128,19 @@ class SwarmInputs(TypedDict):
     resolve_image: NotRequired[
         Annotated[
             str,
-            validators.one_of("always", "changed", "never"),
-            inputs.StackDefault("always"),
+            validators.one_of("auto", "always", "changed", "never"),
+            inputs.StackDefault("auto"),
         ]
     ]
     """When services get the digest that the tag of their image means, as in `docker
-    stack deploy`; default always.
+    stack deploy`; default auto, which is always with `defaults_version` 1, and changed
+    with later versions.
 
-    always: at every `up`; changed: when the image in the file changes; never: each node
-    pulls what the tag means at that moment, and tasks are placed without regard to the
-    image's platforms. A tag that has not moved costs no pull if your machine reaches
-    the registry. Copies of `mirrored_images` always follow their tag.
+    always: at every `up`; changed: when the image in the file changes, and with `up
+    --pull`; never: each node pulls what the tag means at that moment, and tasks are
+    placed without regard to the image's platforms. A tag that has not moved costs no
+    pull if your machine reaches the registry. With `defaults_version` 1, copies of
+    `mirrored_images` always follow their tag.
     """
     allow_data_loss: NotRequired[Annotated[Sequence[str], validators.distinct]]
     """The data that a change may take from its service: names of volumes, such as
@@ -217,6 +231,8 @@ class SwarmCluster(pulumi.ComponentResource):
     """The disk with the volumes; None if they are on the hosts' own disks."""
     disk_id: pulumi.Output[str] | None = None
     """The id of that disk on Azure."""
+    defaults = defaults.Defaults()
+    """The default behaviour that `defaults_version` selects."""
 
     def __init__(
         self,
@@ -232,6 +248,7 @@ class SwarmCluster(pulumi.ComponentResource):
         facts = {"managers": len(managers), "workers": len(workers)}
         super().__init__("azure-swarm:components:SwarmCluster", name, facts, opts)
         self._args = args
+        self.defaults = defaults.Defaults(args.get("defaults_version", defaults.OLDEST))
 
         # If one resource takes all hosts with it, they need not leave the swarm first.
         owners = {id(host.deleted_with) for host in hosts}
@@ -267,6 +284,7 @@ class SwarmCluster(pulumi.ComponentResource):
             **inputs.select(sdk.ProviderArgs, shared),
             "addresses": addresses,
             "managers": manager_names,
+            "resolve_image": self._choose_resolution(),
         }
         child = pulumi.ResourceOptions(parent=self)
         self.provider = sdk.Provider(f"{name}-provider", settings, child)
@@ -349,6 +367,13 @@ class SwarmCluster(pulumi.ComponentResource):
             depends_on=depends_on,
             deleted_with=self.deleted_with,
         )
+
+    def _choose_resolution(self) -> str | None:
+        """Return the provider's `resolve_image`; None selects the provider's default."""
+        setting = self._args.get("resolve_image")
+        if setting in ("auto", None) and self.defaults.pins_tags:
+            return "changed"
+        return "always" if setting == "auto" else setting
 
     def _prepare_hosts(
         self,

@@ -1,0 +1,34 @@
+"""The behaviour that the setting `defaultsVersion` selects.
+
+A safer default that would change how a released project behaves gets a property here.
+A project adopts it by raising the setting, never by an upgrade alone.
+"""
+
+import dataclasses
+
+SETTING = "defaultsVersion"
+OLDEST = 1
+"""The version of a project that does not have the setting."""
+LATEST = 2
+
+
+@dataclasses.dataclass(frozen=True)
+class Defaults:
+    """The defaults of one version."""
+
+    version: int = OLDEST
+
+    @property
+    def pins_tags(self) -> bool:
+        """True if an image tag keeps its digest until the user asks for an update."""
+        return self.version >= 2
+
+    @property
+    def restores_failed_updates(self) -> bool:
+        """True if a service returns to its previous version when its update fails."""
+        return self.version >= 2
+
+    @property
+    def refuses_untracked_values(self) -> bool:
+        """True if a deployment to Azure refuses values from files that git does not track."""
+        return self.version >= 2
