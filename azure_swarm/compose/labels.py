@@ -8,7 +8,7 @@ from collections.abc import Callable
 from typing import Any, TypeVar
 
 from azure_swarm.compose import errors, model, service_specs
-from azure_swarm.engine_api import automation, cron
+from azure_swarm.engine_api import automation, cron, databases
 
 _SKIP_RUNNING = "swarm.cronjob.skip-running"
 _QUERY_REGISTRY = "swarm.cronjob.query-registry"
@@ -25,6 +25,7 @@ _KNOWN = (
     _QUERY_REGISTRY,
     # A job always has the account of its registry.
     "swarm.cronjob.registry-auth",
+    databases.LABEL,
     "azure-swarm.proxy",
     "azure-swarm.ready",
     "azure-swarm.routes",
@@ -48,6 +49,7 @@ def apply(project: model.Project) -> None:
     for name in project.services:
         service = _Service(project, name)
         service.warn_of_strays()
+        service.check_database_label()
         # swarm-cronjob cannot start a job that is scaled to 0, so that one is ours anyway.
         is_handed_over = service.mode == "replicated-job" and service.replicas == 0
         if is_handed_over or not has_cronjob:
@@ -93,9 +95,13 @@ class _Service:
             self._ignore(label, reason)
 
         for label in self._keys.get("labels") or {}:
-            if label in _AUTOMATING and label not in self._labels:
+            if label in (*_AUTOMATING, databases.LABEL) and label not in self._labels:
                 path = (*self._path[:-1], "labels", label)
                 self._project.ignore(path, "it belongs under deploy.labels")
+
+    def check_database_label(self) -> None:
+        """Refuse a database label that is neither true nor false."""
+        self._read(databases.LABEL, automation.parse_switch)
 
     def apply_schedule(self) -> None:
         """Make the service a job that is scaled to 0, if its labels enable a schedule."""

@@ -1,7 +1,12 @@
-"""Well-known databases and brokers, which should not face the internet."""
+"""Recognizes databases and brokers, which must not face the internet or be downgraded."""
 
-from azure_swarm.engine_api import ApiObject, Service, names
+import contextlib
+import re
 
+from azure_swarm.engine_api import ApiObject, Service, automation, names
+
+LABEL = "azure-swarm.database"
+"""The deploy label that says whether a service is a database: true or false."""
 _IMAGE_LABEL = "com.docker.stack.image"
 # Their TCP ports, and how the names of their images end. Ports that web servers also
 # use, such as 9000, are left out.
@@ -27,6 +32,21 @@ _KINDS = {
     "SQL Server": ([1433], ["mssql/server"]),
     "ZooKeeper": ([2181], ["zookeeper", "cp-zookeeper"]),
 }
+_PORTS = {port for ports, _ in _KINDS.values() for port in ports}
+_PRODUCTS = "|".join(image for _, images in _KINDS.values() for image in images)
+_IMAGE = re.compile(rf"(^|/)({_PRODUCTS})$")
+# The end of a name says what the service is: `orders-db` is a database, `db-backup` is not.
+_NAME = re.compile(
+    rf"(^|[-_])(db|database|datastore|store|pg|{_PRODUCTS})"
+    r"([-_](primary|master|replica))?[-_]?\d*$"
+)
+_DATA_DIRECTORY = re.compile(
+    rf"/((var/lib|usr/share|bitnami)/({_PRODUCTS})|data/db|var/opt/mssql)(/|$)"
+)
+_HEALTH_COMMAND = re.compile(
+    r"\b(pg_isready|mysqladmin|mariadb-admin|mongosh|(redis|valkey)-cli"
+    r"|rabbitmq-diagnostics|cqlsh|etcdctl|sqlcmd)\b"
+)
 
 
 def find_kind(spec: ApiObject, published: int, target: int) -> str | None:
@@ -39,3 +59,31 @@ def find_kind(spec: ApiObject, published: int, target: int) -> str | None:
         if has_image or target in ports or published in ports:
             return kind
     return None
+
+
+def is_database(spec: ApiObject) -> bool:
+    """True if a service writes persistent data that an older image may fail to read.
+
+    `LABEL` decides if it is set. Otherwise, the service needs a writable named volume
+    or bind mount, and a database's image, name, port, data directory or health check.
+    """
+    service = Service(spec)
+    with contextlib.suppress(ValueError):
+        return automation.parse_switch(service.labels.get(LABEL, ""))
+
+    directories = [
+        str(mount.get("Target"))
+        for mount in service.mounts
+        if mount.get("Source") and not mount.get("ReadOnly")
+    ]
+    images = [service.image, str(service.labels.get(_IMAGE_LABEL, ""))]
+    repositories = [names.split_reference(image)[1] for image in images]
+    name = service.name.removeprefix(f"{names.get_stack(service.labels)}_")
+    signs = [
+        any(_IMAGE.search(repository) for repository in repositories),
+        _NAME.search(name.lower()),
+        any(port.get("TargetPort") in _PORTS for port in service.ports),
+        any(_DATA_DIRECTORY.match(directory) for directory in directories),
+        _HEALTH_COMMAND.search(str(service.health_check.get("Test"))),
+    ]
+    return bool(directories) and any(signs)
