@@ -33,6 +33,7 @@ from pulumi.runtime.proto import resource_pb2
 
 from azure_swarm import arm, failures, pulumi_files, transformations, values
 from azure_swarm.arm import catalogue
+from azure_swarm.engine_api import views
 from azure_swarm.providers import base
 from azure_swarm.providers.swarm import sdk
 
@@ -455,6 +456,8 @@ class Mocks(mocks.Mocks):
         """Answer a function call."""
         if args.token in self._answers:
             return dict(self._answers[args.token]), []
+        if args.token == "swarm:index:isImageMissing":
+            return {"missing": False}, []
         if args.token == "azure-native:authorization:getClientConfig":
             keys = ("tenantId", "subscriptionId", "clientId", "objectId")
             return dict.fromkeys(keys, catalogue.SUBSCRIPTION), []
@@ -488,6 +491,9 @@ _OUTPUTS: dict[str, _Compute] = {
     "swarm:index:RegistryPassword": lambda name, inputs: {"value": "pass-word"},
     "swarm:index:ImageCopy": lambda name, inputs: {
         "digest": inputs["source"].partition("@")[2] or DIGEST
+    },
+    "swarm:index:Service": lambda name, inputs: {
+        "image": views.Service(inputs.get("spec")).image
     },
     "swarm:index:Network": lambda name, inputs: {
         "networkId": f"id-of-{inputs['name']}"

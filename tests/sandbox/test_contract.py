@@ -692,6 +692,7 @@ def test_a_registry_says_which_digest_a_tag_means_now(swarm):
     ("image", "status", "reason"),
     [
         (f"{contract_swarm.REGISTRY}/box:3", 404, "manifest unknown"),
+        (f"{contract_swarm.REGISTRY}/box@sha256:{'0' * 64}", 404, "manifest unknown"),
         ("127.0.0.1:9/box:1", 500, "connection refused"),
     ],
 )

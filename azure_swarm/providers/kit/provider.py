@@ -313,11 +313,12 @@ class Provider(experimental.Provider):
     async def read(self, request: Any) -> Any:
         type_ = self._find_type(request)
         state = wire.to_plain_map(request.properties)
+        of_inputs = Secrecy(request.inputs)
         context = dataclasses.replace(
             self._make_context(request),
             inputs=wire.to_plain_map(request.inputs),
+            secrets=of_inputs.texts,
         )
-        of_inputs = Secrecy(request.inputs)
         of_state = Secrecy(request.properties)
         try:
             observed = await _read(type_, context, request.resource_id, state)

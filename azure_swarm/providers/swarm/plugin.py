@@ -1,5 +1,6 @@
 """The swarm provider: its configuration, its resource types, and its process."""
 
+import functools
 import sys
 from typing import TYPE_CHECKING
 
@@ -8,6 +9,7 @@ from azure_swarm import ssh
 from azure_swarm.providers import kit
 from azure_swarm.providers.kit import Plain, provider, server
 from azure_swarm.providers.swarm import options
+from azure_swarm.providers.swarm.services import images
 from azure_swarm.providers.swarm.transport import resource_manager
 from azure_swarm.providers.swarm.transport.swarm_client import (
     SwarmClient,
@@ -159,6 +161,7 @@ def make_plugin(source: SwarmClientSource | None = None) -> provider.Plugin:
     connections = Connections(source)
     azure = resource_manager.ResourceManager()
     precaution = snapshots.Precaution(azure)
+    is_image_missing = functools.partial(images.Images().is_missing, source)
     return provider.Plugin(
         name="swarm",
         version=azure_swarm.__version__,
@@ -188,6 +191,7 @@ def make_plugin(source: SwarmClientSource | None = None) -> provider.Plugin:
         configure=connections.configure,
         complete=keep_addresses,
         remember=connections.remember,
+        invoke={"swarm:index:isImageMissing": is_image_missing},
         close=connections.close,
         adopts=True,
     )

@@ -625,6 +625,9 @@ class Service(base.Resource):
 
     service_id: pulumi.Output[str]
     """The service's id."""
+    image: pulumi.Output[str]
+    """The image in the swarm's spec, with the resolved digest of a tag. An older state gets it with the next update or
+    refresh."""
 
     def __init__(self, name: str, args: ServiceArgs, opts: pulumi.ResourceOptions | None = None) -> None:
         super().__init__(name, args, opts)

@@ -6,6 +6,7 @@ a tag means now, and which platforms the image has.
 
 import asyncio
 import functools
+import re
 from collections.abc import Awaitable, Callable, Sequence
 from typing import Any, TypeVar
 
@@ -14,12 +15,17 @@ from azure_swarm.providers import kit
 from azure_swarm.providers.kit import Plain
 from azure_swarm.providers.swarm.options import ResolveImage
 from azure_swarm.providers.swarm.transport import tags
-from azure_swarm.providers.swarm.transport.swarm_client import SwarmClient
+from azure_swarm.providers.swarm.transport.swarm_client import (
+    SwarmClient,
+    SwarmClientSource,
+)
 
 _T = TypeVar("_T")
 # A registry that does not answer must not hold up a preview.
 _SECONDS = 5
 _NO_ANSWER = f"none within {_SECONDS} seconds"
+# A registry's error codes for a missing image. Any proxy may respond with a bare 404.
+_MISSING = re.compile(r"\b(manifest|name) unknown\b")
 
 
 class Images:
@@ -100,6 +106,24 @@ class Images:
             return
         if "@" in image and image != Service(live).image:
             await self._ask_manager(client, image, _get_account(inputs))
+
+    async def is_missing(self, source: SwarmClientSource, arguments: Plain) -> Plain:
+        """Implement the function `isImageMissing`, which takes `image` and `registryAuth`.
+
+        `missing` is true only if the registry tells a manager that it has no such image.
+        """
+        image = arguments.get("image")
+        if not isinstance(image, str):
+            return {"missing": False}
+        account = _get_account(arguments)
+
+        async def ask(client: SwarmClient) -> bool:
+            # The response is not cached, since this run may push the image later.
+            async with asyncio.timeout(2 * _SECONDS):
+                _, error = await self._inspect(client, image, account)
+            return bool(_MISSING.search(error))
+
+        return {"missing": bool(await source.try_read(ask))}
 
     def list_platforms(self, spec: Plain, live: Plain | None) -> Sequence[ApiObject]:
         """List the platforms of a pinned ServiceSpec's image, as far as they are known."""

@@ -5,6 +5,7 @@ import math
 from collections.abc import Mapping, Sequence
 from typing import Any
 
+from azure_swarm import values
 from azure_swarm.engine_api import (
     ApiObject,
     automation,
@@ -94,7 +95,14 @@ class Service(kit.ResourceType):
             default=_CONVERGE_SECONDS,
         ),
     }
-    outputs = {"serviceId": kit.Property("string", "The service's id.")}
+    outputs = {
+        "serviceId": kit.Property("string", "The service's id."),
+        "image": kit.Property(
+            "string",
+            "The image in the swarm's spec, with the resolved digest of a tag. "
+            "An older state gets it with the next update or refresh.",
+        ),
+    }
     # `_read_outputs` leaves out what was deferred.
     applied = ("spec",)
 
@@ -270,7 +278,7 @@ class Service(kit.ResourceType):
         if _has_known_fields(inputs["spec"]):
             service_id = await self._client.try_read(read)
             if service_id is not None:
-                return {"serviceId": service_id}
+                return self.predict_create(inputs) | {"serviceId": service_id}
         return self.predict_create(inputs)
 
     async def preview_update(
@@ -281,7 +289,8 @@ class Service(kit.ResourceType):
     ) -> Plain:
         """Report the digests behind a new image. Refuses missing external objects."""
 
-        async def read(client: SwarmClient) -> None:
+        async def read(client: SwarmClient) -> str:
+            """Return the image that the service will have; empty if it is unknown."""
             await self._find_ids(client, inputs)
             await self._warn_of_moves(client, context, inputs)
             service_id = state["serviceId"]
@@ -311,11 +320,14 @@ class Service(kit.ResourceType):
                         f"Service '{inputs['name']}' gets another registry account, "
                         "so its tasks that have moved from a drained node restart."
                     )
+            return _predict_image(spec, live)
 
+        outputs = self.predict_update(state, inputs) | {"image": kit.UNKNOWN}
         if _has_known_fields(inputs["spec"]):
             _name_secret_changes(context, state, inputs)
-            await self._client.try_read(read)
-        return self.predict_update(state, inputs)
+            if image := await self._client.try_read(read):
+                outputs["image"] = _mark_image(context, inputs, image)
+        return outputs
 
     async def _resolve(
         self,
@@ -389,7 +401,7 @@ class Service(kit.ResourceType):
             service = None
 
         service_id = await self._deploy(context, inputs, service)
-        outputs = await self._read_outputs(service_id, inputs)
+        outputs = await self._read_outputs(context, service_id, inputs)
         return kit.CreateResult(service_id, outputs)
 
     async def _deploy(
@@ -477,10 +489,11 @@ class Service(kit.ResourceType):
             interrupted = (
                 f"Service '{inputs['name']}' was interrupted before it was complete."
             )
+            image = _mark_image(context, inputs, _predict_image(spec, service))
             raise kit.InitializationFailed(
                 str(error) or interrupted,
                 resource_id=service_id,
-                outputs={"serviceId": service_id},
+                outputs={"serviceId": service_id, "image": image},
             ) from error
 
         # Delete the objects that the service no longer uses.
@@ -519,7 +532,8 @@ class Service(kit.ResourceType):
         inputs["spec"] = comparison.normalize(wanted, live)
 
         service_id = service["ID"]
-        outputs = {"serviceId": service_id}
+        image = _mark_image(context, state, views.Service(service).image)
+        outputs = {"serviceId": service_id, "image": image}
         failure = await convergence.find_failure(client, service_id)
         if failure is not None or resource_id != service_id:
             reason = (
@@ -565,9 +579,14 @@ class Service(kit.ResourceType):
         await schedules.warn_of_run(client, context, inputs, resource_id)
         service = {"ID": resource_id, "Spec": live}
         await self._deploy(context, {**inputs, "spec": spec}, service)
-        return await self._read_outputs(resource_id, inputs)
+        return await self._read_outputs(context, resource_id, inputs)
 
-    async def _read_outputs(self, service_id: str, inputs: Plain) -> Plain:
+    async def _read_outputs(
+        self,
+        context: kit.Context,
+        service_id: str,
+        inputs: Plain,
+    ) -> Plain:
         """Return the outputs, with the spec as it was applied.
 
         So the next preview shows the changes that were deferred.
@@ -575,6 +594,7 @@ class Service(kit.ResourceType):
         service = await self._client.get().request("GET", f"/services/{service_id}")
         return {
             "serviceId": service_id,
+            "image": _mark_image(context, inputs, views.Service(service).image),
             "spec": comparison.defer_keepalive(inputs["spec"], service["Spec"]),
         }
 
@@ -661,6 +681,19 @@ async def _update(
 
     await client.change(f"/services/{service_id}", overwrite, registry_auth=auth)
     return baseline
+
+
+def _predict_image(spec: Plain, live: Plain | None) -> str:
+    """Return the image after a write: an unresolved tag keeps its live digest."""
+    image = views.Service(spec).image
+    live_image = views.Service(live).image
+    return live_image if comparison.is_pinned(image, live_image) else image
+
+
+def _mark_image(context: kit.Context, inputs: Plain, image: str) -> Any:
+    """Return the output `image`, as a secret if the image in the inputs is secret."""
+    is_secret = views.Service(inputs.get("spec")).image in context.secrets
+    return values.Secret(image) if is_secret else image
 
 
 def _has_new_account(state: Plain, inputs: Plain) -> bool:

@@ -1,12 +1,15 @@
 """Images with a tag are pinned to the digest that their registry gives."""
 
 import asyncio
+from unittest import mock
 
 import pytest
 
 from azure_swarm.providers import kit
+from azure_swarm.providers.swarm import plugin
 from azure_swarm.providers.swarm.options import ResolveImage
-from tests.doubles import swarm_provider
+from azure_swarm.providers.swarm.transport import hosts, swarm_client
+from tests.doubles import swarm_provider, virtual_time
 
 _MOVED = {"spec.TaskTemplate.ContainerSpec.Image": kit.Change(kit.ChangeKind.UPDATE)}
 
@@ -214,3 +217,68 @@ def test_an_adopted_service_keeps_its_tasks_until_the_tag_moves():
         "Service 'shop_web' exists already and is adopted; its tasks restart. Changes:\n"
         "  TaskTemplate.ContainerSpec.Image: 'web:1@sha256:aa' -> 'web:1@sha256:cc'",
     ]
+
+
+def test_the_output_image_follows_the_digest_of_a_tag():
+    provider = _shop()
+    service = provider.create("Service", _service())
+    _move_tag(provider)
+
+    assert service.state["image"] == "web:1@sha256:aa"
+    assert provider.preview_update(service)["image"] == "web:1@sha256:cc"
+    assert provider.update(service).state["image"] == "web:1@sha256:cc"
+
+
+def test_an_older_state_gets_the_output_image_without_a_diff():
+    provider = _shop()
+    service = provider.create("Service", _service())
+    del service.state["image"]
+
+    refreshed = provider.read(service)
+
+    assert provider.diff(service) == provider.find_drift(service) == {}
+    assert refreshed.inputs == service.inputs
+    assert refreshed.state["image"] == "web:1@sha256:aa"
+
+
+def _is_missing(provider, image="web@sha256:ff"):
+    source = swarm_client.SwarmClientSource()
+    if provider:
+        source.set(swarm_client.SwarmClient(provider.machines, provider.managers))
+    function = plugin.make_plugin(source).invoke["swarm:index:isImageMissing"]
+    result = virtual_time.run(asyncio.wait_for(function({"image": image}), 11))
+    return result["missing"]
+
+
+@pytest.mark.parametrize(
+    ("image", "missing"),
+    [
+        ("web@sha256:ff", True),
+        ("web@sha256:aa", False),
+        ("unreachable.test/web@sha256:ff", False),
+        (kit.UNKNOWN, False),
+    ],
+)
+def test_an_image_is_missing_only_if_its_registry_says_so(image, missing):
+    assert _is_missing(_shop(), image) is missing
+
+
+@pytest.mark.parametrize(
+    "error",
+    [(401, "unauthorized: authentication required"), (404, "404 page not found")],
+)
+def test_a_refusal_does_not_mean_that_an_image_is_missing(error):
+    provider = _shop()
+    refuse = mock.Mock(side_effect=hosts.EngineError(*error))
+
+    with mock.patch.object(provider.swarm.objects, "_find_digest", refuse):
+        assert _is_missing(provider) is False
+
+
+def test_an_image_is_not_missing_if_the_registry_cannot_be_asked():
+    slow = _shop()
+    slow.swarm.objects.registry_seconds = 600
+    stopped = _shop()
+    stopped.machines.kill("manager-0")
+
+    assert [_is_missing(provider) for provider in (slow, stopped, None)] == [False] * 3

@@ -409,7 +409,8 @@ class TestServices:
         resource = provider.create("Service", {"name": "shop_web", "spec": _spec()})
 
         assert provider.foresee("Service", {"name": "shop_web", "spec": _spec()}) == {
-            "serviceId": resource.id
+            "serviceId": resource.id,
+            "image": UNKNOWN,
         }
         assert provider.infos == [
             "Service 'shop_web' exists already and is adopted as it is; no task restarts."
@@ -451,7 +452,8 @@ class TestServices:
             provider.machines.kill(host)
 
         assert provider.foresee("Service", {"name": "shop_web", "spec": _spec()}) == {
-            "serviceId": UNKNOWN
+            "serviceId": UNKNOWN,
+            "image": UNKNOWN,
         }
 
 

@@ -161,7 +161,7 @@ def test_objects_that_the_preview_creates_are_not_missing():
         ]
     )
 
-    assert outputs[-1] == {"serviceId": kit.UNKNOWN}
+    assert outputs[-1] == {"serviceId": kit.UNKNOWN, "image": kit.UNKNOWN}
 
 
 _IMAGE = {"Image": "web@sha256:1"}

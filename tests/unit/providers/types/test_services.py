@@ -125,7 +125,10 @@ def test_a_failed_service_says_why_and_stays_in_the_state():
         "Service 'shop_web' failed: tasks have kept ending for 120 s; "
         "its tasks say: task: non-zero exit (1)."
     )
-    assert caught.value.outputs == {"serviceId": caught.value.resource_id}
+    assert caught.value.outputs == {
+        "serviceId": caught.value.resource_id,
+        "image": "broken@sha256:1",
+    }
 
 
 def test_a_service_that_finds_no_node_fails_after_its_deadline():
