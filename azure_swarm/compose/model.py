@@ -261,6 +261,10 @@ class Project:
             text = f"must be declared under the top-level {section}; {shown} is not."
             raise self.refuse(path, text)
 
+    def lacks_variable(self, path: errors.Path) -> bool:
+        """Return whether the value of a key uses an unset variable without a default."""
+        return bool(self.list_unset(path))
+
     def list_unset(self, path: errors.Path) -> list[str]:
         """List the variables in the value of a key that are not set and have no default."""
         entry = self._find_entry(path)

@@ -227,7 +227,7 @@ def list_definitions(service: Service) -> list[Definition]:
                 )
             # An optional list, as in `${MIDDLEWARES:-}`, may be empty.
             is_empty = not label.value and match[3].lower() in _LISTS_OF_NAMES
-            if is_empty and not service.project.list_unset(label.path):
+            if is_empty and not service.project.lacks_variable(label.path):
                 continue
             new = Definition(service, section, name, label)
             definitions.setdefault((section, name), new).labels[match[3]] = label

@@ -58,9 +58,12 @@ class Routes:
     """The names on the swarm of the services that the proxies must reach."""
     networks: list[str]
     """The external networks that labelled files need, and no application declares."""
-    exposed: list[str]
+    exposed: list[str] = dataclasses.field(default_factory=list)
     """The running host names that lack some protection; "" for all without a certificate."""
-    with_secrets: dict[str, labels.Definition] = dataclasses.field(repr=False)
+    with_secrets: dict[str, labels.Definition] = dataclasses.field(
+        default_factory=dict,
+        repr=False,
+    )
     """The middlewares that have placeholders in `http`."""
 
     def fill(self, values: Mapping[str, str]) -> dict[str, Any]:

@@ -7,7 +7,7 @@ import pytest
 
 from azure_swarm.compose import reference
 from tests.unit import test_programs
-from tests.upgrade import offers, project, releases
+from tests.upgrade import offers, project, releases, signatures
 
 # These work for all targets, or choose the stack.
 GENERAL = ("STACK", "CLOUD", "TO")
@@ -92,3 +92,33 @@ def test_components_and_resources_have_their_fields(files):
         )
 
     assert "\n".join(offers.list_broken(offered)) == ""
+
+
+@pytest.fixture(scope="module")
+def current_signatures():
+    return signatures.read(project.ROOT)
+
+
+def test_exported_names_accept_their_released_arguments(files, current_signatures):
+    released = signatures.read(files)
+
+    changes = signatures.list_breaking_changes(released, current_signatures)
+
+    assert "azure_swarm.testing.deploy" in released
+    assert "\n".join(changes) == ""
+
+
+@pytest.mark.parametrize(
+    ("function", "expected"),
+    [
+        (lambda a, b=1, new=1, *, c=1: None, []),
+        (lambda a, b=1: None, ["f no longer accepts c."]),
+        (lambda a, b, *, c=1: None, ["f now requires b."]),
+        (lambda a, *, b=1, c=1: None, ["f has different positional parameters."]),
+    ],
+)
+def test_only_a_signature_that_breaks_calls_is_reported(function, expected):
+    released = {"f": signatures.describe(lambda a, b=1, *, c=1: None)}
+    current = {"f": signatures.describe(function)}
+
+    assert list(signatures.list_breaking_changes(released, current)) == expected
