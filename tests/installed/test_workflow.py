@@ -128,7 +128,9 @@ def is_shut_out(user):
 
 def test_the_first_merge_creates_test_and_after_the_approval_prod(user, runner):
     run_job(user, runner, "test")
-    plan = json.loads((runner.folder / "summary").read_text())
+    summary = (runner.folder / "summary").read_text()
+    plan = json.loads(summary.partition("\n\n")[0])
+    runner.approve()
     run_job(user, runner, "prod")
 
     assert list(plan["images"]) == ["notes_web"]
@@ -151,6 +153,7 @@ def test_a_pull_request_gets_a_preview_without_the_runner(user, runner):
 
 def test_a_merge_that_writes_the_firewalls_anew_goes_on(user, runner):
     run_job(user, runner, "test")
+    runner.approve()
     run_job(user, runner, "prod")
 
     wait_for_page(user, "prod", "second")

@@ -5,6 +5,7 @@
 
 import json
 import re
+import shlex
 import subprocess
 import sys
 
@@ -57,6 +58,7 @@ class Runner:
         self.add_tool("curl", f"#!/bin/sh\nprintf {home.CLIENT_ADDRESS}\n")
         self.add_tool("gh", f"#!{sys.executable}\n{_GH}")
         self.github = {"comments": [], "newest": SHA}
+        self.inputs = {}
         self.log = ""
         self._variables = {
             **variables,
@@ -76,6 +78,13 @@ class Runner:
         (self.tools / name).write_text(text)
         (self.tools / name).chmod(0o755)
 
+    def approve(self):
+        """Start a run with the command in the last job's summary, as a person would."""
+        summary = (self.folder / "summary").read_text()
+        (options,) = re.findall(r"^    gh workflow run deploy.yml (.*)", summary, re.M)
+        fields = [word.split("=") for word in shlex.split(options) if "=" in word]
+        self.inputs = dict(fields)
+
     def run(self, job):
         """Run a job against the sandbox, and return whether it succeeds."""
         workflow = yaml.safe_load((self.repository / FILE).read_text())
@@ -83,6 +92,7 @@ class Runner:
             (self.folder / name).write_text("")
         (self.folder / "github.json").write_text(json.dumps(self.github))
         context = {"github.event.number": "12", "steps.preview.outcome": "skipped"}
+        context |= {f"inputs.{name}": value for name, value in self.inputs.items()}
         self.log = ""
         succeeds = True
 

@@ -9,7 +9,7 @@ import yaml
 
 from azure_swarm import operate
 from azure_swarm.scaffold import project, workflow
-from tests.installed.workflow import FILE, Runner
+from tests.installed.workflow import FILE, SHA, Runner
 from tests.unit.scaffold.test_project import PIN, git, read, write
 
 COMPOSE = "{services: {web: {image: a, secrets: [key]}}, secrets: {key: {file: key}}}"
@@ -101,15 +101,42 @@ def test_a_failed_preview_fails_the_job_and_says_so(runner):
     assert "Preview of test: failure." in runner.github["comments"][0]["body"]
 
 
-def test_the_approval_of_an_older_commit_deploys_nothing(runner):
-    runner.github["newest"] = "2" * 40
+def test_only_a_run_that_a_person_starts_reaches_prod(runner):
+    jobs = yaml.safe_load((runner.repository / FILE).read_text())["jobs"]
+
+    assert jobs["approve"]["if"] == "github.event_name == 'workflow_dispatch'"
+    assert "needs" not in jobs["approve"]
+    assert jobs["prod"]["needs"] == "approve"
+    assert "if" not in jobs["prod"]
+
+
+def test_the_command_in_the_summary_deploys_prod(runner):
+    (runner.folder / "output").write_text("{}\n")
+    assert runner.run("test"), runner.log
+
+    runner.approve()
+
+    assert runner.run("prod"), runner.log
+
+
+@pytest.mark.parametrize(
+    ("approved", "newest"),
+    [
+        pytest.param(SHA, "2" * 40, id="a merge after the start"),
+        pytest.param("2" * 40, SHA, id="a merge before the start"),
+        pytest.param("2" * 40, "2" * 40, id="a run on another branch"),
+    ],
+)
+def test_the_approval_of_another_commit_deploys_nothing(runner, approved, newest):
+    runner.inputs = {"commit": approved}
+    runner.github["newest"] = newest
     (runner.folder / "output").write_text("deployed")
 
     assert not runner.run("prod")
 
-    assert (
-        runner.log
-        == f"::error::The branch has moved on: approve the run of {'2' * 40}.\n"
+    assert runner.log == (
+        "::error::Only the newest commit of main can go to prod: "
+        f"use the command in the summary of {newest}.\n"
     )
 
 
