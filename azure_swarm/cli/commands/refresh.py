@@ -48,7 +48,7 @@ def run(stack: Stack, force: bool = False) -> int:
     with contextlib.ExitStack() as forwards:
         for cluster in stack.list_clusters():
             forwards.enter_context(forwarding.forward_ports(cluster))
-        code = stack.run("refresh", *options)
+        code = stack.run("refresh", *options, repairs.EXCLUDE_BUILDS)
     if code != 0:
         return code
 

@@ -1,5 +1,6 @@
 """Repairs Pulumi's state around a run. `stack/takeover.py` computes the new states."""
 
+import re
 from collections.abc import Iterable, Mapping, Sequence
 from typing import Any
 
@@ -12,8 +13,10 @@ from azure_swarm.providers.swarm.transport import resource_manager
 
 _PUSH = "docker:index/registryImage:RegistryImage"
 _BUILD = "docker:index/remoteImage:RemoteImage"
-# The engine's words.
-_NO_LOCAL_IMAGE = "does not exist locally"
+# Docker's wording depends on its image store, and on the other tags that it has.
+_NO_LOCAL_IMAGE = re.compile("does not exist locally|tag does not exist|No such image")
+EXCLUDE_BUILDS = "--exclude=**:RemoteImage::*-build"
+"""Keeps a refresh from dropping the builds that another machine has made."""
 
 
 def resolve_interruption(stack: Stack) -> int:
@@ -62,9 +65,10 @@ def confirm_marked(
 def list_lost_builds(errors: Iterable[pulumi_cli.Error]) -> set[str]:
     """List the builds whose pushes have found no image.
 
-    A run whose push failed may have built it on another machine, such as a CI runner.
+    An image is pushed again if its push failed or the registry has lost it. It may have
+    been built on another machine, such as a CI runner.
     """
-    pushes = [error.urn for error in errors if _NO_LOCAL_IMAGE in error.message]
+    pushes = [error.urn for error in errors if _NO_LOCAL_IMAGE.search(error.message)]
     return {
         urn.replace(_PUSH, _BUILD).removesuffix("-push") + "-build"
         for urn in pushes

@@ -8,6 +8,7 @@ import pytest
 import yaml
 
 from azure_swarm import operate
+from azure_swarm.operate.deployment import repairs
 from azure_swarm.scaffold import project, workflow
 from tests.installed.workflow import FILE, SHA, Runner
 from tests.unit.scaffold.test_project import PIN, git, read, write
@@ -138,6 +139,15 @@ def test_the_approval_of_another_commit_deploys_nothing(runner, approved, newest
         "::error::Only the newest commit of main can go to prod: "
         f"use the command in the summary of {newest}.\n"
     )
+
+
+def test_the_nightly_check_leaves_builds_out_as_refresh_does(runner):
+    runner.add_tool("azure-swarm", '#!/bin/sh\necho "$@"\n')
+
+    assert runner.run("nightly")
+
+    checks = [line for line in runner.log.splitlines() if "--exclude" in line]
+    assert [repairs.EXCLUDE_BUILDS in line.split() for line in checks] == [True, True]
 
 
 def test_the_printed_commands_give_no_program_the_passphrase_as_an_argument(runner):

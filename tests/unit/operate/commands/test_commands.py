@@ -58,6 +58,7 @@ PROVIDER = {
     },
 }
 BLOCKED = "The jump host at 20.1.2.3:22 does not answer (no answer within 15 s)"
+NO_BUILDS = "--exclude=**:RemoteImage::*-build"
 UNFINISHED = "The last 'up' of stack dev did not finish"
 HOST_URN = (
     "urn:pulumi:dev::azure-swarm::azure-swarm:components:ContainerHost$"
@@ -92,8 +93,8 @@ def machines():
         (up.run, SANDBOX, ["up --continue-on-error --yes --skip-preview"]),
         (up.run, AZURE, ["up --continue-on-error"]),
         (preview.run, SANDBOX, ["preview"]),
-        (refresh.run, SANDBOX, ["refresh --yes --skip-preview"]),
-        (refresh.run, AZURE, ["refresh"]),
+        (refresh.run, SANDBOX, [f"refresh --yes --skip-preview {NO_BUILDS}"]),
+        (refresh.run, AZURE, [f"refresh {NO_BUILDS}"]),
         (
             down.run,
             SANDBOX,
@@ -174,10 +175,17 @@ def test_up_suggests_the_next_size_for_a_host_without_capacity(error, log, capsy
     assert capsys.readouterr().err == log
 
 
-def test_up_builds_an_image_once_more_that_its_push_did_not_find():
+@pytest.mark.parametrize(
+    "message",
+    [
+        "An image does not exist locally with the tag: shop/api",
+        "Error pushing docker image: tag does not exist: shop/api:0123",
+        "No such image: shop/api:0123",
+    ],
+)
+def test_up_builds_an_image_once_more_that_its_push_did_not_find(message):
     pulumi = make_pulumi(failing="up")
     push = "urn:docker:index/registryImage:RegistryImage::shop_api-push"
-    message = "An image does not exist locally with the tag: shop/api"
     pulumi.errors = [pulumi_cli.Error(push, message)]
 
     assert up.run(open_stack(pulumi)) == 7
@@ -314,7 +322,7 @@ def test_a_refresh_continues_if_it_is_forced_or_the_hosts_are_reachable(
     assert (
         refresh.run(open_stack(pulumi, connect=lambda _way, _work: error), force) == 0
     )
-    assert pulumi.commands[-1] == "refresh --yes --skip-preview"
+    assert pulumi.commands[-1] == f"refresh --yes --skip-preview {NO_BUILDS}"
     assert os.environ["AZURE_SWARM_FORCE"] == ("1" if force else "")
 
 
