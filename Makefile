@@ -124,7 +124,7 @@ test-all: test-ci test-long ## Run `test-ci` and `test-long`
 # MAKEFLAGS would tell each `make` of a test about jobs that it cannot share.
 # These never wait for a host, so they take what the other suites leave of the two cores.
 test-edits:
-	@env -u MAKEFLAGS nice -n 4 $(python) -m pytest -q -m '$(marked)' -n 2 --dist loadfile tests/upgrade tests/edits tests/simulation
+	@env -u MAKEFLAGS nice -n 4 $(python) -m pytest -q -m '$(marked)' -n 2 --dist loadfile tests/upgrade tests/edits tests/simulation tests/team
 
 # These tests wait about half of their time, so run three files in parallel. Short files come last.
 test-suites:
