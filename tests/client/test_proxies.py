@@ -100,6 +100,7 @@ def test_a_dead_name_holds_up_no_renewal_no_route_and_no_new_proxy(sites):
     assert proxy.ask(SHOP).status == 401
 
 
+@pytest.mark.long
 def test_each_name_goes_over_to_a_new_authority_by_itself(sites):
     sites.declare(TWO_NAMES)
     sites.store(SHOP)
@@ -133,6 +134,7 @@ def test_certificates_outlive_their_volume_while_routes_and_proxies_change(sites
     assert proxy.ask(SHOP).status == 401
 
 
+@pytest.mark.long
 def test_the_proxies_of_a_release_go_on_with_this_caddy_and_back(sites, monkeypatch):
     releases.unpack_files("f74b921", sites.folder / "release")
     released = sites.folder / "release/components/swarm/sites/files"
@@ -157,6 +159,7 @@ def test_the_proxies_of_a_release_go_on_with_this_caddy_and_back(sites, monkeypa
     assert back == [(serial, 200)] * 2
 
 
+@pytest.mark.long
 def test_a_proxy_with_new_keys_starts_beside_one_with_the_old(sites):
     sites.declare(TWO_NAMES)
     serial = sites.store(SHOP)

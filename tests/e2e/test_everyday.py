@@ -309,6 +309,7 @@ def test_a_wrong_setting_is_refused_in_one_sentence_and_changes_nothing(dev):
     dev.up("--expect-no-changes")
 
 
+@pytest.mark.long
 def test_a_wrong_key_in_a_compose_file_is_refused_with_file_and_key(dev):
     dev.edit(
         "examples/shop/compose.yaml",

@@ -35,7 +35,7 @@ def test_ci_runs_the_readmes_tests_first():
     "command",
     [
         "make help",
-        "make preview STACK=prod",
+        pytest.param("make preview STACK=prod", marks=pytest.mark.long),
         "sandbox/run pulumi preview --diff --stack dev",
     ],
 )

@@ -34,6 +34,7 @@ def test_an_old_host_leaves_after_an_update_that_failed(stack):
     assert stack.project.destroy().error == ""
 
 
+@pytest.mark.long
 def test_a_host_without_an_address_stops_no_other(stack):
     stack.configure(workers="3")
     created = [urn for urn in stack.project.preview().changes if _INTERFACE in urn]

@@ -4,6 +4,8 @@ before any node changes.
 
 import copy
 
+import pytest
+
 from tests.edits import plans, small_stack
 from tests.edits.memory_project import MemoryProject
 
@@ -40,6 +42,7 @@ def test_a_refused_edit_changes_nothing_and_can_be_taken_back(tmp_path):
     assert (taken_back.code, taken_back.planned) == (0, [])
 
 
+@pytest.mark.long
 def test_an_application_that_was_removed_comes_back_to_its_disk(tmp_path):
     with small_stack.SmallStack(tmp_path).open() as stack:
         (tmp_path / "program/store.yaml").write_text(_STORE)

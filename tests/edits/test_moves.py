@@ -27,8 +27,8 @@ def project(tmp_path):
 @pytest.mark.parametrize(
     "edit",
     [
-        {"name": "cluster"},
-        {"has_parent": True},
+        pytest.param({"name": "cluster"}, marks=pytest.mark.long),
+        pytest.param({"has_parent": True}, marks=pytest.mark.long),
         {"name": "cluster", "has_parent": True},
     ],
 )
@@ -64,6 +64,7 @@ def test_a_service_is_deleted_before_a_worker_that_goes_with_it(project):
     ]
 
 
+@pytest.mark.long
 def test_a_service_is_deleted_in_a_run_that_refreshes_first(project):
     del project.plan.services["api"]
 
@@ -73,6 +74,7 @@ def test_a_service_is_deleted_in_a_run_that_refreshes_first(project):
     assert ("services", "shop_api") not in project.list_objects()
 
 
+@pytest.mark.long
 def test_a_refresh_without_a_connection_changes_nothing(project):
     objects = project.list_objects()
     resources = project.list_resources()
@@ -114,6 +116,7 @@ def _replace_hosts(project, *workers):
     project.name = "cluster"
 
 
+@pytest.mark.long
 def test_no_second_swarm_starts_while_a_worker_is_in_one(project):
     plan = project.plan
     objects = project.list_objects()
@@ -172,6 +175,7 @@ def test_a_swarm_with_data_outlives_a_move_to_other_hosts(store):
     )
 
 
+@pytest.mark.long
 def test_a_swarm_with_data_outlives_a_move_after_an_update_that_was_refused(store):
     old = store.list_swarms()
     _replace_hosts(store, "worker-2")
@@ -185,6 +189,7 @@ def test_a_swarm_with_data_outlives_a_move_after_an_update_that_was_refused(stor
     assert store.list_swarms().items() >= old.items()
 
 
+@pytest.mark.long
 def test_a_refused_move_cannot_be_taken_back_by_half(store):
     plan = store.plan
     old = store.list_swarms()
@@ -203,6 +208,7 @@ def test_a_refused_move_cannot_be_taken_back_by_half(store):
     assert store.list_swarms().items() >= old.items()
 
 
+@pytest.mark.long
 def test_a_swarm_moves_to_other_hosts_if_its_data_may_be_lost(store):
     old = store.list_swarms()
     store.allow_data_loss = ["shop_data"]

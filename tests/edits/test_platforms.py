@@ -37,6 +37,7 @@ def _find_build(stack):
     )
 
 
+@pytest.mark.long
 def test_an_image_without_a_platform_gets_one_with_its_next_content(stack, folder):
     """As in the state of an older program."""
     state = stack.project.save().state

@@ -50,6 +50,7 @@ def test_a_preview_says_why_hosts_are_replaced(stack):
     }
 
 
+@pytest.mark.long
 def test_a_faulty_engine_stays_where_it_runs_and_comes_to_no_other_host(stack):
     state = stack.project.save().state
     for resource in state["deployment"]["resources"]:
@@ -69,6 +70,7 @@ def test_a_faulty_engine_stays_where_it_runs_and_comes_to_no_other_host(stack):
     assert "docker_version must be another version for host 'worker-1'" in grown.error
 
 
+@pytest.mark.long
 def test_a_host_returns_to_its_old_name_with_its_old_settings(stack):
     before = stack.project.save().outputs["nodes"]
     stack.configure(workerSize="Standard_D2as_v5")

@@ -35,7 +35,9 @@ def list_ids(stack):
     return {record["id"] for record in stack.project.save().azure}
 
 
-@pytest.mark.parametrize("has_parent", [False, True])
+@pytest.mark.parametrize(
+    "has_parent", [False, pytest.param(True, marks=pytest.mark.long)]
+)
 def test_a_host_stays_if_its_replacement_fails(stack, has_parent):
     stack.configure(hasParent=has_parent)
     assert stack.project.up().error == ""

@@ -64,6 +64,7 @@ def test_only_a_port_that_is_still_closed_has_a_warning(stack, publish):
     assert list_opened(preview) == ["UDP ports 123, 514 of app_dns"]
 
 
+@pytest.mark.long
 def test_a_udp_port_that_the_first_release_left_closed_stays_so(stack, publish):
     publish("80:80, 53:53/udp", publicPorts=[80])
     up(stack)

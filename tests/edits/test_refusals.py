@@ -43,12 +43,16 @@ def stack(tmp_path_factory):
         yield opened
 
 
-@pytest.mark.parametrize("command", ["up --continue-on-error", "preview"])
-@pytest.mark.parametrize(
-    ("setting", "value", "refusal"),
-    _REFUSALS,
-    ids=[setting for setting, _, _ in _REFUSALS],
-)
+def list_cases():
+    """List each refusal in an update and in a preview. CI runs only one of the previews."""
+    for row in _REFUSALS:
+        setting = row[0]
+        marks = () if setting == "location" else pytest.mark.long
+        yield pytest.param(*row, "up --continue-on-error", id=f"{setting}-up")
+        yield pytest.param(*row, "preview", id=f"{setting}-preview", marks=marks)
+
+
+@pytest.mark.parametrize(("setting", "value", "refusal", "command"), [*list_cases()])
 def test_a_refused_setting_changes_nothing(stack, setting, value, refusal, command):
     before = stack.project.save()
     # The tags alone would change nearly every resource.

@@ -64,6 +64,7 @@ def test_a_resource_that_the_team_adds_is_tagged_and_kept_from_destroy(prod):
     assert own["inputs"]["tags"] == {"project": "notes", "environment": "prod"}
 
 
+@pytest.mark.long
 def test_nothing_is_deleted_if_a_resource_of_the_team_fails(prod, tmp_path):
     assert prod.up().error == ""
     (tmp_path / "deploy/program/__main__.py").write_text(team.PROGRAM + _FAILING)

@@ -84,7 +84,9 @@ def test_the_page_shows_the_program_in_yaml_which_has_ten_lines():
     assert len(program.splitlines()) == 10
 
 
-@pytest.mark.parametrize("language", ["yaml", "typescript", "go"])
+@pytest.mark.parametrize(
+    "language", ["yaml", "typescript", pytest.param("go", marks=pytest.mark.long)]
+)
 def test_an_example_serves_its_page(project, language):
     _lay_out(project, language)
     if language in _INSTALL:

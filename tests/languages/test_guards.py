@@ -140,6 +140,7 @@ def running(program):
     return program
 
 
+@pytest.mark.long
 def test_a_refusal_is_a_sentence_and_changes_nothing(running):
     before = running.stack.save().azure
     # The registry is declared before the file is checked.
@@ -171,6 +172,7 @@ def test_a_protected_environment_keeps_its_host_if_the_replacement_fails(running
     assert before <= running.list_ids()
 
 
+@pytest.mark.long
 def test_an_environment_takes_over_the_cluster_of_its_name(program):
     program.write_python(_CLUSTER)
     assert program.stack.up().error == ""
@@ -185,6 +187,7 @@ def test_an_environment_takes_over_the_cluster_of_its_name(program):
     assert (program.list_ids(), program.stack.list_tasks()) == before
 
 
+@pytest.mark.long
 def test_a_host_among_the_parts_leaves_only_when_its_replacement_has_joined(program):
     program.write_parts()
     assert program.stack.up().error == ""

@@ -39,9 +39,9 @@ def test_each_example_applies():
     ("recipe", "most_files", "generator"),
     [
         ("component", 4, "tests.goldens"),
-        ("service-option", 3, "tests.goldens"),
-        ("registry", 2, ""),
-        ("setting", 1, "tests.goldens"),
+        pytest.param("service-option", 3, "tests.goldens", marks=pytest.mark.long),
+        pytest.param("registry", 2, "", marks=pytest.mark.long),
+        pytest.param("setting", 1, "tests.goldens", marks=pytest.mark.long),
     ],
 )
 def test_an_example_works_and_changes_few_files(

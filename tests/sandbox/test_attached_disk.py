@@ -290,6 +290,7 @@ def test_the_disk_grows_although_a_unit_began_while_it_was_mounted(environment):
     assert environment.read_rows(front)[: len(rows)] == rows
 
 
+@pytest.mark.long
 def test_the_disk_moves_on_after_a_host_kept_it_mounted_for_a_while(environment):
     front = environment.front
     rows = environment.read_rows(front)

@@ -33,7 +33,13 @@ def test_an_update_continues_after_a_failure_and_deletes_nothing_until_all_succe
     assert "old" not in project.outputs()
 
 
-@pytest.mark.parametrize("command", [("preview",), ("up", "--yes", "--skip-preview")])
+@pytest.mark.parametrize(
+    "command",
+    [
+        pytest.param(("preview",), marks=pytest.mark.long),
+        ("up", "--yes", "--skip-preview"),
+    ],
+)
 def test_a_refusal_comes_before_anything_changes(tmp_path, command):
     """Also that of a component which the program declares after others."""
     project = pulumi_project.Project(tmp_path, "failing_program.py", {})

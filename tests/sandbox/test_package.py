@@ -118,7 +118,14 @@ def read_requirements(lines):
 
 
 @pytest.mark.parametrize(
-    "way", ["wheel", "sdist", "git", "zip", "folder without links"]
+    "way",
+    [
+        "wheel",
+        "git",
+        pytest.param("sdist", marks=pytest.mark.long),
+        pytest.param("zip", marks=pytest.mark.long),
+        pytest.param("folder without links", marks=pytest.mark.long),
+    ],
 )
 @pytest.mark.parametrize("name", _FOLDERS)
 def test_every_way_installs_the_whole_package_with_its_command(

@@ -45,6 +45,7 @@ def test_a_destroy_that_a_lock_stops_is_continued(tmp_path, name):
     assert azure.list_all() == []
 
 
+@pytest.mark.long
 def test_a_destroy_of_a_protected_stack_changes_nothing(tmp_path):
     project = pulumi_project.deploy_on_paper(tmp_path)
     azure = store.Store(tmp_path / "sandbox/resources.json")

@@ -36,7 +36,11 @@ def test_a_renamed_stack_does_not_change(project):
 
 
 @pytest.mark.parametrize(
-    ("setting", "name"), [("registryName", "registry"), ("keyVaultName", "vault")]
+    ("setting", "name"),
+    [
+        ("registryName", "registry"),
+        pytest.param("keyVaultName", "vault", marks=pytest.mark.long),
+    ],
 )
 def test_a_renamed_resource_is_created_before_the_old_one_is_deleted(
     project, setting, name
@@ -69,6 +73,7 @@ def test_a_renamed_resource_is_created_before_the_old_one_is_deleted(
         ),
     ],
 )
+@pytest.mark.long
 def test_what_azure_cannot_change_is_refused_before_anything_changes(
     project, command, setting, value, refusal
 ):

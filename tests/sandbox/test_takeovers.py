@@ -138,6 +138,7 @@ def test_the_environment_of_a_colleague_with_the_same_stack_stays(project):
     assert read_azure(project) == azure
 
 
+@pytest.mark.long
 def test_an_interrupted_check_of_an_interrupted_run_loses_no_input(
     project, monkeypatch
 ):

@@ -53,6 +53,7 @@ def test_the_manuals_commands_deploy_prod(azure):
     azure.type(block)
 
 
+@pytest.mark.long
 def test_an_environment_of_an_older_release_goes_on_with_a_warning(azure):
     azure.restore(releases.read("6c9ab74/dev"))
 

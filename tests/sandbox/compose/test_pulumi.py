@@ -317,6 +317,7 @@ def test_what_only_one_service_can_have_changes_hands(engine, project):
     project.up("--expect-no-changes")
 
 
+@pytest.mark.long
 def test_a_preview_shows_what_adoption_would_change(engine, project):
     engine.serve_registry()
     project.write(
