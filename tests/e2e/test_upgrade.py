@@ -18,13 +18,6 @@ from tests.upgrade import releases
 _SETTINGS = "Pulumi.prod.yaml"
 _SMALL = {"managers": 1, "workers": 2, "addressSpace": "10.127.0.0/16"}
 
-# The first release is the only one whose volumes are copied to the disk.
-_FIRST = "6c9ab74"
-_RELEASES = [
-    pytest.param(release, marks=() if release == _FIRST else pytest.mark.long)
-    for release in releases.list_releases()
-]
-
 
 class Laptop:
     """A folder with the program of a release.
@@ -67,7 +60,7 @@ class Laptop:
         settings.write_text(kept)
 
 
-@pytest.fixture(scope="module", params=_RELEASES)
+@pytest.fixture(scope="module", params=releases.list_cases())
 def laptop(request, tmp_path_factory):
     """A release that has deployed an environment with prod's protection, and an order
     in its store.
@@ -106,12 +99,14 @@ def test_this_program_takes_over_with_all_data(laptop):
     assert laptop.env.changes() == {}
 
 
+@pytest.mark.long
 def test_the_release_can_have_it_back(laptop):
     laptop.check_out(release=True)
 
     assert update(laptop.env) == []
 
 
+@pytest.mark.long
 def test_a_killed_update_that_replaces_the_host_with_the_data_continues(laptop):
     env = laptop.env
     laptop.check_out(release=False)

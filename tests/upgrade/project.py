@@ -96,7 +96,11 @@ class Project:
         declared = json.loads((self._folder / "Pulumi.yaml").read_text()).get(
             "config", {}
         )
-        for key in [key for key, setting in declared.items() if setting.get("secret")]:
+        keys = [key for key, setting in declared.items() if setting.get("secret")]
+        if keys:
+            # `open` later reads these secrets with the passphrase.
+            self._run("stack", "change-secrets-provider", "default")
+        for key in keys:
             self._run("config", "set", "--secret", key, "throw-away")
 
     def save(self) -> releases.Environment:

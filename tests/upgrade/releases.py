@@ -7,7 +7,11 @@ import pathlib
 import subprocess
 from typing import Any
 
+import pytest
+
 FOLDER = pathlib.Path(__file__).parent / "releases"
+LATEST = "3997c0c"
+"""The newest release. Most tests of earlier releases have the mark `long`."""
 # No scanner shall take the keys, which were made for the tests alone, for somebody's.
 _MARKS = (("PRIVATE KEY-----", "THROW-AWAY KEY-----"),)
 
@@ -44,6 +48,14 @@ class Environment:
 def list_releases() -> list[str]:
     """List the releases by commit."""
     return sorted(folder.name for folder in FOLDER.iterdir() if folder.is_dir())
+
+
+def list_cases() -> list[Any]:
+    """List the releases as parameters of a test. Only the latest release runs in CI."""
+    return [
+        pytest.param(release, marks=() if release == LATEST else pytest.mark.long)
+        for release in list_releases()
+    ]
 
 
 def list_environments() -> list[str]:

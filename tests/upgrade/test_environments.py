@@ -8,28 +8,28 @@ import pytest
 from azure_swarm import values
 from tests.upgrade import losses, project, releases
 
-_FIRST = "6c9ab74"
 
+def list_environments(stacks=(), *, in_ci):
+    """List the environments of all releases with these stacks, by default with any stack.
 
-def list_environments(stacks=(), *, later_in_ci=()):
-    """List the environments with these stacks, by default all.
-
-    Those of later releases are long proofs, except for some stacks.
+    All cases are long, except for the stacks `in_ci` of the latest release.
     """
     listed = []
     for name in releases.list_environments():
         release, _, stack = name.partition("/")
-        marks = () if release == _FIRST or stack in later_in_ci else pytest.mark.long
+        is_in_ci = release == releases.LATEST and stack in in_ci
         if not stacks or stack in stacks:
-            listed.append(pytest.param(name, marks=marks))
+            listed.append(
+                pytest.param(name, marks=() if is_in_ci else pytest.mark.long)
+            )
     return listed
 
 
-ENVIRONMENTS = list_environments(later_in_ci=("prod", "private", "existing-hosts"))
+ENVIRONMENTS = list_environments(in_ci=("prod", "private", "bastion", "existing-hosts"))
 # An update takes longer than a preview. Together, these have most kinds of resources.
-UPDATED = list_environments(("dev", "private"), later_in_ci=("dev",))
+UPDATED = list_environments(("dev", "private"), in_ci=("dev",))
 # Other tests create environments with the repository's own settings.
-CREATED = list_environments(("bastion", "private", "uat"))
+CREATED = list_environments(("bastion", "private", "uat"), in_ci=("uat",))
 
 
 @pytest.fixture

@@ -29,6 +29,7 @@ def files(release, tmp_path_factory):
     return folder
 
 
+@pytest.mark.parametrize("release", releases.list_cases(), indirect=True)
 def test_examples_and_documented_programs_pass_their_tests(files):
     for document in test_programs.HEADINGS:
         folder = files / "examples" / pathlib.Path(document).stem
