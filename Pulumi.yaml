@@ -248,9 +248,15 @@ config:
   variables:
     type: object
     description: >-
-      The values of variables in the compose files, such as DOMAIN, which override those in a `.env` file. No preview
-      shows a secret, as from `pulumi config set --secret --path variables.DB_PASSWORD`. A program may also pass other
-      outputs.
+      The values of variables in the compose files, such as DOMAIN, which override those in a `.env` file, and from
+      `defaultsVersion` 2 those in an `env_file`. No preview shows a secret, as from `pulumi config set --secret --path
+      variables.DB_PASSWORD`. A program may also pass other outputs.
+    default: {}
+  envFiles:
+    type: object
+    description: >-
+      The contents of `.env` and of each `env_file`, in place of the local files, by path relative to the project.
+      `azure-swarm env` writes and encrypts them (docs/secrets.md).
     default: {}
   secrets:
     type: object

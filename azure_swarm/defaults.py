@@ -29,6 +29,11 @@ class Defaults:
         return self.version >= 2
 
     @property
+    def overrides_env_files(self) -> bool:
+        """True if the setting `variables` overrides the entries of an `env_file`."""
+        return self.version >= 2
+
+    @property
     def refuses_untracked_values(self) -> bool:
         """True if a deployment to Azure refuses values from files that git does not track."""
         return self.version >= 2

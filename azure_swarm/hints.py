@@ -56,6 +56,12 @@ class Hints:
         cloud = "" if self.cloud == "sandbox" else f" --cloud {self.cloud}"
         return f"{self.program} {command}{cloud}"
 
+    def env(self, *words: str) -> str:
+        """Return a command such as `env import .env`, which has no target in make."""
+        program = SCRIPT if self.program == MAKE else self.program
+        commands = dataclasses.replace(self, program=program, cluster="")
+        return commands.make(" ".join(["env", *map(_quote, words)]))
+
     def configure(self, key: str, value: str) -> str:
         """Return the command that changes a setting."""
         return self.pulumi(f"config set {key} {_quote(value)}")

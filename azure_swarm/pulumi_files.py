@@ -8,7 +8,7 @@ from typing import Any
 import yaml
 
 from azure_swarm import user_files
-from azure_swarm.compose import documents, errors, scalars
+from azure_swarm.compose import documents, env_sources, errors, scalars
 
 
 def read(file: pathlib.Path) -> Any:
@@ -47,6 +47,21 @@ def list_declared(project: Mapping[str, Any]) -> dict[str, Any]:
             # The project's own settings have a default; other settings have a value.
             declared[name] = entry.get("value", entry.get("default"))
     return declared
+
+
+def decrypt_setting(key: str, value: Any) -> Any:
+    """Like `decrypt`, with a sample that is valid for the setting with this key."""
+    match key.rpartition(":")[2]:
+        case "alertmanagerConfig":
+            return decrypt(value, "{route: {}, receivers: []}")
+        case "notify":
+            return decrypt(value, "https://example.org/hook")
+        case env_sources.SETTING:
+            sample = env_sources.encode(env_sources.ENCRYPTED)
+            files = decrypt(value, sample)
+            # With Pulumi ESC, the paths are hidden too.
+            return {} if files == sample else files
+    return decrypt(value)
 
 
 def decrypt(value: Any, sample: str = "user:password") -> Any:

@@ -173,14 +173,9 @@ def make_config(
     changes: Mapping[str, Any] | None = None,
 ) -> dict[str, str]:
     """Return a stack's settings as a program gets them, with samples for encrypted ones."""
-    plain = {}
-    for key, value in settings.items():
-        if key.endswith("alertmanagerConfig"):
-            plain[key] = pulumi_files.decrypt(value, "{route: {}, receivers: []}")
-        elif key.rpartition(":")[2] == "notify":
-            plain[key] = pulumi_files.decrypt(value, "https://example.org/hook")
-        else:
-            plain[key] = pulumi_files.decrypt(value)
+    plain = {
+        key: pulumi_files.decrypt_setting(key, value) for key, value in settings.items()
+    }
     return _format_config({**plain, **_BUILDS, **(changes or {})})
 
 

@@ -9,7 +9,7 @@ from typing import Annotated, Any, NotRequired
 
 import pulumi
 
-from azure_swarm import failures, sites, transformations
+from azure_swarm import defaults, failures, sites, transformations
 from azure_swarm.arm import images
 from azure_swarm.boot import automation
 from azure_swarm.components import inputs, options, validators
@@ -33,6 +33,7 @@ from azure_swarm.components.swarm import (
     volume_disk,
 )
 from azure_swarm.components.swarm.sites import built_in, prerequisites
+from azure_swarm.compose import env_sources
 from azure_swarm.engine_api import ApiObject, disk, homes
 
 _URLS = {80: "http://{address}", 443: "https://{address}"}
@@ -57,10 +58,17 @@ class ClusterInputs(swarm_cluster.SwarmInputs, compose_stack.ServiceInputs):
         ]
     ]
     """The values of variables in the compose files, such as DOMAIN, which override
-    those in a `.env` file; default none.
+    those in a `.env` file, and from `defaults_version` 2 those in an `env_file`;
+    default none.
 
     No preview shows a secret, as from `pulumi config set --secret --path
     variables.DB_PASSWORD`. A program may also pass other outputs.
+    """
+    env_files: NotRequired[Mapping[str, Annotated[str, env_sources.check_value]]]
+    """The contents of `.env` and of each `env_file`, in place of the local files, by
+    path relative to the project; default none.
+
+    `azure-swarm env` writes and encrypts them (docs/secrets.md).
     """
     secrets: NotRequired[
         Mapping[str, Annotated[pulumi.Input[str], validators.secret_value]]
@@ -217,6 +225,8 @@ class Cluster:
             secrets=args.get("secrets"),
             site_options=self._site_options,
             disk_name=self._disk_name,
+            env_files=args.get("env_files"),
+            defaults_version=args.get("defaults_version", defaults.OLDEST),
         )
         self._plan = list(self._applications.plan)
         if args.get("require_digests"):

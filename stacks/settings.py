@@ -23,7 +23,7 @@ from azure_swarm.compose import scalars
 # Every valid value is shorter. Aliases make a value of gigabytes from a file of a few lines.
 _LONGEST_VALUE = 65_536
 # Messages do not show the values of these settings.
-_HIDDEN = ("registry_accounts", "alertmanager_config", "secrets", "notify")
+_HIDDEN = ("registry_accounts", "alertmanager_config", "secrets", "env_files", "notify")
 _EMPTY: dict[Any, type] = {Sequence: tuple, Mapping: dict}
 MONITORING = "monitoring"
 """The application that runs if the setting of this name is on."""

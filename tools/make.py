@@ -15,7 +15,16 @@ from azure_swarm.cli import commands, parsing
 
 _OFF = ("0", "no", "No", "NO", "false", "False", "FALSE")
 # These take more than variables can say, or make has its own.
-_NO_TARGETS = ("completion", "compose", "init", "pulumi", "sandbox", "setup", "sweep")
+_NO_TARGETS = (
+    "completion",
+    "compose",
+    "env",
+    "init",
+    "pulumi",
+    "sandbox",
+    "setup",
+    "sweep",
+)
 
 
 def make_arguments(target: str, variables: Mapping[str, str]) -> list[str]:

@@ -7,6 +7,8 @@ reads it. A file passes through the modules in this order:
     documents        parses the YAML, with `characters` and `scalars`
     interpolation    replaces variables; `env_files` reads them from files, and
                      `secret_texts` follows those that may be passwords
+    env_sources      has the env files that a stack stores; `stand_ins` invents values
+                     for readers that cannot decrypt them
     schema           reads each key, with `readers` and `short_syntax`
     sections         resolves paths and external objects
     merging          merges several files, `include` and `extends`

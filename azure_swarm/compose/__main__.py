@@ -10,19 +10,22 @@ import pathlib
 import re
 import signal
 import sys
-from collections.abc import Callable, Sequence
+from collections.abc import Callable, Mapping, Sequence
 from typing import Any
 
+from azure_swarm import defaults
 from azure_swarm.compose import (
     conversion,
     documents,
     env_files,
+    env_sources,
     errors,
     loader,
     local_files,
     model,
     readers,
     secret_texts,
+    stand_ins,
     versions,
 )
 
@@ -149,7 +152,7 @@ def _add_command(
         "--variables",
         type=pathlib.Path,
         metavar="SETTINGS",
-        help="take the settings variables and secrets from a file such as Pulumi.prod.yaml",
+        help="take variables, secrets and envFiles from a file such as Pulumi.prod.yaml",
     )
     command.add_argument(
         "--engine",
@@ -202,7 +205,27 @@ def _load(
         if reading and options.run is not _diff:
             print(reading, file=sys.stderr)
     loading, notices = _make_options(options)
-    project = loader.load_documents(files, options.stack, loading, dialect)
+
+    def convert(invented: Mapping[str, str]) -> conversion.StackSpec:
+        environment = {**invented, **loading.environment}
+        completed = dataclasses.replace(loading, environment=environment)
+        project = loader.load_documents(files, options.stack, completed, dialect)
+        return _convert_project(options, project, notices)
+
+    if not loading.stored.is_encrypted:
+        return convert({})
+    print(stand_ins.WARNING, file=sys.stderr)
+    return stand_ins.supply(convert)
+
+
+def _convert_project(
+    options: argparse.Namespace,
+    project: model.Project,
+    notices: list[model.Notice],
+) -> conversion.StackSpec:
+    """Check a loaded project against the options, and convert it."""
+    if options.variables and _read_defaults(options.variables).overrides_env_files:
+        env_files.override(project, _read_setting(options.variables, "variables"))
     for notice in notices:
         project.add(notice)
 
@@ -214,7 +237,7 @@ def _load(
         if profiles:
             expected = f"be one of {', '.join(profiles)}, *"
         sentence = f"--profile must {expected}; got {profile!r}."
-        raise errors.FileError(paths[0], sentence)
+        raise errors.FileError(project.named_files[0].file, sentence)
 
     versions.refuse_ipv6(project, options.engine)
     local_files.attach(project)
@@ -227,9 +250,13 @@ def _make_options(
     """Return the options for loading, and the warnings about `--env-file`."""
     given = {} if options.as_deployed else dict(os.environ)
     secrets = {}
+    stored = env_sources.StoredFiles()
     if options.variables:
         given |= _read_setting(options.variables, "variables")
         secrets = _read_setting(options.variables, "secrets")
+        paths = _read_setting(options.variables, env_sources.SETTING)
+        samples = dict.fromkeys(paths, env_sources.encode(env_sources.ENCRYPTED))
+        stored = env_sources.StoredFiles(samples, options.variables.parent)
 
     variables: dict[str, str] = {}
     notices = []
@@ -241,6 +268,7 @@ def _make_options(
         allow_outside=options.allow_outside,
         profiles=frozenset(options.profile),
         secrets=secrets,
+        stored=stored,
     )
     return loading, notices
 
@@ -269,6 +297,18 @@ def _read_setting(file: pathlib.Path, setting: str) -> dict[str, str]:
     return {name: value for name, value in variables.items() if value is not None}
 
 
+def _read_defaults(file: pathlib.Path) -> defaults.Defaults:
+    """Return the defaults that a stack's file selects, or else the Pulumi.yaml beside it."""
+    for source in filter(os.path.isfile, (file, file.with_name("Pulumi.yaml"))):
+        config = documents.read_file(source)[0].value.get("config") or {}
+        for key, value in config.items():
+            if isinstance(value, dict):
+                value = value.get("value", value.get("default"))
+            if key.rpartition(":")[2] == defaults.SETTING and str(value).isdecimal():
+                return defaults.Defaults(int(value))
+    return defaults.Defaults()
+
+
 def _get_dialect(options: argparse.Namespace) -> model.Dialect | None:
     return model.Dialect(options.dialect) if options.dialect else None
 
@@ -285,6 +325,9 @@ def _find_refusals(
     try:
         loading, _ = _make_options(options)
     except errors.ComposeError:
+        return [error]
+    if loading.stored.is_encrypted:
+        # The search would report each encrypted variable as missing.
         return [error]
     dialect = _get_dialect(options)
     listed = refusals.find_refusals(paths, options.stack, loading, dialect)

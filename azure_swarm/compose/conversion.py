@@ -77,6 +77,12 @@ class StackSpec:
     """The keys that need a newer engine than the oldest supported one."""
     outputs: dict[str, Any] = dataclasses.field(default_factory=dict, repr=False)
     """By name, what a deployment puts in place of each placeholder."""
+    name: str = ""
+    """The name of the stack."""
+    env_entries: list[tuple[str, str, str]] = dataclasses.field(
+        default_factory=list, compare=False
+    )
+    """The file, service and name of each entry that env files have supplied."""
 
     def list_too_new(self, engine: int) -> list[versions.Need]:
         """List the keys that need a newer engine than `engine`, a major version."""
@@ -139,6 +145,8 @@ def convert(project: model.Project, engine: int | None = None) -> StackSpec:
         reading=project.reading,
         needs=needs,
         outputs=project.outputs,
+        name=project.stack,
+        env_entries=project.list_env_entries(),
     )
     for error in list_invalid_names(project):
         raise error
@@ -370,6 +378,8 @@ def _read_data(project: model.Project, section: str, key: str) -> bytes:
                 (section, key, "environment"), text, ("variable", variable)
             )
         data = project.options.environment[variable].encode()
+    elif pathlib.Path(declaration["file"]) in project.options.stored:
+        data = project.options.stored.read(pathlib.Path(declaration["file"]))
     else:
         try:
             data = user_files.read(pathlib.Path(declaration["file"]))

@@ -14,15 +14,16 @@ the caller's value, or is left out.
 Values may be passwords, so each is a `SecretText`, and no message shows a part of one.
 """
 
-import os
+import collections
 import pathlib
 import re
-from collections.abc import Mapping, MutableMapping
+from collections.abc import Iterator, Mapping, MutableMapping
 from typing import Any
 
 from azure_swarm.compose import (
     characters,
     documents,
+    env_sources,
     errors,
     interpolation,
     model,
@@ -37,6 +38,7 @@ _BETWEEN = re.compile(r"(?:\s|#[^\n]*)*")
 _NAME = re.compile(
     rf"(?:export(?=\s)[{_BLANK}]*)?([\w.\-\[\]{_BLANK}]*)([=:\n]|\Z)[{_BLANK}]*"
 )
+_LITERAL_ENTRY = re.compile(r"^[^\S\n]*([^\s#=][^\s=]*)=.*", re.MULTILINE)
 _NOT_IN_NAME = re.compile(r"[^\w.\-\[\]]")
 _VALUE = re.compile(
     r"""(["'])(?P<quoted>(?:\\.|(?!\1)[^\\])*)\1"""
@@ -65,15 +67,17 @@ _KEPT = {
 
 
 def resolve(
+    service_name: str,
     service: dict[str, Any],
-    environment: Mapping[str, str],
+    options: model.Options,
     dialect: model.Dialect,
-) -> list[model.Notice]:
-    """Replace a service's `env_file` by the variables in those files; return warnings.
+) -> tuple[list[env_sources.Use], list[model.Notice]]:
+    """Replace a service's `env_file` by the files' variables; return uses and warnings.
 
     The service's own variables override them. A variable without a value takes the one
-    in `environment`.
+    in `options`.
     """
+    environment = options.environment
     own = {
         name: environment.get(name) if value is None else value
         for name, value in service.get("environment", {}).items()
@@ -82,35 +86,75 @@ def resolve(
     known = interpolation.chain(environment, with_value)
 
     variables: dict[str, str] = {}
+    uses: list[env_sources.Use] = []
     notices = []
     for index, entry in enumerate(service.pop("env_file", [])):
         file = pathlib.Path(entry["path"])
-        if not os.path.isfile(file):
-            is_excused = str(file) in environment.get(ABSENT, "").split("\n")
-            if entry.get("required", True) and not is_excused:
+        is_raw = entry.get("format") == "raw"
+        use = env_sources.Use(
+            file,
+            options.stored.exists(file),
+            service_name,
+            is_literal=is_raw or dialect is model.Dialect.STACK,
+            overridden=set(own),
+        )
+        if not use.exists:
+            if entry.get("required", True) and not is_excused(file, environment):
                 text = f"must name a file that exists; {file.name} does not."
                 raise errors.Refusal(text, ("env_file", index), ("env_file", str(file)))
-        elif entry.get("format") == "raw":
-            # Whoever asks for this format means every character.
-            _read_literal(file, variables, environment)
-        elif dialect is model.Dialect.STACK:
-            notices += _read_literal(file, variables, environment)
+        elif use.is_literal:
+            content = options.stored.read(file)
+            warnings = read_literal(file, use.values, environment, content)
+            # Whoever asks for the raw format means every character.
+            notices += [] if is_raw else warnings
         else:
-            notices += read_dotenv(file, variables, known)
+            layers = collections.ChainMap(use.values, variables)
+            notices += read_dotenv(file, layers, known, options.stored.read(file))
+
+        variables |= use.values
+        for earlier in uses:
+            earlier.overridden.update(use.values)
+        uses.append(use)
 
     if merged := variables | own:
         service["environment"] = merged
-    return [notice for notice in notices if notice.key not in own]
+    return uses, [notice for notice in notices if notice.key not in own]
 
 
-def _read_literal(
+def is_excused(file: pathlib.Path, environment: Mapping[str, str]) -> bool:
+    """True if the caller reads the compose files without this required env file."""
+    return str(file) in environment.get(ABSENT, "").split("\n")
+
+
+def list_conflicts(
+    project: model.Project,
+    variables: Mapping[str, str],
+) -> Iterator[tuple[env_sources.Use, str]]:
+    """List the entries that services get from an `env_file`, and `variables` also sets."""
+    for use in project.env_uses:
+        environment = project.services.get(use.service, {}).get("environment", {})
+        for name in use.list_supplied():
+            # A later compose file may have replaced the entry.
+            is_current = environment.get(name) == use.values[name]
+            if is_current and name in variables and variables[name] != use.values[name]:
+                yield use, name
+
+
+def override(project: model.Project, variables: Mapping[str, str]) -> None:
+    """Give the entries of each service's `env_file` the values that `variables` has."""
+    for use, name in list_conflicts(project, variables):
+        project.services[use.service]["environment"][name] = variables[name]
+
+
+def read_literal(
     file: pathlib.Path,
-    variables: dict[str, str],
+    variables: MutableMapping[str, str],
     environment: Mapping[str, str],
+    content: bytes,
 ) -> list[model.Notice]:
     """Add `NAME=value` lines to `variables` as they are; return warnings."""
     notices = []
-    for number, line in enumerate(_read(file).split("\n"), 1):
+    for number, line in enumerate(decode(file, content).split("\n"), 1):
         stripped = line.removesuffix("\r").lstrip()
         if not stripped or stripped.startswith("#"):
             continue
@@ -142,12 +186,14 @@ def read_dotenv(
     file: pathlib.Path,
     variables: MutableMapping[str, str],
     environment: Mapping[str, str],
+    content: bytes | None = None,
 ) -> list[model.Notice]:
     """Add the variables of a file to `variables`; return warnings about their values.
 
     Its values may use those of `environment`, of earlier files and of lines above.
+    With `content`, the file is not opened.
     """
-    text = _read(file)
+    text = decode(file, documents.read_bytes(file) if content is None else content)
     known = interpolation.chain(environment, variables)
     notices: list[model.Notice] = []
     position = 0
@@ -234,7 +280,31 @@ def _unescape(match: re.Match[str]) -> str:
     return f"\\{other}"
 
 
-def _read(file: pathlib.Path) -> str:
-    text = characters.decode(documents.read_bytes(file), file)
+def locate_dotenv_entries(text: str) -> Iterator[tuple[str, slice]]:
+    """Yield the name and position of each assignment, up to the first invalid line."""
+    position = 0
+    while True:
+        start = _BETWEEN.match(text, position).end()  # type: ignore[union-attr]
+        named = _NAME.match(text, start)
+        if named is None or not named[1]:
+            return
+        position = named.end()
+        if named[2] in ("=", ":"):
+            value = _VALUE.match(text, position)
+            if value is None:
+                return
+            position = value.end()
+            yield named[1].rstrip(), slice(start, position)
+
+
+def locate_literal_entries(text: str) -> Iterator[tuple[str, slice]]:
+    """Yield the name and position of each assignment in a file that is read literally."""
+    for line in _LITERAL_ENTRY.finditer(text):
+        yield line[1], slice(*line.span())
+
+
+def decode(file: pathlib.Path, content: bytes) -> str:
+    """Return the text of an env file. Raise a `FileError`."""
+    text = characters.decode(content, file)
     # Some spreadsheets on a Mac end lines with a carriage return alone.
     return text if "\n" in text else text.replace("\r", "\n")

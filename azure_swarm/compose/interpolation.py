@@ -40,8 +40,14 @@ class Variables(collections.UserDict[str, str]):
     def __init__(self, values: Mapping[str, str] | None = None) -> None:
         super().__init__(values)
         self.used: set[str] = set()
+        self.requested: set[str] = set()
+        """The names that were asked for, including those that are not set."""
         self.outputs: dict[str, Any] = {}
         """By name, what a deployment puts in place of each placeholder."""
+
+    def __contains__(self, name: object) -> bool:
+        self.requested.add(str(name))
+        return super().__contains__(name)
 
     def __getitem__(self, name: str) -> str:
         self.used.add(name)

@@ -16,6 +16,7 @@ from azure_swarm.compose import (
     characters,
     documents,
     env_files,
+    env_sources,
     errors,
     interpolation,
     merging,
@@ -53,6 +54,7 @@ def load(
     allow_outside: bool = False,
     profiles: Iterable[str] = (),
     secrets: Mapping[str, Any] | None = None,
+    stored: env_sources.StoredFiles | None = None,
 ) -> model.Project:
     """Load compose files, later ones merged over earlier ones.
 
@@ -62,12 +64,19 @@ def load(
     Without a `dialect`, the files decide. With `strict`, a key without effect is an
     error. With `allow_outside`, paths may leave the project's directory. `profiles`
     lists the active ones; without any, the variable `COMPOSE_PROFILES` does.
-    `secrets` is as in `Options`.
+    `secrets` and `stored` are as in `Options`.
 
     Raise a `ComposeError` if a file is refused.
     """
     active = frozenset(profiles)
-    options = model.Options(environment, strict, allow_outside, active, secrets or {})
+    options = model.Options(
+        environment,
+        strict,
+        allow_outside,
+        active,
+        secrets or {},
+        stored=stored or env_sources.StoredFiles(),
+    )
     read = read_files(files)
     reading = ""
     if dialect is None:
@@ -198,7 +207,7 @@ class _Loader:
         self._dotenvs: list[tuple[interpolation.Variables, list[model.Notice]]] = []
         # The warnings about files with variables.
         self._env_notices: list[model.Notice] = []
-        self._env_files: set[pathlib.Path] = set()
+        self._env_uses: list[env_sources.Use] = []
         self._documents: list[documents.Document] = []
         self._notices: list[model.Notice] = []
         self._stack = stack
@@ -230,6 +239,7 @@ class _Loader:
             **merged,
         )
         project.given = given
+        project.named_files = files
         if unread := _find_unread(project, files[0].file):
             project.add(unread)
         normalization.give_secrets(project)
@@ -246,7 +256,8 @@ class _Loader:
         for name, service in project.services.items():
             own = service.get("environment", {})
             # Some files list dozens of optional names, so they share one warning.
-            if unset := ", ".join(key for key, value in own.items() if value is None):
+            unset = ", ".join(key for key, value in own.items() if value is None)
+            if unset and not given.stored.is_encrypted:
                 reason = f"passes on variables that are not set: {unset}"
                 project.warn(("services", name, "environment"), reason)
         for variables, notices in self._dotenvs:
@@ -255,7 +266,10 @@ class _Loader:
             self._env_notices += [notice for notice in notices if notice.key in keys]
         for notice in self._env_notices:
             project.add(notice)
-        project.env_files = self._env_files
+        project.env_uses = self._env_uses
+        project.env_files = {
+            use.file for use in self._env_uses if use.exists or use.service
+        }
         return project
 
     def _add_variables(
@@ -265,10 +279,17 @@ class _Loader:
     ) -> Mapping[str, str]:
         """Return the variables of the files that exist, overridden by `environment`."""
         variables = interpolation.Variables()
-        for file in filter(os.path.isfile, files):
-            self._env_files.add(file)
+        stored = self._options.stored
+        for file in files:
+            use = env_sources.Use(file, stored.exists(file))
+            use.requested = variables.requested
+            self._env_uses.append(use)
+            if not use.exists:
+                continue
+            earlier = dict(variables.data)
             try:
-                notices = env_files.read_dotenv(file, variables, environment)
+                content = stored.read(file)
+                notices = env_files.read_dotenv(file, variables, environment, content)
             except errors.FileError as error:
                 if self._dialect is model.Dialect.SPEC:
                     raise
@@ -277,6 +298,9 @@ class _Loader:
                 reason = f"{mistake}; the rest of the file sets no variables"
                 notices = [model.Notice(error.file, error.line, "", "", reason)]
             self._dotenvs.append((variables, notices))
+            use.values = dict(variables.data.items() - earlier.items())
+        # An entry that only other entries refer to does not reach the compose files.
+        variables.requested.clear()
         return interpolation.chain(environment, variables)
 
     def _read_env_files(
@@ -285,17 +309,19 @@ class _Loader:
         refuse: Callable[[errors.Path, str, errors.Missing], errors.KeyRefused],
     ) -> None:
         """Give services the variables of their `env_file`."""
-        environment = self._options.environment
         for name, service in services.items():
-            for entry in service.get("env_file", []):
-                self._env_files.add(pathlib.Path(entry["path"]))
             try:
-                self._env_notices += env_files.resolve(
-                    service, environment, self._dialect
+                uses, notices = env_files.resolve(
+                    name,
+                    service,
+                    self._options,
+                    self._dialect,
                 )
             except errors.Refusal as refusal:
                 path = ("services", name, *refusal.path)
                 raise refuse(path, refusal.text, refusal.missing) from refusal
+            self._env_uses += uses
+            self._env_notices += notices
 
             if self._dialect is model.Dialect.STACK:
                 # As with Docker, an empty variable takes the caller's value.
@@ -382,7 +408,8 @@ class _Loader:
 
         def replace(path: errors.Path, text: str) -> str:
             def on_unset(name: str) -> None:
-                self._warn(document, path, interpolation.describe_unset(name))
+                if not self._options.stored.is_encrypted:
+                    self._warn(document, path, interpolation.describe_unset(name))
 
             try:
                 replaced = interpolation.replace_variables(
@@ -517,7 +544,7 @@ class _Loader:
                 entry["project_directory"],
             )
         named = [
-            self._locate_file(source, (*path, "env_file"), file)
+            self._locate_env_file(source, (*path, "env_file"), file)
             for file in entry.get("env_file", [])
         ]
         dotenvs = named or [directory / ".env"]
@@ -547,6 +574,19 @@ class _Loader:
         located = self._locate(source, path, file)
         if not os.path.isfile(located):
             raise source.refuse(path, f"must name a file; {file} does not exist.")
+        return located
+
+    def _locate_env_file(
+        self,
+        source: sections.SourceFile,
+        path: errors.Path,
+        file: str,
+    ) -> pathlib.Path:
+        located = self._locate(source, path, file)
+        exists = self._options.stored.exists(located)
+        if not exists and not env_files.is_excused(located, self._given):
+            text = f"must name a file; {file} does not exist."
+            raise source.refuse(path, text, ("env_file", str(located)))
         return located
 
     def _locate(

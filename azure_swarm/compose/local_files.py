@@ -115,13 +115,14 @@ def _replace_mount(
         named.pop("bind", None)
         return [named]
 
-    if not os.path.exists(source):
+    stored = project.options.stored
+    if source not in stored and not os.path.exists(source):
         raise errors.Refusal(
             "must name a file or folder that exists, or a named volume for data; "
             f"{source} does not exist."
         )
 
-    is_file = os.path.isfile(source)
+    is_file = stored.exists(source)
     if not is_file:
         _check_folder(project, path, volume)
     elif not volume.get("read_only"):
@@ -137,7 +138,8 @@ def _replace_mount(
         relative = local_folders.decode(file.relative_to(source))
         target = posixpath.normpath(posixpath.join(volume["target"], relative))
         # Git knows only whether the owner may execute a file; the rest is the umask's.
-        mode = 0o755 if file.stat().st_mode & stat.S_IXUSR else 0o644
+        is_executable = file not in stored and file.stat().st_mode & stat.S_IXUSR
+        mode = 0o755 if is_executable else 0o644
         key = _declare_config(project, file)
         configs.append({"source": key, "target": target, "mode": mode})
     service["configs"] = [*service.get("configs", []), *configs]
@@ -192,9 +194,14 @@ def _list_files(
     files = []
     empty = []
     links = []
-    for entry in sorted(local_folders.find_entries(folder)):
-        is_file = os.path.isfile(entry)
-        if is_file and entry.stat().st_size:
+    stored = project.options.stored
+    entries = set(local_folders.find_entries(folder))
+    entries |= {
+        file for file in project.env_files if file in stored and folder in file.parents
+    }
+    for entry in sorted(entries):
+        is_file = stored.exists(entry)
+        if is_file and stored.read_size(entry):
             files.append(entry)
         elif is_file:
             empty.append(entry)
@@ -234,7 +241,7 @@ def _has_private_key(file: pathlib.Path) -> bool:
 
 def _declare_config(project: model.Project, file: pathlib.Path) -> str:
     """Add the config with the content of a file, and return its key."""
-    size = file.stat().st_size
+    size = project.options.stored.read_size(file)
     limit = conversion.MAXIMUM_DATA["configs"]
     if not 1 <= size <= limit:
         advice = "put it into the image" if size else "put a line into it"

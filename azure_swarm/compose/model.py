@@ -3,11 +3,12 @@
 import collections
 import dataclasses
 import enum
+import os
 import pathlib
 from collections.abc import Iterable, Mapping
 from typing import Any, Self, TypeVar
 
-from azure_swarm.compose import documents, errors, interpolation
+from azure_swarm.compose import documents, env_sources, errors, interpolation
 from azure_swarm.engine_api import names
 
 Section = dict[str, dict[str, Any]]
@@ -116,6 +117,11 @@ class Options:
     """What secrets have in place of their sources: `token`, or `shop_token` in one stack."""
     dotenv: bool = True
     """Whether the `.env` beside the first file is read."""
+    stored: env_sources.StoredFiles = dataclasses.field(
+        default_factory=env_sources.StoredFiles,
+        compare=False,
+    )
+    """The env files that take the place of local ones."""
 
 
 @dataclasses.dataclass
@@ -137,6 +143,10 @@ class Project:
     configs: Section = dataclasses.field(default_factory=dict)
     given: Options = dataclasses.field(init=False, repr=False, compare=False)
     """The caller's options, without the variables of `.env`."""
+    named_files: list[documents.Document] = dataclasses.field(
+        default_factory=list, init=False
+    )
+    """The files that the caller named, without included and extended ones."""
     notices: list[Notice] = dataclasses.field(default_factory=list, init=False)
     profiles: set[str] = dataclasses.field(default_factory=set, init=False)
     """The profiles that services have, active or not."""
@@ -144,6 +154,10 @@ class Project:
     """The networks of services that were removed after loading. Others may use them."""
     env_files: set[pathlib.Path] = dataclasses.field(default_factory=set, init=False)
     """The files that variables were read from."""
+    env_uses: list[env_sources.Use] = dataclasses.field(
+        default_factory=list, init=False
+    )
+    """Each use of an env file, including optional files that are missing."""
     reading: str = dataclasses.field(default="", init=False)
     """Why a file with version 3 is read as Docker Compose reads it; otherwise empty."""
     has_cronjob: bool = dataclasses.field(default=False, init=False)
@@ -178,6 +192,14 @@ class Project:
         for service in self.services.values():
             used.update(service.get("networks") or [DEFAULT_NETWORK])
         return sorted(used)
+
+    def list_env_entries(self) -> list[tuple[str, str, str]]:
+        """List the file, service and name of each entry that env files have supplied."""
+        return [
+            (os.path.relpath(use.file, self.directory), use.service, name)
+            for use in self.env_uses
+            for name in use.list_supplied()
+        ]
 
     def list_awaited(self, condition: str) -> list[str]:
         """List the services that others depend on with this condition."""

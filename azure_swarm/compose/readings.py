@@ -176,8 +176,10 @@ def find_dotenv_fields(project: model.Project) -> dict[str, Fields]:
     if project.dialect is not model.Dialect.STACK or not _list_dotenv(project):
         return {}
     try:
-        now = _convert(project, project.given)
-        earlier = _convert(project, dataclasses.replace(project.given, dotenv=False))
+        now = convert_again(project, project.given)
+        earlier = convert_again(
+            project, dataclasses.replace(project.given, dotenv=False)
+        )
     except errors.ComposeError:
         # These files have never run without `.env`.
         return {}
@@ -195,9 +197,12 @@ def _list_dotenv(project: model.Project) -> set[str]:
     return set(project.options.environment) - set(project.given.environment)
 
 
-def _convert(project: model.Project, options: model.Options) -> conversion.StackSpec:
+def convert_again(
+    project: model.Project, options: model.Options
+) -> conversion.StackSpec:
+    """Load and convert the files of a project with other options."""
     again = loader.load_documents(
-        project.files, project.stack, options, project.dialect
+        project.named_files, project.stack, options, project.dialect
     )
     again.has_cronjob = project.has_cronjob
     local_files.attach(again)

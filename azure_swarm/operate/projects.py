@@ -20,6 +20,8 @@ class Project:
     """A folder with a Pulumi.yaml."""
 
     folder: pathlib.Path
+    start: pathlib.Path = dataclasses.field(default=pathlib.Path(), compare=False)
+    """The folder in which the user ran the command."""
 
     @functools.cached_property
     def description(self) -> dict[str, Any]:
@@ -57,7 +59,7 @@ def find(start: pathlib.Path) -> Project:
     for folder in (start, *start.parents):
         for place in (folder, folder / FOLDER):
             if (place / FILE).is_file():
-                return Project(place.resolve())
+                return Project(place.resolve(), start)
     raise operate.ToolError(
         f"There is no {FILE} or {FOLDER}/{FILE} in {start} or above it: "
         f"run '{hints.current().program} init' beside your compose file."

@@ -247,6 +247,11 @@ def _require_values(
             )
 
     commands = dataclasses.replace(hints.current(), stack=stack)
+    if not _is_encrypted(settings.get("envFiles") or {}):
+        raise operate.ToolError(
+            f"{where}envFiles must be encrypted; delete the setting, and run "
+            f"'{commands.env('import')}'."
+        )
     for key, (what, name) in _ENCRYPTED.items():
         if not _is_encrypted(settings.get(key, {})):
             command = commands.pulumi(f"config set --secret --path '{key}[\"{name}\"]'")

@@ -136,12 +136,7 @@ def create(
     if planned:
         _write(*planned, folder, report)
         report.ci_commands = workflow.list_commands(report.name, report.location)
-        for private in ignores.list_private(application.project):
-            if private.exists():
-                report.warnings.append(
-                    f"Runners lack {os.path.relpath(private, folder)}: put its values "
-                    "into the settings secrets and variables of test and prod."
-                )
+    report.warnings += review.list_local_files(application.project, folder)
 
     _review(target, application, report)
     written = settings["applications"][0].partition("=")[2]

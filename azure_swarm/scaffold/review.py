@@ -4,13 +4,15 @@ import contextlib
 import dataclasses
 import logging
 import logging.handlers
+import os
 import pathlib
 import sys
 from collections.abc import Iterator, Mapping, Sequence
 from typing import Any
 
-from azure_swarm import hints, stacks, testing
+from azure_swarm import compose, hints, stacks, testing
 from azure_swarm.arm import costs
+from azure_swarm.components.swarm import untracked_files
 from azure_swarm.engine_api import ApiObject, Service, homes, judgement
 from azure_swarm.operate import settings_files
 from azure_swarm.scaffold import trial
@@ -63,7 +65,19 @@ def list_missing(application: trial.Application) -> Iterator[str]:
             command = prod.pulumi(f"config set {flags} {path}")
             yield f"{setting}.{name}: for the sandbox, write it into {place}; for Azure: {command}"
     for path in sorted(application.absent):
-        yield f"{path} must exist: it is an env_file."
+        command = prod.env("import")
+        yield f"{path}: create this env_file; for Azure, then run: {command}"
+
+
+def list_local_files(project: compose.Project, folder: pathlib.Path) -> Iterator[str]:
+    """List the private files that only the sandbox reads, with the command for Azure."""
+    prod = dataclasses.replace(hints.current(), stack="prod", cloud="azure")
+    for file, command in untracked_files.list_private(project, prod, folder).items():
+        if not untracked_files.is_tracked(file):
+            yield (
+                f"Only the sandbox reads {os.path.relpath(file, folder)}, since it is not "
+                f"in git. Give each stack on Azure its own values: {command}"
+            )
 
 
 def list_outages(specs: Sequence[ApiObject]) -> Iterator[str]:

@@ -9,10 +9,7 @@ from typing import Any
 
 from azure_swarm import compose, pulumi_files
 from azure_swarm.components.swarm import secret_values
-from azure_swarm.compose import env_files, errors, secret_texts
-
-# What a variable may have to be: a port, a number or a tag; a path; a duration; a switch.
-_STAND_INS = ("{}", "/stand-in-{}", "9s", "true")
+from azure_swarm.compose import env_files, env_sources, secret_texts, stand_ins
 
 
 @dataclasses.dataclass
@@ -29,15 +26,19 @@ class Application:
     """The variables with stand-ins that may be passwords."""
 
 
-def read(name: str, file: pathlib.Path, settings: Mapping[str, Any]) -> Application:
+def read(
+    name: str,
+    file: pathlib.Path,
+    settings: Mapping[str, Any],
+    stored: env_sources.StoredFiles | None = None,
+) -> Application:
     """Read a compose file with a stack's settings. Raise a `ComposeError`."""
-    variables: dict[str, str] = {}
+    invented = stand_ins.StandIns()
+    variables = invented.variables
     secrets: dict[str, str] = {}
     absent: list[str] = []
-    # For each key that lacked a variable, the variable and the stand-ins left to try.
-    untried: dict[errors.Path, tuple[str, list[str]]] = {}
     while True:
-        given = {**settings.get("variables", {}), **variables}
+        given = {**variables, **settings.get("variables", {})}
         given[env_files.ABSENT] = "\n".join(absent)
         try:
             project = compose.load(
@@ -46,6 +47,7 @@ def read(name: str, file: pathlib.Path, settings: Mapping[str, Any]) -> Applicat
                 environment=secret_values.make_environment(given),
                 allow_outside=settings.get("composeAllowOutside") in (True, "true"),
                 secrets={**settings.get("secrets", {}), **secrets},
+                stored=stored,
             )
             compose.attach_local_files(project)
             model = compose.convert(project)
@@ -58,21 +60,12 @@ def read(name: str, file: pathlib.Path, settings: Mapping[str, Any]) -> Applicat
                 case ("env_file", env_file) if env_file not in absent:
                     absent.append(env_file)
                     continue
-                case ("variable", unset) if unset not in given:
-                    # Each gets another number, since two services cannot share a port.
-                    forms = [form.format(len(variables) + 1) for form in _STAND_INS]
-                    if "mem" in error.key:
-                        # Too little memory is refused later, under another key.
-                        forms = ["512m"]
-                    untried[error.path] = (unset, forms)
-            variable, forms = untried.get(error.path, ("", []))
-            if not forms:
+            if not invented.adjust(error):
                 raise
-            variables[variable] = forms.pop(0)
 
     passwords = [
         variable
-        for path, (variable, _) in untried.items()
+        for path, (variable, _) in invented.untried.items()
         if secret_texts.holds_passwords(path) or path[:1] == ("secrets",)
     ]
     return Application(project, model, variables, secrets, absent, passwords)
@@ -91,7 +84,7 @@ def read_settings(folder: pathlib.Path, stack: str) -> dict[str, Any]:
         with contextlib.suppress(KeyError, TypeError, ValueError):
             settings[key] = json.loads(settings[key])
     return {
-        key: pulumi_files.decrypt(value)
+        key: pulumi_files.decrypt_setting(key, value)
         for key, value in settings.items()
         if value is not None
     }
@@ -101,10 +94,11 @@ def make_stand_ins(folder: pathlib.Path, settings: Mapping[str, Any]) -> dict[st
     """Return the settings `variables` and `secrets`, with stand-ins for what is missing."""
     variables = dict(settings.get("variables", {}))
     secrets = dict(settings.get("secrets", {}))
+    stored = env_sources.StoredFiles(settings.get(env_sources.SETTING), folder)
     absent = []
     for entry in settings["applications"]:
         name, _, file = entry.partition("=")
-        application = read(name, folder.resolve() / file, settings)
+        application = read(name, folder.resolve() / file, settings, stored)
         variables |= application.variables
         secrets |= application.secrets
         absent += application.absent

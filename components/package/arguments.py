@@ -13,7 +13,7 @@ from azure_swarm.components.package import component
 from azure_swarm.compose import scalars
 
 # The components keep these secret themselves, and no message shows them.
-_SECRET_FIELDS = ("registry_accounts", "secrets")
+_SECRET_FIELDS = ("registry_accounts", "secrets", "env_files")
 # Each of its values stays as secret as it came.
 _VARIABLES = "variables"
 _NO_SECRET = "a value that is no secret, since previews and the state show it"

@@ -5,20 +5,23 @@ from collections.abc import Iterable, Mapping, Sequence
 
 import pulumi
 
-from azure_swarm import compose, sites
+from azure_swarm import compose, defaults, sites
 from azure_swarm.arm import images
 from azure_swarm.components import inputs, options, validators
 from azure_swarm.components.host import plans
 from azure_swarm.components.swarm import (
     addresses,
     compose_stack,
+    env_values,
     placement,
     schedules,
     secret_values,
     storage,
+    untracked_files,
     volume_disk,
 )
 from azure_swarm.components.swarm.sites import built_in
+from azure_swarm.compose import env_sources, stand_ins
 from azure_swarm.engine_api import Service
 
 _READY_LABEL = "azure-swarm.ready"
@@ -109,22 +112,55 @@ def read(
     secrets: Mapping[str, pulumi.Input[str]] | None = None,
     site_options: built_in.SiteOptions | None = None,
     disk_name: str = "volumes",
+    env_files: Mapping[str, str] | None = None,
+    defaults_version: int = defaults.OLDEST,
 ) -> Applications:
     """Read the compose file of each application, for these hosts."""
-    engine = images.find_engine(hosts.host_image, hosts.docker_version)
-    environment = secret_values.make_environment(variables or {})
-    projects = []
-    for name, path in paths.items():
-        project = compose_stack.load_project(
-            name,
-            [path],
-            environment,
-            allow_outside=allow_outside,
-            secrets=secrets,
-        )
-        projects.append(project)
-    _warn_of_unused(secrets or {}, projects)
+    stored = env_sources.StoredFiles(env_files)
+    rules = defaults.Defaults(defaults_version)
 
+    def read_with(invented: Mapping[str, str]) -> Applications:
+        environment = secret_values.make_environment({**invented, **(variables or {})})
+        projects = []
+        for name, path in paths.items():
+            project = compose_stack.load_project(
+                name,
+                [path],
+                environment,
+                allow_outside=allow_outside,
+                secrets=secrets,
+                stored=stored,
+            )
+            env_values.apply_variables(project, rules)
+            env_values.report_unread(project)
+            projects.append(project)
+
+        applications = _convert(projects, plan, hosts, site_options, disk_name)
+        if env_values.is_deploying_to_azure():
+            for warning in untracked_files.check(projects, rules):
+                pulumi.warn(warning)
+        _warn_of_unused(secrets or {}, projects)
+        # An encrypted env file may use any variable.
+        if not stored.is_encrypted:
+            for name in sorted(environment.keys() - environment.used):
+                pulumi.warn(f"variables.{name} has no effect: no compose file uses it.")
+        return applications
+
+    if not stored.is_encrypted:
+        return read_with({})
+    pulumi.warn(stand_ins.WARNING)
+    return stand_ins.supply(read_with)
+
+
+def _convert(
+    projects: Sequence[compose.Project],
+    plan: Sequence[plans.HostPlan],
+    hosts: options.HostOptions,
+    site_options: built_in.SiteOptions | None,
+    disk_name: str,
+) -> Applications:
+    """Convert the loaded applications, and plan their routes and their disk."""
+    engine = images.find_engine(hosts.host_image, hosts.docker_version)
     routes = None
     files = {}
     if site_options and site_options.sites:
@@ -137,8 +173,6 @@ def read(
     for project in projects:
         project.has_cronjob = has_cronjob
         files[project.stack] = compose_stack.convert_project(project, engine)
-    for name in sorted(environment.keys() - environment.used):
-        pulumi.warn(f"variables.{name} has no effect: no compose file uses it.")
 
     models = {name: file.model for name, file in files.items()}
     schedules.explain_cronjob(projects, models)

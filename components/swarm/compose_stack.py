@@ -15,12 +15,15 @@ from azure_swarm.components import inputs, validators
 from azure_swarm.components.azure import names
 from azure_swarm.components.registry import container_image, copied_image
 from azure_swarm.components.swarm import (
+    env_values,
+    missing_files,
     schedules,
     secret_values,
     storage,
     swarm_cluster,
     upgrades,
 )
+from azure_swarm.compose import env_sources
 from azure_swarm.engine_api import Service, comparison, disk
 from azure_swarm.engine_api import names as engine_names
 from azure_swarm.providers.swarm import sdk
@@ -110,13 +113,15 @@ def read_compose_files(
     allow_outside: bool = False,
     engine: int | None = None,
     secrets: Mapping[str, pulumi.Input[str]] | None = None,
+    env_files: Mapping[str, str] | None = None,
 ) -> ComposeFiles:
     """Read compose files, merged as `docker stack deploy -c` merges them.
 
     `${NAME}` stands for the value in `environment`, by default nothing: a preview must
     not depend on who runs it. A value may be a Pulumi secret or another output. Paths
     start in the folder of the first file, and stay there unless `allow_outside`.
-    `secrets` has values in place of the files of secrets.
+    `secrets` has values in place of the files of secrets. `env_files` is the setting
+    `envFiles`, which `azure-swarm env` writes.
 
     With the major version of the hosts' engine, keys that it would ignore are left out,
     with a warning. Raise a `ComponentError` that names file and key.
@@ -124,9 +129,18 @@ def read_compose_files(
     Services with swarm-cronjob's labels stay as they are written: only the applications
     of a `Cluster` are started by its managers.
     """
+    with inputs.Checks(f"ComposeStack '{name}'") as checks:
+        for path, value in (env_files or {}).items():
+            expected = env_sources.check_value(value)
+            checks.require(f"env_files[{path!r}]", inputs.Hidden(), expected)
     variables = secret_values.make_environment(environment or {})
     project = load_project(
-        name, files, variables, allow_outside=allow_outside, secrets=secrets
+        name,
+        files,
+        variables,
+        allow_outside=allow_outside,
+        secrets=secrets,
+        stored=env_sources.StoredFiles(env_files),
     )
     project.has_cronjob = True
     read = convert_project(project, engine)
@@ -141,6 +155,7 @@ def load_project(
     *,
     allow_outside: bool,
     secrets: Mapping[str, pulumi.Input[str]] | None = None,
+    stored: env_sources.StoredFiles | None = None,
 ) -> compose.Project:
     """Do the first half of `read_compose_files`, after which a project can be changed."""
     try:
@@ -150,9 +165,14 @@ def load_project(
             environment=environment or {},
             allow_outside=allow_outside,
             secrets=secrets,
+            stored=stored,
         )
     except compose.ComposeError as error:
-        raise inputs.ComponentError(f"ComposeStack '{name}': {error}") from error
+        message = f"ComposeStack '{name}': {error}"
+        match error.missing:
+            case ("env_file", path):
+                message += f" {env_values.advise_on_missing(pathlib.Path(path))}"
+        raise inputs.ComponentError(message) from error
 
 
 def convert_project(project: compose.Project, engine: int | None) -> ComposeFiles:
@@ -164,13 +184,14 @@ def convert_project(project: compose.Project, engine: int | None) -> ComposeFile
         model = compose.convert(project, engine)
     except compose.ComposeError as error:
         raise inputs.ComponentError(f"{owner}: {error}") from error
+    storage.name_volumes(model)
+    missing_files.refuse_losses(project, model)
     with inputs.Checks(owner) as checks:
         for port in model.published:
             field = f"services.{port.service}.ports"
             expected = validators.published_port(port.published)
             checks.require(field, port.published, expected)
     order_services(name, model)
-    storage.name_volumes(model)
     model.warnings.extend(upgrades.explain(project, model))
     if engine is not None:
         model.warnings.extend(model.list_too_new(engine))
@@ -392,7 +413,13 @@ class ComposeStack(pulumi.ComponentResource):
             self._add_service(service, built_image, needed, earlier)
         self.ports = list_ports(model)
         readings = upgrades.count_readings(model, self.services)
-        self.register_outputs({"services": sorted(self.services), "readings": readings})
+        self.register_outputs(
+            {
+                "services": sorted(self.services),
+                "readings": readings,
+                missing_files.OUTPUT: missing_files.make_record(model, self.services),
+            }
+        )
 
     def _make_name(self, key: str) -> str:
         """Return a name like those on the swarm.

@@ -6,7 +6,7 @@ from azure_swarm import compose, failures
 from azure_swarm.components import last_update
 from azure_swarm.components.host import present
 from azure_swarm.compose import readings
-from azure_swarm.engine_api import comparison, names
+from azure_swarm.engine_api import ApiObject, comparison, names
 from azure_swarm.providers.swarm import sdk
 
 _STACK = "azure-swarm:components:ComposeStack"
@@ -38,10 +38,9 @@ def explain(
     if not behind:
         return
 
-    references = _map_references()
     dotenv = readings.find_dotenv_fields(project)
     for name, last, new in behind:
-        running = dict(comparison.flatten(names.replace_references(last, references)))
+        running = flatten_running(last)
         wanted = readings.flatten(model, name)
         service = readings.Service(project, name, running, wanted, dotenv.get(name, {}))
         for reading in new:
@@ -50,6 +49,11 @@ def explain(
                 cause = reading.cause.format(name=name, variables=service.variables)
                 reason = f"with this version of azure-swarm, {cause}"
                 yield compose.Notice(file, line, "", "", reason)
+
+
+def flatten_running(spec: ApiObject) -> readings.Fields:
+    """Return the fields of a deployed service, in the form of `readings.flatten`."""
+    return dict(comparison.flatten(names.replace_references(spec, _map_references())))
 
 
 def _map_references() -> dict[str, str]:

@@ -16,12 +16,13 @@ from typing import Any
 
 from pulumi import automation
 
-from azure_swarm import compose, hints, operate
+from azure_swarm import compose, defaults, hints, operate
 from azure_swarm.components import inputs
+from azure_swarm.components.swarm import untracked_files
 from azure_swarm.components.swarm.branches import isolation, program
 from azure_swarm.compose import scalars
 from azure_swarm.engine_api import ApiObject, NodeFacts, platforms
-from azure_swarm.operate import settings_files, terminal
+from azure_swarm.operate import env_settings, settings_files, terminal
 from azure_swarm.operate.access import forwarding
 from azure_swarm.operate.health.site_probes import CERTIFICATES
 from azure_swarm.operate.stack import state
@@ -58,8 +59,9 @@ class Checkout:
         files = settings_files.list_applications(self._stack.name, folder)
         (served,) = state.list_ours(self._stack.export, "Sites")
         engines = [NodeFacts(node).engine_version for node in nodes]
+        rules = defaults.Defaults(int(self._settings[defaults.SETTING]))
         try:
-            return isolation.read(
+            branch = isolation.read(
                 name,
                 {key: os.path.abspath(folder / file) for key, file in files.items()},
                 variables=self._read_map("variables"),
@@ -68,7 +70,13 @@ class Checkout:
                 exposed=served.get("outputs", {}).get("exposed", ()),
                 trusted_proxies=self._read("trustedProxies") or (),
                 engine=min(int(each.partition(".")[0]) for each in engines if each),
+                stored=env_settings.decode(self._stack, self._decrypted),
+                defaults_version=rules.version,
             )
+            if self._stack.cloud.is_real:
+                for warning in untracked_files.check(branch.projects, rules):
+                    terminal.log(warning)
+            return branch
         except (compose.ComposeError, inputs.ComponentError) as error:
             raise operate.ToolError(str(error)) from error
 

@@ -11,7 +11,7 @@ from collections.abc import Iterable, Iterator, Mapping
 from typing import Any
 
 from azure_swarm import pulumi_files
-from azure_swarm.operate import messages, settings_files
+from azure_swarm.operate import env_settings, messages, settings_files
 from azure_swarm.operate.stack import pulumi_cli
 from azure_swarm.operate.stacks import Stack
 
@@ -101,6 +101,7 @@ def list_built(stack: Stack) -> list[str]:
     variables = settings_files.parse(settings["variables"])
     environment = secret_values.make_environment(pulumi_files.decrypt(variables or {}))
     files = settings_files.list_applications(stack.name, stack.project.folder)
+    stored = env_settings.read_if_set(stack)
 
     built = []
     for name, file in files.items():
@@ -110,6 +111,7 @@ def list_built(stack: Stack) -> list[str]:
             [file],
             environment,
             allow_outside=allow_outside,
+            stored=stored,
         )
         for service, keys in sorted(project.services.items()):
             if "build" in keys:

@@ -159,9 +159,13 @@ class Cli:
 
     def write(self, data: Any, *arguments: str) -> None:
         """Send JSON to a command. Raise a `ToolError` with Pulumi's message."""
+        self.write_text(json.dumps(data), *arguments)
+
+    def write_text(self, text: str, *arguments: str) -> None:
+        """Send text to a command. Raise a `ToolError` with Pulumi's message."""
         # A state must not be cut off.
         with _postpone(signal.SIGINT, signal.SIGTERM, signal.SIGHUP):
-            self._require_success(self._capture(arguments, json.dumps(data)), arguments)
+            self._require_success(self._capture(arguments, text), arguments)
 
     def _capture(
         self,

@@ -5,11 +5,16 @@ import urllib.parse
 from collections.abc import Collection, Mapping, Sequence
 from typing import Any
 
-from azure_swarm import compose, sites
+from azure_swarm import compose, defaults, sites
 from azure_swarm.components import inputs
-from azure_swarm.components.swarm import applications, compose_stack, secret_values
+from azure_swarm.components.swarm import (
+    applications,
+    compose_stack,
+    env_values,
+    secret_values,
+)
 from azure_swarm.components.swarm.sites import built_in
-from azure_swarm.compose import errors
+from azure_swarm.compose import env_sources, errors
 from azure_swarm.compose.model import LocalPath
 from azure_swarm.engine_api import ApiObject, Service, automation, disk, names
 from azure_swarm.sites import branches
@@ -32,6 +37,8 @@ class Branch:
     """What Caddy adds to its own: `http` and `names`. It may hold secrets."""
     version: str
     """What the proxies show once they have these routes."""
+    projects: Sequence[compose.Project] = dataclasses.field(default=(), repr=False)
+    """The loaded compose files, under the applications' names in the stack."""
 
     @property
     def services(self) -> dict[str, ApiObject]:
@@ -62,6 +69,8 @@ def read(
     exposed: Collection[str] = (),
     trusted_proxies: Collection[str] = (),
     engine: int | None = None,
+    stored: env_sources.StoredFiles | None = None,
+    defaults_version: int = defaults.OLDEST,
 ) -> Branch:
     """Read the compose files by application. Raise a `ComponentError` or `ComposeError`.
 
@@ -71,6 +80,7 @@ def read(
         {**variables, "BRANCH_PREFIX": f"{name}."}
     )
     projects: list[compose.Project] = []
+    rules = defaults.Defaults(defaults_version)
     originals = {}
     for application, path in paths.items():
         # Settings know the secrets by the application's own name.
@@ -80,7 +90,9 @@ def read(
             environment,
             allow_outside=allow_outside,
             secrets=secrets,
+            stored=stored,
         )
+        env_values.apply_variables(project, rules)
         project.stack = f"{name}--{application}" if projects else name
         originals[project.stack] = application
         projects.append(project)
@@ -116,7 +128,9 @@ def read(
     applications.join_proxies({key: file.model for key, file in files.items()}, found)
 
     routes = {"http": http, "names": [hosts[host] for host in found.names]}
-    return Branch(name, files, originals, own_sites, routes, found.version)
+    for project in projects:
+        project.stack = originals[project.stack]
+    return Branch(name, files, originals, own_sites, routes, found.version, projects)
 
 
 def _move(site: sites.Site, hosts: Mapping[str, str]) -> sites.Site:

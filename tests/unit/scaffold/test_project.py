@@ -194,7 +194,7 @@ def test_missing_values_come_with_their_commands(risky):
     assert report.missing == [
         "variables.TOKEN: for the sandbox, write it into .env; for Azure: azure-swarm pulumi config set --secret --path variables.TOKEN -s prod --cloud azure",
         "variables.ADMIN_PORT: for the sandbox, write it into .env; for Azure: azure-swarm pulumi config set --path variables.ADMIN_PORT -s prod --cloud azure",
-        f"{folder}/docker/web.env must exist: it is an env_file.",
+        f"{folder}/docker/web.env: create this env_file; for Azure, then run: azure-swarm env import -s prod --cloud azure",
     ]
 
 

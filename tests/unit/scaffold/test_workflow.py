@@ -47,7 +47,9 @@ def test_a_project_in_a_subfolder_gets_the_workflow_once(tmp_path, monkeypatch):
     assert first.created == [f"../../{FILE}"]
     assert written["defaults"]["run"]["working-directory"] == "apps/my: notes/deploy"
     assert written[True]["push"] == {"branches": ["on"]}
-    assert any(text.startswith("Runners lack key: ") for text in first.warnings)
+    assert any(
+        text.startswith("Only the sandbox reads key,") for text in first.warnings
+    )
     assert (second.created, (tmp_path / FILE).read_text()) == ([], "mine")
 
 

@@ -1,0 +1,66 @@
+"""How a stack's variables and env files combine, and the advice about missing files."""
+
+import contextlib
+import dataclasses
+import os
+import pathlib
+
+import pulumi
+
+from azure_swarm import compose, defaults, hints, plugins, user_files
+from azure_swarm.compose import env_files, env_sources
+
+
+def apply_variables(project: compose.Project, rules: defaults.Defaults) -> None:
+    """Let the stack's variables override each `env_file`; in older projects, warn."""
+    variables = project.given.environment
+    if rules.overrides_env_files:
+        env_files.override(project, variables)
+        return
+    for use, name in env_files.list_conflicts(project, variables):
+        # A secret variable is a placeholder here, and may have the entry's value.
+        if project.outputs.get(name) != use.values[name]:
+            reason = (
+                f"takes {name} from {use.file.name}, and ignores variables.{name}; "
+                f"set {defaults.SETTING} to 2 to use the stack's value"
+            )
+            project.warn(("services", use.service, "env_file"), reason)
+
+
+def report_unread(project: compose.Project) -> None:
+    """Name the local files that differ from the stack's, since an edit has no effect."""
+    stored = project.options.stored
+    for file in sorted(project.env_files):
+        if file not in stored or stored.is_encrypted:
+            continue
+        with contextlib.suppress(OSError):
+            if user_files.read(file) != stored.read(file):
+                pulumi.info(
+                    f"The local {env_sources.show(file)} is not read, because the stack "
+                    f"stores its own. '{make_hints().env('set', 'NAME')}' changes an entry."
+                )
+
+
+def is_deploying_to_azure() -> bool:
+    """True if Pulumi runs the program outside the sandbox, with or without our command."""
+    return plugins.is_run_by_pulumi() and "SANDBOX_PULUMI" not in os.environ
+
+
+def make_hints() -> hints.Hints:
+    """Return the hints for the stack that is being deployed, also under plain `pulumi`."""
+    if not plugins.is_run_by_pulumi():
+        return hints.current()
+    cloud = "azure" if is_deploying_to_azure() else "sandbox"
+    return dataclasses.replace(hints.current(), stack=pulumi.get_stack(), cloud=cloud)
+
+
+def advise_on_missing(file: pathlib.Path) -> str:
+    """Return the sentence that says how to supply a missing env file."""
+    commands = make_hints()
+    path = env_sources.show(file)
+    if commands.cloud == "sandbox":
+        return f"Create {path}, or copy it from a machine that has it."
+    return (
+        f"On a machine that has {path}, run '{commands.env('import', path)}', and "
+        f"commit Pulumi.{commands.stack}.yaml."
+    )

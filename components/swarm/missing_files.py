@@ -1,0 +1,205 @@
+"""Refuses a deployment in which running values would be lost to a missing env file.
+
+Each `ComposeStack` records the names of the entries that it took from each file. Earlier
+releases recorded nothing, so their services are compared with the new specs instead.
+"""
+
+import contextlib
+import dataclasses
+import os
+from collections.abc import Collection, Mapping
+
+from azure_swarm import compose, failures
+from azure_swarm.components import inputs, last_update
+from azure_swarm.components.host import present
+from azure_swarm.components.swarm import env_values, upgrades
+from azure_swarm.compose import (
+    env_sources,
+    interpolation,
+    readings,
+    secret_texts,
+    stand_ins,
+)
+from azure_swarm.engine_api import Service, names
+from azure_swarm.providers.swarm import sdk
+
+OUTPUT = "envEntries"
+"""The output of a `ComposeStack` with the record, by application."""
+
+_STACK = "azure-swarm:components:ComposeStack"
+_SERVICE = "swarm:index:Service"
+_CONTAINER = "TaskTemplate.ContainerSpec"
+_PROFILES = "COMPOSE_PROFILES"
+# The file, the service (empty for `${NAME}`), and the name of an entry.
+_Entries = set[tuple[str, ...]]
+
+
+def refuse_losses(project: compose.Project, model: compose.StackSpec) -> None:
+    """Raise a `ComponentError` if the last update took values from a missing file."""
+    recorded = _find_record(project.stack)
+    for use in project.env_uses:
+        if use.exists or (use.service and use.service not in model.services):
+            continue
+        if recorded is not None:
+            lost = _list_recorded(project, use, recorded)
+        elif use.service:
+            lost = _list_changed_entries(model, use)
+        else:
+            lost = _list_changed_variables(project, model, use)
+        if not lost:
+            continue
+
+        path = env_sources.show(use.file)
+        raise inputs.ComponentError(
+            f"ComposeStack '{project.stack}': {path} is missing, so running services "
+            f"would lose their values of {', '.join(sorted(lost))}. "
+            f"{env_values.advise_on_missing(use.file)} To drop these values on purpose, "
+            f"deploy once with an empty {path}."
+        )
+
+
+async def make_record(
+    model: compose.StackSpec,
+    services: Mapping[str, sdk.Service],
+) -> dict[str, list[list[str]]]:
+    """Return the record of an application, once its services are updated."""
+    entries: _Entries = set(model.env_entries)
+    succeeded = await failures.list_succeeded(list(services.values()))
+    if len(succeeded) < len(services):
+        # A service whose update failed may still run with its earlier values.
+        earlier = _find_record(model.name)
+        if earlier is None and _list_running(model.name):
+            return {}
+        entries |= earlier or set()
+    return {model.name: [list(entry) for entry in sorted(entries)]}
+
+
+def _find_record(application: str) -> _Entries | None:
+    outputs = [state.get(OUTPUT) or {} for state in last_update.list_states(_STACK)]
+    records = [output[application] for output in outputs if application in output]
+    if not records:
+        return None
+    return {tuple(entry) for record in records for entry in record}
+
+
+def _list_running(application: str) -> set[str]:
+    """List the deployed services of an application by their names in the compose file."""
+    return {
+        state["name"].removeprefix(f"{application}_")
+        for state in last_update.list_states(_SERVICE)
+        if Service(state.get("spec", {})).labels.get(names.STACK_LABEL) == application
+    }
+
+
+def _list_recorded(
+    project: compose.Project,
+    missing: env_sources.Use,
+    recorded: _Entries,
+) -> set[str]:
+    """List the recorded entries that a missing file would have to supply now."""
+    # Removing an entry from a file that still exists is a deliberate change.
+    existing = {
+        os.path.relpath(use.file, project.directory)
+        for use in project.env_uses
+        if use.exists
+    }
+    return {
+        name
+        for file, service, name in recorded
+        if file not in existing and service == missing.service and missing.needs(name)
+    }
+
+
+def _list_changed_entries(model: compose.StackSpec, use: env_sources.Use) -> set[str]:
+    """List the variables of a running service that may come from a missing `env_file`."""
+    prefix = f"{_CONTAINER}.Env["
+    changed = {
+        path.removeprefix(prefix).removesuffix("]")
+        for path in _compare(model, use.service)
+        if path.startswith(prefix)
+    }
+    return set(filter(use.needs, changed))
+
+
+def _list_changed_variables(
+    project: compose.Project,
+    model: compose.StackSpec,
+    use: env_sources.Use,
+) -> set[str]:
+    """List the unset variables that decide a field which the update would change."""
+    running = _list_running(project.stack)
+    unset = list(filter(use.needs, use.requested))
+    if not running or not unset:
+        return set()
+
+    baseline = readings.convert_again(project, project.given)
+    kept = running & baseline.services.keys() & model.services.keys()
+    changes = {service: _compare(model, service) for service in kept}
+    lost = set()
+    for name in unset:
+        probe = _convert_with(project, name, baseline)
+        if running & (probe.services.keys() - baseline.services.keys()):
+            lost.add(name)
+        for service, paths in changes.items():
+            if _differ(baseline, probe, service, paths):
+                lost.add(name)
+    return lost
+
+
+def _convert_with(
+    project: compose.Project,
+    name: str,
+    baseline: compose.StackSpec,
+) -> compose.StackSpec:
+    """Convert the files with an invented value for a variable, to see what it decides."""
+    forms = ["*"] if name == _PROFILES else [*stand_ins.FORMS, "false"]
+    for form in forms:
+        invented = {name: form.format(7)}
+        environment = interpolation.chain(invented, project.given.environment)
+        options = dataclasses.replace(project.given, environment=environment)
+        with contextlib.suppress(compose.ComposeError):
+            probe = readings.convert_again(project, options)
+            if probe != baseline:
+                return probe
+    return baseline
+
+
+def _differ(
+    first: compose.StackSpec,
+    second: compose.StackSpec,
+    service: str,
+    paths: Collection[str],
+) -> bool:
+    """True if two conversions give a service different values at one of the paths."""
+    old = readings.flatten(first, service)
+    new = readings.flatten(second, service)
+    return any(old.get(path) != new.get(path) for path in paths)
+
+
+def _compare(model: compose.StackSpec, service: str) -> set[str]:
+    """List the paths of the fields in which the update would replace a running value."""
+    known = {key: text for key, text in model.outputs.items() if isinstance(text, str)}
+
+    def fill(value: object) -> object:
+        if isinstance(value, list):
+            return [fill(item) for item in value]
+        if isinstance(value, str):
+            return secret_texts.replace_placeholders(value, known.get)
+        return value
+
+    wanted = readings.flatten(model, service)
+    changes = set()
+    for spec in present.list_specs(model.services[service]["Name"]):
+        running = upgrades.flatten_running(spec)
+        changes |= {path for path in running if running[path] != fill(wanted.get(path))}
+        # The path of a port has its number, so a changed port is a removal and an addition.
+        shortened = {_get_list(path) for path in running.keys() - wanted.keys()}
+        shortened.discard(f"{_CONTAINER}.Env")
+        added = wanted.keys() - running.keys()
+        changes |= {path for path in added if _get_list(path) in shortened}
+    # The running image may be a copy or a build. A label has the name as it was written.
+    return changes - {f"{_CONTAINER}.Image"}
+
+
+def _get_list(path: str) -> str:
+    return path.partition("[")[0]

@@ -1,0 +1,105 @@
+"""Finds the files that decide a deployment to Azure although they are not in git.
+
+Another clone does not have such a file, or has it with other values.
+"""
+
+import os
+import pathlib
+import shlex
+import subprocess
+from collections.abc import Iterator, Sequence
+
+from azure_swarm import compose, defaults, hints
+from azure_swarm.components import inputs
+from azure_swarm.components.swarm import env_values
+from azure_swarm.compose import env_sources
+
+
+def check(projects: Sequence[compose.Project], rules: defaults.Defaults) -> list[str]:
+    """Raise a `ComponentError` for untracked files; in older projects, return warnings.
+
+    The projects must be converted, so that mounted files are among their configs.
+    """
+    problems: dict[pathlib.Path, str] = {}
+    for project in projects:
+        for file, advice in _list_inputs(project):
+            if file in problems or file in project.options.stored or is_tracked(file):
+                continue
+            problems[file] = (
+                f"Application '{project.stack}' uses {env_sources.show(file)}, which git "
+                f"does not track, so the deployment depends on this machine. {advice}"
+            )
+    if problems and rules.refuses_untracked_values:
+        raise inputs.ComponentError("\n".join(problems.values()))
+    return list(problems.values())
+
+
+def _list_inputs(project: compose.Project) -> Iterator[tuple[pathlib.Path, str]]:
+    """List the files that have an effect, each with the advice in case it is untracked."""
+    private = list_private(project, env_values.make_hints(), env_sources.find_root())
+    for file, command in private.items():
+        yield file, f"Store it in the stack, encrypted: {command}"
+
+    # Outside git, or before the first commit, there is no commit to add files to.
+    if is_tracked(project.named_files[0].file):
+        for document in project.files:
+            yield document.file, "Add it to git."
+        for file in _list_configs(project):
+            yield file, "Add it to git; if it is private, declare it under secrets."
+
+
+def list_private(
+    project: compose.Project,
+    commands: hints.Hints,
+    folder: pathlib.Path,
+) -> dict[pathlib.Path, str]:
+    """Return, for each env file and secret file, the command that stores it in a stack.
+
+    The commands are for a user who works in `folder`.
+    """
+    files = {}
+    for use in project.env_uses:
+        is_active = not use.service or use.service in project.services
+        if (is_active and use.list_supplied()) or use.file in _list_configs(project):
+            files[use.file] = commands.env("import", os.path.relpath(use.file, folder))
+
+    for key, secret in project.secrets.items():
+        file = pathlib.Path(secret.get("file", ""))
+        # A setting cannot hold a binary file, and the builder reads only files.
+        is_settable = _is_text(file) and _is_mounted(project, key)
+        if is_settable and file.suffix != ".example":
+            setting = shlex.quote(f'secrets["{project.stack}_{key}"]')
+            command = commands.pulumi(f"config set --secret --raw --path {setting}")
+            path = shlex.quote(os.path.relpath(file, folder))
+            files.setdefault(file, f"{command} < {path}")
+    return files
+
+
+def _list_configs(project: compose.Project) -> list[pathlib.Path]:
+    configs = project.configs.values()
+    return [pathlib.Path(config["file"]) for config in configs if "file" in config]
+
+
+def _is_mounted(project: compose.Project, secret: str) -> bool:
+    return any(
+        entry["source"] == secret
+        for service in project.services.values()
+        for entry in service.get("secrets", [])
+    )
+
+
+def _is_text(file: pathlib.Path) -> bool:
+    try:
+        return "\0" not in file.read_bytes().decode()
+    except (OSError, UnicodeDecodeError):
+        return False
+
+
+def is_tracked(file: pathlib.Path) -> bool:
+    """True if the repository that contains a file, or a link's target, tracks it."""
+    folder, name = os.path.split(os.path.realpath(file))
+    command = ["git", "--literal-pathspecs", "ls-files", "--error-unmatch", "--", name]
+    try:
+        return subprocess.run(command, cwd=folder, capture_output=True).returncode == 0
+    except OSError:
+        return False

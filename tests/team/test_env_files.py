@@ -1,0 +1,141 @@
+"""A team deploys the same values from every clone, with or without the env files."""
+
+import io
+import re
+import subprocess
+from unittest import mock
+
+import pytest
+
+from azure_swarm import scaffold
+from tests.team.lab import FAST, WEB
+
+_BLOG = {
+    "image": "wordpress:${TAG:-latest}",
+    "ports": ["${PORT:-8000}:80"],
+    "environment": {"PASSWORD": "${PASSWORD:-changeme}"},
+    "deploy": FAST,
+}
+_FILES = {".env": "TAG=6\nPORT=80\nPASSWORD=MARKER-1\n", "web.env": "NAME=notes_blog"}
+_STRICT_WEB = {**WEB, "env_file": "web.env", "ports": ["${PORT:?}:80"]}
+
+
+def get_variables(lab, service, stack="dev"):
+    return lab.specs(stack)[service]["TaskTemplate"]["ContainerSpec"]["Env"]
+
+
+def test_a_clone_without_the_file_deploys_only_after_the_import(lab):
+    ada = lab.start({"blog": _BLOG}, _FILES)
+    untracked = ada.pulumi("up -s dev --yes --skip-preview")
+    assert untracked.code
+    assert "azure-swarm env import .env --cloud azure" in untracked.text
+    assert lab.specs() == {}
+
+    ada.set("dev", defaultsVersion="1")
+    ada.commit()
+    assert "which git does not track" in ada.must("up --yes").text
+    tasks = lab.tasks("notes_blog")
+    bob = ada.clone("bob")
+    missing = bob.run("up --yes")
+    assert missing.code
+    assert "would lose their values of PASSWORD, PORT, TAG." in missing.text
+
+    advice = re.search(r"run 'azure-swarm (env .*?)'", missing.text)[1]
+    imported = ada.must(advice, cloud=None)
+    ada.commit()
+    bob.pull(ada)
+    deployed = bob.pulumi("up -s dev --yes --skip-preview --diff")
+    assert deployed.code == 0
+    assert lab.tasks("notes_blog") == tasks
+    assert get_variables(lab, "notes_blog") == ["PASSWORD=MARKER-1"]
+    public = [imported.text, deployed.text, bob.pulumi("stack export -s dev").text]
+    assert "MARKER" not in "".join([*public, bob.git("log", "--patch")])
+
+
+@pytest.mark.long
+def test_entries_change_from_a_clone_and_mask_no_output(lab):
+    ada = lab.start({"blog": {**_BLOG, "env_file": "web.env"}}, _FILES)
+    ada.must("env import")
+    ada.commit()
+    ada.must("env import")
+    assert ada.git("status", "--short") == ""
+    bob = ada.clone("bob")
+    bob.must("up --yes")
+
+    with mock.patch("sys.stdin", io.TextIOWrapper(io.BytesIO(b"MARKER $2\n"))):
+        bob.must("env set PASSWORD")
+    changed = bob.must("up --yes")
+    assert "'notes_blog' gets a new secret value for PASSWORD" in changed.text
+    assert "MARKER" not in changed.text
+
+    bob.must("env remove NAME")
+    bob.must("up --yes")
+    assert get_variables(lab, "notes_blog") == ["PASSWORD=MARKER $2"]
+
+
+@pytest.mark.long
+def test_other_commands_work_in_a_clone_without_the_files(lab):
+    ada = lab.start({"web": _STRICT_WEB}, _FILES, stacks=("test", "prod"))
+    ada.must("env import -s test")
+    ada.write("web.env", "NAME=prod")
+    ada.must("env import -s prod")
+    ada.commit()
+    runner = ada.clone("runner")
+
+    runner.must("cost -s prod", cloud=None)
+    assert "Rules: " in runner.run("policy -s prod", cloud=None).text
+    check = "compose check compose.yaml --variables deploy/Pulumi.prod.yaml"
+    runner.must(check, cloud=None)
+    runner.must("up -s test --yes")
+    runner.must("promote --from test -s prod --yes")
+
+    assert get_variables(lab, "notes_web", "prod") == ["NAME=prod"]
+    mocked = scaffold.deploy(runner.folder / "deploy", "prod")
+    assert mocked.names("swarm:index:Service") == ["notes_web"]
+
+
+@pytest.mark.long
+def test_a_branch_gets_the_stacks_files(lab):
+    labels = {
+        "traefik.http.routers.notes.rule": "Host(`notes.acme.com`)",
+        "traefik.http.services.notes.loadbalancer.server.port": "80",
+    }
+    web = {**WEB, "env_file": "web.env", "deploy": {**FAST, "labels": labels}}
+    ada = lab.start({"web": web}, _FILES)
+    ada.must("env import")
+    ada.release("v1")
+
+    ada.clone("runner").must("branch up pr-1")
+
+    assert get_variables(lab, "pr-1_web") == ["NAME=notes_blog"]
+
+
+@pytest.mark.long
+def test_a_failed_update_keeps_the_record_of_the_running_values(lab):
+    web = {**WEB, "environment": ["PASSWORD"]}
+    ada = lab.start({"web": web}, _FILES)
+    ada.set("dev", defaultsVersion="1")
+    ada.release("v1")
+    ada.compose({"web": WEB})
+    ada.code("typo")
+    assert ada.run("up --yes").code
+
+    assert "values of PASSWORD." in ada.clone("bob").run("up --yes").text
+
+
+@pytest.mark.long
+def test_storing_a_secrets_file_as_advised_restarts_nothing(lab):
+    secrets = {"key": {"file": "key.txt"}}
+    files = {"key.txt": "MARKER\n"}
+    ada = lab.start({"web": {**WEB, "secrets": ["key"]}}, files, secrets=secrets)
+    ada.set("dev", defaultsVersion="1")
+    warned = ada.release("v1")
+    tasks = lab.tasks("notes_web")
+
+    advice = re.search(r"azure-swarm (pulumi .*) --cloud azure < key.txt", warned.text)
+    command = f"{advice[1]} < ../key.txt"
+    subprocess.run(["sh", "-c", command], cwd=ada.folder / "deploy", check=True)
+    (ada.folder / "key.txt").unlink()
+    ada.must("up --yes")
+
+    assert lab.tasks("notes_web") == tasks

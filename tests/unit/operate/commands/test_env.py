@@ -1,0 +1,170 @@
+"""The command `env`. tests/team/test_env_files.py runs it with the real Pulumi."""
+
+import io
+import json
+
+import pytest
+
+from azure_swarm import compose, operate
+from azure_swarm.cli.commands import env
+from azure_swarm.operate import clouds, env_settings, projects, stacks
+
+_PROJECT = "name: notes\nconfig: {applications: {default: [notes=../compose.yaml]}}"
+_COMPOSE = """
+services:
+  web:
+    image: web:${TAG:?}
+    env_file: [web.env, {path: raw.env, format: raw}]
+"""
+
+
+class Config:
+    """The commands of Pulumi that read and write the setting."""
+
+    def __init__(self):
+        self.files = {}
+
+    def run(self, *_arguments):
+        return 0
+
+    def read(self, *_arguments):
+        return {"notes:envFiles": {"objectValue": self.files, "secret": True}}
+
+    def write_text(self, text, *arguments):
+        assert arguments[:-1] == ("config", "set", "--secret", "--path")
+        (path,) = json.loads(arguments[-1].removeprefix("envFiles"))
+        self.files[path] = text
+
+
+@pytest.fixture
+def stack(tmp_path, monkeypatch):
+    (tmp_path / "deploy").mkdir()
+    files = {
+        "deploy/Pulumi.yaml": _PROJECT,
+        "deploy/Pulumi.prod.yaml": "config: {}",
+        "compose.yaml": _COMPOSE,
+        ".env": "TAG=1",
+        "web.env": "\ufeff# Web\r\nexport A='two\r\nB=lines'\r\nURL=/${A}/",
+        "raw.env": "RAW='1",
+    }
+    for name, text in files.items():
+        (tmp_path / name).write_text(text)
+    monkeypatch.chdir(tmp_path / "deploy")
+    project = projects.find(tmp_path)
+    return stacks.Stack(project, "prod", clouds.Azure(project), pulumi=Config())
+
+
+@pytest.fixture
+def run(stack, monkeypatch):
+    def run(action, name="", file="", stdin=b""):
+        monkeypatch.setattr("sys.stdin", io.TextIOWrapper(io.BytesIO(stdin)))
+        assert env.run(stack, action, name, file, as_json=action == "list") == 0
+
+    return run
+
+
+def load_web(stack):
+    file = stack.project.start / "compose.yaml"
+    stored = env_settings.read(stack)
+    return compose.load([file], "notes", environment={}, stored=stored).services["web"]
+
+
+def test_import_stores_every_file_and_list_shows_the_names(run, capsys):
+    run("import")
+    run("list")
+
+    assert json.loads(capsys.readouterr().out) == [
+        {"file": ".env", "names": ["TAG"]},
+        {"file": "raw.env", "names": ["RAW"]},
+        {"file": "web.env", "names": ["A", "URL"]},
+    ]
+
+
+def test_another_file_can_take_the_place_of_a_missing_one(run, stack, tmp_path):
+    (tmp_path / ".env").unlink()
+    (tmp_path / ".env.prod").write_text("TAG=2")
+
+    run("import", ".env.prod", ".env")
+
+    assert load_web(stack)["image"] == "web:2"
+
+
+def test_a_second_import_names_the_changes(run, tmp_path, capsys):
+    run("import")
+    (tmp_path / "web.env").write_text("A=1\nNEW=2")
+
+    run("import", "web.env")
+
+    assert "Added: NEW. Changed: A. Removed: URL." in capsys.readouterr().err
+
+
+def test_one_invalid_file_stops_the_whole_import(run, stack, tmp_path):
+    run("import")
+    before = dict(stack.pulumi.files)
+    (tmp_path / ".env").write_text("TAG=2")
+    (tmp_path / "web.env").write_text("A='open")
+
+    with pytest.raises(operate.ToolError, match=r"web\.env:1: a quote must be closed"):
+        run("import")
+
+    assert stack.pulumi.files == before
+
+
+@pytest.mark.parametrize(
+    "value",
+    ["", "007", "a$b ${C}", " a # b ", "'a\"", "a\nB=c\n", "$\\", ' \\"\\n', "größe"],
+)
+def test_a_set_value_arrives_exactly_also_in_later_entries(run, stack, value):
+    run("import")
+
+    run("set", "A", stdin=f"{value}\r\n".encode())
+
+    expected = {"A": value, "URL": f"/{value}/", "RAW": "'1"}
+    assert load_web(stack)["environment"] == expected
+
+
+def test_a_literal_file_gets_no_quotes(run, stack):
+    run("import")
+
+    run("set", "NEW", "raw.env", stdin=b"a$b # c")
+
+    assert load_web(stack)["environment"]["NEW"] == "a$b # c"
+
+
+def test_remove_deletes_all_lines_of_an_entry(run, stack):
+    run("import")
+
+    run("remove", "A")
+
+    assert load_web(stack)["environment"] == {"URL": "//", "RAW": "'1"}
+
+
+def test_set_does_not_hide_a_file_that_was_never_imported(run):
+    with pytest.raises(operate.ToolError, match=r"env import web\.env -s prod --cloud"):
+        run("set", "A", "web.env", stdin=b"1")
+
+
+@pytest.mark.parametrize(
+    ("arguments", "message"),
+    [
+        (["get"], "import, list, set or remove"),
+        (["set", "A=MARKER"], "needs only the name"),
+        (["set", "NEW"], "with --file: .env, raw.env, web.env"),
+        (["set", "A"], "got nothing"),
+        (["set", "A", "", b"MARKER\xff"], "got binary data"),
+        (["set", "A", "", b"MARKER" * 10_000], "at most 45000 bytes"),
+        (["set", "RAW", "", b"MARKER\nb"], "reads this file literally"),
+        (["remove", "B", "web.env"], "has no entry B"),
+        (["import", "compose.yaml"], "must be an env file of the compose files"),
+        (["import", "absent.env", ".env"], "absent.env"),
+    ],
+)
+def test_bad_input_changes_nothing_and_shows_no_value(run, stack, arguments, message):
+    run("import")
+    before = dict(stack.pulumi.files)
+
+    with pytest.raises(operate.ToolError, match=message) as refused:
+        run(*arguments)
+
+    assert stack.pulumi.files == before
+    assert "MARKER" not in str(refused.value)
