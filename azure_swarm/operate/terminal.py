@@ -1,7 +1,9 @@
 """Lines that people must see at once, also through a pipe."""
 
+import fcntl
 import json
 import sys
+import termios
 
 
 def show(line: str) -> None:
@@ -12,6 +14,18 @@ def show(line: str) -> None:
 def log(sentence: str) -> None:
     """Print progress or advice. It goes to stderr, apart from the result."""
     print(sentence, file=sys.stderr, flush=True)
+
+
+def has_redirected_input() -> bool:
+    """True if stdin is a file or pipe with unread bytes. This neither reads nor waits."""
+    if sys.stdin is None or sys.stdin.isatty():
+        return False
+    try:
+        unread_count = fcntl.ioctl(sys.stdin, termios.FIONREAD, bytes(4))
+    except OSError:
+        # Devices such as /dev/null do not support the request.
+        return False
+    return any(unread_count)
 
 
 def report(error: Exception, *, as_json: bool) -> int:

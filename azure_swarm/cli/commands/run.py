@@ -1,7 +1,8 @@
 """Run a command once, with the image, secrets and networks of a service.
 
 The command gets no traffic, no input and none of the service's volumes. Its exit code
-is that of `run`.
+is that of `run`. With redirected input or binary output, `run` fails: use `exec` to
+import or export a dump.
 
 Examples:
     azure-swarm run web -- python manage.py migrate

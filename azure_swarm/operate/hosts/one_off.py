@@ -8,6 +8,7 @@ import datetime
 import math
 import re
 import secrets
+import sys
 from collections.abc import Iterable, Sequence
 from typing import Any
 
@@ -29,6 +30,12 @@ from azure_swarm.providers.swarm.types import objects
 _ENDED = ("complete", "failed", "rejected", "shutdown", "orphaned")
 _EXIT = re.compile(r"non-zero exit \((\d+)\)")
 _STOP_SECONDS = 60
+# U+FFFD has replaced invalid UTF-8, and NUL occurs only in binary data.
+_NOT_TEXT = re.compile(r"[\ufffd\x00]")
+# Docker drops lines once it rotates a log. It stores a header with each line.
+_LOG_BYTES = 10**9
+_LOG_HEADER_BYTES = 40
+_LOG_OPTIONS = {"max-size": str(_LOG_BYTES), "max-file": "2"}
 
 
 def make_spec(
@@ -51,7 +58,7 @@ def make_spec(
         "Resources": {"Limits": owner.limits},
         "RestartPolicy": {"Condition": "none"},
         # `docker logs` can read this one, whatever the hosts have.
-        "LogDriver": {"Name": "local"},
+        "LogDriver": {"Name": "local", "Options": _LOG_OPTIONS},
     }
     return {
         "Name": name,
@@ -71,6 +78,14 @@ def _has_data(mount: ApiObject) -> bool:
 
 def run(stack: Stack, service: str, arguments: Sequence[str]) -> int:
     """Run a command, print its output, and return its exit code. Raise a `ToolError`."""
+    exec_command = stack.hints.make("exec", SERVICE=service, CMD="COMMAND")
+    advice = f"Use '{exec_command}', which passes input and output unchanged."
+    if terminal.has_redirected_input():
+        raise operate.ToolError(
+            f"'run' cannot pass input to a command, so nothing was started. {advice} "
+            "If the command needs no input, add '< /dev/null'."
+        )
+
     environment = openssh.read(stack)
     location = tasks.locate(stack, service)
     name = f"{location.name[:50]}-run-{secrets.token_hex(4)}"
@@ -105,6 +120,7 @@ def run(stack: Stack, service: str, arguments: Sequence[str]) -> int:
         jobs = await objects.find_by_name(client, "/services", name)
         await _remove(client, jobs.values())
 
+    problem = ""
     # If this process is killed or cut off, the manager removes the job.
     with openssh.run_afterwards(
         environment, location.leader, f"docker service rm {name}"
@@ -113,12 +129,40 @@ def run(stack: Stack, service: str, arguments: Sequence[str]) -> int:
             task = stack.connect(start)
             if container := Task(task).container_id:
                 host = location.hosts[task["NodeID"]]
-                follow = f"docker logs --follow {container}"
-                if openssh.read_lines(environment, host, follow, terminal.show):
-                    terminal.log("The output is cut off; the command goes on.")
-            return stack.connect(finish)
+                problem = _copy_output(environment, host, container)
+            code = stack.connect(finish)
         finally:
             stack.connect(clean_up)
+
+    # A slow producer writes to the pipe only after the command has started.
+    if terminal.has_redirected_input():
+        problem = "it did not receive the piped input"
+    if problem:
+        raise operate.ToolError(
+            f"The command exited with code {code}, but {problem}. {advice}"
+        )
+    return code
+
+
+def _copy_output(environment: openssh.Environment, host: str, container: str) -> str:
+    """Print a container's log. Return how the output is damaged; empty if it is intact."""
+    problem = ""
+    size = 0
+    is_redirected = not sys.stdout.isatty()
+
+    def show(line: str) -> None:
+        nonlocal problem, size
+        size += len(line.encode()) + _LOG_HEADER_BYTES
+        if is_redirected and _NOT_TEXT.search(line):
+            problem = "its output is damaged, because 'run' can only pass UTF-8 text"
+        terminal.show(line)
+
+    if openssh.read_lines(environment, host, f"docker logs --follow {container}", show):
+        terminal.log("The output is cut off. Waiting for the command to exit.")
+        return "its output is incomplete"
+    if size >= _LOG_BYTES:
+        return "its output is too large for Docker's log, and may be incomplete"
+    return problem
 
 
 async def _wait_for_task(

@@ -2,6 +2,7 @@
 
 import copy
 import datetime
+import os
 import subprocess
 import sys
 
@@ -10,7 +11,7 @@ import pytest
 from azure_swarm import operate
 from azure_swarm.cli import parsing
 from azure_swarm.cli.commands import run
-from azure_swarm.engine_api import Service
+from azure_swarm.engine_api import Service, Task
 from azure_swarm.operate.health import inspection
 from azure_swarm.operate.hosts import one_off
 from azure_swarm.providers.swarm.transport.swarm_client import SwarmClient
@@ -184,3 +185,82 @@ def test_arguments_stay_as_typed(words, arguments, monkeypatch):
 def test_there_must_be_one_command(cmd, words):
     with pytest.raises(operate.ToolError, match="There must be one command"):
         run.run(open_stack(test_sessions.make_stack()), "web", cmd, words)
+
+
+@pytest.fixture
+def run_with_log(provider, home, monkeypatch):
+    """Return a function that calls `run` with a script in place of `docker logs`."""
+    monkeypatch.setattr(Task, "container_id", "1a2b", raising=False)
+    test_sessions.write_program(home, "ssh", test_sessions.RUN_HERE)
+
+    def call(script):
+        test_sessions.write_program(
+            home, "docker", f'[ "$1" = logs ] || exit\n{script}'
+        )
+        return run.run(deploy(provider, "exit 0"), "web", "anything", [])
+
+    return call
+
+
+@pytest.mark.parametrize(
+    ("script", "problem"),
+    [
+        (r"printf '\037\213'", "damaged"),
+        (r"printf '\357\277\275'", "damaged"),
+        (r"printf 'tar\000\000'", "damaged"),
+        ("echo half; exit 1", "incomplete"),
+        ("printf %1000s x", "too large"),
+    ],
+)
+def test_altered_output_is_a_failure(run_with_log, monkeypatch, script, problem):
+    monkeypatch.setattr(one_off, "_LOG_BYTES", 1000)
+
+    with pytest.raises(operate.ToolError, match=f"code 0, .* is {problem}.* exec "):
+        run_with_log(script)
+
+
+def test_text_passes_unchanged_with_dev_null_as_input(
+    run_with_log, monkeypatch, capsys
+):
+    with open(os.devnull) as stdin:
+        monkeypatch.setattr(sys, "stdin", stdin)
+
+        assert run_with_log(r"printf 'Zoë\r\n\n'") == 0
+
+    assert capsys.readouterr().out == "Zoë\r\n\n"
+
+
+@pytest.fixture
+def stdin_pipe(tmp_path, monkeypatch):
+    """Make stdin an empty pipe that stays open, and return its path."""
+    os.mkfifo(tmp_path / "pipe")
+    with open(os.open(tmp_path / "pipe", os.O_RDWR)) as stdin:
+        monkeypatch.setattr(sys, "stdin", stdin)
+        yield tmp_path / "pipe"
+
+
+def test_an_empty_pipe_is_not_input(run_with_log, stdin_pipe):
+    assert run_with_log("true") == 0
+
+
+def test_input_that_arrives_late_is_a_failure(run_with_log, stdin_pipe):
+    with pytest.raises(operate.ToolError, match="did not receive the piped input"):
+        run_with_log(f"echo late > {stdin_pipe}")
+
+
+def test_piped_input_is_refused_and_left_unread(run_with_log, stdin_pipe, provider):
+    stdin_pipe.write_text("select 1;\n")
+
+    with pytest.raises(operate.ToolError, match=r"nothing was started.* exec "):
+        run_with_log("true")
+
+    assert provider.swarm.objects.tasks == {}
+    assert sys.stdin.readline() == "select 1;\n"
+
+
+def test_a_file_as_input_is_refused(run_with_log, monkeypatch):
+    with open(__file__) as stdin:
+        monkeypatch.setattr(sys, "stdin", stdin)
+
+        with pytest.raises(operate.ToolError, match="nothing was started"):
+            run_with_log("true")
