@@ -285,6 +285,8 @@ class SwarmCluster(pulumi.ComponentResource):
             "addresses": addresses,
             "managers": manager_names,
             "resolve_image": self._choose_resolution(),
+            # None keeps the provider's configuration of older projects unchanged.
+            "restore_failed_updates": self.defaults.restores_failed_updates or None,
         }
         child = pulumi.ResourceOptions(parent=self)
         self.provider = sdk.Provider(f"{name}-provider", settings, child)

@@ -274,6 +274,10 @@ class Orchestrator:
             if _is_stopping(task) and self._objects.swarm.machine_of(task["NodeID"])
         ]
         if any(map(is_alive, tasks)) or stopping:
+            # A task that has ended beside its predecessor is no longer meant to run.
+            for task in tasks:
+                if task["Status"]["State"] in _ENDED and not is_job(service):
+                    _stop(task)
             return
         last = next(
             (

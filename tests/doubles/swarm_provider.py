@@ -59,6 +59,7 @@ class SwarmProvider:
         self.managers = [host for host in hosts if host.startswith("manager")]
         self.resolve_image = ResolveImage.ALWAYS
         self.allow_data_loss: list[str] = []
+        self.restore_failed_updates = False
         self.progress: list[str] = []
         self.infos: list[str] = []
         self.warnings: list[str] = []
@@ -81,7 +82,9 @@ class SwarmProvider:
 
     def _make_client(self) -> SwarmClient:
         options = Options(
-            resolve_image=self.resolve_image, allow_data_loss=self.allow_data_loss
+            resolve_image=self.resolve_image,
+            allow_data_loss=self.allow_data_loss,
+            restore_failed_updates=self.restore_failed_updates,
         )
         return SwarmClient(self.machines, self.managers, options)
 
@@ -154,11 +157,10 @@ class SwarmProvider:
     def update(self, resource: Resource, **changes: Any) -> Resource:
         """Check and update."""
         inputs = make_type(resource.kind).check(resource.inputs | changes, {}).inputs
+        context = dataclasses.replace(self.context(), inputs=resource.inputs)
         outputs = self.run(
             resource.kind,
-            lambda type_: type_.update(
-                self.context(), resource.id, resource.state, inputs
-            ),
+            lambda type_: type_.update(context, resource.id, resource.state, inputs),
         )
         return Resource(resource.kind, resource.id, inputs | outputs)
 

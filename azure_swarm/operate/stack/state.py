@@ -55,6 +55,7 @@ class DesiredSwarm:
     balancers send to hosts. `open_ports` are those that our security groups let in from
     the internet; None without such a group. `automated` has the hosts that help to start
     jobs and to scale services. `backups` is the state of the `BackupSchedule`.
+    `incomplete` has the services whose last create or update failed.
     """
 
     nodes: Mapping[str, _Inputs] = dataclasses.field(default_factory=dict)
@@ -67,6 +68,7 @@ class DesiredSwarm:
     open_ports: Sequence[int] | None = None
     automated: Sequence[str] = ()
     backups: _Inputs | None = None
+    incomplete: Sequence[str] = ()
 
     @property
     def managers(self) -> list[str]:
@@ -133,6 +135,7 @@ def read_swarm(export: _Export | None) -> DesiredSwarm:
 
     software = _list_inputs(export, _SOFTWARE)
     schedules = list_current(export, disk_backup.SCHEDULE)
+    failed = [item for item in list_current(export, _SERVICE) if item.get("initErrors")]
     return DesiredSwarm(
         nodes=nodes,
         services=specs,
@@ -144,6 +147,7 @@ def read_swarm(export: _Export | None) -> DesiredSwarm:
         open_ports=open_ports,
         automated=[inputs["host"] for inputs in software if inputs.get("automation")],
         backups=schedules[0]["outputs"] if schedules else None,
+        incomplete=[item["inputs"]["name"] for item in failed],
     )
 
 

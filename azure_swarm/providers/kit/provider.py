@@ -347,7 +347,7 @@ class Provider(experimental.Provider):
         context = dataclasses.replace(
             self._make_context(request, request.timeout),
             inputs=wire.get_old_inputs(request.olds),
-            secrets=secrecy.texts,
+            secrets=secrecy.texts | Secrecy(request.olds).texts,
         )
         if request.preview:
             outputs = await type_.preview_update(context, state, inputs)

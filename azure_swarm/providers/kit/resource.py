@@ -140,7 +140,8 @@ class Context:
       with that id must not be deleted.
     - `former_configs` are the configurations of the providers that resources move here
       from.
-    - `secrets` are the strings in the inputs that are secret by themselves.
+    - `secrets` are the strings in the inputs that are secret by themselves. An update
+      also gets the secret strings of the state.
     """
 
     name: str

@@ -44,7 +44,7 @@ class Secrecy:
 
     def mark(self, value: Any, path: _Path = ()) -> Any:
         """Return plain properties with a `Secret` around each secret value."""
-        if not self._places or value is None:
+        if not self._places or value is None or isinstance(value, Secret):
             return value
         if path in self._places:
             is_shown = (

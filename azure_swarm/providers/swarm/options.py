@@ -24,6 +24,7 @@ class Options:
     max_unavailable: int = 4
     resolve_image: ResolveImage = ResolveImage.ALWAYS
     allow_data_loss: Sequence[str] = ()
+    restore_failed_updates: bool = False
 
 
 DEFAULTS = Options()
@@ -44,6 +45,11 @@ PROPERTIES = {
         "The volumes (by name) and hosts' folders (by path) that a change may take "
         "from their services; default none.",
     ),
+    "restoreFailedUpdates": kit.Property(
+        "boolean",
+        "Whether a service returns to its previous version when its update fails, unless "
+        "its FailureAction is pause or continue; default false.",
+    ),
 }
 
 
@@ -53,4 +59,5 @@ def read(config: kit.Plain) -> Options:
         max_unavailable=int(config.get("maxUnavailable", DEFAULTS.max_unavailable)),
         resolve_image=ResolveImage(config.get("resolveImage", DEFAULTS.resolve_image)),
         allow_data_loss=config.get("allowDataLoss", DEFAULTS.allow_data_loss),
+        restore_failed_updates=config.get("restoreFailedUpdates") is True,
     )

@@ -39,6 +39,9 @@ class ProviderArgs(TypedDict):
     """When the registry says which digest a tag means: always (the default), changed or never."""
     allow_data_loss: NotRequired[pulumi.Input[Sequence[Any] | None]]
     """The volumes (by name) and hosts' folders (by path) that a change may take from their services; default none."""
+    restore_failed_updates: NotRequired[pulumi.Input[bool | None]]
+    """Whether a service returns to its previous version when its update fails, unless its FailureAction is pause or
+    continue; default false."""
     forwards: NotRequired[pulumi.Input[Mapping[str, Any] | None]]
     """Local addresses (ip:port) that end at a port of a host (host:port) while a command runs; default none."""
 

@@ -10,6 +10,7 @@ The resource itself is `types/service.py`, which calls these modules. Open
 - `placement` keeps tasks on the nodes that have one of these platforms.
 - `networks` moves services to a network that replaces another one.
 - `ranges` makes room for the update of a service that has filled the hosts.
+- `restoration` restores the previous version after a failed update.
 - `revival` starts services again that their restart policy leaves down.
 - `schedules` warns of what disturbs the runs of a scheduled job.
 - `ports` hands a published port from one service to another.

@@ -1,6 +1,7 @@
 """Service: an Engine API ServiceSpec, complete when every task runs it."""
 
 import asyncio
+import contextlib
 import math
 from collections.abc import Mapping, Sequence
 from typing import Any
@@ -21,10 +22,12 @@ from azure_swarm.providers.kit import Plain
 from azure_swarm.providers.swarm.services import (
     changes,
     convergence,
+    explanations,
     images,
     networks,
     placement,
     ports,
+    restoration,
     revival,
     schedules,
 )
@@ -326,7 +329,7 @@ class Service(kit.ResourceType):
         if _has_known_fields(inputs["spec"]):
             _name_secret_changes(context, state, inputs)
             if image := await self._client.try_read(read):
-                outputs["image"] = _mark_image(context, inputs, image)
+                outputs["image"] = _mark_image(context, image)
         return outputs
 
     async def _resolve(
@@ -427,6 +430,70 @@ class Service(kit.ResourceType):
         host = await service_data.prepare(client, context, inputs, spec)
         spec = constraints.pin_copy(spec, host)
 
+        previous = restoration.Previous()
+        if service and client.options.restore_failed_updates:
+            recorded = context.inputs.get("spec")
+            old_ids = await objects.find_ids(client, names.list_references(recorded))
+            recorded = names.replace_references(recorded, old_ids)
+            previous = await restoration.read_previous(client, service["ID"], recorded)
+        try:
+            return await self._roll_out(context, inputs, spec, service)
+        except kit.InitializationFailed as error:
+            if isinstance(error.__cause__, asyncio.CancelledError):
+                raise
+            raise await self._recover(context, inputs, previous, error) from error
+
+    async def _recover(
+        self,
+        context: kit.Context,
+        inputs: Plain,
+        previous: restoration.Previous,
+        failure: kit.InitializationFailed,
+    ) -> kit.InitializationFailed:
+        """Restore a failed service if enabled. Return the error with the swarm's state."""
+        client = self._client.get()
+        service_id = failure.resource_id
+        lines = [str(failure)]
+        if client.options.restore_failed_updates:
+            outcome = await restoration.restore(
+                client,
+                context,
+                inputs,
+                service_id,
+                previous,
+            )
+            lines.append(explanations.hide_secrets(outcome, context.secrets))
+
+        outputs = dict(failure.outputs)
+
+        async def observe(client: SwarmClient) -> None:
+            service = await client.request("GET", f"/services/{service_id}")
+            outputs["image"] = _mark_image(context, views.Service(service).image)
+            spec = await _normalize_spec(client, service, inputs["spec"])
+            if comparison.compare(spec, inputs["spec"], "spec"):
+                recorded = context.inputs.get("spec", inputs["spec"])
+                spec = await _normalize_spec(client, service, recorded)
+                # The inputs do not say which values of an earlier version are secret.
+                outputs["spec"] = values.Secret(spec)
+
+        # Another error must not hide the failure itself.
+        with contextlib.suppress(kit.ResourceError, asyncio.CancelledError):
+            await self._client.try_read(observe)
+        return kit.InitializationFailed(
+            "\n".join(lines),
+            resource_id=service_id,
+            outputs=outputs,
+        )
+
+    async def _roll_out(
+        self,
+        context: kit.Context,
+        inputs: Plain,
+        spec: Plain,
+        service: Plain | None,
+    ) -> str:
+        """Write a resolved spec, take over its ports, and return the service's id."""
+        client = self._client.get()
         # The service takes ports from others last, once it runs without them.
         moves = await self._find_moves(client, inputs["name"], spec)
         if gained := [move.port for move in moves if not move.begun]:
@@ -489,7 +556,7 @@ class Service(kit.ResourceType):
             interrupted = (
                 f"Service '{inputs['name']}' was interrupted before it was complete."
             )
-            image = _mark_image(context, inputs, _predict_image(spec, service))
+            image = _mark_image(context, _predict_image(spec, service))
             raise kit.InitializationFailed(
                 str(error) or interrupted,
                 resource_id=service_id,
@@ -522,17 +589,12 @@ class Service(kit.ResourceType):
             return None
 
         client = self._client.get()
-        wanted = state.get("spec")
-        ids = await objects.find_ids(client, names.list_references(wanted))
-        references = {object_id: reference for reference, object_id in ids.items()}
-        live = {key: value for key, value in service["Spec"].items() if key != "Name"}
-        live = names.replace_references(live, references)
         inputs = self.pick_inputs(state)
         inputs["name"] = service["Spec"]["Name"]
-        inputs["spec"] = comparison.normalize(wanted, live)
+        inputs["spec"] = await _normalize_spec(client, service, state.get("spec"))
 
         service_id = service["ID"]
-        image = _mark_image(context, state, views.Service(service).image)
+        image = _mark_image(context, views.Service(service).image)
         outputs = {"serviceId": service_id, "image": image}
         failure = await convergence.find_failure(client, service_id)
         if failure is not None or resource_id != service_id:
@@ -594,7 +656,7 @@ class Service(kit.ResourceType):
         service = await self._client.get().request("GET", f"/services/{service_id}")
         return {
             "serviceId": service_id,
-            "image": _mark_image(context, inputs, views.Service(service).image),
+            "image": _mark_image(context, views.Service(service).image),
             "spec": comparison.defer_keepalive(inputs["spec"], service["Spec"]),
         }
 
@@ -639,6 +701,14 @@ async def _find_live_spec(client: SwarmClient, service_id: str) -> Plain | None:
             spec: Plain = service["Spec"]
             return spec
     return None
+
+
+async def _normalize_spec(client: SwarmClient, service: Plain, wanted: Any) -> Any:
+    """Return the spec of a live service in the notation of the wanted spec."""
+    ids = await objects.find_ids(client, names.list_references(wanted))
+    references = {object_id: reference for reference, object_id in ids.items()}
+    live = {key: value for key, value in service["Spec"].items() if key != "Name"}
+    return comparison.normalize(wanted, names.replace_references(live, references))
 
 
 async def _update(
@@ -690,9 +760,9 @@ def _predict_image(spec: Plain, live: Plain | None) -> str:
     return live_image if comparison.is_pinned(image, live_image) else image
 
 
-def _mark_image(context: kit.Context, inputs: Plain, image: str) -> Any:
+def _mark_image(context: kit.Context, image: str) -> Any:
     """Return the output `image`, as a secret if the image in the inputs is secret."""
-    is_secret = views.Service(inputs.get("spec")).image in context.secrets
+    is_secret = image in context.secrets or image.partition("@")[0] in context.secrets
     return values.Secret(image) if is_secret else image
 
 
