@@ -5,7 +5,13 @@ import time
 
 from azure_swarm import operate
 from azure_swarm.operate import terminal
-from azure_swarm.operate.health import endpoints, site_checks, site_probes, status
+from azure_swarm.operate.health import (
+    endpoints,
+    failed_releases,
+    site_checks,
+    site_probes,
+    status,
+)
 from azure_swarm.operate.health.observations import Observation
 from azure_swarm.operate.stack import state
 from azure_swarm.operate.stacks import Stack
@@ -82,7 +88,9 @@ async def _wait_for_sites(
 
 
 def get_exit_code(seen: Observation) -> int:
-    """Return 0 if the swarm, all addresses and all sites have answered well, or else 1."""
+    """Return 1 if a failed release is deployed, or the swarm, an address or a site fails."""
+    if failed_releases.list_names(seen):
+        return 1
     if seen.swarm_error or (seen.sites and site_checks.list_missing(seen.sites)):
         return 1
     return 0 if all(answer.succeeded for answer in seen.answers.values()) else 1

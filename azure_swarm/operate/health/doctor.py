@@ -14,6 +14,7 @@ from azure_swarm.arm import retirements
 from azure_swarm.engine_api import disk
 from azure_swarm.operate import messages
 from azure_swarm.operate.health import (
+    failed_releases,
     local_machine,
     port_checks,
     site_checks,
@@ -283,6 +284,7 @@ CHECKS: Sequence[Callable[[Observation], list[Finding]]] = (
     check_certificates,
     check_logins,
     check_automation,
+    failed_releases.check_releases,
     swarm_checks.check_pending_tasks,
     swarm_checks.check_restart_loops,
     swarm_checks.check_failures,

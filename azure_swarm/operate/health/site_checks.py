@@ -7,6 +7,7 @@ from collections.abc import Sequence
 from typing import Any
 
 from azure_swarm.operate import messages
+from azure_swarm.operate.health import failed_releases
 from azure_swarm.operate.health.observations import Observation, Plain
 from azure_swarm.operate.health.site_probes import CERTIFICATES, PROXY, Site, Survey
 from azure_swarm.operate.messages import Finding
@@ -37,7 +38,8 @@ def list_missing(survey: Survey) -> list[str]:
         if site.needs_certificate and not _is_certified(survey, site.name):
             missing.append(f"the certificate of {site.name}")
         elif not survey.answers[site.url].succeeded:
-            missing.append(f"an answer of {site.url}")
+            result = survey.answers[site.url].text
+            missing.append(f"a successful response from {site.url} (got {result})")
     return list(dict.fromkeys(missing))
 
 
@@ -270,14 +272,24 @@ def check_sites(observation: Observation) -> list[Finding]:
         "With 502 or 504, the proxies do not reach the service: it must listen on "
         "0.0.0.0, at the port in its label loadbalancer.server.port."
     )
+    application_error = (
+        "The application itself fails. If the last release caused that, "
+        f"run '{observation.commands.make('rollback')}'."
+    )
+
+    reported = failed_releases.list_names(observation)
 
     findings = []
     for site in survey.plan.sites:
         answer = survey.answers[site.url]
-        if not answer.succeeded:
+        if not answer.succeeded and site.service not in reported:
             what = f"{site.url} ({site.service}) does not answer: {answer.text}."
             command = observation.commands.make("logs", SERVICE=site.service)
-            findings.append(Finding(what, why, command))
+            if answer.text.startswith("500"):
+                what = f"{site.url} ({site.service}) responds with {answer.text}."
+                findings.append(Finding(what, application_error, command))
+            else:
+                findings.append(Finding(what, why, command))
     return findings
 
 

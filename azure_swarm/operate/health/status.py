@@ -17,7 +17,13 @@ from azure_swarm.engine_api import (
     judgement,
 )
 from azure_swarm.operate import messages
-from azure_swarm.operate.health import jobs, observations, site_checks, site_probes
+from azure_swarm.operate.health import (
+    failed_releases,
+    jobs,
+    observations,
+    site_checks,
+    site_probes,
+)
 from azure_swarm.operate.health.observations import Observation, Swarm, list_drift
 from azure_swarm.operate.stack import pulumi_cli, state
 
@@ -163,6 +169,10 @@ def make_text(status: Status, observation: Observation) -> str:
     parts.append(_tabulate(urls))
     if observation.sites:
         parts.append(site_checks.make_text(observation.sites))
+    for finding in failed_releases.check_releases(observation):
+        parts.append(
+            f"FAILED  {finding.what} {finding.why}\n        > {finding.command}"
+        )
     return "\n\n".join(part for part in parts if part)
 
 
@@ -198,6 +208,7 @@ def make_report(status: Status, observation: Observation) -> dict[str, Any]:
         "urls": urls,
         "sites": site_checks.list_rows(observation.sites) if observation.sites else [],
         "swarm": details,
+        "failed": failed_releases.list_names(observation),
         "trouble": observation.swarm_error,
     }
 

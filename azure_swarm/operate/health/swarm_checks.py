@@ -16,7 +16,7 @@ from azure_swarm.engine_api import (
     platforms,
 )
 from azure_swarm.operate import messages
-from azure_swarm.operate.health import jobs, lost_quorum, room
+from azure_swarm.operate.health import failed_releases, jobs, lost_quorum, room
 from azure_swarm.operate.health.observations import (
     NOTHING,
     Host,
@@ -240,6 +240,8 @@ def check_drift(observation: Observation, swarm: Swarm) -> list[Finding]:
         if not constraints.is_ready(node)
     ]
 
+    failed = failed_releases.list_names(observation)
+
     findings = []
     for drift in list_drift(observation.desired, swarm):
         # The subject is a name, followed by a property if only that differs.
@@ -250,6 +252,9 @@ def check_drift(observation: Observation, swarm: Swarm) -> list[Finding]:
             continue
         # check_constraints and check_waiting report these.
         if constraints.EXCLUSION in drift.found or name in observation.paused:
+            continue
+        # check_releases reports these.
+        if kind == "service" and name in failed:
             continue
 
         if drift.recorded != NOTHING or has_property:
@@ -344,6 +349,7 @@ def check_failures(observation: Observation, swarm: Swarm) -> list[Finding]:
     """
     loops = swarm.list_restart_loops(observation.now).values()
     looping = {ended[0]["ServiceID"] for ended in loops}
+    reported = failed_releases.list_names(observation)
 
     findings = []
     for service in swarm.services:
@@ -352,6 +358,8 @@ def check_failures(observation: Observation, swarm: Swarm) -> list[Finding]:
             continue
 
         name = service["Spec"]["Name"]
+        if name in reported:
+            continue
         status = service.get("UpdateStatus") or {}
         unreplaced = swarm.list_unreplaced(service)
         stopped = [task for task in unreplaced if revival.is_blameless(service, task)]
@@ -392,9 +400,13 @@ def check_restart_loops(observation: Observation, swarm: Swarm) -> list[Finding]
     """Find tasks that restart again and again, and quote their last output."""
     findings = []
     services = swarm.service_names
+    reported = failed_releases.list_names(observation)
     for slot, ended in swarm.list_restart_loops(observation.now).items():
+        name = services[ended[0]["ServiceID"]]
+        if name in reported:
+            continue
         status = ended[0]["Status"]
-        source, command = find_source(observation, services[ended[0]["ServiceID"]])
+        source, command = find_source(observation, name)
         if status["State"] == "complete":
             what = f"Task {slot} keeps restarting: it has ended {len(ended)} times."
             why = (

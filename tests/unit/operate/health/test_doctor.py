@@ -10,6 +10,7 @@ import pytest
 from azure_swarm.hints import Hints
 from azure_swarm.operate.health import (
     doctor,
+    failed_releases,
     port_checks,
     site_checks,
     swarm_checks,
@@ -51,7 +52,14 @@ def test_nothing_is_wrong_with_a_healthy_stack():
 def test_every_check_of_the_modules_is_run():
     checks = [
         name
-        for module in (swarm_checks, volume_checks, port_checks, site_checks, doctor)
+        for module in (
+            swarm_checks,
+            volume_checks,
+            failed_releases,
+            port_checks,
+            site_checks,
+            doctor,
+        )
         for name in vars(module)
         if name.startswith("check_")
     ]

@@ -377,6 +377,25 @@ def test_doctor_finds_a_site_whose_service_does_not_answer(proxy):
     assert finding.command == "make logs SERVICE=shop_web"
 
 
+def test_http_500_is_reported_as_a_response_of_the_application(proxy, monkeypatch):
+    proxy.certify(SHOP)
+    proxy.statuses[f"{SHOP}/"] = 500
+    said = []
+
+    def log(sentence):
+        said.append(sentence)
+        proxy.statuses[f"{SHOP}/"] = 200
+
+    monkeypatch.setattr(terminal, "log", log)
+
+    (finding,) = examine(make_pulumi(proxy))
+    deployed.wait_and_show(open_stack(make_pulumi(proxy), AZURE), 60)
+
+    assert "responds with 500" in finding.what
+    assert "make rollback" in finding.why
+    assert f"a successful response from https://{SHOP} (got 500 " in said[-1]
+
+
 def test_doctor_finds_a_port_443_that_speaks_no_tls(proxy):
     proxy.urls["sites_proxy:443"] = proxy.urls["sites_proxy:80"].replace(
         "http", "https"
