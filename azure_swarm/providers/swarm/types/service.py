@@ -470,7 +470,9 @@ class Service(kit.ResourceType):
             service = await client.request("GET", f"/services/{service_id}")
             outputs["image"] = _mark_image(context, views.Service(service).image)
             spec = await _normalize_spec(client, service, inputs["spec"])
-            if comparison.compare(spec, inputs["spec"], "spec"):
+            # A job differs only by the mark that has ended its run.
+            is_job = views.Service(service).is_job
+            if not is_job and comparison.compare(spec, inputs["spec"], "spec"):
                 recorded = context.inputs.get("spec", inputs["spec"])
                 spec = await _normalize_spec(client, service, recorded)
                 # The inputs do not say which values of an earlier version are secret.
