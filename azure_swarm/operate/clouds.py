@@ -19,7 +19,7 @@ from azure_swarm.providers.swarm.transport.resource_manager import (
     ResourceManager,
     read_reason,
 )
-from azure_swarm.sandbox import environment, home, local_engine, store
+from azure_swarm.sandbox import environment, home, local_engine, store, wrapper
 
 if TYPE_CHECKING:
     from azure_swarm.sandbox import docker_driver
@@ -237,10 +237,12 @@ class Sandbox:
         return home.SUBSCRIPTION
 
     def find_settings_file(self, stack: str) -> pathlib.Path:
-        """Prefer the sandbox's own copy, which also says how to decrypt its secrets."""
+        """Prefer the sandbox's own copy, which has its secrets and image digests."""
         file = self._project.find_settings_file(stack)
-        copy = self.home.folder / "project" / file.name
-        return copy if copy.exists() else file
+        is_entered = os.environ.get("SANDBOX_PROJECT") == str(self._project.folder)
+        if not (is_entered and self.home.is_backend(os.environ) and file.exists()):
+            return file
+        return wrapper.update_mirror(self.home) / file.name
 
     def find_site_roots(self) -> pathlib.Path | None:
         return self.home.site_roots

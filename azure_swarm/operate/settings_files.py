@@ -70,14 +70,17 @@ def runs_our_program(folder: pathlib.Path) -> bool:
     return "applications" in _read_declared(folder)
 
 
-def read(stack: str, folder: pathlib.Path) -> dict[str, Any]:
+def read(
+    stack: str, folder: pathlib.Path, file: pathlib.Path | None = None
+) -> dict[str, Any]:
     """Return the settings of a stack. Raise a `ToolError`.
 
     They come from the stack's file, from an environment of Pulumi ESC that the file
-    names, or from Pulumi Cloud. The project's own keys lose their namespace.
+    names, or from Pulumi Cloud. The project's own keys lose their namespace. `file`
+    replaces the stack's file, as the sandbox's copy does.
     """
     project = projects.Project(folder)
-    file = project.find_settings_file(stack)
+    file = file or project.find_settings_file(stack)
     is_ours = runs_our_program(folder)
     sections: dict[str, Any] = {}
     config: dict[str, Any] = {}
@@ -104,14 +107,16 @@ def read(stack: str, folder: pathlib.Path) -> dict[str, Any]:
     return settings
 
 
-def read_all(stack: str, folder: pathlib.Path) -> dict[str, Any]:
+def read_all(
+    stack: str, folder: pathlib.Path, file: pathlib.Path | None = None
+) -> dict[str, Any]:
     """Return a stack's settings with the defaults; for another program, only ours.
 
     Raise a `ToolError`.
     """
     settings = _read_defaults()
     if runs_our_program(folder):
-        for given in (_read_declared(folder), read(stack, folder)):
+        for given in (_read_declared(folder), read(stack, folder, file)):
             settings |= {key: item for key, item in given.items() if item is not None}
     return settings
 

@@ -79,7 +79,8 @@ class Stack:
     @property
     def settings(self) -> dict[str, Any]:
         """The settings with their defaults. Raise a `ToolError`."""
-        return settings_files.read_all(self.name, self.project.folder)
+        file = self.cloud.find_settings_file(self.name)
+        return settings_files.read_all(self.name, self.project.folder, file)
 
     def open_other(self, name: str) -> "Stack":
         """Return another stack of the project, on the same cloud."""

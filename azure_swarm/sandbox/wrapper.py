@@ -6,7 +6,8 @@ pulumi runs in SANDBOX_HOME/project. Everything there is a link to SANDBOX_PROJE
 
 - the stacks' configuration files, which are copies with the sandbox's salt. What
   `pulumi config set` changes there is copied back, unless you have edited the file
-  meanwhile. The project keeps its own lines about secrets.
+  meanwhile. The project keeps its own lines about secrets, and each side keeps its own
+  encrypted values and image digests: see `private_settings`.
 - Pulumi.yaml, a copy that names the sandbox's plugins, since Pulumi warns twice per run
   about plugins on PATH.
 
@@ -34,12 +35,15 @@ import sys
 import time
 from collections.abc import Iterator
 
+import yaml
+
 from azure_swarm import hints, setup, user_files
-from azure_swarm.sandbox import home
+from azure_swarm.sandbox import home, private_settings
 
 SANDBOX = pathlib.Path(__file__).resolve().parent
 SALT = "encryptionsalt:"
 SECRETS = (SALT, "secretsprovider:", "encryptedkey:")
+BOM = "\ufeff"
 PROJECT = "Pulumi.yaml"
 PROVIDERS = "\n  providers:\n"
 # Pulumi accepts only a folder inside the mirror, so this is a link.
@@ -66,7 +70,7 @@ def is_configuration(name: str) -> bool:
 
 
 def without_secrets(text: str) -> str:
-    lines = text.splitlines(keepends=True)
+    lines = text.removeprefix(BOM).splitlines(keepends=True)
     return "".join(line for line in lines if not line.startswith(SECRETS))
 
 
@@ -75,7 +79,7 @@ def with_secrets_of(original: str, text: str) -> str:
 
     Each line stays on its side of the settings: before or after them.
     """
-    original_head, original_settings = split_at_settings(original)
+    original_head, original_settings = split_at_settings(original.removeprefix(BOM))
     before = [line for line in original_head if line.startswith(SECRETS)]
     after = [line for line in original_settings if line.startswith(SECRETS)]
     head, settings = split_at_settings(end_line(text))
@@ -186,39 +190,68 @@ def mirror(project: pathlib.Path) -> None:
 def synchronize(project: pathlib.Path) -> None:
     """Copy each stack's settings from the side that changed them: project or mirror.
 
-    Commands overlap, so SANDBOX_HOME/settings has what both sides had last.
+    Commands overlap, so SANDBOX_HOME/settings has the mirror's previous text.
     """
-    agreed = project.parent / "settings"
-    agreed.mkdir(exist_ok=True)
+    (project.parent / "settings").mkdir(exist_ok=True)
     paths = [*get_original().iterdir(), *project.iterdir()]
     for name in {path.name for path in paths if is_configuration(path.name)}:
-        original = read(get_original() / name)
-        copy = read_copy(project / name)
-        last = read(agreed / name)
-        yours = without_secrets(original).rstrip("\n")
-        pulumis = without_secrets(copy).rstrip("\n")
-        pulumi_changed = bool(copy) and pulumis != last
+        synchronize_file(project, name)
 
-        if pulumi_changed and yours == last:
-            changed = encode(with_secrets_of(original, pulumis) or "\n")
-            edit = functools.partial(change, encode(original), changed)
-            user_files.edit(get_original() / name, edit)
-            yours = pulumis
-        elif yours != pulumis or not copy:
-            if pulumi_changed and last:
-                print(
-                    f"azure-swarm: {name} keeps your edit, "
-                    "and not what pulumi changed meanwhile.",
-                    file=sys.stderr,
-                )
-            # The salt stays even without a configuration in the project: the stack's
-            # secrets are encrypted with it.
-            lines = copy.splitlines(keepends=True)
-            salt = "".join(line for line in lines if line.startswith(SALT))
-            user_files.write_private(project / name, encode(f"{yours}\n{salt}"))
 
-        if yours != last:
-            user_files.write_private(agreed / name, encode(yours))
+def synchronize_file(project: pathlib.Path, name: str) -> None:
+    agreed = project.parent / "settings" / name
+    original = read(get_original() / name)
+    copy = read_copy(project / name)
+    last = read(agreed) if copy else ""
+    private = private_settings.PrivateSettings(project / name)
+    yours = make_copy(private, original, last)
+    pulumis = without_secrets(copy).rstrip("\n")
+
+    if pulumis != last and yours == last:
+        if private.affects(original + pulumis):
+            changed = private.take_changes(original, last, pulumis)
+        else:
+            changed = with_secrets_of(original, pulumis)
+        edit = functools.partial(change, encode(original), encode(changed or "\n"))
+        user_files.edit(get_original() / name, edit)
+        yours = make_copy(private, changed, pulumis)
+    elif last and pulumis not in (last, yours):
+        print(
+            f"azure-swarm: {name} keeps your edit, "
+            "and not what pulumi changed meanwhile.",
+            file=sys.stderr,
+        )
+
+    if yours != pulumis or not copy:
+        # The salt stays even without a configuration in the project: the stack's
+        # secrets are encrypted with it.
+        lines = copy.splitlines(keepends=True)
+        salt = "".join(line for line in lines if line.startswith(SALT))
+        user_files.write_private(project / name, encode(f"{yours}\n{salt}"))
+    if yours != read(agreed):
+        user_files.write_private(agreed, encode(yours))
+
+
+def make_copy(
+    private: private_settings.PrivateSettings, original: str, last: str
+) -> str:
+    """Return the mirror's text for a stack file, without the salt."""
+    text = without_secrets(original)
+    # Pulumi reports an invalid file, and only to the commands that need it.
+    with contextlib.suppress(yaml.YAMLError):
+        private.adopt(text, last)
+    with contextlib.suppress(yaml.YAMLError):
+        text = private.make_mirror(text)
+    return text.rstrip("\n")
+
+
+def update_mirror(place: home.Home) -> pathlib.Path:
+    """Bring the mirror up to date, and return its folder."""
+    project = place.folder / "project"
+    with take_turns(place.folder):
+        mirror(project)
+        synchronize(project)
+    return project
 
 
 def change(original: bytes, changed: bytes, found: bytes) -> bytes:
@@ -326,10 +359,7 @@ def main() -> int:
     # A shell's own files may have set it again.
     os.environ.pop("PULUMI_CONFIG_PASSPHRASE", None)
 
-    project = place.folder / "project"
-    with take_turns(place.folder):
-        mirror(project)
-        synchronize(project)
+    project = update_mirror(place)
     try:
         create_stack(place, project)
         status = run(project, place.make_environment(os.environ))

@@ -141,7 +141,7 @@ def test_plain_pulumi_finds_nothing_to_change_after_a_commit(user, url):
     assert user.list_changes() == []
 
 
-def test_a_secret_of_another_sandbox_is_explained(user, report, tmp_path):
+def test_a_secret_of_another_sandbox_stays_there(user, report, tmp_path):
     settings = user.repository / "deploy/Pulumi.test.yaml"
     before = settings.read_bytes()
     colleague = copy.copy(user)
@@ -149,11 +149,10 @@ def test_a_secret_of_another_sandbox_is_explained(user, report, tmp_path):
     words = ("config", "set", "--secret", "--path", "secrets.db_password", "theirs")
     colleague.run("azure-swarm", "pulumi", *words, "-s", "test")
 
-    refused = user.start("azure-swarm", "preview", "-s", "test")
+    previewed = user.start("azure-swarm", "preview", "-s", "test")
 
-    settings.write_bytes(before)
-    assert refused.returncode == 1
-    assert "Pulumi.test.yaml has a secret that was encrypted for" in refused.stderr
+    assert previewed.returncode == 0, previewed.stderr
+    assert settings.read_bytes() == before
 
 
 def test_prod_is_previewed_on_azure_and_changed_only_with_consent(

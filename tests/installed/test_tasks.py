@@ -86,11 +86,14 @@ def test_values_are_set_and_secrets_are_encrypted(user):
 
     settings = file.read_text()
     preview = user.run("azure-swarm", "preview")
+    mirrored = (user.sandbox.state / "project" / file.name).read_text()
+    names = ("variables", "secrets", "registryAccounts")
+    user.run("azure-swarm", "pulumi", "config", "rm-all", *names)
     file.write_text(before)
     assert "DOMAIN: notes.example.org" in settings
-    assert settings.count("secure:") == 3
+    assert (settings.count("secure:"), mirrored.count("secure:")) == (0, 3)
     assert "notes_db_password" in preview
-    assert "a-password" not in settings + preview
+    assert "a-password" not in settings + mirrored + preview
 
 
 def test_a_release_is_rolled_back(user, url):

@@ -10,6 +10,7 @@ import os
 from collections.abc import Sequence
 
 from azure_swarm.cli.commands import Command, Subject
+from azure_swarm.operate import terminal
 from azure_swarm.operate.stack import pulumi_cli
 from azure_swarm.operate.stacks import Stack
 
@@ -18,5 +19,6 @@ COMMAND = Command(Subject.TOOLS, words="ARGUMENT...")
 
 def run(stack: Stack, words: Sequence[str]) -> int:
     """Name the stack in a variable: commands such as `login` refuse the option."""
+    terminal.log(f"{stack.cloud.name}: {stack.name}")
     environment = {**os.environ, "PULUMI_STACK": stack.name}
     return pulumi_cli.run_attached(["pulumi", *words], environment)

@@ -1,0 +1,137 @@
+"""Separates the settings that are valid in only one cloud: secrets and image digests.
+
+The project's stack file has Azure's. The sandbox keeps its own in SANDBOX_HOME/private,
+and its mirror of the stack file has those instead. All other settings are shared.
+"""
+
+import functools
+import pathlib
+import re
+from collections.abc import Iterable
+
+import yaml
+
+from azure_swarm import user_files, yaml_edits
+from azure_swarm.sandbox import passphrase
+from azure_swarm.yaml_edits import Path, Values
+
+_DIGESTS = "imageDigests"
+_EMPTY_MAP = "--- {}\n"
+_MENTION = re.compile(rf"\bsecure\b|{_DIGESTS}")
+
+
+class PrivateSettings:
+    """The sandbox's own values for one stack file.
+
+    The methods raise a `YAMLError` if a text is not valid.
+    """
+
+    def __init__(self, mirrored_file: pathlib.Path) -> None:
+        self._mirrored_file = mirrored_file
+        self._file = mirrored_file.parents[1] / "private" / mirrored_file.name
+        if not mirrored_file.exists():
+            # `pulumi stack rm` has deleted the settings, and the salt of their key.
+            self._file.unlink(missing_ok=True)
+        text = self._file.read_text("utf-8") if self._file.exists() else ""
+        self._own = yaml_edits.Document(text).values
+
+    def affects(self, text: str) -> bool:
+        """True if the sandbox or this text may have a private value."""
+        return bool(self._own or _MENTION.search(text))
+
+    def adopt(self, original: str, last: str) -> None:
+        """Keep the sandbox's values in `last`, the mirror's previous text.
+
+        Earlier releases wrote them into the project, where Azure's may replace them.
+        """
+        if not _MENTION.search(last):
+            return
+        foreign = self._list_foreign(self._parse(original).values)
+        displaced = {
+            path: text
+            for path, text in self._parse(last).values.items()
+            if _overlaps(path, foreign)
+            and _is_private(path, text)
+            and self._can_decrypt(text)
+        }
+        self._store(displaced | self._own)
+
+    def make_mirror(self, original: str) -> str:
+        """Return the project's text with the sandbox's values in place of Azure's."""
+        if not self.affects(original):
+            return original
+        document = self._parse(original)
+        foreign = self._list_foreign(document.values)
+        shared = _drop(document.values, [*foreign, *self._own])
+        return document.replace(shared | self._own)
+
+    def take_changes(self, original: str, last: str, changed: str) -> str:
+        """Store Pulumi's private changes, and return the project's text with the rest."""
+        document = self._parse(original)
+        foreign = self._list_foreign(document.values)
+        before = self._parse(last).values
+        after = self._parse(changed).values
+        removed = before.keys() - after.keys()
+        written = {
+            path: text
+            for path, text in after.items()
+            if text != before.get(path)
+            # Removing the last entry of a map leaves an empty map.
+            and not (text == _EMPTY_MAP and _overlaps(path, removed))
+        }
+        private = {
+            path: text
+            for path, text in written.items()
+            if _is_private(path, text) or _overlaps(path, foreign)
+        }
+
+        shared = _drop(written, private)
+        deleted = [path for path in removed if not _overlaps(path, self._own | private)]
+        self._store(_drop(self._own, [*removed, *written]) | private)
+        wanted = _drop(document.values, [*deleted, *shared]) | shared
+        return original if wanted == document.values else document.replace(wanted)
+
+    def _list_foreign(self, values: Values) -> list[Path]:
+        return [
+            path
+            for path, text in values.items()
+            if _is_digest(path) or not self._can_decrypt(text)
+        ]
+
+    def _can_decrypt(self, text: str) -> bool:
+        ciphertexts = yaml_edits.list_ciphertexts(yaml.compose(text))
+        return passphrase.can_decrypt(self._mirrored_file, ciphertexts)
+
+    def _store(self, values: Values) -> None:
+        if values != self._own:
+            self._own = dict(values)
+            self._file.parent.mkdir(exist_ok=True)
+            text = yaml_edits.Document("").replace(values)
+            user_files.write_private(self._file, text.encode())
+
+    def _parse(self, text: str) -> yaml_edits.Document:
+        return yaml_edits.Document(text, self._project_name)
+
+    @functools.cached_property
+    def _project_name(self) -> str:
+        file = self._mirrored_file.with_name("Pulumi.yaml")
+        loader = getattr(yaml, "CBaseLoader", yaml.BaseLoader)
+        project = yaml.load(file.read_bytes(), loader) if file.exists() else None
+        return str(project.get("name", "")) if isinstance(project, dict) else ""
+
+
+def _is_digest(path: Path) -> bool:
+    return len(path) > 1 and path[1].endswith(f":{_DIGESTS}")
+
+
+def _is_private(path: Path, text: str) -> bool:
+    return _is_digest(path) or bool(yaml_edits.list_ciphertexts(yaml.compose(text)))
+
+
+def _overlaps(path: Path, others: Iterable[Path]) -> bool:
+    """True if a path is one of the others, or is above or below one of them."""
+    return any(path[: len(other)] == other[: len(path)] for other in others)
+
+
+def _drop(values: Values, paths: Iterable[Path]) -> dict[Path, str]:
+    return {path: text for path, text in values.items() if not _overlaps(path, paths)}
