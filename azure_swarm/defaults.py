@@ -37,3 +37,8 @@ class Defaults:
     def refuses_untracked_values(self) -> bool:
         """True if a deployment to Azure refuses values from files that git does not track."""
         return self.version >= 2
+
+    @property
+    def guards_backend(self) -> bool:
+        """True if the project records its backend, and a new stack there needs consent."""
+        return self.version >= 2

@@ -10,7 +10,7 @@ from azure_swarm.arm import doors
 from azure_swarm.cli import commands
 from azure_swarm.operate import clouds, projects, settings_files, terminal
 from azure_swarm.operate.azure import admission
-from azure_swarm.operate.deployment import promotion
+from azure_swarm.operate.deployment import promotion, runs
 from azure_swarm.operate.hosts import power
 from azure_swarm.operate.stacks import Stack
 
@@ -58,6 +58,8 @@ def run(name: str, project: projects.Project, options: dict[str, Any]) -> int:
     has_deployed = command.deploys and stack.has_read_state
     if (has_deployed or stack.has_read_secrets) and not address:
         admission.sweep(stack)
+    if command.deploys and code == 0 and not options.get("as_json"):
+        runs.record_backend(stack)
     if code and command.needs_docker:
         _require_readable_secrets(stack)
     return code

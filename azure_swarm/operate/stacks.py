@@ -7,9 +7,9 @@ import threading
 from collections.abc import Awaitable, Callable
 from typing import Any, TypeVar
 
-from azure_swarm import hints, operate, ssh
+from azure_swarm import defaults, hints, operate, ssh
 from azure_swarm.operate import clouds, messages, projects, settings_files
-from azure_swarm.operate.stack import clusters, pulumi_cli, state
+from azure_swarm.operate.stack import backends, clusters, pulumi_cli, state
 from azure_swarm.providers.swarm.transport.hosts import Hosts
 
 _T = TypeVar("_T")
@@ -81,6 +81,11 @@ class Stack:
         """The settings with their defaults. Raise a `ToolError`."""
         file = self.cloud.find_settings_file(self.name)
         return settings_files.read_all(self.name, self.project.folder, file)
+
+    @property
+    def defaults(self) -> defaults.Defaults:
+        """The behaviour that `defaultsVersion` selects. Raise a `ToolError`."""
+        return defaults.Defaults(int(float(self.settings[defaults.SETTING])))
 
     def open_other(self, name: str) -> "Stack":
         """Return another stack of the project, on the same cloud."""
@@ -239,7 +244,11 @@ class Stack:
                 f"{up} continues it, '{commands.make('down')}' cleans up."
             )
         if self.cloud.is_real:
-            return f"Stack {self.name} is not deployed: {up} deploys it."
+            backend = backends.describe(self.project)
+            return (
+                f"Stack {self.name} is not deployed in {backend}: {up} deploys it. "
+                f"{backends.ADVICE}"
+            )
         return (
             f"Stack {self.name} is not deployed in the sandbox: {up} deploys it there. "
             f"If it is on Azure, add {commands.option('CLOUD', 'azure')}."

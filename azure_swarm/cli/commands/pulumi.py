@@ -11,6 +11,7 @@ from collections.abc import Sequence
 
 from azure_swarm.cli.commands import Command, Subject
 from azure_swarm.operate import terminal
+from azure_swarm.operate.deployment import runs
 from azure_swarm.operate.stack import pulumi_cli
 from azure_swarm.operate.stacks import Stack
 
@@ -21,4 +22,8 @@ def run(stack: Stack, words: Sequence[str]) -> int:
     """Name the stack in a variable: commands such as `login` refuse the option."""
     terminal.log(f"{stack.cloud.name}: {stack.name}")
     environment = {**os.environ, "PULUMI_STACK": stack.name}
-    return pulumi_cli.run_attached(["pulumi", *words], environment)
+    code = pulumi_cli.run_attached(["pulumi", *words], environment)
+    is_help = bool({"-h", "--help"} & set(words))
+    if code == 0 and list(words[:2]) == ["stack", "init"] and not is_help:
+        runs.record_backend(stack)
+    return code

@@ -1,14 +1,26 @@
 """Prepares a run of Pulumi: selects the stack, and chooses the options."""
 
+import contextlib
 import os
+import re
+import sys
 
+from azure_swarm import operate
 from azure_swarm.operate import terminal
-from azure_swarm.operate.stack import passphrase, pulumi_cli, state
+from azure_swarm.operate.stack import backends, passphrase, pulumi_cli, state
 from azure_swarm.operate.stacks import Stack
+
+# Pulumi adds one of these keys to the stack's file when it creates the stack.
+_CREATED = re.compile(rb"\b(encryptionsalt|encryptedkey):")
 
 
 def select_stack(stack: Stack) -> int:
-    """Select the stack, creating it if there is none, and return Pulumi's exit code."""
+    """Select the stack, and return Pulumi's exit code.
+
+    A missing stack is created; on Azure only with consent. Raise a `ToolError`.
+    """
+    if stack.cloud.is_real and _find_state(stack) is None:
+        _confirm_creation(stack)
     code = stack.run("stack", "select", "--create")
     if code == 0 and stack.cloud.is_real:
         passphrase.ask_if_used(stack.name, stack.cloud.find_settings_file(stack.name))
@@ -28,3 +40,45 @@ def choose_unattended_options(stack: Stack) -> list[str]:
         return ["--yes"]
     # Without protected resources, the preview only takes time.
     return ["--yes", "--skip-preview"]
+
+
+def record_backend(stack: Stack) -> None:
+    """Let other clones find the state of a stack that exists on Azure."""
+    # Invalid settings must not fail a command that has already succeeded.
+    with contextlib.suppress(operate.ToolError):
+        if stack.cloud.is_real and stack.defaults.guards_backend:
+            backends.record(stack.project)
+
+
+def _find_state(stack: Stack) -> object:
+    try:
+        return stack.public.whole_export
+    except operate.ToolError:
+        # On a terminal, Pulumi lets a new user log in.
+        if not sys.stdin.isatty() or stack.run("stack", "ls"):
+            raise
+        return stack.public.whole_export
+
+
+def _confirm_creation(stack: Stack) -> None:
+    """Raise a `ToolError` unless the user wants a new stack in this backend."""
+    backend = backends.describe(stack.project)
+    absence = f"Stack {stack.name} does not exist in {backend}."
+    init = stack.hints.pulumi("stack init")
+    advice = f"{backends.ADVICE} To create a new stack, run '{init}'."
+    file = stack.project.find_settings_file(stack.name)
+    is_guarded = file.exists() and stack.defaults.guards_backend
+    if is_guarded and _CREATED.search(file.read_bytes()):
+        raise operate.ToolError(
+            f"{absence} {file.name} shows that it was created before. {advice}"
+        )
+
+    terminal.log(absence)
+    if not is_guarded and not sys.stdin.isatty():
+        # Scripts of older projects rely on a preview that creates the stack.
+        return
+    # The command may print JSON on stdout.
+    with contextlib.redirect_stdout(sys.stderr), contextlib.suppress(operate.ToolError):
+        if stack.cloud.confirm("Create it?"):
+            return
+    raise operate.ToolError(f"Stack {stack.name} was not created. {advice}")

@@ -130,8 +130,11 @@ def test_the_way_on_is_spelt_as_the_command_was_called(monkeypatch):
     pulumi = FakePulumi(stack="prod")
 
     assert open_stack(pulumi).explain_absence().endswith("add --cloud azure.")
+    monkeypatch.setenv("PULUMI_BACKEND_URL", "s3://team")
     assert open_stack(pulumi, AZURE).explain_absence() == (
-        "Stack prod is not deployed: 'azure-swarm up -s prod --cloud azure' deploys it."
+        "Stack prod is not deployed in the backend s3://team (from PULUMI_BACKEND_URL): "
+        "'azure-swarm up -s prod --cloud azure' deploys it. If its state is in another "
+        "backend, set backend.url in Pulumi.yaml and unset PULUMI_BACKEND_URL."
     )
     with pytest.raises(operate.ToolError, match=r"^--host must be one of a; got 'b'"):
         state.require_host("b", ["a"])
