@@ -86,7 +86,9 @@ def write_project(text):
                 f"    default: {json.dumps(entry.get('default', applications))}"
             )
     head = text.partition("\nconfig:\n")[0].removesuffix(f"\n{_NOTE.rstrip()}")
-    return f"{head}\n{_NOTE}config:\n" + "\n".join(lines) + "\n"
+    # A fork that deploys to Azure has its backend recorded at the end of the file.
+    _, key, backend = text.removeprefix(head).partition("\nbackend:")
+    return f"{head}\n{_NOTE}config:\n" + "\n".join(lines) + (key + backend or "\n")
 
 
 def write_defaults():

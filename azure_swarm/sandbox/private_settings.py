@@ -75,7 +75,7 @@ class PrivateSettings:
         written = {
             path: text
             for path, text in after.items()
-            if text != before.get(path)
+            if _unquote(text) != _unquote(before.get(path, ""))
             # Removing the last entry of a map leaves an empty map.
             and not (text == _EMPTY_MAP and _overlaps(path, removed))
         }
@@ -118,6 +118,11 @@ class PrivateSettings:
         loader = getattr(yaml, "CBaseLoader", yaml.BaseLoader)
         project = yaml.load(file.read_bytes(), loader) if file.exists() else None
         return str(project.get("name", "")) if isinstance(project, dict) else ""
+
+
+def _unquote(text: str) -> object:
+    """Return a value without its quotes, which Pulumi changes whenever it saves a file."""
+    return yaml.load(text, yaml.BaseLoader)
 
 
 def _is_digest(path: Path) -> bool:

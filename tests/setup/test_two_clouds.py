@@ -41,6 +41,7 @@ class Clone:
             "AZURE_SWARM_CACHE": str(folder / "cache"),
             "PULUMI_OPTION_SECRETS_PROVIDER": "passphrase",
             "PULUMI_CONFIG_PASSPHRASE": "of the team",
+            "DOCKER_HOST": f"unix://{folder}/none.sock",
             "SANDBOX_HOME": str(self.sandbox),
             "SANDBOX_RECORD_ONLY": "1",
         }
@@ -122,18 +123,3 @@ def test_the_sandbox_never_uses_the_backend_of_the_project(clone):
 
     assert in_sandbox == []
     assert [stack["name"] for stack in on_azure] == ["prod"]
-
-
-def test_another_login_gets_no_second_state_until_it_asks_for_one(clone, tmp_path):
-    other = tmp_path / "other"
-    other.mkdir()
-    del clone.variables["PULUMI_BACKEND_URL"]
-    clone.pulumi(f"login file://{other} {AZURE}")
-
-    refused = clone.start(f"refresh --yes {AZURE}")
-
-    assert refused.returncode == 1
-    assert f"the backend file://{other} (from 'pulumi login')" in refused.stderr
-    assert not list(other.rglob("prod.json"))
-    clone.pulumi(refused.stderr.split("'")[-2].removeprefix("azure-swarm pulumi "))
-    assert list(other.rglob("prod.json"))

@@ -64,7 +64,8 @@ def _confirm_creation(stack: Stack) -> None:
     """Raise a `ToolError` unless the user wants a new stack in this backend."""
     backend = backends.describe(stack.project)
     absence = f"Stack {stack.name} does not exist in {backend}."
-    init = stack.hints.pulumi("stack init")
+    # `stack init` takes the stack's name as an argument.
+    init = stack.hints.pulumi("stack init").replace(" init -s ", " init ")
     advice = f"{backends.ADVICE} To create a new stack, run '{init}'."
     file = stack.project.find_settings_file(stack.name)
     is_guarded = file.exists() and stack.defaults.guards_backend
