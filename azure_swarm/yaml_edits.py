@@ -17,7 +17,7 @@ class Document:
         self._text = text if text.endswith("\n") else f"{text}\n"
         self._newline = "\r\n" if "\r\n" in text else "\n"
         self._project = project
-        self._root = yaml.compose(self._text)
+        self._root = yaml.compose(self._text) or _nest({}, 0)
         self.values = self._flatten(self._root, ()) if _is_branch(self._root) else {}
 
     def replace(self, wanted: Values) -> str:
@@ -38,7 +38,7 @@ class Document:
     def _flatten(self, node: yaml.Node, path: Path) -> dict[Path, str]:
         if not _is_branch(node):
             return {path: yaml.serialize(node, explicit_start=True)}
-        values = {}
+        values: dict[Path, str] = {}
         for key, value in node.value:
             values |= self._flatten(value, self._extend(path, str(key.value)))
         return values
@@ -75,9 +75,9 @@ class Document:
         return [" " * indent + line + self._newline for line in lines]
 
 
-def list_ciphertexts(node: yaml.Node) -> list[str]:
+def list_ciphertexts(node: yaml.Node | None) -> list[str]:
     """List the encrypted values in a node, which Pulumi writes as `secure: TEXT`."""
-    if _is_encrypted(node):
+    if node and _is_encrypted(node):
         return [str(node.value[0][1].value)]
     children = node.value if isinstance(node, yaml.SequenceNode) else []
     if isinstance(node, yaml.MappingNode):
