@@ -253,6 +253,7 @@ def test_a_bad_image_fails_the_up_without_a_lost_request(
     assert tally.failures == []
     assert "Service 'shop_api' failed: the update is rollback_" in output
     assert reason in output
+    assert "Service 'shop_api' was restored" in output
 
 
 @pytest.mark.every_engine

@@ -357,7 +357,7 @@ class _Run:
         except kit.InitializationFailed as error:
             wanted |= {
                 "id": error.resource_id,
-                "outputs": error.outputs,
+                "outputs": wire.to_plain_map(wire.to_wire_map(error.outputs)),
                 "initErrors": [str(error)],
             }
             self._fail(wanted["urn"], error)
@@ -383,7 +383,10 @@ class _Run:
         try:
             updated = await self._change("updating", wanted, process.update(request))
         except kit.InitializationFailed as error:
-            wanted |= {"outputs": error.outputs, "initErrors": [str(error)]}
+            wanted |= {
+                "outputs": wire.to_plain_map(wire.to_wire_map(error.outputs)),
+                "initErrors": [str(error)],
+            }
             self._fail(wanted["urn"], error)
         else:
             wanted["outputs"] = wire.to_plain_map(updated.properties)
@@ -429,7 +432,7 @@ class _Run:
         except kit.InitializationFailed as error:
             present |= {
                 "id": error.resource_id,
-                "outputs": error.outputs,
+                "outputs": wire.to_plain_map(wire.to_wire_map(error.outputs)),
                 "inputs": error.inputs,
             }
             present["initErrors"] = [str(error)]

@@ -57,12 +57,13 @@ def check_releases(observation: Observation) -> list[Finding]:
             f"Every new task uses the failed version{judgement.quote_errors(tasks)}. "
             "Roll back, or deploy a fix."
         )
+        command = observation.commands.make("rollback")
         if databases.is_database(observation.swarm.specs[name]):
+            command = observation.commands.make("rollback", SERVICE=name)
             why += (
                 " It is a database: first check that the older image can read its data."
             )
         logs = (observation.logs.get(task["ID"], ()) for task in tasks)
         latest_log = tuple(next((log for log in logs if log), ()))
-        command = observation.commands.make("rollback", SERVICE=name)
         findings.append(Finding(what, why, command, latest_log))
     return findings

@@ -20,6 +20,7 @@ KNOW_THE_TEMPLATE = {
     "azure_swarm/scaffold/shapes.py": "builds specs with larger reservations",
     "azure_swarm/engine_api/comparison.py": "compares specs key by key",
     "azure_swarm/providers/swarm/services/changes.py": "writes one spec over another",
+    "azure_swarm/providers/swarm/services/restoration.py": "builds an earlier spec",
     "azure_swarm/providers/swarm/services/ports.py": "names a path in Pulumi's diff",
     "azure_swarm/providers/swarm/types/service.py": "names paths in Pulumi's diff",
     "azure_swarm/policy/services.py": "names paths, as for every other resource",

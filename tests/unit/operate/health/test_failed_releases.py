@@ -10,7 +10,7 @@ from tests.unit.operate import samples
 
 _GOOD = samples.make_spec()
 _BAD = Service(_GOOD).copy_with("ContainerSpec", {"Image": "web@sha256:bad"})
-_ROLLBACK = "make rollback SERVICE=shop_web"
+_ROLLBACK = "make rollback"
 
 
 def _observe(update, incomplete, ended="failed", spec=_BAD, previous=_GOOD):
@@ -64,3 +64,12 @@ def test_status_fails_and_the_only_advice_is_a_rollback(observation):
 )
 def test_other_failures_are_not_failed_releases(observation):
     assert failed_releases.list_names(observation) == []
+
+
+def test_the_rollback_of_a_database_names_it_and_has_a_warning():
+    spec = _BAD | {"Labels": {"azure-swarm.database": "true"}}
+
+    (finding,) = doctor.examine(_observe("paused", [], spec=spec))
+
+    assert finding.command == "make rollback SERVICE=shop_web"
+    assert "check that the older image can read its data" in finding.why

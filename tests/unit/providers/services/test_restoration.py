@@ -2,10 +2,11 @@
 
 import asyncio
 import copy
+import dataclasses
 
 import pytest
 
-from azure_swarm import hints
+from azure_swarm import hints, values
 from azure_swarm.engine_api import Service, Task
 from azure_swarm.providers import kit
 from tests.doubles import swarm_provider
@@ -281,3 +282,16 @@ def test_a_failed_restoration_never_leads_back_to_the_bad_release(provider):
     provider.swarm.objects.faults = {}
 
     assert _last_line(_fail(provider, service, _spec("broken@sha256:3"))) == _RESTORED
+
+
+def test_a_secret_image_stays_secret_in_outputs_and_messages(provider):
+    context = dataclasses.replace(provider.context(), secrets={"private:1"})
+    provider.context = lambda *_: context
+    provider.swarm.objects.digests["private:1"] = "sha256:1"
+    service = _create(provider, _spec("private:1"))
+
+    error = _fail(provider, service, _spec(_BAD))
+
+    assert service.state["image"] == values.Secret("private:1@sha256:1")
+    assert error.outputs["image"] == service.state["image"]
+    assert _last_line(error).endswith("2 tasks of [secret]@sha256:1.")
