@@ -127,3 +127,9 @@ def test_a_label_on_the_containers_gets_a_warning(tmp_path):
     (warning,) = _convert(tmp_path, "", other=other).warnings
 
     assert warning.reason == "has no effect: it belongs under deploy.labels"
+
+
+def test_the_database_label_must_be_true_or_false(tmp_path):
+    assert _convert(tmp_path, "azure-swarm.database: false").warnings == []
+    with pytest.raises(compose.ComposeError, match="true or false, found 'maybe'"):
+        _convert(tmp_path, "azure-swarm.database: maybe")
