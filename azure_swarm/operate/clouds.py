@@ -19,7 +19,14 @@ from azure_swarm.providers.swarm.transport.resource_manager import (
     ResourceManager,
     read_reason,
 )
-from azure_swarm.sandbox import environment, home, local_engine, store, wrapper
+from azure_swarm.sandbox import (
+    environment,
+    home,
+    local_engine,
+    private_settings,
+    store,
+    wrapper,
+)
 
 if TYPE_CHECKING:
     from azure_swarm.sandbox import docker_driver
@@ -189,6 +196,12 @@ class Sandbox:
         """True if somebody has worked on a stack here."""
         variables = environment.locate(os.environ, self._project.folder)
         return home.find_home(variables, self._project.folder).has_stack(name)
+
+    def find_private_settings(self, stack: str) -> pathlib.Path:
+        """Return the file with the sandbox's own secrets and digests, if it has any."""
+        folder = environment.locate(os.environ, self._project.folder)["SANDBOX_HOME"]
+        name = self._project.find_settings_file(stack).name
+        return pathlib.Path(folder, private_settings.FOLDER, name)
 
     def make_environment(self, variables: Mapping[str, str]) -> dict[str, str]:
         return environment.enter(variables, self._project.folder)

@@ -8,7 +8,7 @@ from typing import Any
 import pulumi
 
 from azure_swarm import arm, hints, operate, testing
-from azure_swarm.operate import projects, settings_files
+from azure_swarm.operate import clouds, projects, settings_files
 from azure_swarm.stacks import settings
 
 _COMMAND_LINE = "On the command line: "
@@ -57,9 +57,7 @@ def dry_run(
         raise operate.OptionError("STACK", expected, stack)
 
     if (project.folder / "__main__.py").exists():
-        config = testing.make_config(
-            settings_files.read(stack, project.folder), changes
-        )
+        config = testing.make_config(_read_settings(project, stack), changes)
         deployed = testing.deploy(project.folder, stack=stack, settings=config)
         # Only Pulumi can look into the components of the package for other languages.
         tokens = {resource.token for resource in deployed.resources}
@@ -70,6 +68,19 @@ def dry_run(
         f"{project.name} has none: see its resources with "
         f"'{hints.current().make('preview')}'."
     )
+
+
+def _read_settings(project: projects.Project, stack: str) -> dict[str, Any]:
+    """Read a stack's settings, with the secrets that are set only in the sandbox."""
+    values = settings_files.read(stack, project.folder)
+    file = clouds.Sandbox(project).find_private_settings(stack)
+    if not file.exists():
+        return values
+    for key, private in settings_files.read(stack, project.folder, file).items():
+        shared = values.setdefault(key, private)
+        if isinstance(shared, dict) and isinstance(private, dict):
+            values[key] = private | shared
+    return values
 
 
 def load_settings(

@@ -7,7 +7,7 @@ import pytest
 import yaml
 from cryptography.hazmat.primitives.ciphers import aead
 
-from azure_swarm.operate import clouds, projects, stacks
+from azure_swarm.operate import clouds, environments, projects, stacks
 from azure_swarm.sandbox import home, wrapper
 
 NAME = "Pulumi.prod.yaml"
@@ -158,3 +158,15 @@ def test_commands_read_the_digests_of_their_cloud(sandbox, cloud):
     stack = stacks.Stack(project, "prod", cloud(project))
 
     assert stack.settings["imageDigests"] == {"notes_web": cloud.name}
+
+
+def test_commands_without_a_cloud_know_the_secrets_of_both(sandbox):
+    sandbox.write(SHARED | {"secrets": {"local": OURS}})
+    sandbox.file.with_name("__main__.py").write_text(
+        "import pulumi\n"
+        "pulumi.export('names', sorted(pulumi.Config().get_object('secrets')))\n"
+    )
+
+    deployed = environments.dry_run(projects.Project(sandbox.file.parent), "prod")
+
+    assert deployed.outputs["names"] == ["local", "token"]
