@@ -1,0 +1,200 @@
+"""The record of what a cluster should run: its releases, rollbacks and promotion."""
+
+import dataclasses
+from collections.abc import Mapping, Sequence
+
+from azure_swarm.releases import origins, versions
+
+Services = Mapping[str, versions.Version]
+"""Versions by service, such as `shop_web`."""
+
+BUILT_IN = ("monitoring", "sites")
+"""These applications belong to the version of azure-swarm, and are in no release."""
+_KEPT = 30
+
+
+@dataclasses.dataclass(frozen=True)
+class Release:
+    """The services as a successful update has left them."""
+
+    number: int
+    origin: origins.Origin
+    services: Services
+    previous: Mapping[str, int] = dataclasses.field(default_factory=dict)
+    """For each application that it changed, the release that ran before; 0 for none."""
+
+    @property
+    def images(self) -> dict[str, str]:
+        """The image of each service."""
+        return {name: version.image for name, version in self.services.items()}
+
+
+@dataclasses.dataclass(frozen=True)
+class Hold:
+    """The rollback of one service, which later updates keep."""
+
+    release: int
+    target: versions.Version
+    rejected: Sequence[versions.Version]
+    """The versions that were rolled back."""
+
+    def applies_to(self, wanted: versions.Version) -> bool:
+        """True if a checkout still asks for a version that was rolled back.
+
+        That means the same image source, and the same values in all restored parts. An
+        empty source means that the checkout does not choose the image.
+        """
+        for rejected in self.rejected:
+            restored = self.target.list_restorable(rejected)
+            is_unchanged = restored.keys().isdisjoint(wanted.list_changes(rejected))
+            if is_unchanged and wanted.source in ("", rejected.source):
+                return True
+        return False
+
+    def list_parts(self, wanted: versions.Version) -> versions.Parts:
+        """Return the restored values for the parts in which a checkout has rejected ones."""
+        parts = {}
+        for rejected in self.rejected:
+            edited = wanted.list_changes(rejected)
+            for part, value in self.target.list_restorable(rejected).items():
+                if part not in edited:
+                    parts[part] = value
+        return parts
+
+
+@dataclasses.dataclass(frozen=True)
+class Promotion:
+    """A release of another stack, whose images run in place of builds."""
+
+    stack: str
+    release: int
+    commit: str
+    dirty: bool
+    digests: Mapping[str, str]
+    """The digests of built images, by service."""
+    pulled: Mapping[str, str]
+    """Other images as tag and digest, by service."""
+    superseded: Sequence[str]
+    """The values of the setting `imageDigests` that are older than this promotion."""
+    is_complete: bool = False
+    """Whether every service was deployed successfully."""
+
+
+@dataclasses.dataclass
+class Record:
+    """The single authority on what a cluster should run."""
+
+    releases: list[Release] = dataclasses.field(default_factory=list)
+    """The oldest release comes first."""
+    services: dict[str, versions.Version] = dataclasses.field(default_factory=dict)
+    """The versions that the last successful update or rollback has set."""
+    rolled_back: dict[str, int] = dataclasses.field(default_factory=dict)
+    """For each application that was rolled back since its last change, the target."""
+    holds: dict[str, Hold] = dataclasses.field(default_factory=dict)
+    promotion: Promotion | None = None
+    platform: str = ""
+    """The platform that the images in `services` were built for."""
+    declared: list[str] = dataclasses.field(default_factory=list)
+    """The services that the program records itself. The commands record all others."""
+
+    @property
+    def newest(self) -> int:
+        """The number of the newest release; 0 if there is no release."""
+        return self.releases[-1].number if self.releases else 0
+
+    def find(self, number: int) -> Release | None:
+        """Return the release with a number."""
+        return next((one for one in self.releases if one.number == number), None)
+
+    def get_current(self, application: str) -> int:
+        """Return the number of the release that an application should run."""
+        return self.rolled_back.get(application, self.newest)
+
+    def find_last_change(self, application: str) -> Release | None:
+        """Return the newest release that changed an application."""
+        changes = [one for one in self.releases if application in one.previous]
+        return changes[-1] if changes else None
+
+    def find_running(self) -> Release | None:
+        """Return the release that should run; None if the applications are at different ones."""
+        newest = self.find(self.newest)
+        if newest and not list_changed(newest.services, self.services):
+            return newest
+
+        # A rollback leaves some parts alone, so compare with its targets instead.
+        expected: dict[str, versions.Version] = {}
+        applications = {get_application(name) for name in self.services}
+        for application in applications:
+            if release := self.find(self.get_current(application)):
+                expected |= select(release.services, application)
+        for number in sorted(map(self.get_current, applications), reverse=True):
+            release = self.find(number)
+            if release and not list_changed(release.services, expected):
+                return release
+        return None
+
+    def find_source(self, name: str, image: str) -> str:
+        """Return the source that was recorded for an image of a service, if any."""
+        history = [release.services for release in reversed(self.releases)]
+        for services in (self.services, *history):
+            version = services.get(name)
+            if version and version.source and version.image == image:
+                return version.source
+        return ""
+
+    def add(self, origin: origins.Origin, services: Services) -> None:
+        """Note the deployed services, and add a release if any of them has changed."""
+        changed = {
+            get_application(one) for one in list_changed(self.services, services)
+        }
+        self.services = dict(services)
+        self.holds = {name: self.holds[name] for name in services if name in self.holds}
+        # A rollback to the newest release has only undone a failed update.
+        self.rolled_back = {
+            application: number
+            for application, number in self.rolled_back.items()
+            if number != self.newest
+        }
+        if not changed:
+            return
+
+        previous = {name: self.get_current(name) for name in sorted(changed)}
+        release = Release(self.newest + 1, origin, dict(services), previous)
+        self.releases = [*self.releases, release][-_KEPT:]
+        for application in changed:
+            self.rolled_back.pop(application, None)
+
+    def roll_back(self, name: str, running: versions.Version, release: Release) -> None:
+        """Note that a service returns to a release, and hold it there."""
+        target = release.services[name]
+        candidates = [running, self.services.get(name, running)]
+        if earlier := self.holds.pop(name, None):
+            candidates += earlier.rejected
+
+        rejected: list[versions.Version] = []
+        for version in candidates:
+            if version not in rejected and not version.roll_back(target).is_same(
+                version
+            ):
+                rejected.append(version)
+        if rejected:
+            self.holds[name] = Hold(release.number, target, rejected)
+        self.services[name] = running.roll_back(target)
+
+
+def get_application(service: str) -> str:
+    """Return `shop` for `shop_web`. The name of an application has no underscore."""
+    return service.partition("_")[0]
+
+
+def select(services: Services, application: str) -> dict[str, versions.Version]:
+    """Return the services of one application."""
+    names = [name for name in services if get_application(name) == application]
+    return {name: services[name] for name in names}
+
+
+def list_changed(before: Services, after: Services) -> list[str]:
+    """List the services that were added, removed or changed."""
+    shared = before.keys() & after.keys()
+    unchanged = {name for name in shared if before[name].is_same(after[name])}
+    return sorted({*before, *after} - unchanged)

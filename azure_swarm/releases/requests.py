@@ -1,0 +1,46 @@
+"""Passes the options of one deployment from a command to the program and the provider.
+
+They are not settings, since they must not last beyond that deployment.
+"""
+
+import contextlib
+import dataclasses
+import json
+import os
+from collections.abc import Iterator
+
+from azure_swarm.releases import record
+
+_VARIABLE = "AZURE_SWARM_REQUEST"
+
+
+@dataclasses.dataclass(frozen=True)
+class Request:
+    """The options of one deployment. Plain `pulumi up` has the defaults."""
+
+    keep_images: bool = False
+    """Keep the running images, and build nothing."""
+    pull: bool = False
+    """Give each image tag the digest that it has in its registry now."""
+    build: bool = False
+    """End the promotion, and build the images from the checkout."""
+    promotion: record.Promotion | None = None
+    cluster: str = ""
+    """The cluster that gets the promotion, if the stack has several."""
+
+    @contextlib.contextmanager
+    def publish(self) -> Iterator[None]:
+        """Pass the request to the processes that start within the block."""
+        os.environ[_VARIABLE] = json.dumps(dataclasses.asdict(self))
+        try:
+            yield
+        finally:
+            del os.environ[_VARIABLE]
+
+
+def read() -> Request:
+    """Return the request of the command that has started this process."""
+    fields = json.loads(os.environ.get(_VARIABLE) or "{}")
+    if fields.get("promotion"):
+        fields["promotion"] = record.Promotion(**fields["promotion"])
+    return Request(**fields)

@@ -1,0 +1,107 @@
+"""The stored form of the release record: the outputs of a component in Pulumi's state.
+
+The output `data` is JSON, and Pulumi encrypts it. Releases share most versions and
+values, so each is stored once, under its hash.
+"""
+
+import dataclasses
+import json
+from collections.abc import Callable, Mapping
+from typing import Any, TypeVar
+
+import azure_swarm
+from azure_swarm.releases import origins, record, versions
+
+TYPE = "azure-swarm:components:ReleaseRecord"
+FORMAT = 4
+"""Raise this for a change that older clients must not ignore. They skip unknown fields."""
+
+_T = TypeVar("_T")
+
+
+class FormatError(Exception):
+    """The record has a format that this version does not know."""
+
+
+def make_name(swarm: str) -> str:
+    """Return the name of the component that has the record of a `SwarmCluster`."""
+    return f"{swarm}-releases"
+
+
+def make_config_name(parent: str, content: Mapping[str, Any]) -> str:
+    """Return the name of the resource for a config that only a rollback still needs."""
+    return f"{parent}-restored-{versions.make_hash(content)}"
+
+
+def encode(source: record.Record, make_secret: Callable[[str], Any]) -> dict[str, Any]:
+    """Return a record as outputs."""
+    stored_versions = {}
+    stored_values = {}
+
+    def store(item: Any) -> Any:
+        if not isinstance(item, versions.Version):
+            return vars(item)
+        for part, value in item.values.items():
+            stored_values[item.hashes[part]] = value
+        fields = {**vars(item), "values": sorted(item.values)}
+        key = versions.make_hash(fields)
+        stored_versions[key] = fields
+        return key
+
+    data = json.loads(json.dumps(source, default=store))
+    data |= {"versions": stored_versions, "values": stored_values}
+    return {
+        "format": FORMAT,
+        "writtenBy": azure_swarm.__version__,
+        "declared": list(source.declared),
+        "data": make_secret(json.dumps(data, sort_keys=True, separators=(",", ":"))),
+    }
+
+
+def require_known_format(outputs: Mapping[str, Any]) -> None:
+    """Raise a `FormatError` that names the version to install."""
+    found = int(outputs.get("format", FORMAT))
+    if found != FORMAT:
+        raise FormatError(
+            f"The release record of this stack has format {found}, but this version of "
+            f"azure-swarm only supports format {FORMAT}. Install azure-swarm "
+            f"{outputs.get('writtenBy')} or later. If a colleague has upgraded the "
+            "project, pull their change of requirements.txt."
+        )
+
+
+def decode(outputs: Mapping[str, Any]) -> record.Record:
+    """Return the record in decrypted outputs, or an empty one. Raise a `FormatError`."""
+    require_known_format(outputs)
+    if "data" not in outputs:
+        return record.Record()
+
+    data = json.loads(outputs["data"])
+    known = {}
+    for key, fields in data["versions"].items():
+        hashes = fields["hashes"]
+        values = {part: data["values"][hashes[part]] for part in fields["values"]}
+        known[key] = make(versions.Version, {**fields, "values": values})
+
+    for holder in (data, *data["releases"]):
+        holder["services"] = {
+            name: known[key] for name, key in holder["services"].items()
+        }
+    for release in data["releases"]:
+        release["origin"] = make(origins.Origin, release["origin"])
+    for name, hold in data["holds"].items():
+        rejected = [known[key] for key in hold["rejected"]]
+        data["holds"][name] = record.Hold(
+            hold["release"], known[hold["target"]], rejected
+        )
+    data["releases"] = [make(record.Release, release) for release in data["releases"]]
+    if data["promotion"]:
+        data["promotion"] = make(record.Promotion, data["promotion"])
+    return make(record.Record, data)
+
+
+def make(kind: type[_T], fields: Mapping[str, Any]) -> _T:
+    """Return a dataclass from stored fields, ignoring those that a later version added."""
+    assert dataclasses.is_dataclass(kind)
+    names = {field.name for field in dataclasses.fields(kind)}
+    return kind(**{name: fields[name] for name in names & fields.keys()})

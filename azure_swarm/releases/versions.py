@@ -1,0 +1,236 @@
+"""The version of one service: its image, and the parts of its spec.
+
+A part has a name that messages can show, such as `command`, `variable DEBUG` or `mounts`.
+"""
+
+import collections
+import dataclasses
+import hashlib
+import json
+from collections.abc import Callable, Collection, Mapping
+from typing import Any
+
+from azure_swarm import values
+from azure_swarm.engine_api import ApiObject, Service, comparison
+
+Parts = Mapping[str, Any]
+"""Values by the name of their part. None stands for a part that is absent."""
+Configs = Mapping[str, Mapping[str, Any]]
+"""The inputs of `Config` resources, by the id or reference that specs use."""
+
+PINNED_DIGEST = "IMAGE_DIGEST=pinned"
+"""A service with this variable gets the digest of its image as the value."""
+
+_VARIABLE = "variable "
+_CONFIG = "config "
+_COMMANDS = {"Command": "entrypoint", "Args": "command", "Healthcheck": "health check"}
+RESTORED_FIELDS = (*_COMMANDS, "Env", "Configs", "Image")
+"""The fields of a ContainerSpec that a rollback changes."""
+_OTHER_PARTS = {
+    "TaskTemplate.ContainerSpec.Mounts": "mounts",
+    "TaskTemplate.ContainerSpec.Secrets": "secrets",
+    "TaskTemplate.Networks": "networks",
+    "TaskTemplate.Placement": "placement",
+    "TaskTemplate.Resources": "resources",
+    "EndpointSpec": "ports",
+    "Labels": "labels",
+    "Mode": "replicas",
+    "": "other options",
+}
+_IGNORED_PATHS = (
+    *(f"TaskTemplate.ContainerSpec.{field}" for field in RESTORED_FIELDS),
+    *(f"TaskTemplate.ContainerSpec.Sysctls.{key}" for key in comparison.KEEPALIVE),
+    "Labels.com.docker.stack.image",
+    "TaskTemplate.ForceUpdate",
+)
+_HASH_DIGITS = 16
+
+
+@dataclasses.dataclass(frozen=True)
+class Version:
+    """One version of a service. Releases of format 3 have only the image."""
+
+    image: str
+    source: str = ""
+    """The origin of the image: a build's content hash, a promoted digest, or a tag."""
+    hashes: Mapping[str, str] = dataclasses.field(default_factory=dict)
+    """The hash of every part."""
+    values: Parts = dataclasses.field(default_factory=dict, repr=False)
+    """The parts that a rollback can restore. Parts with secret values are left out."""
+
+    def is_same(self, other: "Version") -> bool:
+        """True if two versions have the same image and the same parts."""
+        return is_same_image(self.image, other.image) and not self.list_changes(other)
+
+    def list_changes(self, other: "Version") -> list[str]:
+        """List the parts that differ, if both versions have recorded their parts."""
+        if not self.hashes or not other.hashes:
+            return []
+        parts = sorted({*self.hashes, *other.hashes})
+        return [
+            part for part in parts if self.hashes.get(part) != other.hashes.get(part)
+        ]
+
+    def can_restore(self, part: str) -> bool:
+        """True if the value of a part was recorded, or if the part is absent."""
+        return part in self.values or part not in self.hashes
+
+    def list_restorable(self, other: "Version") -> Parts:
+        """Return the parts that a rollback from another version to this one sets."""
+        return {
+            part: self.values.get(part)
+            for part in self.list_changes(other)
+            if self.can_restore(part) and other.can_restore(part)
+        }
+
+    def roll_back(self, target: "Version") -> "Version":
+        """Return the version that a rollback from this version to a target leaves."""
+        parts = target.list_restorable(self)
+        hashes = {part: target.hashes.get(part) for part in parts}
+        return dataclasses.replace(
+            target,
+            hashes=_drop_absent({**self.hashes, **hashes}),
+            values=_drop_absent({**self.values, **parts}),
+        )
+
+
+def is_same_image(image: str, other: str) -> bool:
+    """True if two images are equal, or one is a tag and the other adds its digest."""
+    is_pinned = comparison.is_pinned(image, other) or comparison.is_pinned(other, image)
+    return image == other or is_pinned
+
+
+def make_version(
+    spec: ApiObject,
+    configs: Configs,
+    secret_parts: Collection[str],
+) -> Version:
+    """Return the version of a ServiceSpec, without a source."""
+    spec = _normalize(spec)
+    parts = _normalize(_split(spec, configs))
+    restorable = {}
+    for part, value in parts.items():
+        is_external = part.startswith(_CONFIG) and "content" not in value
+        if part not in secret_parts and not is_external:
+            restorable[part] = value
+
+    others: dict[str, dict[str, Any]] = collections.defaultdict(dict)
+    for path, value in comparison.read_given(spec).items():
+        if not path.startswith(_IGNORED_PATHS):
+            prefix = next(prefix for prefix in _OTHER_PARTS if path.startswith(prefix))
+            others[_OTHER_PARTS[prefix]][path] = value
+
+    hashes = {part: make_hash(value) for part, value in (parts | others).items()}
+    return Version(Service(spec).image, "", hashes, restorable)
+
+
+def list_secret_parts(
+    spec: ApiObject,
+    configs: Configs,
+    is_secret: Callable[[Any], bool],
+) -> set[str]:
+    """List the commands, variables and configs of a ServiceSpec that contain a secret."""
+    parts = _split(spec, configs)
+    return {part for part in parts if values.contains(parts[part], is_secret)}
+
+
+def select_content(config: Mapping[str, Any]) -> dict[str, Any]:
+    """Return the inputs of a `Config` that identify its object on the swarm."""
+    return {
+        key: config[key] for key in ("name", "data", "templating") if config.get(key)
+    }
+
+
+def make_hash(value: Any) -> str:
+    """Return a short hash of a JSON value."""
+    text = json.dumps(value, sort_keys=True)
+    return hashlib.sha256(text.encode()).hexdigest()[:_HASH_DIGITS]
+
+
+def list_contents(parts: Parts) -> list[Mapping[str, Any]]:
+    """List the contents of the configs among some parts."""
+    configs = [parts[part] for part in parts if part.startswith(_CONFIG)]
+    return [config["content"] for config in configs if config]
+
+
+def replace_parts(
+    spec: ApiObject,
+    parts: Parts,
+    identify: Callable[[Mapping[str, Any]], Mapping[str, Any]],
+) -> dict[str, Any]:
+    """Return a ServiceSpec with other values for some parts.
+
+    `identify` returns the ConfigID and ConfigName of the config with a given content.
+    """
+    service = Service(spec)
+    variables = [one for one in service.environment if _name_variable(one) not in parts]
+    configs = [one for one in service.configs if _name_config(one) not in parts]
+    for part, value in _drop_absent(parts).items():
+        if part.startswith(_VARIABLE):
+            variables.append(value)
+        elif part.startswith(_CONFIG):
+            configs.append({"File": value["file"], **identify(value["content"])})
+
+    container = {**service.container, "Env": variables or None}
+    container["Configs"] = configs or None
+    container |= {key: parts[part] for key, part in _COMMANDS.items() if part in parts}
+    return service.copy_with("ContainerSpec", _drop_absent(container))
+
+
+def replace_image(spec: ApiObject, image: str) -> dict[str, Any]:
+    """Return a ServiceSpec with another image, also in the variable that has its digest."""
+    service = Service(spec)
+    container = {**service.container, "Image": image}
+    old = make_digest_variable(service.image)
+    new = make_digest_variable(image)
+    if old in service.environment:
+        container["Env"] = [
+            new if entry == old else entry for entry in container["Env"]
+        ]
+    return service.copy_with("ContainerSpec", container)
+
+
+def make_digest_variable(image: str) -> str:
+    """Return the variable that replaces `PINNED_DIGEST` for an image."""
+    return f"IMAGE_DIGEST={image.partition('@')[2]}"
+
+
+def _split(spec: ApiObject, configs: Configs) -> dict[str, Any]:
+    """Return the commands, variables and configs of a ServiceSpec as parts."""
+    service = Service(spec)
+    parts = {
+        part: service.container.get(key) or None for key, part in _COMMANDS.items()
+    }
+    for entry in service.environment:
+        if entry not in (PINNED_DIGEST, make_digest_variable(service.image)):
+            parts[_name_variable(entry)] = entry
+    for mount in service.configs:
+        config = configs.get(mount.get("ConfigID"))
+        value = {"file": mount.get("File")}
+        if config and "File" in mount:
+            value["content"] = select_content(config)
+        else:
+            value["name"] = mount.get("ConfigName")
+        parts[_name_config(mount)] = value
+    return _drop_absent(parts)
+
+
+def _name_variable(entry: Any) -> str:
+    return _VARIABLE + comparison.KEYED["Env"](entry)
+
+
+def _name_config(mount: Any) -> str:
+    return _CONFIG + comparison.KEYED["Configs"](mount)
+
+
+def _drop_absent(entries: Mapping[str, Any]) -> dict[str, Any]:
+    return {key: value for key, value in entries.items() if value is not None}
+
+
+def _normalize(value: Any) -> Any:
+    """Return a copy of a value with integers, which Pulumi passes as floats."""
+    if isinstance(value, Mapping):
+        return {key: _normalize(item) for key, item in value.items()}
+    if isinstance(value, list | tuple):
+        return [_normalize(item) for item in value]
+    return int(value) if isinstance(value, float) and value.is_integer() else value
