@@ -26,7 +26,7 @@ typed = $(if $(filter command,$(origin $(1))),$($(1)))
 # ours are refused.
 names := $(foreach name,$(filter-out STACK CLOUD,$(.VARIABLES)),$(if $(filter command,$(origin $(name))),$(name)))
 ifneq ($(strip $(names)),)
-settings := $(shell python3 -m tools.make help | grep -oE '[[:upper:]]+=' | tr -d =)
+settings := $(shell python3 -m tools.make help | grep -oE '[[:upper:]_]+=' | tr -d =)
 misspelt := $(shell python3 tools/setup/misspelt.py $(patsubst %,'%',$(filter-out $(settings),$(names))) -- $(settings))
 $(if $(misspelt),$(error $(misspelt)))
 endif
@@ -72,6 +72,7 @@ up preview: $(if $(wildcard .venv),,setup)
 $(commands):
 	@$(if $(filter names,$@),,tools/setup/run venv)
 	@STACK='$(STACK)' CLOUD=$(CLOUD) CLUSTER='$(call typed,CLUSTER)' ADMIT='$(call typed,ADMIT)' YES='$(call typed,YES)' \
+		$(foreach name,APPLICATION BUILD KEEP_IMAGES LIFT PULL,$(name)='$(call typed,$(name))') \
 		$(python) -m tools.make $@
 
 ##@ Start

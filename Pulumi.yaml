@@ -230,8 +230,8 @@ config:
   imageDigests:
     type: object
     description: >-
-      The digests (sha256:…) of images that run in place of builds, by service such as `shop_web`. `promote` and
-      `rollback` write them.
+      The digests (sha256:…) of images that run in place of builds, by service such as `shop_web`. A later `promote` or
+      `rollback` overrides them.
     default: {}
   tcpKeepalive:
     type: boolean

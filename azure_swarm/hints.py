@@ -45,8 +45,15 @@ class Hints:
         if self.program == MAKE:
             text = "1" if value is True else _quote(str(value))
             return f"{name}={text}" if value else name
-        flag = "-s" if name == "STACK" else f"--{name.lower()}"
+        flag = "-s" if name == "STACK" else f"--{name.lower().replace('_', '-')}"
         return f"{flag} {_quote(value)}" if value and value is not True else flag
+
+    def promote(self, source: str) -> str:
+        """Return the command that promotes the running release of another stack."""
+        if self.program == MAKE:
+            without_stack = dataclasses.replace(self, stack="dev")
+            return without_stack.make("promote", FROM=source, TO=self.stack)
+        return self.make("promote", FROM=source)
 
     def pulumi(self, arguments: str) -> str:
         """Return a command of Pulumi's own, such as `config get workers`."""

@@ -28,6 +28,7 @@ from azure_swarm.components.swarm import (
     exposure,
     forwarding,
     port_lists,
+    promoted_images,
     schedules,
     swarm_cluster,
     volume_disk,
@@ -573,6 +574,11 @@ class Cluster:
         self,
         order: Mapping[str, Sequence[str]],
     ) -> dict[str, compose_stack.ComposeStack]:
+        source, digests = promoted_images.choose(
+            self.swarm.update,
+            self._args.get("images_from"),
+            self._args.get("image_digests", {}),
+        )
         stacks: dict[str, compose_stack.ComposeStack] = {}
         for application, used in order.items():
             name = f"{self._prefix}{application}"
@@ -589,7 +595,10 @@ class Cluster:
                 "external_from": [stacks[other] for other in used],
                 "networks": self.sites.networks if self.sites else {},
                 "after": [],
+                "image_digests": digests,
             }
+            if source is not None:
+                args["images_from"] = source
             stacks[application] = compose_stack.ComposeStack(name, args, self._opts)
         return stacks
 

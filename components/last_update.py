@@ -11,6 +11,7 @@ from azure_swarm import plugins
 _RESOURCES = "_present"
 """The attribute that the program's stack has with the resources of the last update."""
 _NAMED = "_present_by_name"
+_BY_RESOURCE = "_present_by_resource"
 
 
 def read_resources() -> list[tuple[str, Mapping[str, Any]]]:
@@ -24,8 +25,19 @@ def read_resources() -> list[tuple[str, Mapping[str, Any]]]:
         answer = pulumi.runtime.invoke(function, {"stackName": "/".join(parts)})
         states = answer.value["outputs"].values()
         vars(root)[_RESOURCES] = [(state["type"], state["outputs"]) for state in states]
+        vars(root)[_BY_RESOURCE] = {
+            (state["type"], urn.rpartition("::")[2]): state["outputs"]
+            for urn, state in answer.value["outputs"].items()
+        }
     resources: list[tuple[str, Mapping[str, Any]]] = vars(root)[_RESOURCES]
     return resources
+
+
+def find(kind: str, name: str) -> Mapping[str, Any]:
+    """Return the outputs of the resource with a type and a Pulumi name; empty if it is new."""
+    read_resources()
+    index = getattr(pulumi.runtime.get_root_resource(), _BY_RESOURCE, {})
+    return index.get((kind, name)) or {}
 
 
 def list_states(kind: str) -> list[Mapping[str, Any]]:

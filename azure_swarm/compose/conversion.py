@@ -338,6 +338,12 @@ def _make_files(project: model.Project, section: str) -> model.Section:
             }
         else:
             data = base64.b64encode(_read_data(project, section, key)).decode()
+        if section == "configs":
+            # A rollback must not restore an old password in a config.
+            variable = project.options.environment.get(
+                declaration.get("environment", "")
+            )
+            data = secret_texts.inherit(data, declaration.get("content"), variable)
 
         optional = {
             "Driver": filled(driver),

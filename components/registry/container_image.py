@@ -10,10 +10,11 @@ import pulumi
 import pulumi_docker as docker
 
 from azure_swarm import failures
-from azure_swarm.components import inputs, validators
+from azure_swarm.components import inputs, last_update, validators
 from azure_swarm.components.registry import build_context
 from azure_swarm.engine_api import names
 
+_TYPE = "azure-swarm:components:ContainerImage"
 _TAG_DIGITS = 12
 _LAST_LINES = 20
 # The engine uses an account for Docker Hub only with this address.
@@ -100,6 +101,8 @@ class ContainerImage(pulumi.ComponentResource):
     """The image with its digest: server/repository@digest."""
     digest: pulumi.Output[str]
     """The digest."""
+    content_hash: str
+    """The hash of everything that the image is built from."""
     pushed: docker.RegistryImage
     """The image in the registry."""
 
@@ -109,36 +112,12 @@ class ContainerImage(pulumi.ComponentResource):
         args: ContainerImageArgs,
         opts: pulumi.ResourceOptions | None = None,
     ) -> None:
-        with inputs.Checks(f"ContainerImage '{name}'") as checks:
-            checks.check(ContainerImageArgs, args)
-            context = pathlib.Path(args["context"])
-            name_of_file = args.get("dockerfile", "Dockerfile")
-            text = args.get("dockerfile_inline")
-            dockerfile = context / name_of_file
-            if text:
-                # The name depends on the text, since programs may run at once.
-                digest = hashlib.sha256(text.encode()).hexdigest()
-                dockerfile = _FILES / digest[:_TAG_DIGITS]
-                _FILES.mkdir(exist_ok=True)
-                dockerfile.write_text(text, encoding="utf-8")
-            if not (context.is_dir() and dockerfile.is_file()):
-                expected = f"a folder with a {name_of_file}"
-                checks.require("context", args["context"], expected)
-
-        # Paths are relative to the project, where the plugin runs: two checkouts of one
-        # commit build one image.
-        options = dict(args.get("options", {}))
-        if contexts := options.get("additional_contexts"):
-            options["additional_contexts"] = [
-                f"{key}={_make_relative(place)}" for key, place in contexts.items()
-            ]
-        if secrets := options.get("secrets"):
-            options["secrets"] = [
-                {**secret, "src": _make_relative(secret["src"])} for secret in secrets
-            ]
+        dockerfile, options = _prepare_build(name, args)
+        context = pathlib.Path(args["context"])
         content = _hash_content(args, dockerfile, options)
         facts = {"content": content}
-        super().__init__("azure-swarm:components:ContainerImage", name, facts, opts)
+        super().__init__(_TYPE, name, facts, opts)
+        self.content_hash = content
 
         log = _FILES / f"{name}.log"
         _FILES.mkdir(exist_ok=True)
@@ -196,7 +175,60 @@ class ContainerImage(pulumi.ComponentResource):
         self.digest = self.pushed.sha256_digest
         path = f"/{repository}@"
         self.reference = pulumi.Output.concat(registry.server, path, self.digest)
-        self.register_outputs({"reference": self.reference})
+        # Without waiting for the build, so the state has it after a failure too.
+        self.register_outputs(facts)
+
+
+def hash_content(name: str, args: ContainerImageArgs) -> str:
+    """Return the `content_hash` of an image without declaring it."""
+    return _hash_content(args, *_prepare_build(name, args))
+
+
+def find_pushed_digest(name: str, content_hash: str) -> str:
+    """Return the digest of an image that Pulumi will not build again; otherwise empty."""
+    build = last_update.find("docker:index/remoteImage:RemoteImage", f"{name}-build")
+    push = last_update.find("docker:index/registryImage:RegistryImage", f"{name}-push")
+    is_pushed = push.get("triggers") == {
+        "content": content_hash,
+        "image": build.get("imageId"),
+    }
+    # After a failed build, the state still lists the earlier build, which was deleted.
+    attempted = last_update.find(_TYPE, name).get("content", content_hash)
+    return push["sha256Digest"] if is_pushed and attempted == content_hash else ""
+
+
+def _prepare_build(
+    name: str, args: ContainerImageArgs
+) -> tuple[pathlib.Path, dict[str, Any]]:
+    """Check the arguments, and return the Dockerfile and the options of the build."""
+    with inputs.Checks(f"ContainerImage '{name}'") as checks:
+        checks.check(ContainerImageArgs, args)
+        context = pathlib.Path(args["context"])
+        name_of_file = args.get("dockerfile", "Dockerfile")
+        text = args.get("dockerfile_inline")
+        dockerfile = context / name_of_file
+        if text:
+            # The name depends on the text, since programs may run at once.
+            digest = hashlib.sha256(text.encode()).hexdigest()
+            dockerfile = _FILES / digest[:_TAG_DIGITS]
+            _FILES.mkdir(exist_ok=True)
+            dockerfile.write_text(text, encoding="utf-8")
+        if not (context.is_dir() and dockerfile.is_file()):
+            expected = f"a folder with a {name_of_file}"
+            checks.require("context", args["context"], expected)
+
+    # Paths are relative to the project, where the plugin runs: two checkouts of one
+    # commit build one image.
+    options = dict(args.get("options", {}))
+    if contexts := options.get("additional_contexts"):
+        options["additional_contexts"] = [
+            f"{key}={_make_relative(place)}" for key, place in contexts.items()
+        ]
+    if secrets := options.get("secrets"):
+        options["secrets"] = [
+            {**secret, "src": _make_relative(secret["src"])} for secret in secrets
+        ]
+    return dockerfile, options
 
 
 def _hash_content(

@@ -1,38 +1,35 @@
 """A compose file on a swarm: its images, networks, configs, secrets and services."""
 
 import dataclasses
-import fnmatch
+import functools
 import graphlib
 import itertools
 import pathlib
-from collections.abc import Iterable, Mapping, Sequence
+from collections.abc import Collection, Iterable, Mapping, Sequence
 from typing import Annotated, Any, NotRequired, TypedDict
 
 import pulumi
 
-from azure_swarm import compose, failures
+from azure_swarm import compose, failures, hints
 from azure_swarm.components import inputs, validators
-from azure_swarm.components.azure import names
 from azure_swarm.components.registry import container_image, copied_image
 from azure_swarm.components.swarm import (
     env_values,
     missing_files,
+    release_record,
     schedules,
     secret_values,
+    service_images,
     storage,
     swarm_cluster,
     upgrades,
 )
-from azure_swarm.compose import env_sources
-from azure_swarm.engine_api import Service, comparison, disk
+from azure_swarm.compose import env_sources, secret_texts
+from azure_swarm.engine_api import ApiObject, Service, comparison, disk
 from azure_swarm.engine_api import names as engine_names
 from azure_swarm.providers.swarm import sdk
-
-# A service with this variable gets the digest of its image as the value: Docker has no
-# template for it.
-_PINNED_DIGEST = "IMAGE_DIGEST=pinned"
-
-_Image = container_image.ContainerImage | copied_image.CopiedImage
+from azure_swarm.releases import record, versions
+from azure_swarm.releases import storage as record_storage
 
 
 @dataclasses.dataclass(frozen=True)
@@ -58,7 +55,7 @@ class ServiceInputs(TypedDict):
     """
     image_digests: NotRequired[Mapping[str, Annotated[str, validators.digest]]]
     """The digests (sha256:…) of images that run in place of builds, by service such as
-    `shop_web`; default none. `promote` and `rollback` write them.
+    `shop_web`; default none. A later `promote` or `rollback` overrides them.
     """
     tcp_keepalive: NotRequired[Annotated[bool, inputs.StackDefault(True)]]
     """Whether tasks send a keepalive over connections that are idle for 10 minutes, if
@@ -295,6 +292,9 @@ def _sort_by_needs(needs: Mapping[str, list[str]], rule: str) -> dict[str, list[
 class ComposeStack(pulumi.ComponentResource):
     """The objects that `docker stack deploy` would create, each a resource with a diff
     of its own.
+
+    The result depends on the previous state: a service that was rolled back stays so until
+    its source changes.
     """
 
     services: dict[str, sdk.Service]
@@ -346,12 +346,7 @@ class ComposeStack(pulumi.ComponentResource):
         for notice in model.warnings:
             pulumi.warn(str(notice), self)
 
-        images = self._create_images()
-        self.built_images = {}
-        for service, image in images.items():
-            self.built_images[model.services[service]["Name"]] = image.reference
-            self.built_images[self._make_name(service)] = image.reference
-
+        self._images = service_images.ServiceImages(self, args)
         networks = args.get("networks", {})
         self.ids = {f"net:{key}": network_id for key, network_id in networks.items()}
         self.object_names = {}
@@ -372,15 +367,13 @@ class ComposeStack(pulumi.ComponentResource):
             self.ids[f"net:{spec['Name']}"] = network.network_id
 
         for key, spec in model.configs.items():
-            config_args: sdk.ConfigArgs = {
+            written = {
                 "name": spec["Name"],
-                "data": secret_values.fill_data(spec["Data"], model.outputs),
+                "data": spec["Data"],
                 "labels": dict(spec["Labels"]),
                 "templating": spec.get("Templating"),
             }
-            config = sdk.Config(self._make_name(key), config_args, on_managers)
-            self.ids[f"config:{spec['Name']}"] = config.config_id
-            self.object_names[f"config:{spec['Name']}"] = config.object_name
+            self._add_config(self._make_name(key), f"config:{spec['Name']}", written)
 
         for key, spec in model.secrets.items():
             value = given.get(key)
@@ -406,11 +399,15 @@ class ComposeStack(pulumi.ComponentResource):
         entries = list_entries(model)
         others = [service for service in needs if service not in entries]
         for service in [*others, *entries]:
-            built_image = images.get(model.built_by.get(service, service))
             needed = [*args.get("after", ())]
             needed += [self.services[key] for key in needs[service]]
             earlier = [self.services[key] for key in others if service in entries]
-            self._add_service(service, built_image, needed, earlier)
+            self._add_service(service, needed, earlier)
+
+        self.built_images = {}
+        for service in model.builds:
+            self.built_images[model.services[service]["Name"]] = self.images[service]
+            self.built_images[self._make_name(service)] = self.images[service]
         self.ports = list_ports(model)
         readings = upgrades.count_readings(model, self.services)
         self.register_outputs(
@@ -442,72 +439,24 @@ class ComposeStack(pulumi.ComponentResource):
         hidden = secret_values.hide(args, self._args["model"].outputs)
         return hidden, options.merge(secret)
 
-    def _create_images(self) -> dict[str, _Image]:
-        """Copy the images that another cluster has built, and build the others."""
-        model = self._args["model"]
-        digests = self._args.get("image_digests", {})
-        child = pulumi.ResourceOptions(parent=self)
-        images: dict[str, _Image] = {}
-
-        for service in model.builds:
-            name = self._make_name(service)
-            # A key may also be `name`, which begins with the name of the cluster.
-            key = model.services[service]["Name"]
-            digest = digests.get(key) or digests.get(name)
-            if digest is None and "images_from" not in self._args:
-                continue
-            copy_args: copied_image.CopiedImageArgs = {
-                "registry": self._args["registry"],
-                "repository": names.make_repository(self._name, service),
-                "service": key,
-            }
-            if digest is not None:
-                copy_args["digest"] = digest
-            if "images_from" in self._args:
-                copy_args["source"] = self._args["images_from"]
-            images[service] = copied_image.CopiedImage(name, copy_args, child)
-
-        first = None
-        for service, build in model.builds.items():
-            if service in images:
-                continue
-            args: container_image.ContainerImageArgs = {
-                "registry": self._args["registry"],
-                "repository": names.make_repository(self._name, service),
-                "context": str(build.context),
-                "dockerfile": build.dockerfile,
-                "dockerfile_inline": build.dockerfile_inline,
-                "build_args": build.args,
-                "target": build.target,
-                "options": build.options,
-            }
-            if self._cluster.platform:
-                args["platform"] = self._cluster.platform
-            if first is not None:
-                # The images of an application usually share a base, which only the
-                # first push has to send.
-                args["after"] = first
-            name = self._make_name(service)
-            image = container_image.ContainerImage(name, args, child)
-            images[service] = image
-            if first is None:
-                first = image
-        return images
-
     def _add_service(
         self,
         service: str,
-        image: _Image | None,
         needed: Sequence[pulumi.Resource],
         earlier: Sequence[sdk.Service],
     ) -> None:
-        """Create a service if the needed ones succeed, and once the earlier ones have ended.
-
-        `image` is its image if that is built.
-        """
+        """Create a service if the needed ones succeed, and once the earlier ones have ended."""
         name = self._make_name(service)
         written = self._args["model"].services[service]
-        spec = engine_names.replace_references(written, self.ids, self.object_names)
+        update = self._cluster.update
+        secret_parts = versions.list_secret_parts(
+            written,
+            update.config_inputs,
+            secret_texts.is_secret,
+        )
+        wanted = self._images.declare(service)
+        held, hold = self._apply_hold(written, wanted.source, secret_parts)
+        spec = engine_names.replace_references(held, self.ids, self.object_names)
         container = spec["TaskTemplate"]["ContainerSpec"]
         view = Service(spec)
 
@@ -530,19 +479,12 @@ class ComposeStack(pulumi.ComponentResource):
             own = container.get("Sysctls", {})
             container["Sysctls"] = {**comparison.KEEPALIVE, **own}
 
-        image = image or self._mirror_image(name, container["Image"])
-        if image is None:
-            login = self._find_login(container["Image"])
-        else:
-            login = self._args["registry"].pull_login
-            container["Image"] = image.reference
-            digest = pulumi.Output.concat("IMAGE_DIGEST=", image.digest)
-            if "Env" in container:
-                container["Env"] = [
-                    digest if entry == _PINNED_DIGEST else entry
-                    for entry in container["Env"]
-                ]
+        container["Image"], login = self._images.choose(service, wanted, hold)
         self.images[service] = pulumi.Output.from_input(container["Image"])
+        if wanted.is_private and versions.PINNED_DIGEST in view.environment:
+            index = container["Env"].index(versions.PINNED_DIGEST)
+            variable = self.images[service].apply(versions.make_digest_variable)
+            container["Env"][index] = variable
 
         args: sdk.ServiceArgs = {
             "name": spec["Name"],
@@ -557,64 +499,75 @@ class ComposeStack(pulumi.ComponentResource):
         on_swarm = self._cluster.make_options(self, depends_on)
         hidden, options = self._hide_secrets(args, on_swarm)
         self.services[service] = sdk.Service(name, hidden, options)
+        if record.get_application(spec["Name"]) not in record.BUILT_IN:
+            update.services[spec["Name"]] = release_record.DeclaredService(
+                resource=self.services[service],
+                image=wanted.image,
+                source=wanted.actual_source,
+                secret_parts=secret_parts,
+                is_held=hold is not None,
+            )
 
-    def _mirror_image(self, name: str, image: str) -> copied_image.CopiedImage | None:
-        """Copy an image of another registry into the private one, if a pattern asks for it."""
-        server, repository, _ = engine_names.split_reference(image)
-        full_name = f"{_get_written_registry(image)}/{repository}"
-        patterns = self._args.get("mirrored_images", ())
-        if not _matches(full_name, patterns):
-            if _matches(f"{server}/{repository}", patterns):
-                pulumi.warn(
-                    f"The image of service '{name}' must begin with {server} to be "
-                    f"copied as mirroredImages says; got '{image}'.",
-                    self,
-                )
-            return None
+    def _apply_hold(
+        self,
+        spec: ApiObject,
+        source: str,
+        secret_parts: Collection[str],
+    ) -> tuple[ApiObject, record.Hold | None]:
+        """Return a spec with the parts that a rollback has restored, if that still holds."""
+        update = self._cluster.update
+        hold = update.record.holds.get(spec["Name"])
+        if hold is None:
+            return spec, None
+        wanted = versions.make_version(spec, update.config_inputs, secret_parts)
+        wanted = dataclasses.replace(wanted, source=source)
+        if not hold.applies_to(wanted) and not update.keeps_images:
+            pulumi.info(
+                f"The rollback of service '{spec['Name']}' ends, because its source has "
+                "changed.",
+                self,
+            )
+            return spec, None
 
-        account = self._find_login(image) or {}
-        args: copied_image.CopiedImageArgs = {
-            "registry": self._args["registry"],
-            # A port is no part of a repository's name.
-            "repository": f"mirror/{full_name.replace(':', '-')}",
-            "source": copied_image.ImageSource(server, {name: image}, account),
-        }
-        if self._cluster.platform:
-            args["platforms"] = [self._cluster.platform]
-        return copied_image.CopiedImage(name, args, pulumi.ResourceOptions(parent=self))
-
-    def _find_login(self, image: str) -> pulumi.Input[Any] | None:
-        """Return the account for the registry of an image, or None if none is known."""
-        server = engine_names.get_registry(image)
-        accounts = self._args.get("registry_accounts", {})
-        for key in (_get_written_registry(image), server):
-            if key in accounts:
-                return container_image.make_login(key, accounts[key])
-        if "registry" not in self._args:
-            return None
-
-        # A preview may know the server and not the password, which other images do not need.
-        login = self._args["registry"].pull_login
-        own_server: pulumi.Output[str] = pulumi.Output.from_input(
-            login["serveraddress"]
+        commands = dataclasses.replace(hints.current(), stack=pulumi.get_stack())
+        pulumi.warn(
+            f"Service '{spec['Name']}' stays rolled back to release {hold.release} until "
+            "its source changes. To deploy it anyway, first run "
+            f"'{commands.make('rollback', LIFT=True)}'.",
+            self,
         )
-        return own_server.apply(
-            lambda known: pulumi.Output.all(**login) if known == server else None
+        parts = hold.list_parts(wanted)
+        application = record.get_application(spec["Name"])
+        identify = functools.partial(self._restore_config, application)
+        return versions.replace_parts(spec, parts, identify), hold
+
+    def _restore_config(
+        self, application: str, content: Mapping[str, Any]
+    ) -> dict[str, str]:
+        """Return a reference to a config with some content, and declare it if necessary."""
+        for reference, declared in self._cluster.update.config_inputs.items():
+            if reference in self.ids and versions.select_content(declared) == content:
+                break
+        else:
+            name = record_storage.make_config_name(self._name, content)
+            reference = f"config:{name}"
+            labels = {engine_names.STACK_LABEL: application}
+            self._add_config(name, reference, {**content, "labels": labels})
+        return {"ConfigID": reference, "ConfigName": content["name"]}
+
+    def _add_config(
+        self, name: str, reference: str, written: Mapping[str, Any]
+    ) -> None:
+        data = secret_values.fill_data(
+            str(written["data"]), self._args["model"].outputs
         )
-
-
-def _get_written_registry(image: str) -> str:
-    """Return the registry of an image, Docker Hub by the name that the image uses.
-
-    Settings and copies may have its old name, and another one would restart services.
-    """
-    if image.startswith(f"{engine_names.OLD_DOCKER_HUB}/"):
-        return engine_names.OLD_DOCKER_HUB
-    return engine_names.get_registry(image)
-
-
-def _matches(name: str, patterns: Sequence[str]) -> bool:
-    return any(fnmatch.fnmatchcase(name, pattern) for pattern in patterns)
+        args: Any = {**written, "data": data}
+        options = self._cluster.make_options(self, self._cluster.managers)
+        config = sdk.Config(name, args, options)
+        self.ids[reference] = config.config_id
+        self.object_names[reference] = config.object_name
+        self._cluster.update.configs.append(config)
+        self._cluster.update.config_inputs[reference] = written
 
 
 def _without_name(spec: Mapping[str, Any]) -> dict[str, Any]:

@@ -13,7 +13,7 @@ from azure_swarm.boot import host_names
 from azure_swarm.components import inputs, validators
 from azure_swarm.components.azure import resources
 from azure_swarm.components.host import plans
-from azure_swarm.components.swarm import placement, storage
+from azure_swarm.components.swarm import placement, release_record, storage
 from azure_swarm.engine_api import disk
 from azure_swarm.providers.swarm import sdk
 
@@ -233,6 +233,8 @@ class SwarmCluster(pulumi.ComponentResource):
     """The id of that disk on Azure."""
     defaults = defaults.Defaults()
     """The default behaviour that `defaults_version` selects."""
+    pins_tags = False
+    """Whether mirrored images keep their digests when their tags move."""
 
     def __init__(
         self,
@@ -241,6 +243,7 @@ class SwarmCluster(pulumi.ComponentResource):
         opts: pulumi.ResourceOptions | None = None,
     ) -> None:
         _check(f"SwarmCluster '{name}'", args)
+        self.update = release_record.begin_update(name)
         failures.prevent_later_deletes(opts.parent if opts else None)
         managers = list(args["managers"])
         workers = list(args.get("workers", ()))
@@ -249,6 +252,9 @@ class SwarmCluster(pulumi.ComponentResource):
         super().__init__("azure-swarm:components:SwarmCluster", name, facts, opts)
         self._args = args
         self.defaults = defaults.Defaults(args.get("defaults_version", defaults.OLDEST))
+        self.pins_tags = (
+            self.defaults.pins_tags and self._choose_resolution() == "changed"
+        )
 
         # If one resource takes all hosts with it, they need not leave the swarm first.
         owners = {id(host.deleted_with) for host in hosts}
@@ -325,6 +331,7 @@ class SwarmCluster(pulumi.ComponentResource):
         self._joined: pulumi.Output[_Joined] = pulumi.Output.from_input(
             _wait_for_nodes(self, boots)
         )
+        release_record.ReleaseRecord(self, self.update, self.platform, self._joined)
         self.register_outputs({"swarmId": self.swarm.swarm_id})
 
     def find_node(self, host_name: str) -> sdk.SwarmNode:

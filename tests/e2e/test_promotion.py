@@ -78,7 +78,7 @@ def test_a_change_is_built_once_and_goes_to_prod_and_back(stacks):
 
     output = prod.make("rollback")
 
-    assert "Only images go back" in output
+    assert "Data, mounts and secret values are not rolled back" in output
     assert [read_version(test), read_version(prod)] == ["two", "one"]
     # Each preview reads the outputs of the other stack.
     assert list(prod.changes()) == ["images-from"]

@@ -58,7 +58,7 @@ class Option:
     @property
     def variable(self) -> str:
         """The name of the option in make."""
-        return self.flag.removeprefix("--").upper()
+        return self.flag.removeprefix("--").upper().replace("-", "_")
 
     def add_to(self, parser: argparse.ArgumentParser) -> None:
         """Let a parser accept the option."""
@@ -96,6 +96,11 @@ class Switch(Option):
 
 JSON = Switch("--json", "print the result, or an error, as JSON", parameter="as_json")
 PLAN = Switch("--json", "only print the plan, as JSON", parameter="as_json")
+IMAGE_OPTIONS = (
+    Switch("--keep-images", "keep the running images, and build nothing"),
+    Switch("--pull", "update each image tag to its current digest"),
+    Switch("--build", "end a promotion, and build the images from this checkout"),
+)
 SERVICE = Option("--service", "the service, such as web", is_positional=True)
 HOST = Option("--host", "the host, such as worker-0", is_positional=True)
 CMD = Option("--cmd", "a command to run instead of a shell; or write it after --")

@@ -17,7 +17,7 @@ from azure_swarm.cli.commands import Command, Option, Subject
 from azure_swarm.operate import messages, terminal
 from azure_swarm.operate.access import forwarding
 from azure_swarm.operate.registry import entries, repositories, retention, uses
-from azure_swarm.operate.stack import state
+from azure_swarm.operate.stack import release_state, state
 from azure_swarm.operate.stacks import Stack
 from azure_swarm.providers.swarm.transport import image_registry
 
@@ -64,8 +64,8 @@ def run(stack: Stack, days: str, now: datetime.datetime | None = None) -> int:
         else:
             other = other.public
         # Search the whole state: after a failed update, a service may run the image that
-        # is in its outputs.
-        used.add(other.whole_export)
+        # is in its outputs. The release record also lists images that are no longer needed.
+        used.add(release_state.drop_history(other.whole_export))
         used.add(uses.list_settings(other, limit))
 
     with forwarding.forward_ports(stack):

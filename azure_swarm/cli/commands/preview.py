@@ -4,18 +4,29 @@ Examples:
     azure-swarm preview -s prod --cloud azure
 """
 
-from azure_swarm.cli.commands import Command, Subject
-from azure_swarm.operate.deployment import rollbacks, runs
+from azure_swarm.cli.commands import IMAGE_OPTIONS, Command, Subject
+from azure_swarm.operate.deployment import image_options, outcomes, runs
 from azure_swarm.operate.stacks import Stack
 
 COMMAND = Command(
-    Subject.DEPLOY, announces_stack=True, needs_settings=True, needs_docker=True
+    Subject.DEPLOY,
+    options=IMAGE_OPTIONS,
+    announces_stack=True,
+    needs_settings=True,
+    needs_docker=True,
 )
 
 
-def run(stack: Stack) -> int:
+def run(
+    stack: Stack,
+    keep_images: bool = False,
+    pull: bool = False,
+    build: bool = False,
+) -> int:
     """Run `pulumi preview`. What an interrupted run has left stays as it is."""
+    request = image_options.make_request(stack, keep_images, pull, build)
     if code := runs.select_stack(stack):
         return code
-    rollbacks.warn_of_return(stack)
-    return stack.run("preview")
+    outcomes.show_upgrade_hints(stack)
+    with request.publish():
+        return stack.run("preview")

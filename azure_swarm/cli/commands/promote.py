@@ -1,26 +1,37 @@
-"""Run the images that another stack runs, without a build.
+"""Deploy the images of another stack's release, without a build.
+
+The settings and compose files come from this checkout. The stack records the promotion,
+so every later `up` keeps these images.
 
 Examples:
     azure-swarm promote --from test -s prod --cloud azure
+    azure-swarm promote --from test --release 12 -s prod --cloud azure
 """
 
 import json
-import pathlib
-import tempfile
-from collections.abc import Mapping
-from typing import Any
 
 from azure_swarm import operate
 from azure_swarm.cli.commands import PLAN, Command, Option, Subject, up
-from azure_swarm.operate import settings_files, terminal
-from azure_swarm.operate.deployment import promotion, releases, runs
-from azure_swarm.operate.stack import state
+from azure_swarm.operate import terminal
+from azure_swarm.operate.deployment import (
+    history,
+    image_plans,
+    promotion,
+    releases,
+    rollback_plans,
+    runs,
+    surveys,
+)
+from azure_swarm.operate.stack import pulumi_cli, release_state
 from azure_swarm.operate.stacks import Stack
+from azure_swarm.providers import kit
+from azure_swarm.releases import record, requests
 
 COMMAND = Command(
     Subject.DEPLOY,
     options=[
         Option("--from", "the stack whose images to run", parameter="source"),
+        Option("--release", "a release of that stack; default: its running release"),
         PLAN,
     ],
     announces_stack=True,
@@ -30,84 +41,100 @@ COMMAND = Command(
 )
 
 
-def run(stack: Stack, source: str, as_json: bool) -> int:
-    """Plan to run the images of the source, and apply that plan."""
-    configured = stack.settings[promotion.FROM]
-    if configured not in ("", source) or source == stack.name:
-        expected = configured or f"another stack than {stack.name}"
-        raise operate.ToolError(
-            f"Pulumi.{stack.name}.yaml: images come from {expected}; "
-            f"got {stack.hints.option('FROM', source)}."
-        )
-
-    other = stack.open_other(source).public
-    digests = _list_running(other.require_outputs())
-    built = promotion.list_built(stack)
-    missing = [service for service in built if service not in digests]
-    if missing:
-        raise operate.ToolError(
-            f"Stack {source} runs no image of {', '.join(missing)}: "
-            f"'{other.hints.make('up')}' comes first."
-        )
-
-    remark = ""
-    last_update = next(promotion.read_updates(other), None)
-    if last_update and last_update["result"] == "failed":
-        remark = (
-            f"The last 'up' of stack {source} failed, "
-            "so these are the images of the one before"
-        )
-
-    # An image came to the source's registry when it was pushed or copied there.
-    times = {}
-    for resource in state.list_entries(other.export):
-        service, _, step = state.get_name(resource["urn"]).rpartition("-")
-        if step in ("push", "copy"):
-            times[service] = resource.get("modified", "")
-
-    plan = promotion.Plan(
-        digests={service: digests[service] for service in built},
-        times=times,
-        settings={promotion.FROM: source},
-        remark=remark,
-    )
-    return _apply(stack, plan, as_json)
-
-
-def _apply(stack: Stack, plan: promotion.Plan, as_json: bool) -> int:
-    """Show a plan and deploy it. As JSON, only show it."""
-    running = _list_running(stack.public.outputs)
-    recorded = promotion.read_recorded(stack)
-    if running == recorded == plan.digests and not as_json:
-        print(f"Stack {stack.name} runs these images already.")
-        return 0
+def run(stack: Stack, source: str, as_json: bool, release: str = "") -> int:
+    """Show the plan of a promotion, and deploy it. As JSON, only show it."""
+    _require_source(stack, source)
+    other = stack.open_other(source)
+    other_record = _read_source(other)
+    chosen = _choose_release(other, other_record, release)
+    promoted = promotion.make_promotion(stack, other, other_record, chosen)
+    request = requests.Request(promotion=promoted, cluster=stack.cluster)
     if code := runs.select_stack(stack):
         return code
 
-    # Preview with a copy of the settings: the stack's own file changes only once
-    # somebody has agreed.
-    with tempfile.TemporaryDirectory() as folder:
-        file = stack.cloud.find_settings_file(stack.name)
-        changes = {**plan.settings, promotion.DIGESTS: dict(plan.digests)}
-        copy = pathlib.Path(folder, file.name)
-        text = settings_files.replace(file, changes, stack.project.folder)
-        copy.write_text(text, encoding="utf-8")
-
+    seen = stack.whole_export
+    current = releases.read_offline(stack)
+    images = {name: version.image for name, version in current.services.items()}
+    running = image_plans.list_digests(images)
+    plan = _make_plan(other, chosen, promoted)
+    with request.publish():
         if as_json:
-            preview = stack.pulumi.read("preview", "--json", "--config-file", str(copy))
-            print(json.dumps(plan.make_report(running, preview["steps"]), indent=2))
+            preview = stack.pulumi.read("preview", "--json")
+            report = plan.make_report(running, preview["steps"])
+            report |= {
+                "release": chosen.number,
+                "warnings": pulumi_cli.list_warnings(preview),
+            }
+            print(json.dumps(report, indent=2))
             return 0
         terminal.show(plan.make_table(running))
-        if code := stack.run("preview", "--config-file", str(copy)):
+        if code := stack.run("preview"):
             return code
 
     if not stack.cloud.confirm(f"Change stack {stack.name}?"):
         return 1
-    if code := promotion.write_settings(stack, plan):
-        return code
-    return up.run(stack, ask=False)
+    stack.require_unchanged(seen)
+    _note_start(stack, promoted)
+    return up.deploy(stack, request, ask=False)
 
 
-def _list_running(outputs: Mapping[str, Any]) -> dict[str, str]:
-    """Return the digests that a stack runs, by service."""
-    return releases.list_digests(outputs.get("images", {}))
+def _require_source(stack: Stack, source: str) -> None:
+    """Refuse another source than the stack's usual one, which would skip a stage."""
+    given = stack.hints.option("FROM", source)
+    if source in ("", stack.name):
+        raise operate.OptionError("FROM", f"another stack than {stack.name}", source)
+    earlier = release_state.read_record(stack.export).promotion
+    usual = stack.settings[promotion.FROM] or (earlier.stack if earlier else source)
+    if source != usual:
+        raise operate.ToolError(
+            f"In stack {stack.name}, images come from {usual}; got {given}. To change "
+            f"the source, run: {stack.hints.configure(promotion.FROM, source)}"
+        )
+
+
+def _read_source(source: Stack) -> record.Record:
+    source.require_swarm()
+    try:
+        return releases.read(source, surveys.take(source))
+    except kit.ResourceError:
+        # Its hosts may be stopped. Only its registry is needed.
+        return releases.read_offline(source)
+
+
+def _choose_release(
+    source: Stack, stored: record.Record, number: str
+) -> record.Release:
+    if number:
+        return rollback_plans.find_release(stored, number)
+    if running := stored.find_running():
+        return running
+    raise operate.ToolError(
+        f"Stack {source.name} does not run one complete release. Choose one from "
+        f"'{source.hints.make('releases')}', and pass it as {source.hints.option('RELEASE')}."
+    )
+
+
+def _make_plan(
+    source: Stack,
+    release: record.Release,
+    promoted: record.Promotion,
+) -> image_plans.Plan:
+    remarks = [
+        f"These images are release {release.number} of stack {source.name}, "
+        f"commit {release.origin.title}."
+    ]
+    if release.origin.dirty:
+        remarks.append("That release was deployed with uncommitted changes.")
+    if history.has_failed(source):
+        remarks.append(f"The last 'up' of stack {source.name} failed.")
+    digests = {**promoted.digests, **image_plans.list_digests(promoted.pulled)}
+    times = dict.fromkeys(digests, release.origin.time)
+    return image_plans.Plan(digests, times, "\n".join(remarks))
+
+
+def _note_start(stack: Stack, promoted: record.Promotion) -> None:
+    """Record the promotion as unfinished, so no `up` after a kill returns to older images."""
+    releases.import_missing(stack)
+    stored = release_state.read_record(stack.export)
+    stored.promotion = promoted
+    releases.store(stack, stored)

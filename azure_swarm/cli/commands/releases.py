@@ -1,18 +1,17 @@
 """List the releases: what ran, since when, and who deployed it.
 
-A release is an `up` or `promote` that has changed an image of your applications.
+A release is an `up` or `promote` that has changed a service of your applications.
 
 Examples:
     azure-swarm releases -s prod --cloud azure
     azure-swarm releases --json
 """
 
-import dataclasses
 import json
 
 from azure_swarm.cli.commands import JSON, Command, Subject
 from azure_swarm.operate import messages
-from azure_swarm.operate.deployment import releases
+from azure_swarm.operate.deployment import rollback_plans, swarm_list
 from azure_swarm.operate.stacks import Stack
 
 COMMAND = Command(Subject.LOOK, options=[JSON])
@@ -21,28 +20,40 @@ COMMAND = Command(Subject.LOOK, options=[JSON])
 def run(stack: Stack, as_json: bool) -> int:
     """Print the releases, the newest first, and mark the one that the swarm runs."""
     stack.require_swarm()
-    survey = releases.read(stack)
-    running = survey.record.find(survey.images)
-    listed = survey.record.releases[::-1]
+    planner = rollback_plans.Planner(stack)
+    deviating = planner.list_deviating()
+    running = None if deviating else planner.record.find_running()
+    if running and not running.services.keys() <= planner.running.keys():
+        # A rollback does not recreate a service that was removed or renamed.
+        running = None
+    listed = planner.record.releases[::-1]
     if as_json:
         rows = [
-            {**dataclasses.asdict(one), "running": one is running} for one in listed
+            {**swarm_list.make_row(one), "running": one is running} for one in listed
         ]
         print(json.dumps(rows, indent=2))
         return 0
 
     table = []
     for release in listed:
-        time = release.time[:16].replace("T", " ")
+        origin = release.origin
+        time = origin.time[:16].replace("T", " ")
         mark = "runs now" if release is running else ""
-        table.append([str(release.number), time, release.title, release.person, mark])
+        table.append([str(release.number), time, origin.title, origin.person, mark])
     heads = ["release", "time (UTC)", "commit", "person", ""]
     print(
         messages.make_table(heads, table) or f"Stack {stack.name} has no release yet."
     )
-    if listed and not running:
+    for name, hold in sorted(planner.record.holds.items()):
+        print(f"Service {name} is rolled back to release {hold.release}.")
+    if promoted := planner.record.promotion:
+        result = "" if promoted.is_complete else ", and it did not finish"
         print(
-            "\nThe swarm runs none of these as a whole: "
-            f"'{stack.hints.make('rollback')}' returns to the last good one."
+            f"The last promotion was release {promoted.release} of stack {promoted.stack}{result}."
+        )
+    if listed and deviating:
+        print(
+            f"These services differ from their release: {', '.join(deviating)}. After a failed "
+            f"update, '{stack.hints.make('rollback')}' returns to the last good release."
         )
     return 0

@@ -1,145 +1,181 @@
-"""Run the images of an earlier release, without a build.
+"""Return to an earlier release, without a build.
 
-Without a number, go to the release that ran before the newest one; after a failed `up`,
-to the last good one. Running it again changes nothing. Only images go back, and
-migrations do not run again.
+Without a number, undo the newest release, or a failed `up`. Running it again goes no
+further. Images, commands, plain environment variables and configs are restored. Mounts,
+secret values, one-off jobs and the images of databases are left alone. A service stays
+rolled back until its source changes.
 
 Examples:
     azure-swarm rollback -s prod --cloud azure
-    azure-swarm rollback 12
+    azure-swarm rollback 12 --application blog
+    azure-swarm rollback --lift
 """
 
 import json
 
 from azure_swarm import operate
-from azure_swarm.cli.commands import PLAN, Command, Option, Subject
-from azure_swarm.engine_api import Service
-from azure_swarm.operate import settings_files, terminal
+from azure_swarm.cli.commands import PLAN, Command, Option, Subject, Switch
+from azure_swarm.operate import terminal
 from azure_swarm.operate.deployment import (
-    origins,
-    promotion,
+    history,
+    image_plans,
     releases,
     repairs,
+    rollback_plans,
     rollbacks,
     runs,
+    swarm_list,
 )
 from azure_swarm.operate.stacks import Stack
+from azure_swarm.releases import record
 
 COMMAND = Command(
     Subject.DEPLOY,
     options=[
         Option("--release", "a number that `releases` lists", is_positional=True),
+        Option("--application", "roll back only this application"),
+        Option(
+            "--service", "also roll back these databases or jobs, such as db,migrate"
+        ),
+        Switch("--lift", "let the next `up` deploy the versions that were rolled back"),
         PLAN,
     ],
     announces_stack=True,
 )
 
 
-def run(stack: Stack, as_json: bool, release: str = "") -> int:
-    """Show what goes back, and take it back. As JSON, only show it."""
+def run(
+    stack: Stack,
+    as_json: bool,
+    release: str = "",
+    application: str = "",
+    service: str = "",
+    lift: bool = False,
+) -> int:
+    """Show the plan of a rollback, and apply it. As JSON, only show it."""
+    if lift and (release or service or as_json):
+        option = stack.hints.option
+        raise operate.ToolError(
+            f"{option('LIFT', True)} can only be combined with {option('APPLICATION')}."
+        )
     stack.require_swarm()
     seen = stack.whole_export
-    survey = releases.read(stack)
-    record = survey.record
-    target = _find_named(record, release) if release else _find_earlier(stack, survey)
+    planner = rollback_plans.Planner(stack)
+    if lift:
+        return _lift(stack, planner, application)
 
-    record.once = rollbacks.list_ended(survey)
-    change = rollbacks.make_change(stack, survey, target)
-    rollbacks.require_images(stack, change)
-    plan = _make_plan(stack, survey, change)
-    running = releases.list_digests(survey.images)
+    plan = planner.plan(
+        release, application, planner.find_services(service, application)
+    )
+    rollback = rollbacks.Rollback(stack, plan)
+    rollback.require_images()
+    summary = _summarize(stack, plan)
+    running = image_plans.list_digests(planner.survey.images)
+    urns = {name: planner.entries[name]["urn"] for name in plan.steps}
     if as_json:
-        steps = [{"op": "update", "urn": urn} for urn in change.due.values()]
-        report = {"release": target.number, **plan.make_report(running, steps)}
-        print(json.dumps(report, indent=2))
+        steps = [{"op": "update", "urn": urn} for urn in urns.values()]
+        number = max(target.number for target in plan.targets.values())
+        print(
+            json.dumps(
+                {"release": number, **summary.make_report(running, steps)}, indent=2
+            )
+        )
         return 0
 
-    if change.due:
-        terminal.show(f"Back to release {target.number}, commit {target.title}:")
-        terminal.show(plan.make_table(running))
+    if plan.steps:
+        terminal.show(f"Rolling back to {plan.title}:\n{summary.make_table(running)}")
         if not stack.cloud.confirm(f"Change stack {stack.name}?"):
             return 1
     if code := runs.select_stack(stack):
         return code
     stack.require_unchanged(seen)
-
-    record.current = target.number
-    if not release:
-        record.fallback = target.number
-    releases.write(stack, record)
-    if code := _apply(stack, change):
-        return code
-
-    sentence = f"Stack {stack.name} runs release {target.number}"
-    if change.due:
-        print(f"{sentence}. Revert the change before the next 'up', or it comes back.")
-    else:
-        print(
-            f"{sentence} already. A number from '{stack.hints.make('releases')}' goes further."
-        )
-    return 0
-
-
-def _find_named(record: releases.Record, number: str) -> releases.Release:
-    known = {str(release.number): release for release in record.releases}
-    if number not in known:
-        expected = f"one of {', '.join(known) or 'the releases, but there is none'}"
-        raise operate.OptionError("RELEASE", expected, number)
-    return known[number]
-
-
-def _find_earlier(stack: Stack, survey: releases.Survey) -> releases.Release:
-    """Return the release before the newest; or the good one, if that does not run alone."""
-    record = survey.record
-    good = record.get(record.current)
-    is_settled = record.find(survey.images) is good and not releases.has_failed(stack)
-    earlier = record.get(record.fallback) if is_settled else good
-    if earlier is None:
-        raise operate.ToolError(
-            f"Stack {stack.name} has run no earlier images: "
-            f"'{stack.hints.make('releases')}' lists what it has run."
-        )
-    return earlier
-
-
-def _make_plan(
-    stack: Stack,
-    survey: releases.Survey,
-    change: rollbacks.Change,
-) -> promotion.Plan:
-    """Return the images that go back, with a remark on all that does not."""
-    volumes = set()
-    for name in change.images:
-        volumes |= {mount["Source"] for mount in Service(survey.services[name]).volumes}
-    staying = "secrets, compose files and settings"
-    if volumes:
-        staying = f"the data in {' and '.join(sorted(volumes))}, {staying}"
-    remark = f"Only images go back: {staying} stay as they are"
-
-    if once := sorted(change.release.images.keys() & set(survey.record.once)):
-        remark += f". What runs once stays, and does not run again: {', '.join(once)}"
-    if changed := origins.list_changed_settings(stack, change.release):
-        remark += f". Settings that have changed since then: {', '.join(changed)}"
-
-    times = dict.fromkeys(change.images, change.release.time)
-    return promotion.Plan(releases.list_digests(change.images), times, remark=remark)
-
-
-def _apply(stack: Stack, change: rollbacks.Change) -> int:
-    """Change the state, the settings of a promoted stack, and then the services."""
     if code := repairs.resolve_interruption(stack):
         return code
-    if change.due:
-        rollbacks.announce(stack, change)
 
-    pins = rollbacks.list_pins(stack, change)
-    has_setting = settings_files.runs_our_program(stack.project.folder)
-    if pins and has_setting and pins != promotion.read_recorded(stack):
-        if code := promotion.write_settings(stack, promotion.Plan(pins, {})):
-            return code
-        terminal.show(f"Pulumi.{stack.name}.yaml has these images now: commit it.")
+    planner.apply_to_record(plan)
+    rollback.write_state(planner.record)
+    swarm_list.write(stack, planner.record, planner.survey.list_one_off())
+    errors = rollback.update_services()
+    # This also removes the marks of unfinished services from the state.
+    code = repairs.refresh(stack, [urns[name] for name in urns if name not in errors])
+    _require_success(stack, plan, errors)
+    if code == 0:
+        _show_result(stack, plan)
+    return code
 
-    if change.due:
-        rollbacks.update_services(stack, change)
-    # This also removes the marks of `announce`.
-    return repairs.refresh(stack, list(change.due.values()))
+
+def _summarize(stack: Stack, plan: rollback_plans.Plan) -> image_plans.Plan:
+    """Return the images after the rollback, with remarks on everything else."""
+    images = {}
+    times = {}
+    for application, release in plan.targets.items():
+        for name, version in record.select(release.services, application).items():
+            if name in plan.steps or name not in plan.left:
+                images[name] = version.image
+                times[name] = release.origin.time
+
+    remarks = [
+        f"Also restored for {name}: {', '.join(step.parts)}."
+        for name, step in plan.steps.items()
+        if step.parts
+    ]
+    remarks += [
+        "Data, mounts and secret values are not rolled back.",
+        *plan.left.values(),
+    ]
+    oldest = min(plan.targets.values(), key=lambda release: release.number)
+    if not all(version.hashes for version in oldest.services.values()):
+        remarks.append("An older azure-swarm recorded only the images of this release.")
+    if changed := history.list_changed_settings(stack, oldest.origin):
+        remarks.append(f"Settings that have changed since then: {', '.join(changed)}.")
+    return image_plans.Plan(image_plans.list_digests(images), times, "\n".join(remarks))
+
+
+def _require_success(
+    stack: Stack, plan: rollback_plans.Plan, errors: dict[str, str]
+) -> None:
+    if not errors and not plan.blocked:
+        return
+    lines = [f"The rollback to {plan.title} is incomplete."]
+    lines += [*errors.values(), *(plan.left[name] for name in plan.blocked)]
+    if errors:
+        lines.append("Fix the cause and repeat the rollback, or name another release.")
+    else:
+        lines.append(f"Revert the change and run '{stack.hints.make('up')}'.")
+    raise operate.ToolError("\n".join(lines))
+
+
+def _show_result(stack: Stack, plan: rollback_plans.Plan) -> None:
+    subject = f"Stack {stack.name} ({', '.join(plan.targets)}) runs {plan.title}"
+    if plan.steps:
+        print(f"{subject}. Each service stays rolled back until its source changes.")
+    else:
+        listing = stack.hints.make("releases")
+        print(
+            f"{subject} already. To go further back, name a release from '{listing}'."
+        )
+    for sentence in plan.left.values():
+        print(sentence)
+
+
+def _lift(stack: Stack, planner: rollback_plans.Planner, application: str) -> int:
+    """Remove the holds from the record. No service changes until the next `up`."""
+    holds = planner.record.holds
+    applications = planner.list_applications(application)
+    lifted = sorted(
+        name for name in holds if record.get_application(name) in applications
+    )
+    if not lifted:
+        print("There is no rollback to lift.")
+        return 0
+    if not stack.cloud.confirm(f"Lift the rollback of {', '.join(lifted)}?"):
+        return 1
+
+    for name in lifted:
+        del holds[name]
+    releases.store(stack, planner.record)
+    print(
+        f"Lifted the rollback of {', '.join(lifted)}. The next '{stack.hints.make('up')}' "
+        "deploys the versions that were rolled back, unless you have reverted them."
+    )
+    return 0

@@ -3,27 +3,41 @@
 Examples:
     azure-swarm up
     azure-swarm up -s prod --cloud azure
+    azure-swarm up --keep-images
 """
 
 import dataclasses
 import time
-from collections.abc import Mapping, Sequence
+from collections.abc import Sequence
 
 from azure_swarm import operate
-from azure_swarm.cli.commands import Command, Subject, rotate_keys, ssh_config
+from azure_swarm.cli.commands import (
+    IMAGE_OPTIONS,
+    Command,
+    Subject,
+    rotate_keys,
+    ssh_config,
+)
 from azure_swarm.operate import messages, terminal
 from azure_swarm.operate.access import openssh
 from azure_swarm.operate.azure import dns_zone, operator_role, shortages
 from azure_swarm.operate.branches import logins
-from azure_swarm.operate.deployment import origins, releases, repairs, rollbacks, runs
+from azure_swarm.operate.deployment import (
+    image_options,
+    outcomes,
+    releases,
+    repairs,
+    runs,
+)
 from azure_swarm.operate.health import deployed, status
 from azure_swarm.operate.hosts import power
 from azure_swarm.operate.stack import pulumi_cli, state, takeover
 from azure_swarm.operate.stacks import Stack
-from azure_swarm.providers import kit
+from azure_swarm.releases import requests
 
 COMMAND = Command(
     Subject.DEPLOY,
+    options=IMAGE_OPTIONS,
     announces_stack=True,
     needs_settings=True,
     deploys=True,
@@ -35,11 +49,21 @@ _ANSWER_SECONDS = 60.0
 _EXISTS = "cannot create already existing resource"
 
 
-def run(stack: Stack, *, ask: bool = True) -> int:
-    """Deploy the program, wait until the addresses answer, and show the result.
+def run(
+    stack: Stack,
+    *,
+    ask: bool = True,
+    keep_images: bool = False,
+    pull: bool = False,
+    build: bool = False,
+) -> int:
+    """Deploy the checkout. On Azure, Pulumi asks first, unless `ask` is false."""
+    request = image_options.make_request(stack, keep_images, pull, build)
+    return deploy(stack, request, ask=ask)
 
-    On Azure, Pulumi asks first. Pass `ask=False` if the user has agreed to a preview.
-    """
+
+def deploy(stack: Stack, request: requests.Request, *, ask: bool) -> int:
+    """Run the program, wait until the URLs respond, and show the result."""
     started = time.monotonic()
     if stack.cloud.is_real and (advice := operator_role.find_advice(stack)):
         terminal.log(advice)
@@ -47,34 +71,15 @@ def run(stack: Stack, *, ask: bool = True) -> int:
         return code
 
     export = stack.public.whole_export
-    origin = origins.read_checkout(stack)
-    good = {
-        view.cluster: releases.list_good(view) for view in stack.public.list_clusters()
-    }
-    rollbacks.warn_of_return(stack)
-    if stack.cloud.is_real:
-        dns_zone.require_usable(stack)
-    for stopped in map(power.find_stopped, stack.public.list_clusters()):
-        if stopped.blocks:
-            raise operate.ToolError(f"{stopped.advice}.")
-        if stopped.names:
-            # Azure may have no capacity to start them; then an update can replace them.
-            terminal.log(f"{stopped.advice}.")
-
-    if code := repairs.resolve_interruption(stack):
+    outcomes.show_upgrade_hints(stack)
+    _require_running_hosts_and_dns(stack)
+    if code := _prepare_state(stack):
         return code
-    # Pulumi would refuse to replace a protected machine. If its services would lose
-    # something, the swarm provider refuses instead.
-    for urn in state.list_protected_machines(export):
-        if code := stack.run("state", "unprotect", urn, "--yes"):
-            return code
 
-    report = _update(stack, ask=ask and stack.cloud.is_real)
+    with request.publish():
+        report = _update(stack, ask=ask and stack.cloud.is_real)
     if report.code != 0:
-        if suggestion := shortages.suggest_region(stack.hints, report.errors):
-            terminal.log(suggestion)
-        for suggestion in shortages.suggest_sizes(stack, report.errors):
-            terminal.log(suggestion)
+        _explain_failure(stack, report)
         return report.code
 
     # The state's secrets cost a second, and what follows rarely needs them otherwise.
@@ -83,12 +88,13 @@ def run(stack: Stack, *, ask: bool = True) -> int:
     rotate_keys.resume(stack)
     logins.renew(stack, report.changes)
     ssh_config.update(stack)
-    if any("swarm:index:Service::" in change.urn for change in report.changes):
-        _note_releases(stack, good, origin)
+    outcomes.show_releases(stack, report)
     print(f"{status.make_changes(report.changes)}\n")
     code = deployed.wait_and_show(stack, _ANSWER_SECONDS)
     if code:
         print(f"\n'{stack.hints.make('doctor')}' looks for the cause.")
+    if code and outcomes.has_updated_services(report):
+        print(f"'{stack.hints.make('rollback')}' returns to the previous release.")
     if state.read_swarm(export).services and _has_added_hosts(report.changes):
         print(
             "\nSwarm moves no running task to a new host: "
@@ -98,20 +104,37 @@ def run(stack: Stack, *, ask: bool = True) -> int:
     return code
 
 
-def _note_releases(
-    stack: Stack,
-    good: Mapping[str, releases.Images],
-    origin: origins.Origin,
-) -> None:
-    """Add a release to each cluster that has other images than these."""
-    for view in stack.list_clusters():
-        try:
-            if release := releases.note(view, good.get(view.cluster, {}), origin):
-                print(f"Release {release.number}, commit {release.title}.")
-        except (operate.ToolError, kit.ResourceError) as error:
-            terminal.log(
-                f"The release will be listed as Pulumi's history has it: {error}"
-            )
+def _require_running_hosts_and_dns(stack: Stack) -> None:
+    if stack.cloud.is_real:
+        dns_zone.require_usable(stack)
+    for stopped in map(power.find_stopped, stack.public.list_clusters()):
+        if stopped.blocks:
+            raise operate.ToolError(f"{stopped.advice}.")
+        if stopped.names:
+            # Azure may have no capacity to start them; then an update can replace them.
+            terminal.log(f"{stopped.advice}.")
+
+
+def _prepare_state(stack: Stack) -> int:
+    """Repair and migrate the state before an update, and return an exit code."""
+    protected = state.list_protected_machines(stack.public.whole_export)
+    if code := repairs.resolve_interruption(stack):
+        return code
+    releases.import_missing(stack)
+    # Pulumi would refuse to replace a protected machine. If its services would lose
+    # something, the swarm provider refuses instead.
+    for urn in protected:
+        if code := stack.run("state", "unprotect", urn, "--yes"):
+            return code
+    return 0
+
+
+def _explain_failure(stack: Stack, report: pulumi_cli.Report) -> None:
+    if suggestion := shortages.suggest_region(stack.hints, report.errors):
+        terminal.log(suggestion)
+    for suggestion in shortages.suggest_sizes(stack, report.errors):
+        terminal.log(suggestion)
+    outcomes.show_failure(stack, report)
 
 
 def _has_added_hosts(changes: Sequence[pulumi_cli.Change]) -> bool:

@@ -1,94 +1,104 @@
-"""The images that `promote` and `rollback` want a stack to run.
+"""Chooses the images that `promote` takes from a release of another stack."""
 
-Both write the digests of promoted images to the stack's settings, so that the next `up`
-keeps them.
-"""
+import itertools
+from collections.abc import Mapping
 
-import dataclasses
-import datetime
-import json
-from collections.abc import Iterable, Iterator, Mapping
-from typing import Any
-
-from azure_swarm import pulumi_files
-from azure_swarm.operate import env_settings, messages, settings_files
-from azure_swarm.operate.stack import pulumi_cli
+from azure_swarm import defaults, operate, pulumi_files
+from azure_swarm.engine_api import databases
+from azure_swarm.operate import env_settings, settings_files
+from azure_swarm.operate.deployment import history, image_plans, releases
+from azure_swarm.operate.stack import release_state
 from azure_swarm.operate.stacks import Stack
+from azure_swarm.releases import record, versions
 
-# The names of the two settings.
 FROM = "imagesFrom"
-DIGESTS = "imageDigests"
-
-_SHOWN_DIGITS = 12
+_RECENT_UPDATES = 50
 
 
-@dataclasses.dataclass(frozen=True)
-class Plan:
-    """The images that a stack is to run."""
+def make_promotion(
+    stack: Stack,
+    source: Stack,
+    source_record: record.Record,
+    release: record.Release,
+) -> record.Promotion:
+    """Return the promotion of a release. Raise a `ToolError` if an image is missing."""
+    built = list_built(stack)
+    exported = source.outputs.get("images", {}).keys() & release.services.keys()
+    if missing := [service for service in built if service not in exported]:
+        raise operate.ToolError(
+            f"Release {release.number} of stack {source.name} has no image of "
+            f"{', '.join(missing)}. Run '{source.hints.make('up')}' first."
+        )
 
-    digests: Mapping[str, str]
-    """The wanted digests by service."""
-    times: Mapping[str, str]
-    """When each image came to the stack that it is taken from, by service."""
-    settings: Mapping[str, str] = dataclasses.field(default_factory=dict)
-    """Other settings to write with the digests."""
-    remark: str = ""
-
-    def make_table(self, running: Mapping[str, str]) -> str:
-        """Return the running and the wanted images side by side, and the remark."""
-        rows = []
-        for service, digest in self.digests.items():
-            now = running.get(service, "")
-            age = _describe_age(self.times.get(service, ""))
-            rows.append([service, _shorten(now), _shorten(digest), age])
-
-        table = messages.make_table(["service", "now", "wanted", "age"], rows)
-        return f"{table}\n{self.remark}." if self.remark else table
-
-    def make_report(
-        self,
-        running: Mapping[str, str],
-        steps: Iterable[Mapping[str, str]],
-    ) -> dict[str, Any]:
-        """Return the plan as JSON, with the changes among the steps of a preview."""
-        images = {
-            service: {
-                "now": running.get(service),
-                "wanted": digest,
-                "since": self.times.get(service),
-            }
-            for service, digest in self.digests.items()
-        }
-        changes = [
-            {"operation": step["op"], "resource": step["urn"]}
-            for step in steps
-            if step["op"] not in ("same", "read")
-        ]
-        return {"images": images, "remark": self.remark, "changes": changes}
+    stored = release_state.read_record(stack.export)
+    running = releases.read_offline(stack).services
+    specs = stack.swarm.services
+    database_images = {
+        name: running[name].image
+        for name in running.keys() & specs.keys()
+        if databases.is_database({**specs[name], "Name": name})
+    }
+    digests = _list_digests(source_record, release, database_images)
+    pins_tags = defaults.Defaults(int(stack.settings[defaults.SETTING])).pins_tags
+    return record.Promotion(
+        stack=source.name,
+        release=release.number,
+        commit=release.origin.commit,
+        dirty=release.origin.dirty,
+        digests={service: digests[service] for service in built},
+        pulled=_list_pulled(source_record, release, database_images)
+        if pins_tags
+        else {},
+        superseded=_list_configured_digests(stack, stored),
+    )
 
 
-def read_recorded(stack: Stack) -> dict[str, str]:
-    """Return the digests in the settings of a stack, by service."""
-    digests: dict[str, str] = settings_files.parse(stack.settings[DIGESTS])
+def _list_digests(
+    source_record: record.Record,
+    release: record.Release,
+    database_images: Mapping[str, str],
+) -> dict[str, str]:
+    """Return the digests of a release, but keep a database that runs a later release."""
+    digests = image_plans.list_digests(release.images)
+    running = image_plans.list_digests(database_images)
+    for later in source_record.releases:
+        if later.number > release.number:
+            digests.update(
+                running.items() & image_plans.list_digests(later.images).items()
+            )
     return digests
 
 
-def write_settings(stack: Stack, plan: Plan) -> int:
-    """Let Pulumi write all settings of a plan in one step, and return its exit code.
+def _list_pulled(
+    source_record: record.Record,
+    release: record.Release,
+    database_images: Mapping[str, str],
+) -> dict[str, str]:
+    """Return the images of a release that are tags with digests."""
+    earlier = [one for one in source_record.releases if one.number <= release.number]
+    pulled = {}
+    for name, version in release.services.items():
+        tag = version.source.partition("@")[0]
+        running = database_images.get(name, "")
+        # A digest that the source had not run by this release may be the newer one.
+        is_older = any(one.images.get(name) == running for one in earlier)
+        may_downgrade = versions.is_same_image(tag, running) and not is_older
+        if version.image.startswith(f"{tag}@") and not may_downgrade:
+            pulled[name] = version.image
+    return pulled
 
-    Pulumi keeps comments, and what somebody has edited meanwhile.
-    """
-    settings: dict[str, Any] = {
-        key: {"value": value} for key, value in plan.settings.items()
-    }
-    settings[DIGESTS] = {"value": json.dumps(plan.digests), "objectValue": plan.digests}
-    return stack.run("config", "set-all", "--json", json.dumps(settings))
 
-
-def read_updates(stack: Stack) -> Iterator[dict[str, Any]]:
-    """Yield the updates of a stack with their settings, the newest first."""
-    history = pulumi_cli.read_history(stack.pulumi)
-    return (run for run in history if run["kind"] == "update")
+def _list_configured_digests(stack: Stack, stored: record.Record) -> list[str]:
+    """List the values that the setting `imageDigests` has or has had, in any checkout."""
+    digests = set(settings_files.parse(stack.settings[history.DIGESTS]).values())
+    updates = history.read_updates(stack)
+    if stored.promotion:
+        # The earlier promotion has read the older part of the history.
+        digests.update(stored.promotion.superseded)
+        updates = itertools.islice(updates, _RECENT_UPDATES)
+    for update in updates:
+        digests.update(history.read_digests(stack, update).values())
+    return sorted(digests)
 
 
 def list_built(stack: Stack) -> list[str]:
@@ -117,19 +127,3 @@ def list_built(stack: Stack) -> list[str]:
             if "build" in keys:
                 built.append(f"{name}_{service}")
     return built
-
-
-def _shorten(digest: str) -> str:
-    return digest.partition(":")[2][:_SHOWN_DIGITS] or "-"
-
-
-def _describe_age(time: str) -> str:
-    """Return the time since then, such as '3 days'."""
-    if not time:
-        return "-"
-    age = datetime.datetime.now(datetime.UTC) - datetime.datetime.fromisoformat(time)
-    if age.days:
-        return messages.count(age.days, "day")
-    if hours := int(age.total_seconds() // 3600):
-        return messages.count(hours, "hour")
-    return messages.count(int(age.total_seconds() // 60), "minute")

@@ -1,20 +1,18 @@
-"""Gives services the images of a release, without the program (docs/adr/images.md).
+"""Applies a rollback without running the program (docs/adr/releases.md).
 
-The state gets the images first, with the services marked as unfinished. So Pulumi's lock
-keeps a rollback away from a running `up`, and after a kill the next `up` or rollback
-knows what is left to do.
+The state changes first, with the services marked as unfinished. So Pulumi's lock keeps a
+rollback away from a running `up`, and after a kill the next `up` or rollback finishes it.
 """
 
-import copy
-import dataclasses
+import asyncio
 from collections.abc import Mapping
 from typing import Any
 
 from azure_swarm import operate
-from azure_swarm.engine_api import Service, judgement, names
+from azure_swarm.engine_api import ApiObject, Service, names
 from azure_swarm.operate import terminal
-from azure_swarm.operate.deployment import releases
-from azure_swarm.operate.stack import state
+from azure_swarm.operate.deployment import rollback_plans
+from azure_swarm.operate.stack import release_state, state
 from azure_swarm.operate.stacks import Stack
 from azure_swarm.providers import kit
 from azure_swarm.providers.swarm import options
@@ -23,225 +21,169 @@ from azure_swarm.providers.swarm.transport.swarm_client import (
     SwarmClient,
     SwarmClientSource,
 )
+from azure_swarm.providers.swarm.types import content as content_type
 from azure_swarm.providers.swarm.types import service as service_type
 from azure_swarm.providers.swarm.volumes import snapshots
-
-# An output of the swarm's component, which the next `up` drops and no preview shows.
-_MARK = "rolledBackTo"
-_UNFINISHED = "Its rollback has not finished."
+from azure_swarm.releases import record, versions
 
 
-@dataclasses.dataclass(frozen=True)
-class Change:
-    """What a rollback does."""
+class Rollback:
+    """The changes of one plan to the state and the swarm."""
 
-    release: releases.Release
-    images: releases.Images
-    """The release's images, for the services that still exist and do not run once."""
-    due: Mapping[str, str]
-    """The URNs of the services that need an update, by name and in order."""
+    def __init__(self, stack: Stack, plan: rollback_plans.Plan) -> None:
+        self._stack = stack
+        self._steps = plan.steps
+        # The id and name of each restored config, by the hash of its content.
+        self._configs: dict[str, dict[str, str]] = {}
 
+    def require_images(self) -> None:
+        """Raise a `ToolError` unless a manager can find each image in its registry."""
 
-def _index_services(export: Any) -> dict[str, dict[str, Any]]:
-    """Return the services in a state by name, each after those that it needs."""
-    entries = state.list_current(export, service_type.Service.token)
-    return {entry["inputs"]["name"]: entry for entry in entries}
+        async def ask(hosts: Hosts) -> None:
+            manager = await self._open(hosts).get().manager()
+            for name, step in self._steps.items():
+                login = state.find_pull_login(self._stack.export, step.image)
+                path = f"/distribution/{step.image}/json"
+                try:
+                    if step.image != step.running.image:
+                        await manager.request("GET", path, registry_auth=login)
+                except EngineError as error:
+                    answer = " ".join(str(error).split())
+                    raise operate.ToolError(
+                        f"Release {step.release.number} needs the image {step.image} for "
+                        f"{name}, but the registry responds '{answer}'. Choose another "
+                        "release, or check out its commit and deploy that."
+                    ) from error
 
+        self._stack.connect(ask)
 
-def list_ended(survey: releases.Survey) -> list[str]:
-    """List what runs once, also if it was still at work when the release was recorded."""
-    ended = [
-        name
-        for name in survey.list_once()
-        if judgement.runs_once(survey.services[name], survey.tasks[name])
-    ]
-    return sorted({*survey.record.once, *ended})
+    def write_state(self, changed: record.Record) -> None:
+        """Create the restored configs, and write the record and the specs in one step."""
+        stack = self._stack
+        edit = release_state.Edit(stack.whole_export, stack.export)
+        edit.set_record(changed)
+        entries = release_state.index_services(stack.export)
+        for name, step in self._steps.items():
+            for content in versions.list_contents(step.parts):
+                self._create_config(edit, entries[name], content)
+            spec = entries[name]["inputs"]["spec"]
+            edit.set_service(
+                name, self._restore(spec, step) if Service(spec).is_readable else spec
+            )
+            if "images" in stack.outputs:
+                edit.set_exported_image(name, step.image)
+        stack.replace_state(stack.whole_export, edit.result)
 
+    def update_services(self) -> dict[str, str]:
+        """Update each service as `up` does, and return the errors by service.
 
-def make_change(
-    stack: Stack,
-    survey: releases.Survey,
-    release: releases.Release,
-) -> Change:
-    """Compare a release with the tasks, the services and the state."""
-    running = survey.images
-    images = {}
-    due = {}
-    for name, entry in _index_services(stack.export).items():
-        image = release.images.get(name)
-        if not image or name not in running or name in survey.record.once:
-            continue
-        images[name] = image
-        specs = [survey.services[name], state.reveal(entry["inputs"]["spec"])]
-        found = [running[name], *(Service(spec).image for spec in specs)]
-        is_done = all(releases.is_same(image, other) for other in found)
-        if not is_done or entry.get("initErrors"):
-            due[name] = entry["urn"]
-    return Change(release, images, due)
+        One failure does not stop the others, since they still run the bad release.
+        """
+        entries = release_state.index_services(self._stack.export)
+        errors = {}
 
+        async def update(hosts: Hosts) -> None:
+            async with self._stack.cloud.open_manager() as azure:
+                provider = service_type.Service(
+                    self._open(hosts), snapshots.Precaution(azure)
+                )
+                for name, step in self._steps.items():
+                    try:
+                        await self._update(provider, entries[name], step)
+                    except (kit.InitializationFailed, kit.ResourceError) as error:
+                        errors[name] = str(error)
+                        if isinstance(error.__cause__, asyncio.CancelledError):
+                            raise operate.ToolError(
+                                f"{error} To finish the rollback, run it again."
+                            ) from error
 
-def require_images(stack: Stack, change: Change) -> None:
-    """Raise a `ToolError` unless the registries give the images to a manager."""
+        self._stack.connect(update)
+        return errors
 
-    async def ask(hosts: Hosts) -> None:
-        manager = await SwarmClient(hosts, stack.swarm.managers).manager()
-        for name in change.due:
-            image = change.images[name]
-            account = state.find_pull_login(stack.export, image)
-            path = f"/distribution/{image}/json"
-            try:
-                await manager.request("GET", path, registry_auth=account)
-            except EngineError as error:
-                answer = " ".join(str(error).split())
-                raise operate.ToolError(
-                    f"Release {change.release.number} needs the image {image} for "
-                    f"{name}, but the registry answers '{answer}': choose another "
-                    "release, or check out its commit and deploy that."
-                ) from error
-
-    stack.connect(ask)
-
-
-def list_pins(stack: Stack, change: Change) -> dict[str, str]:
-    """Return the digests of the images that a stack copies in place of builds, by service."""
-    pins = {}
-    for name, image in stack.public.outputs.get("images", {}).items():
-        if name in _index_copies(stack.export):
-            pins[name] = _replace_digest(image, change.images).partition("@")[2]
-    return pins
-
-
-def _index_copies(export: Any) -> dict[str, dict[str, Any]]:
-    copies = state.list_current(export, "swarm:index:ImageCopy")
-    return {state.get_name(item["urn"]).removesuffix("-copy"): item for item in copies}
-
-
-def _replace_digest(image: str, wanted: releases.Images) -> str:
-    """Return an image with the digest that is wanted for its repository, if there is one.
-
-    Several services may run one built image, and its server has several addresses.
-    """
-    _, repository, _ = names.split_reference(image)
-    for other in wanted.values():
-        if "@" in other and names.split_reference(other)[1] == repository:
-            return f"{image.partition('@')[0]}@{other.partition('@')[2]}"
-    return image
-
-
-def announce(stack: Stack, change: Change) -> None:
-    """Write the images into the state, as an `up` would that has not finished."""
-    before = stack.whole_export
-    after = copy.deepcopy(before)
-    own = {entry["urn"] for entry in state.list_entries(stack.export)}
-    entries = [entry for entry in state.list_entries(after) if entry["urn"] in own]
-    cluster = {"deployment": {"resources": entries}}
-
-    for name, entry in _index_services(cluster).items():
-        if name in change.due:
-            entry["initErrors"] = [_UNFINISHED]
-            inputs = entry["inputs"]
-            if Service(inputs["spec"]).is_readable:
-                inputs["spec"] = _replace_image(inputs["spec"], change.images[name])
-
-    copies = _index_copies(cluster)
-    for name, digest in list_pins(stack, change).items():
-        copies[name]["outputs"].update(digest=digest, sourceDigest=digest)
-
-    for root in state.list_current(cluster, "pulumi:pulumi:Stack"):
-        if "images" in stack.outputs:
-            _set_outputs(root["outputs"], change.images)
-    for swarm in state.list_ours(cluster, "SwarmCluster"):
-        swarm.setdefault("outputs", {})[_MARK] = change.release.number
-    stack.replace_state(before, after)
-
-
-def _set_outputs(outputs: dict[str, Any], wanted: releases.Images) -> None:
-    """Change the images that `status` shows, and those that other stacks may run."""
-    for application, services in outputs["stacks"].items():
-        for key, image in services.items():
-            services[key] = wanted.get(f"{application}_{key}", image)
-    for name, image in outputs["images"].items():
-        outputs["images"][name] = _replace_digest(image, wanted)
-
-
-def _replace_image(spec: Mapping[str, Any], image: str) -> dict[str, Any]:
-    """Return a ServiceSpec with another image, also in the variable that has its digest."""
-    service = Service(spec)
-    container = {**service.container, "Image": image}
-    old = f"IMAGE_DIGEST={service.image.partition('@')[2]}"
-    new = f"IMAGE_DIGEST={image.partition('@')[2]}"
-    if old in service.environment:
-        container["Env"] = [new if each == old else each for each in container["Env"]]
-    return service.copy_with("ContainerSpec", container)
-
-
-def update_services(stack: Stack, change: Change) -> None:
-    """Update one service after the other as `up` does. Raise a `ToolError`."""
-    entries = _index_services(stack.export)
-    allowed = options.Options(
-        resolve_image=options.ResolveImage.CHANGED,
-        allow_data_loss=stack.swarm.allow_data_loss,
-    )
-
-    async def update(hosts: Hosts) -> None:
+    def _open(self, hosts: Hosts) -> SwarmClientSource:
+        swarm = self._stack.swarm
+        allowed = options.Options(
+            resolve_image=options.ResolveImage.CHANGED,
+            allow_data_loss=swarm.allow_data_loss,
+            # An old version that no longer starts must not end the running one.
+            restore_failed_updates=True,
+        )
         source = SwarmClientSource()
-        source.set(SwarmClient(hosts, stack.swarm.managers, allowed))
-        async with stack.cloud.open_manager() as azure:
-            provider = service_type.Service(source, snapshots.Precaution(azure))
-            for name in change.due:
-                image = change.images[name]
-                account = state.find_pull_login(stack.export, image)
-                await _update(provider, entries[name], image, account)
+        source.set(SwarmClient(hosts, swarm.managers, allowed))
+        return source
 
-    stack.connect(update)
+    def _create_config(
+        self,
+        edit: release_state.Edit,
+        service: release_state.Entry,
+        content: Mapping[str, Any],
+    ) -> None:
+        name = service["inputs"]["name"]
+        inputs = {
+            **content,
+            "labels": {names.STACK_LABEL: record.get_application(name)},
+        }
+
+        async def create(hosts: Hosts) -> kit.CreateResult:
+            provider = content_type.Config(self._open(hosts))
+            return await provider.create(_make_context(service), inputs)
+
+        outputs = edit.find_config(content)
+        if outputs is None:
+            outputs = self._stack.connect(create).outputs
+            edit.add_config(name, inputs, outputs)
+        identity = {
+            "ConfigID": outputs["configId"],
+            "ConfigName": outputs["objectName"],
+        }
+        self._configs[versions.make_hash(content)] = identity
+
+    def _restore(self, spec: ApiObject, step: rollback_plans.Step) -> ApiObject:
+        return versions.replace_parts(
+            versions.replace_image(spec, step.image),
+            step.parts,
+            lambda content: self._configs[versions.make_hash(content)],
+        )
+
+    async def _update(
+        self,
+        provider: service_type.Service,
+        entry: release_state.Entry,
+        step: rollback_plans.Step,
+    ) -> None:
+        """Change only the restored parts of the live service, whatever the state says."""
+        context = _make_context(entry)
+        try:
+            found = await provider.read(
+                context, entry["id"], state.reveal(entry["inputs"])
+            )
+            live = found.inputs if found else None
+        except kit.InitializationFailed as failure:
+            live = failure.inputs
+        if live is None:
+            raise kit.ResourceError(f"Service '{context.name}' was deleted meanwhile.")
+
+        login = state.find_pull_login(self._stack.export, step.image)
+        wanted = {
+            **live,
+            "spec": self._restore(live["spec"], step),
+            "registryAuth": login,
+        }
+        await provider.update(context, entry["id"], live, wanted)
 
 
-async def _update(
-    provider: service_type.Service,
-    entry: Mapping[str, Any],
-    image: str,
-    account: Mapping[str, str] | None,
-) -> None:
-    """Change only the image of a service, whatever else the state says."""
-    inputs = state.reveal(entry["inputs"])
-    name = inputs["name"]
+def _make_context(service: release_state.Entry) -> kit.Context:
+    name = service["inputs"]["name"]
 
     def report(text: str) -> None:
         terminal.show(f"{name}: {text}")
 
-    context = kit.Context(
+    return kit.Context(
         name,
-        entry["urn"],
+        service["urn"],
         timeout=0,
         progress=report,
         warn=report,
         info=report,
-        secrets=state.list_secret_texts(entry),
+        secrets=state.list_secret_texts(service),
     )
-    try:
-        found = await provider.read(context, entry["id"], inputs)
-        live = found.inputs if found else None
-    except kit.InitializationFailed as failure:
-        live = failure.inputs
-    if live is None:
-        raise kit.ResourceError(f"Service '{name}' was deleted meanwhile.")
-
-    spec = _replace_image(live["spec"], image)
-    wanted = {**live, "spec": spec, "registryAuth": account}
-    try:
-        await provider.update(context, entry["id"], live, wanted)
-    except kit.InitializationFailed as failure:
-        # The provider answers Ctrl-C with this, too.
-        raise operate.ToolError(
-            f"{failure}\nThe rollback has not finished: run it again, or name another release."
-        ) from failure
-
-
-def warn_of_return(stack: Stack) -> None:
-    """Say that an `up` after a rollback deploys the checkout, whatever that has."""
-    for swarm in state.list_ours(stack.public.whole_export, "SwarmCluster"):
-        if number := (swarm.get("outputs") or {}).get(_MARK):
-            terminal.log(
-                f"Stack {stack.name} was rolled back to release {number}. An 'up' deploys "
-                "what this checkout has, also what was taken back: revert that first."
-            )

@@ -8,7 +8,7 @@ from typing import Any
 
 from azure_swarm import operate
 from azure_swarm.engine_api import Service, names
-from azure_swarm.operate.deployment import releases
+from azure_swarm.operate.deployment import releases, surveys
 from azure_swarm.operate.registry import entries
 from azure_swarm.operate.stack import pulumi_cli, state
 from azure_swarm.operate.stacks import Stack
@@ -63,15 +63,19 @@ def list_settings(stack: Stack, limit: datetime.datetime) -> list[Any]:
     return settings
 
 
-def list_released(stack: Stack, limit: datetime.datetime) -> list[releases.Images]:
+def list_released(stack: Stack, limit: datetime.datetime) -> list[dict[str, str]]:
     """List the images of the releases since a moment, and those that a rollback would run."""
     if not state.list_hosts(stack.export) or not stack.swarm.managers:
         return []
-    record = releases.read(stack).record
-    recent = [record.get(record.fallback)]
+    record = releases.read(stack, surveys.take(stack))
+    targets: dict[str, int] = {}
+    for release in record.releases:
+        targets |= release.previous
+    recent = [record.find(number) for number in targets.values()]
     for release in reversed(record.releases):
         recent.append(release)
-        if release.time and datetime.datetime.fromisoformat(release.time) < limit:
+        time = release.origin.time
+        if time and datetime.datetime.fromisoformat(time) < limit:
             # This one ran at that moment.
             break
     return [release.images for release in recent if release]

@@ -38,6 +38,13 @@ class Error:
     urn: str
     message: str
 
+    @property
+    def lines(self) -> list[str]:
+        """The lines of the message, without colors, bullets and counts of errors."""
+        text = _COLOR.sub("", self.message)
+        lines = [line.strip(" \t*") for line in text.splitlines()]
+        return [line for line in lines if line and not line.endswith("occurred:")]
+
 
 @dataclasses.dataclass(frozen=True)
 class Change:
@@ -238,6 +245,15 @@ def read_history(pulumi: Cli) -> Iterator[dict[str, Any]]:
         yield from runs
         if len(runs) < _PAGE_SIZE:
             return
+
+
+def list_warnings(preview: Mapping[str, Any]) -> list[str]:
+    """List the warnings in the output of `pulumi preview --json`."""
+    return [
+        _COLOR.sub("", entry["message"]).strip().removeprefix("warning: ")
+        for entry in preview.get("diagnostics") or ()
+        if entry["severity"] == "warning"
+    ]
 
 
 def find_event_log(

@@ -482,7 +482,7 @@ def _list_inputs(export: _Export | None, kind: str) -> list[dict[str, Any]]:
     return [item.get("inputs") or {} for item in list_current(export, kind)]
 
 
-def make_secret(value: dict[str, Any]) -> dict[str, str]:
+def make_secret(value: Any) -> dict[str, str]:
     """Return a value as one secret, in the form that a state uses."""
     return {_KIND: _SECRET, "plaintext": json.dumps(reveal(value))}
 

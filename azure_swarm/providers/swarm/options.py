@@ -5,6 +5,7 @@ import enum
 from collections.abc import Sequence
 
 from azure_swarm.providers import kit
+from azure_swarm.releases import requests
 
 
 class ResolveImage(enum.StrEnum):
@@ -57,7 +58,18 @@ def read(config: kit.Plain) -> Options:
     """Return the options in a provider's configuration."""
     return Options(
         max_unavailable=int(config.get("maxUnavailable", DEFAULTS.max_unavailable)),
-        resolve_image=ResolveImage(config.get("resolveImage", DEFAULTS.resolve_image)),
+        resolve_image=_choose_resolution(config),
         allow_data_loss=config.get("allowDataLoss", DEFAULTS.allow_data_loss),
         restore_failed_updates=config.get("restoreFailedUpdates") is True,
     )
+
+
+def _choose_resolution(config: kit.Plain) -> ResolveImage:
+    """Return the setting `resolveImage`, unless an option of this `up` overrides it."""
+    setting = ResolveImage(config.get("resolveImage", DEFAULTS.resolve_image))
+    request = requests.read()
+    if request.pull:
+        return ResolveImage.ALWAYS
+    if request.keep_images and setting is ResolveImage.ALWAYS:
+        return ResolveImage.CHANGED
+    return setting

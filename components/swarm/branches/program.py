@@ -8,9 +8,10 @@ import pulumi
 import pulumi_docker as docker
 
 from azure_swarm.components.registry import container_image
-from azure_swarm.components.swarm import compose_stack, swarm_cluster
+from azure_swarm.components.swarm import compose_stack, release_record, swarm_cluster
 from azure_swarm.components.swarm.branches import isolation
 from azure_swarm.providers.swarm import sdk
+from azure_swarm.releases import record
 
 
 @dataclasses.dataclass(frozen=True)
@@ -38,6 +39,7 @@ class _RunningSwarm(swarm_cluster.SwarmCluster):
         self.managers = []
         self.platform = place.platform
         self.deleted_with = None
+        self.update = release_record.Update(record.Record())
 
     def list_needed(
         self,

@@ -1,0 +1,32 @@
+"""Checks the options with which `up` and `preview` choose images."""
+
+from azure_swarm import operate
+from azure_swarm.operate import settings_files
+from azure_swarm.operate.deployment import history, promotion
+from azure_swarm.operate.stacks import Stack
+from azure_swarm.releases import requests
+
+
+def make_request(
+    stack: Stack,
+    keep_images: bool,
+    pull: bool,
+    build: bool,
+) -> requests.Request:
+    """Return the request for some options. Raise a `ToolError` if they cannot take effect."""
+    option = stack.hints.option
+    if keep_images and (pull or build):
+        other = option("PULL" if pull else "BUILD", True)
+        raise operate.ToolError(
+            f"{option('KEEP_IMAGES', True)} cannot be combined with {other}, "
+            "which changes images. Use only one of them."
+        )
+    if build:
+        settings = stack.settings
+        if settings[promotion.FROM] or settings_files.parse(settings[history.DIGESTS]):
+            raise operate.ToolError(
+                f"Pulumi.{stack.name}.yaml takes images from another stack, so "
+                f"{option('BUILD', True)} cannot build them. Remove the settings "
+                f"{promotion.FROM} and {history.DIGESTS} first."
+            )
+    return requests.Request(keep_images, pull, build)

@@ -1,0 +1,74 @@
+"""Shows the running and the wanted images, before a promotion or a rollback."""
+
+import dataclasses
+import datetime
+from collections.abc import Iterable, Mapping
+from typing import Any
+
+from azure_swarm.operate import messages
+
+_SHOWN_DIGITS = 12
+
+
+@dataclasses.dataclass(frozen=True)
+class Plan:
+    """The images that a stack is to run."""
+
+    digests: Mapping[str, str]
+    """The wanted digests by service."""
+    times: Mapping[str, str]
+    """When each image came to the stack that it is taken from, by service."""
+    remark: str = ""
+
+    def make_table(self, running: Mapping[str, str]) -> str:
+        """Return the running and the wanted images side by side, and the remark."""
+        rows = []
+        for service, digest in self.digests.items():
+            now = running.get(service, "")
+            age = _describe_age(self.times.get(service, ""))
+            rows.append([service, _shorten(now), _shorten(digest), age])
+
+        table = messages.make_table(["service", "now", "wanted", "age"], rows)
+        return "\n".join(filter(None, [table, self.remark]))
+
+    def make_report(
+        self,
+        running: Mapping[str, str],
+        steps: Iterable[Mapping[str, str]],
+    ) -> dict[str, Any]:
+        """Return the plan as JSON, with the changes among the steps of a preview."""
+        images = {
+            service: {
+                "now": running.get(service),
+                "wanted": digest,
+                "since": self.times.get(service),
+            }
+            for service, digest in self.digests.items()
+        }
+        changes = [
+            {"operation": step["op"], "resource": step["urn"]}
+            for step in steps
+            if step["op"] not in ("same", "read")
+        ]
+        return {"images": images, "remark": self.remark, "changes": changes}
+
+
+def list_digests(images: Mapping[str, str]) -> dict[str, str]:
+    """Return the digests of images by service. An image without a digest stays whole."""
+    return {name: image.rpartition("@")[2] for name, image in images.items()}
+
+
+def _shorten(digest: str) -> str:
+    return digest.partition(":")[2][:_SHOWN_DIGITS] or "-"
+
+
+def _describe_age(time: str) -> str:
+    """Return the time since then, such as '3 days'."""
+    if not time:
+        return "-"
+    age = datetime.datetime.now(datetime.UTC) - datetime.datetime.fromisoformat(time)
+    if age.days:
+        return messages.count(age.days, "day")
+    if hours := int(age.total_seconds() // 3600):
+        return messages.count(hours, "hour")
+    return messages.count(int(age.total_seconds() // 60), "minute")

@@ -1,0 +1,262 @@
+"""Decides which release each application returns to, and what a rollback cannot restore."""
+
+import dataclasses
+from collections.abc import Collection
+
+from azure_swarm import operate
+from azure_swarm.engine_api import Service, databases
+from azure_swarm.operate.deployment import history, releases, surveys
+from azure_swarm.operate.stack import release_state
+from azure_swarm.operate.stacks import Stack
+from azure_swarm.releases import record, versions
+
+
+@dataclasses.dataclass(frozen=True)
+class Step:
+    """The rollback of one service."""
+
+    release: record.Release
+    running: versions.Version
+    image: str
+    parts: versions.Parts
+
+
+@dataclasses.dataclass
+class Plan:
+    """A rollback before it is applied."""
+
+    targets: dict[str, record.Release]
+    """The release that each affected application returns to."""
+    steps: dict[str, Step] = dataclasses.field(default_factory=dict)
+    """The services to update, each after its dependencies."""
+    left: dict[str, str] = dataclasses.field(default_factory=dict)
+    """By service, a sentence about the differences that remain."""
+    blocked: list[str] = dataclasses.field(default_factory=list)
+    """The services that remain missing or broken."""
+
+    @property
+    def title(self) -> str:
+        """Such as "release 2", or "release 2 (blog) and release 3 (wiki)"."""
+        numbers = {name: release.number for name, release in self.targets.items()}
+        if len(set(numbers.values())) == 1:
+            return f"release {max(numbers.values())}"
+        return " and ".join(f"release {numbers[name]} ({name})" for name in numbers)
+
+
+class Planner:
+    """Compares the release record with the services that the swarm runs."""
+
+    def __init__(self, stack: Stack) -> None:
+        self._stack = stack
+        self.survey = surveys.take(stack)
+        self.record = releases.read(stack, self.survey)
+        self.entries = release_state.index_services(stack.export)
+        live = self.survey.services
+        stated = release_state.read_versions(stack.export, self.record, live)
+        self.running = {name: stated[name] for name in stated if name in live}
+        self._task_images = self.survey.images
+        self._one_off = self.survey.list_one_off()
+
+    def list_deviating(self) -> list[str]:
+        """List the services that do not run their recorded version, except one-off jobs."""
+        deviating = set(record.list_changed(self.record.services, self.running))
+        for name, version in self.running.items():
+            if not versions.is_same_image(version.image, self._task_images[name]):
+                deviating.add(name)
+        return sorted(deviating.difference(self._one_off))
+
+    def list_applications(self, chosen: str) -> list[str]:
+        """List the chosen application, or all. Raise an `OptionError` for an unknown one."""
+        names = {*self.running, *self.record.services}
+        known = sorted(set(map(record.get_application, names)))
+        if chosen and chosen not in known:
+            raise operate.OptionError(
+                "APPLICATION", f"one of {', '.join(known)}", chosen
+            )
+        return [chosen] if chosen else known
+
+    def find_services(self, chosen: str, application: str) -> list[str]:
+        """Return the full names for a list such as "db,migrate". Raise an `OptionError`."""
+        known = list(
+            record.select(self.running, application) if application else self.running
+        )
+        found = []
+        for given in filter(None, map(str.strip, chosen.split(","))):
+            matches = [
+                name for name in known if given in (name, name.partition("_")[2])
+            ]
+            if len(matches) != 1:
+                expected = f"one or more of {', '.join(sorted(known))}"
+                raise operate.OptionError("SERVICE", expected, given)
+            found += matches
+        return found
+
+    def plan(self, number: str, application: str, named: Collection[str]) -> Plan:
+        """Plan a rollback. Raise a `ToolError` if it could not undo anything."""
+        applications = self.list_applications(application)
+        if number:
+            targets = dict.fromkeys(applications, find_release(self.record, number))
+        else:
+            targets = self._choose_targets(application, applications)
+
+        plan = Plan(targets)
+        for name in self.running:
+            if release := targets.get(record.get_application(name)):
+                self._plan_service(plan, name, release, name in named)
+        for key, release in targets.items():
+            for name in (
+                record.select(release.services, key).keys() - self.running.keys()
+            ):
+                plan.left[name] = (
+                    f"Service {name} no longer exists, and is not recreated."
+                )
+                plan.blocked.append(name)
+
+        marks = self.record.rolled_back
+        is_repeated = any(marks.get(key) == targets[key].number for key in targets)
+        if not plan.steps and not is_repeated:
+            self._require_effect(plan, is_explicit=bool(number))
+        return plan
+
+    def _choose_targets(
+        self,
+        application: str,
+        applications: Collection[str],
+    ) -> dict[str, record.Release]:
+        """Undo an unfinished update, or else the newest release. Never go further twice."""
+        stored = self.record
+        newest = stored.find(stored.newest)
+        unfinished = set(map(record.get_application, self._list_unfinished()))
+        unfinished |= {
+            key for key in applications if stored.rolled_back.get(key) == stored.newest
+        }
+        if unfinished := unfinished.intersection(applications):
+            numbers = {key: stored.get_current(key) for key in sorted(unfinished)}
+        elif undone := stored.find_last_change(application) if application else newest:
+            changed = [application] if application else undone.previous
+            numbers = {
+                key: stored.rolled_back.get(key, undone.previous[key])
+                for key in changed
+            }
+        else:
+            numbers = {}
+
+        known = {release.number: release for release in stored.releases}
+        if not numbers or not known.keys() >= set(numbers.values()):
+            raise operate.ToolError(
+                f"Stack {self._stack.name} has no earlier release to return to. "
+                f"'{self._stack.hints.make('releases')}' lists its releases."
+            )
+        return {key: known[number] for key, number in numbers.items()}
+
+    def _list_unfinished(self) -> list[str]:
+        """List the services that a failed or killed run has touched."""
+        deviating = self.list_deviating()
+        marked = [
+            name for name, entry in self.entries.items() if entry.get("initErrors")
+        ]
+        if (deviating or marked) and history.has_failed(self._stack):
+            return [*deviating, *marked]
+
+        # Other changes by hand are no reason to keep the newest release.
+        unfinished = [
+            one for one in marked if release_state.is_rolling_back(self.entries[one])
+        ]
+        for name in self.running.keys() & self.record.services.keys() & set(deviating):
+            recorded = self.record.services[name].image
+            if not versions.is_same_image(recorded, self._task_images[name]):
+                unfinished.append(name)
+        return unfinished
+
+    def _plan_service(
+        self,
+        plan: Plan,
+        name: str,
+        release: record.Release,
+        is_named: bool,
+    ) -> None:
+        running = self.running[name]
+        target = release.services.get(name)
+        if target is None:
+            plan.left[name] = f"Service {name} was added later, and is not removed."
+            return
+
+        parts = target.list_restorable(running)
+        images = (running.image, self._task_images[name])
+        has_image = all(versions.is_same_image(target.image, one) for one in images)
+        is_due = (
+            parts or not has_image or release_state.is_rolling_back(self.entries[name])
+        )
+        is_database = databases.is_database(Service(self.survey.services[name]).source)
+        include = f"To include it, add {self._stack.hints.option('SERVICE', name)}."
+        if is_due and name in self._one_off and not is_named:
+            plan.left[name] = (
+                f"The one-off job {name} is not rolled back or rerun. {include}"
+            )
+            return
+        if is_database and not has_image and not is_named:
+            plan.left[name] = (
+                f"The database {name} is not rolled back, because an older image may not "
+                f"read its data. {include}"
+            )
+        else:
+            if is_due:
+                plan.steps[name] = Step(release, running, target.image, parts)
+            if kept := [
+                part for part in target.list_changes(running) if part not in parts
+            ]:
+                plan.left[name] = (
+                    f"These changes of {name} are not rolled back: {', '.join(kept)}."
+                )
+
+        if (
+            name in plan.left
+            and name not in plan.steps
+            and self.entries[name].get("initErrors")
+        ):
+            plan.blocked.append(name)
+
+    def _require_effect(self, plan: Plan, *, is_explicit: bool) -> None:
+        """Refuse a rollback without steps, unless the requested release really runs."""
+        hints = self._stack.hints
+        if plan.left:
+            lines = [
+                f"A rollback to {plan.title} would not change any service.",
+                *plan.left.values(),
+                "A rollback leaves mounts, secret values and other options alone. Revert the "
+                f"change and run '{hints.make('up')}', or name an earlier release.",
+            ]
+            raise operate.ToolError("\n".join(lines))
+
+        for key, release in plan.targets.items():
+            if not is_explicit and release.number == self.record.get_current(key):
+                raise operate.ToolError(
+                    f"Nothing was rolled back: the last update failed, and {plan.title} is "
+                    "still deployed. To undo that release too, name an earlier one from "
+                    f"'{hints.make('releases')}'."
+                )
+
+    def apply_to_record(self, plan: Plan) -> None:
+        """Change the record to describe the result of a plan."""
+        stored = self.record
+        for name, step in plan.steps.items():
+            stored.roll_back(name, step.running, step.release)
+        changed = set(map(record.get_application, [*plan.steps, *plan.left]))
+        for key, release in plan.targets.items():
+            last_change = stored.find_last_change(key) or release
+            if release.number < last_change.number:
+                stored.rolled_back[key] = release.number
+            elif stored.get_current(key) < last_change.number:
+                # The user has gone forward again.
+                del stored.rolled_back[key]
+            elif key in changed:
+                stored.rolled_back[key] = stored.newest
+
+
+def find_release(stored: record.Record, number: str) -> record.Release:
+    """Return the release that a user has named. Raise an `OptionError`."""
+    known = {str(release.number): release for release in stored.releases}
+    if number not in known:
+        expected = f"one of {', '.join(known) or 'the releases, but there is none'}"
+        raise operate.OptionError("RELEASE", expected, number)
+    return known[number]

@@ -1,0 +1,76 @@
+"""Reads the services and tasks that a swarm really runs."""
+
+import dataclasses
+from collections.abc import Mapping, Sequence
+from typing import Any
+
+from azure_swarm.engine_api import ApiObject, Service, Task, automation, judgement
+from azure_swarm.operate.deployment import swarm_list
+from azure_swarm.operate.stacks import Stack
+from azure_swarm.providers.swarm.transport.hosts import Hosts
+from azure_swarm.providers.swarm.transport.swarm_client import SwarmClient
+
+
+@dataclasses.dataclass(frozen=True)
+class Survey:
+    """The services of a swarm and their tasks by name, and its copy of the release list."""
+
+    listed: Mapping[str, Any] = dataclasses.field(default_factory=dict)
+    services: Mapping[str, ApiObject] = dataclasses.field(default_factory=dict)
+    tasks: Mapping[str, Sequence[ApiObject]] = dataclasses.field(default_factory=dict)
+
+    @property
+    def images(self) -> dict[str, str]:
+        """The image that each service runs, or would start; empty if it runs several."""
+        images = {}
+        for name, service in self.services.items():
+            specs = [Task(task).spec for task in self.list_running(name)]
+            if not specs or Service(service).is_job:
+                specs = [service]
+            found = {Service(spec).image for spec in specs}
+            images[name] = found.pop() if len(found) == 1 else ""
+        return images
+
+    def list_idle(self) -> list[str]:
+        """List the jobs without a schedule, and the services that have ended for good."""
+        once = []
+        for name, listed in self.services.items():
+            service = Service(listed)
+            is_server = service.published or self.list_running(name)
+            has_ended = service.may_end and not is_server
+            is_scheduled = automation.is_enabled(service.source)
+            if (service.is_job or has_ended) and not is_scheduled:
+                once.append(name)
+        return once
+
+    def list_one_off(self) -> list[str]:
+        """List the one-off jobs, also those that were idle after the last good update."""
+        completed = [
+            name
+            for name in self.list_idle()
+            if judgement.runs_once(self.services[name], self.tasks[name])
+        ]
+        return sorted({*self.listed.get("once", ()), *completed})
+
+    def list_running(self, name: str) -> list[ApiObject]:
+        """List the running tasks of a service."""
+        return [task for task in self.tasks[name] if Task(task).keeps_running]
+
+
+def take(stack: Stack) -> Survey:
+    """Ask the managers. Raise a `ResourceError` if they are unreachable."""
+
+    async def ask(hosts: Hosts) -> Survey:
+        client = SwarmClient(hosts, stack.swarm.managers)
+        listed = await client.request("GET", "/tasks") or []
+        services = {}
+        tasks = {}
+        for service in await client.request("GET", "/services") or []:
+            name = service["Spec"]["Name"]
+            services[name] = service
+            tasks[name] = [
+                task for task in listed if task["ServiceID"] == service["ID"]
+            ]
+        return Survey(await swarm_list.read(client), services, tasks)
+
+    return stack.connect(ask)

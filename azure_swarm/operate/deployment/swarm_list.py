@@ -1,0 +1,88 @@
+"""The release list of format 3: a label of one config on the swarm, with images only.
+
+It is now a copy of the release record. Older clients still read it, and a state without
+a record gets its history from it.
+"""
+
+import dataclasses
+import json
+from collections.abc import Mapping, Sequence
+from typing import Any
+
+from azure_swarm.engine_api import ApiObject
+from azure_swarm.operate.stacks import Stack
+from azure_swarm.providers.swarm.transport.hosts import Hosts
+from azure_swarm.providers.swarm.transport.swarm_client import SwarmClient
+from azure_swarm.providers.swarm.types import objects
+from azure_swarm.releases import origins, record, storage, versions
+
+_NAME = "azure-swarm-releases"
+_LABEL = "azure-swarm.releases"
+
+
+async def read(client: SwarmClient) -> dict[str, Any]:
+    """Return the stored list; empty if the swarm does not have one."""
+    config = await _find_config(client)
+    return json.loads(config["Spec"]["Labels"][_LABEL]) if config else {}
+
+
+def make_record(listed: Mapping[str, Any]) -> record.Record:
+    """Convert a stored list into a record."""
+    converted = record.Record()
+    for fields in listed.get("releases", ()):
+        services = {
+            name: versions.Version(image) for name, image in fields["images"].items()
+        }
+        is_current = fields["number"] == listed["current"] > listed["fallback"]
+        before = listed["fallback"] if is_current else converted.newest
+        earlier = converted.find(before)
+        changed = record.list_changed(earlier.services if earlier else {}, services)
+        previous = dict.fromkeys(map(record.get_application, changed), before)
+        origin = storage.make(origins.Origin, fields)
+        converted.releases.append(
+            record.Release(fields["number"], origin, services, previous)
+        )
+
+    if current := converted.find(listed.get("current", 0)):
+        converted.services = dict(current.services)
+        undone = record.list_changed(current.services, converted.releases[-1].services)
+        applications = map(record.get_application, undone)
+        converted.rolled_back = dict.fromkeys(applications, current.number)
+    return converted
+
+
+def write(stack: Stack, source: record.Record, one_off: Sequence[str]) -> None:
+    """Store a copy of a record on the swarm."""
+    running = source.find_running() or source.releases[-1]
+    is_newest = running.number == source.newest
+    listed = {
+        "releases": [make_row(release) for release in source.releases],
+        "current": running.number,
+        "fallback": max(running.previous.values(), default=0)
+        if is_newest
+        else running.number,
+        "once": one_off,
+    }
+    labels = {_LABEL: json.dumps(listed)}
+
+    async def store(hosts: Hosts) -> None:
+        client = SwarmClient(hosts, stack.swarm.managers)
+        if config := await _find_config(client):
+            path = f"/configs/{config['ID']}"
+            await client.change(path, lambda spec: spec.update(Labels=labels))
+        else:
+            # A config must have data, and only its labels can change. This is a newline.
+            body = {"Name": _NAME, "Labels": labels, "Data": "Cg=="}
+            await client.request("POST", "/configs/create", body=body)
+
+    stack.connect(store)
+
+
+def make_row(release: record.Release) -> dict[str, Any]:
+    """Return the public facts of a release. Older clients fail on any further field."""
+    origin = dataclasses.asdict(release.origin)
+    return {**origin, "number": release.number, "images": release.images}
+
+
+async def _find_config(client: SwarmClient) -> ApiObject | None:
+    return (await objects.find_by_name(client, "/configs", _NAME)).get(_NAME)

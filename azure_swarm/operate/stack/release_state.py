@@ -1,0 +1,210 @@
+"""Reads and edits the release record and the services in Pulumi's state. Pure.
+
+An `export` is the state of one cluster, with its secrets.
+"""
+
+import copy
+import dataclasses
+from collections.abc import Mapping
+from typing import Any
+
+from azure_swarm import operate
+from azure_swarm.engine_api import ApiObject, Service, comparison
+from azure_swarm.operate.stack import state
+from azure_swarm.releases import record, storage, versions
+
+Entry = dict[str, Any]
+
+SERVICE = "swarm:index:Service"
+_UNFINISHED = "Its rollback has not finished."
+_CONFIG = "swarm:index:Config"
+# An older client's rollback leaves this output of the swarm, until the next `up`.
+_OLD_ROLLBACK = "rolledBackTo"
+
+
+def find_outputs(export: Any) -> Mapping[str, Any]:
+    """Return the stored form of the record. Raise a `ToolError` for an unknown format."""
+    entries = state.list_current(export, storage.TYPE)
+    outputs = (entries[0].get("outputs") or {}) if entries else {}
+    try:
+        storage.require_known_format(outputs)
+    except storage.FormatError as error:
+        raise operate.ToolError(str(error)) from error
+    return outputs
+
+
+def read_record(export: Any) -> record.Record:
+    """Return the stored record, or an empty one. Raise a `ToolError`."""
+    return storage.decode(state.reveal(find_outputs(export)))
+
+
+def drop_history(whole_export: Any) -> Any:
+    """Return a copy of a state without the contents of its release records."""
+    result = copy.deepcopy(whole_export)
+    for entry in state.list_current(result, storage.TYPE):
+        entry.pop("outputs", None)
+    return result
+
+
+def find_old_rollback(export: Any) -> int:
+    """Return the release that an older client has rolled back to since the last `up`, or 0."""
+    for swarm in state.list_ours(export, "SwarmCluster"):
+        return int((swarm.get("outputs") or {}).get(_OLD_ROLLBACK, 0))
+    return 0
+
+
+def index_services(export: Any) -> dict[str, Entry]:
+    """Return the services that releases consist of by name, each after its dependencies."""
+    entries = {}
+    for entry in state.list_current(export, SERVICE):
+        name = entry["inputs"]["name"]
+        if record.get_application(name) not in record.BUILT_IN:
+            entries[name] = entry
+    return entries
+
+
+def is_rolling_back(service: Entry) -> bool:
+    """True if the rollback of a service has started, but not finished."""
+    return _UNFINISHED in (service.get("initErrors") or ())
+
+
+def read_versions(
+    export: Any,
+    stored: record.Record,
+    live: Mapping[str, ApiObject],
+) -> dict[str, versions.Version]:
+    """Return the version of each service in the state.
+
+    For the services in `live`, the parts that a rollback restores come from the swarm.
+    """
+    configs = {
+        entry.get("id", ""): state.reveal(entry["inputs"])
+        for entry in state.list_entries(export)
+        if entry["type"] == _CONFIG
+    }
+    sources = _index_sources(export)
+    found = {}
+    for name, entry in index_services(export).items():
+        # After a failed update, only the outputs describe the swarm.
+        stated = state.reveal({**entry["inputs"], **entry.get("outputs", {})}["spec"])
+        spec = _merge_live(stated, live[name]) if name in live else stated
+        secret_parts = _list_secret_parts(entry, stored.services.get(name))
+        version = versions.make_version(spec, configs, secret_parts)
+
+        source = sources.get(version.image.partition("@")[2], Service(stated).image)
+        source = stored.find_source(name, version.image) or source
+        found[name] = dataclasses.replace(version, source=source)
+    return found
+
+
+def _merge_live(stated: ApiObject, live: ApiObject) -> ApiObject:
+    """Return a ServiceSpec of the state with the image, commands and files of a live one."""
+    container = dict(Service(stated).container)
+    actual = comparison.normalize(container, Service(live).container, "ContainerSpec")
+    container |= {field: actual.get(field) for field in versions.RESTORED_FIELDS}
+    container["Image"] = Service(live).image
+    return Service(stated).copy_with("ContainerSpec", container)
+
+
+def _list_secret_parts(entry: Entry, recorded: versions.Version | None) -> set[str]:
+    spec = entry["inputs"]["spec"]
+    texts = state.list_secret_texts(spec)
+
+    def is_secret(value: Any) -> bool:
+        return value in texts or not Service(spec).is_readable
+
+    parts = versions.list_secret_parts(state.reveal(spec), {}, is_secret)
+    if recorded:
+        # The state does not show which configs contain secret values.
+        parts |= recorded.hashes.keys() - recorded.values.keys()
+    return parts
+
+
+def _index_sources(export: Any) -> dict[str, str]:
+    """Return the sources of the built and copied images in a state, by digest."""
+    sources = {}
+    for entry in state.list_entries(export):
+        outputs = entry.get("outputs") or {}
+        if entry["type"] == "docker:index/registryImage:RegistryImage":
+            triggers = entry["inputs"].get("triggers") or {}
+            sources[outputs.get("sha256Digest", "")] = triggers.get("content", "")
+        elif entry["type"] == "swarm:index:ImageCopy":
+            copied = state.reveal(outputs)
+            is_mirror = copied.get("repository", "").startswith("mirror/")
+            digest = copied.get("digest", "")
+            sources[digest] = copied["source"] if is_mirror else digest
+    return sources
+
+
+class Edit:
+    """A copy of a whole state, in which a command changes one cluster."""
+
+    def __init__(self, whole_export: Any, export: Any) -> None:
+        self.result = copy.deepcopy(whole_export)
+        self._own = {entry["urn"] for entry in state.list_entries(export)}
+
+    @property
+    def _cluster(self) -> Any:
+        entries = state.list_entries(self.result)
+        own = [entry for entry in entries if entry["urn"] in self._own]
+        return {"deployment": {"resources": own}}
+
+    def set_record(self, source: record.Record) -> None:
+        """Store a record, adding its component to a state of an older format."""
+        (swarm,) = state.list_ours(self._cluster, "SwarmCluster")
+        if not state.list_current(self._cluster, storage.TYPE):
+            name = storage.make_name(state.get_name(swarm["urn"]))
+            urn = f"{swarm['urn'].rpartition('::')[0]}${storage.TYPE}::{name}"
+            entry = {
+                "urn": urn,
+                "custom": False,
+                "type": storage.TYPE,
+                "parent": swarm["urn"],
+            }
+            state.list_entries(self.result).append(entry)
+            self._own.add(urn)
+        (entry,) = state.list_current(self._cluster, storage.TYPE)
+        entry["outputs"] = storage.encode(source, state.make_secret)
+        swarm.get("outputs", {}).pop(_OLD_ROLLBACK, None)
+
+    def set_service(self, name: str, spec: ApiObject) -> None:
+        """Give a service another spec, as an `up` would that has not finished."""
+        entry = index_services(self._cluster)[name]
+        entry["initErrors"] = [_UNFINISHED]
+        entry["inputs"]["spec"] = spec
+
+    def set_exported_image(self, name: str, image: str) -> None:
+        """Change the image that `status` shows, and that other stacks may run."""
+        (root,) = state.list_current(self._cluster, "pulumi:pulumi:Stack")
+        application, _, key = name.partition("_")
+        services = root["outputs"]["stacks"].setdefault(application, {})
+        services[key] = image
+        # The registry has several addresses, and an image may have the cluster's prefix.
+        urn = index_services(self._cluster)[name]["urn"]
+        built = root["outputs"]["images"]
+        for alias in built.keys() & {name, state.get_name(urn)}:
+            built[alias] = f"{built[alias].partition('@')[0]}@{image.partition('@')[2]}"
+
+    def find_config(self, content: Mapping[str, Any]) -> Entry | None:
+        """Return the outputs of the config with some content, if the state has one."""
+        for entry in state.list_current(self._cluster, _CONFIG):
+            if versions.select_content(state.reveal(entry["inputs"])) == content:
+                return dict(entry["outputs"])
+        return None
+
+    def add_config(self, service: str, config: Entry, outputs: Entry) -> None:
+        """Let the state own a restored config, so a later `up` deletes it when it is unused."""
+        user = index_services(self._cluster)[service]
+        content = versions.select_content(config)
+        name = storage.make_config_name(state.get_name(user["parent"]), content)
+        urn = f"{user['urn'].rpartition(SERVICE)[0]}{_CONFIG}::{name}"
+        inputs = {**config, "data": state.make_secret(config["data"])}
+        shared = ("custom", "parent", "provider", "deletedWith", "dependencies")
+        entry = {key: user[key] for key in shared if key in user}
+        entry |= {"urn": urn, "type": _CONFIG, "id": outputs["configId"]}
+        entry |= {"inputs": inputs, "outputs": inputs | outputs}
+
+        entries = state.list_entries(self.result)
+        entries.insert(entries.index(user), entry)
+        user["dependencies"] = [*user.get("dependencies", ()), urn]
+        self._own.add(urn)

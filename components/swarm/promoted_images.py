@@ -1,0 +1,62 @@
+"""Combines a recorded promotion with the settings `imagesFrom` and `imageDigests`."""
+
+import dataclasses
+from collections.abc import Mapping
+
+import pulumi
+
+from azure_swarm import hints
+from azure_swarm.components.registry import copied_image, stack_images
+from azure_swarm.components.swarm import release_record
+
+
+def choose(
+    update: release_record.Update,
+    source: copied_image.ImageSource | None,
+    digests: Mapping[str, str],
+) -> tuple[copied_image.ImageSource | None, Mapping[str, str]]:
+    """Return the source and the digests of the images that run in place of builds.
+
+    The newer choice wins: a promotion overrides the settings, until they are edited.
+    """
+    promotion = update.record.promotion
+    if promotion is None:
+        return source, digests
+    source = source or stack_images.read_images(promotion.stack)
+    if source.name != stack_images.make_title(promotion.stack):
+        update.record.promotion = None
+        return source, digests
+
+    chosen = dict(promotion.digests)
+    for service, digest in digests.items():
+        if digest not in promotion.superseded or service not in chosen:
+            chosen[service] = digest
+        elif digest != chosen[service]:
+            pulumi.warn(
+                f"imageDigests.{service} is ignored, because release {promotion.release} "
+                f"of stack {promotion.stack} was promoted later. Remove the setting."
+            )
+
+    if update.request.promotion:
+        # The other stack may run a newer release by now, but its registry has both.
+        images = pulumi.Output.all(source.images, promotion.digests)
+        promoted = images.apply(lambda known: _replace_digests(*known))
+        source = dataclasses.replace(source, images=promoted)
+    elif not promotion.is_complete:
+        commands = dataclasses.replace(hints.current(), stack=pulumi.get_stack())
+        pulumi.warn(
+            f"The promotion of release {promotion.release} of stack {promotion.stack} did "
+            "not finish. Services keep their running images until "
+            f"'{commands.promote(promotion.stack)}' succeeds."
+        )
+    return source, chosen
+
+
+def _replace_digests(
+    images: Mapping[str, str],
+    digests: Mapping[str, str],
+) -> dict[str, str]:
+    replaced = dict(images)
+    for service in images.keys() & digests.keys():
+        replaced[service] = f"{images[service].partition('@')[0]}@{digests[service]}"
+    return replaced

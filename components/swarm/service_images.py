@@ -1,0 +1,294 @@
+"""Builds or copies the images of an application, and chooses the image of each service.
+
+The choice depends on the previous update (docs/adr/releases.md).
+"""
+
+import dataclasses
+import fnmatch
+from collections.abc import Mapping, Sequence
+from typing import Any, NotRequired, TypedDict
+
+import pulumi
+
+from azure_swarm import compose, failures, hints
+from azure_swarm.components import inputs, last_update
+from azure_swarm.components.azure import names
+from azure_swarm.components.registry import container_image, copied_image
+from azure_swarm.components.swarm import swarm_cluster
+from azure_swarm.engine_api import Service, comparison
+from azure_swarm.engine_api import names as engine_names
+from azure_swarm.providers.swarm import sdk
+from azure_swarm.releases import record
+
+
+class ServiceImagesArgs(TypedDict):
+    """The arguments of a `ComposeStack` that concern its images."""
+
+    cluster: swarm_cluster.SwarmCluster
+    model: compose.StackSpec
+    registry: NotRequired[container_image.Registry]
+    registry_accounts: NotRequired[Mapping[str, pulumi.Input[str]]]
+    images_from: NotRequired[copied_image.ImageSource]
+    image_digests: NotRequired[Mapping[str, str]]
+    mirrored_images: NotRequired[Sequence[str]]
+
+
+@dataclasses.dataclass(frozen=True)
+class Wanted:
+    """The image that the checkout and the promotion ask for."""
+
+    image: pulumi.Input[str]
+    source: str
+    """The content hash, digest or tag; empty if another stack decides, or nobody."""
+    actual_source: pulumi.Input[str]
+    """The source once the image exists."""
+    is_private: bool = True
+    """Whether the image is built for, or copied to, the private registry."""
+    is_reusable: bool = False
+    """Whether an earlier image with the same source may run in its place."""
+    pushed_digest: str = ""
+    """The digest of an earlier build of this source, if the state still has that build."""
+
+
+class ServiceImages:
+    """The images of one `ComposeStack`."""
+
+    def __init__(self, stack: pulumi.Resource, args: ServiceImagesArgs) -> None:
+        self._stack = stack
+        self._name = stack.pulumi_resource_name
+        self._args = args
+        self._model = args["model"]
+        self._cluster = args["cluster"]
+        self._update = self._cluster.update
+        self._child = pulumi.ResourceOptions(parent=stack)
+        self._first_build: container_image.ContainerImage | None = None
+        self._built = {
+            service: self._copy(service) or self._build(service)
+            for service in self._model.builds
+        }
+
+    def declare(self, service: str) -> Wanted:
+        """Return the wanted image of a service, and mirror it if a pattern matches."""
+        if built := self._built.get(self._model.built_by.get(service, service)):
+            return built
+
+        spec = Service(self._model.services[service])
+        image = spec.image
+        promotion = self._update.record.promotion
+        if promotion and comparison.is_pinned(image, promotion.pulled.get(spec.name)):
+            image = promotion.pulled[spec.name]
+        mirror = self._mirror_image(self._make_name(service), image)
+        if mirror is None:
+            return Wanted(image, image, image, is_private=False)
+        is_pinned = self._cluster.pins_tags and not self._update.request.pull
+        return Wanted(mirror.reference, image, image, is_reusable=is_pinned)
+
+    def choose(
+        self,
+        service: str,
+        wanted: Wanted,
+        hold: record.Hold | None,
+    ) -> tuple[pulumi.Input[str], pulumi.Input[Any] | None]:
+        """Return the image that a service runs, and the credentials that pull it."""
+        kept = self._find_kept(service) or (hold.target.image if hold else "")
+        if kept and wanted.is_private:
+            return self._require_registry(service, kept), self._find_login(kept)
+        if not wanted.is_private:
+            image = kept or wanted.source
+            return image, self._find_login(image)
+        return self._reuse(service, wanted), self._args["registry"].pull_login
+
+    def _make_name(self, service: str) -> str:
+        return f"{self._name}_{service}"
+
+    def _find_kept(self, service: str) -> str:
+        """Return the running image of a service, if this update keeps the images."""
+        if not self._update.keeps_images:
+            return ""
+        state = last_update.find(sdk.Service.token, self._make_name(service))
+        return Service(state.get("spec")).image
+
+    def _require_registry(self, service: str, image: str) -> pulumi.Output[str]:
+        """Return an earlier image, unless this update replaces the registry that has it."""
+        builder = self._model.built_by.get(service, service)
+        repository = names.make_repository(self._name, builder)
+
+        def check(server: str) -> str:
+            is_private = f"/{repository}@" in image or "/mirror/" in image
+            if is_private and not image.startswith(f"{server}/"):
+                failures.explain(
+                    f"Service '{self._make_name(service)}' cannot keep the image {image}, "
+                    f"because the registry is now {server}. Lift any rollback, and "
+                    f"deploy without {hints.current().option('KEEP_IMAGES', True)}."
+                )
+            return image
+
+        return self._args["registry"].server.apply(check)
+
+    def _reuse(self, service: str, wanted: Wanted) -> pulumi.Input[str]:
+        """Return the released image if its source is unchanged and the registry has it.
+
+        Another machine builds the same source to another digest, which is no reason for
+        a restart.
+        """
+        stored = self._update.record
+        released = stored.services.get(self._model.services[service]["Name"])
+        if not released or released.source != wanted.source or not wanted.is_reusable:
+            return wanted.image
+        if stored.platform not in ("", self._cluster.platform):
+            return wanted.image
+
+        async def choose(new: Any) -> Any:
+            # Only `pulumi up --replace` or another platform repeats a build in the state.
+            is_forced = not str(new).endswith(wanted.pushed_digest)
+            if new == released.image or is_forced:
+                return new
+            return new if await self._is_missing(released.image) else released.image
+
+        image: pulumi.Output[str] = pulumi.Output.from_input(wanted.image)
+        return image.apply(choose, run_with_unknowns=True)
+
+    async def _is_missing(self, image: str) -> bool:
+        """True if the private registry does not have an image."""
+        registry = self._args["registry"]
+        if not image.startswith(f"{await registry.server.future()}/"):
+            return True
+        login = await pulumi.Output.all(**registry.pull_login).future()
+        answer = await pulumi.runtime.invoke_async(
+            "swarm:index:isImageMissing",
+            {"image": image, "registryAuth": pulumi.Output.secret(login)},
+            pulumi.InvokeOptions(provider=self._cluster.provider),
+        )
+        return bool(answer and answer.get("missing"))
+
+    def _copy(self, service: str) -> Wanted | None:
+        """Copy the image that another cluster has built, if the arguments name one."""
+        name = self._make_name(service)
+        # A key may also be `name`, which begins with the name of the cluster.
+        key = self._model.services[service]["Name"]
+        digests = self._args.get("image_digests", {})
+        digest = digests.get(key) or digests.get(name)
+        if digest is None and "images_from" not in self._args:
+            return None
+
+        repository = names.make_repository(self._name, service)
+        digest = self._find_kept(service).partition(f"/{repository}@")[2] or digest
+        args: copied_image.CopiedImageArgs = {
+            "registry": self._args["registry"],
+            "repository": repository,
+            "service": key,
+        }
+        if digest is not None:
+            args["digest"] = digest
+        if "images_from" in self._args:
+            args["source"] = self._args["images_from"]
+        copy = copied_image.CopiedImage(name, args, self._child)
+        return Wanted(copy.reference, digest or "", copy.digest)
+
+    def _build(self, service: str) -> Wanted:
+        """Build the image of a service, unless the user keeps the running images."""
+        name = self._make_name(service)
+        build = self._model.builds[service]
+        args: container_image.ContainerImageArgs = {
+            "registry": self._args["registry"],
+            "repository": names.make_repository(self._name, service),
+            "context": str(build.context),
+            "dockerfile": build.dockerfile,
+            "dockerfile_inline": build.dockerfile_inline,
+            "build_args": build.args,
+            "target": build.target,
+            "options": build.options,
+        }
+        if self._cluster.platform:
+            args["platform"] = self._cluster.platform
+        if self._first_build is not None:
+            # The images of an application usually share a base, which only the first
+            # push has to send.
+            args["after"] = self._first_build
+
+        if self._update.request.keep_images:
+            running = self._require_running(service)
+            # An unchanged build stays in the state, so the next update need not repeat it.
+            content_hash = container_image.hash_content(name, args)
+            if not container_image.find_pushed_digest(name, content_hash):
+                return Wanted(running, "", "")
+
+        image = container_image.ContainerImage(name, args, self._child)
+        self._first_build = self._first_build or image
+        return Wanted(
+            image.reference,
+            image.content_hash,
+            image.pushed.triggers.apply(
+                lambda triggers: (triggers or {}).get("content")
+            ),
+            is_reusable=True,
+            pushed_digest=container_image.find_pushed_digest(name, image.content_hash),
+        )
+
+    def _require_running(self, service: str) -> str:
+        if running := self._find_kept(service):
+            return running
+        option = hints.current().option("KEEP_IMAGES", True)
+        raise inputs.ComponentError(
+            f"Service '{self._make_name(service)}' has no running image to keep, and "
+            f"{option} builds nothing. Deploy without that option, or from a commit "
+            "that does not have this service."
+        )
+
+    def _mirror_image(self, name: str, image: str) -> copied_image.CopiedImage | None:
+        """Copy an image of another registry into the private one, if a pattern asks for it."""
+        server, repository, _ = engine_names.split_reference(image)
+        full_name = f"{_get_written_registry(image)}/{repository}"
+        patterns = self._args.get("mirrored_images", ())
+        if not _matches(full_name, patterns):
+            if _matches(f"{server}/{repository}", patterns):
+                pulumi.warn(
+                    f"The image of service '{name}' must begin with {server} to be "
+                    f"copied as mirroredImages says; got '{image}'.",
+                    self._stack,
+                )
+            return None
+
+        account = self._find_login(image) or {}
+        args: copied_image.CopiedImageArgs = {
+            "registry": self._args["registry"],
+            # A port is no part of a repository's name.
+            "repository": f"mirror/{full_name.replace(':', '-')}",
+            "source": copied_image.ImageSource(server, {name: image}, account),
+        }
+        if self._cluster.platform:
+            args["platforms"] = [self._cluster.platform]
+        return copied_image.CopiedImage(name, args, self._child)
+
+    def _find_login(self, image: str) -> pulumi.Input[Any] | None:
+        """Return the account for the registry of an image, or None if none is known."""
+        server = engine_names.get_registry(image)
+        accounts = self._args.get("registry_accounts", {})
+        for key in (_get_written_registry(image), server):
+            if key in accounts:
+                return container_image.make_login(key, accounts[key])
+        if "registry" not in self._args:
+            return None
+
+        # A preview may know the server and not the password, which other images do not need.
+        login = self._args["registry"].pull_login
+        own_server: pulumi.Output[str] = pulumi.Output.from_input(
+            login["serveraddress"]
+        )
+        return own_server.apply(
+            lambda known: pulumi.Output.all(**login) if known == server else None
+        )
+
+
+def _get_written_registry(image: str) -> str:
+    """Return the registry of an image, Docker Hub by the name that the image uses.
+
+    Settings and copies may have its old name, and another one would restart services.
+    """
+    if image.startswith(f"{engine_names.OLD_DOCKER_HUB}/"):
+        return engine_names.OLD_DOCKER_HUB
+    return engine_names.get_registry(image)
+
+
+def _matches(name: str, patterns: Sequence[str]) -> bool:
+    return any(fnmatch.fnmatchcase(name, pattern) for pattern in patterns)

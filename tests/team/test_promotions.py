@@ -1,0 +1,244 @@
+"""What `promote` shows and deploys, and what later updates keep of it."""
+
+import pytest
+from cryptography.hazmat.primitives import serialization
+from cryptography.hazmat.primitives.asymmetric import ed25519
+
+from azure_swarm.components.swarm import release_record
+from tests.team import notes
+from tests.team.lab import WEB
+
+PROMOTE = "promote --from test -s prod"
+STACKS = ("test", "prod")
+
+
+@pytest.fixture
+def ada(fast_lab):
+    """Prod runs v1, and test runs v2."""
+    checkout = fast_lab.start({"web": WEB}, stacks=STACKS)
+    checkout.release("v1", "test")
+    checkout.must(f"{PROMOTE} --yes")
+    checkout.release("v2", "test")
+    return checkout
+
+
+def read_digest(checkout, number):
+    image = checkout.must("releases -s test --json").json[-number]["images"][
+        "notes_web"
+    ]
+    return image.partition("@")[2]
+
+
+def test_the_approved_release_is_promoted_and_plain_pulumi_keeps_it(lab):
+    ada = lab.start({"web": WEB}, stacks=STACKS)
+    ada.release("v1", "test")
+    runner = ada.clone("runner")
+    approved = runner.must(f"{PROMOTE} --json").json["release"]
+    ada.code("draft")
+    ada.must("up -s test --yes")
+
+    runner.must(f"{PROMOTE} --release {approved} --yes")
+    result = ada.pulumi("up -s prod --yes --skip-preview --expect-no-changes")
+
+    (release,) = ada.must("releases -s prod --json").json
+    assert result.code == 0
+    assert lab.running("prod") == {"web": "v1"}
+    assert (release["commit"], release["dirty"]) == (
+        ada.git("rev-parse", "HEAD"),
+        False,
+    )
+    assert runner.builds == []
+    assert runner.git("status", "--porcelain") == ""
+
+
+def test_the_same_images_are_promoted_with_new_settings(ada):
+    key = ed25519.Ed25519PrivateKey.generate().public_key()
+    text = key.public_bytes(
+        serialization.Encoding.OpenSSH, serialization.PublicFormat.OpenSSH
+    )
+    ada.set("prod", operators={"bob": text.decode()})
+    ada.must(f"{PROMOTE} --yes")
+    operators = ada.lab.machines["prod"].operators
+    assert "bob" in str(operators)
+
+    ada.set("prod", operators=None)
+    ada.must(f"{PROMOTE} --yes")
+
+    assert "bob" not in str(operators)
+
+
+def test_pulled_images_are_promoted_with_their_digests(fast_lab):
+    ada = fast_lab.start({"db": notes.DATABASE}, stacks=STACKS, volumes=notes.VOLUMES)
+    ada.must("up -s test --yes")
+    fast_lab.tags["mysql:9"] = "second"
+
+    ada.must(f"{PROMOTE} --yes")
+    first = fast_lab.running("prod")
+    ada.must("up -s test --yes --pull")
+    ada.must(f"{PROMOTE} --yes")
+    ada.must(f"{PROMOTE} --yes --release 1")
+
+    assert first == {"db": "mysql:9=first"}
+    # The older digest would downgrade the database.
+    assert fast_lab.running("prod") == {"db": "mysql:9=second"}
+
+
+def test_a_rollback_of_the_source_does_not_downgrade_a_built_database(fast_lab):
+    services = {"web": WEB, "db": {**notes.DATABASE, "build": "db"}}
+    ada = fast_lab.start(
+        services, notes.make_context("db"), STACKS, volumes=notes.VOLUMES
+    )
+    ada.release("v1", "test")
+    ada.code("v2", "db")
+    ada.release("v2", "test")
+    ada.must(f"{PROMOTE} --yes")
+
+    ada.must("rollback -s test --yes")
+    ada.must(f"{PROMOTE} --yes")
+
+    assert fast_lab.running("prod") == {"web": "v1", "db": "v2"}
+
+
+def test_committed_digests_do_not_undo_a_later_promotion(ada):
+    ada.set("prod", imagesFrom="test", imageDigests={"notes_web": read_digest(ada, 1)})
+    ada.commit()
+    ada.must("up -s prod --yes")
+    runner = ada.clone("runner")
+    # The workflow of an older project does this.
+    runner.set("prod", imageDigests=None)
+    runner.must(f"{PROMOTE} --yes")
+
+    result = ada.must("up -s prod --yes")
+
+    assert ada.lab.running("prod") == {"web": "v2"}
+    assert "imageDigests.notes_web is ignored" in result.text
+
+
+def test_a_digest_that_is_set_after_a_promotion_is_deployed(ada):
+    ada.set("prod", imageDigests={"notes_web": read_digest(ada, 2)})
+
+    ada.must("up -s prod --yes")
+
+    assert ada.lab.running("prod") == {"web": "v2"}
+
+
+def test_a_rollback_holds_until_another_image_is_promoted(ada):
+    ada.must(f"{PROMOTE} --yes")
+    ada.must("rollback -s prod --yes")
+
+    plan = ada.must(f"{PROMOTE} --json").json
+    repeated = ada.must(PROMOTE, answer="yes")
+    held = ada.lab.running("prod")
+    ada.release("v3", "test")
+    ada.must(f"{PROMOTE} --yes")
+
+    (question,) = repeated.asked
+    assert "stays rolled back to release 1" in question
+    assert "stays rolled back to release 1" in " ".join(plan["warnings"])
+    assert [held, ada.lab.running("prod")] == [{"web": "v1"}, {"web": "v3"}]
+
+
+def test_a_stack_that_follows_another_stays_rolled_back(fast_lab):
+    ada = fast_lab.start({"web": WEB}, stacks=STACKS)
+    ada.set("prod", imagesFrom="test")
+    for version in ("v1", "v2"):
+        ada.release(version, "test")
+        ada.must("up -s prod --yes")
+
+    ada.must("rollback -s prod --yes")
+    ada.must("up -s prod --yes")
+
+    assert fast_lab.running("prod") == {"web": "v1"}
+
+
+def test_the_release_that_the_source_has_returned_to_is_promoted(ada):
+    ada.release("v3", "test")
+    ada.must("rollback -s test --yes")
+    ada.code("typo")
+    ada.run("up -s test --yes")
+
+    result = ada.must(f"{PROMOTE} --yes")
+
+    assert ada.lab.running("prod") == {"web": "v2"}
+    assert "The last 'up' of stack test failed." in result.text
+
+
+def test_a_failed_promotion_is_not_retried_by_an_unrelated_up(ada):
+    lab = ada.lab
+    lab.fails = lambda container: lab.describe(container["Image"]) == "v2"
+    assert ada.run(f"{PROMOTE} --yes").code
+    tasks = lab.tasks("notes_web", "prod")
+
+    result = ada.must("up -s prod --yes")
+
+    assert lab.tasks("notes_web", "prod") == tasks
+    assert f"azure-swarm {PROMOTE}" in result.text
+    lab.fails = lambda _container: False
+    ada.must(f"{PROMOTE} --yes")
+    assert lab.running("prod") == {"web": "v2"}
+
+
+def test_promotions_from_before_any_release_list_can_be_rolled_back(
+    fast_lab, monkeypatch
+):
+    ada = fast_lab.start({"web": WEB}, stacks=STACKS)
+    for number in (1, 2, 3):
+        ada.release(f"v{number}", "test")
+        digests = {"notes_web": read_digest(ada, number)}
+        ada.set("prod", imagesFrom="test", imageDigests=digests)
+        with monkeypatch.context() as older:
+            older.setattr(release_record, "ReleaseRecord", lambda *_arguments: None)
+            assert ada.pulumi("up -s prod --yes --skip-preview").code == 0
+
+    ada.must("rollback -s prod --yes")
+    ada.must("up -s prod --yes")
+
+    assert fast_lab.running("prod") == {"web": "v2"}
+    assert notes.list_numbers(ada, "prod") == [3, "2 runs", 1]
+
+
+def test_a_build_ends_the_promotion(ada):
+    ada.must("up -s prod --yes --build")
+    ada.release("v3", "prod")
+
+    assert ada.lab.running("prod") == {"web": "v3"}
+
+
+def test_a_plan_that_is_shown_declined_or_invalid_changes_nothing(ada):
+    plan = ada.must(f"{PROMOTE} --json").json
+    declined = ada.run(PROMOTE, answer="no")
+    ada.set("prod", managers=2)
+    invalid = ada.run(f"{PROMOTE} --yes")
+    ada.set("prod", managers=1)
+    later = ada.must("up -s prod --yes")
+
+    web = plan["images"]["notes_web"]
+    assert (web["now"], web["wanted"]) == (read_digest(ada, 1), read_digest(ada, 2))
+    assert any(step["resource"].endswith("::notes_web") for step in plan["changes"])
+    assert declined.code
+    assert invalid.code
+    assert "promotion" not in later.text
+    assert ada.lab.running("prod") == {"web": "v1"}
+
+
+def test_a_service_that_is_deployed_while_the_question_is_open_stays(ada):
+    bob = ada.clone("bob")
+    bob.compose({"web": WEB, "cache": {"image": "nginx:1"}})
+
+    result = ada.run(PROMOTE, answer=lambda: bob.must("up -s prod --yes") and "yes")
+
+    assert "Another run has just changed" in result.last
+    assert ada.lab.running("prod") == {"web": "v1", "cache": "nginx:1=first"}
+
+
+def test_a_source_without_the_images_is_refused(ada):
+    ada.code("v1", "api")
+    ada.compose({"web": WEB, "api": {**notes.API, "scale": "${COUNT:?}"}})
+    ada.set("prod", variables={"COUNT": 2})
+
+    assert "stack test has no image of notes_api" in ada.run(PROMOTE).last
+    assert "must be one of 1, 2; got '9'" in ada.run(f"{PROMOTE} --release 9").last
+    assert "another stack than prod" in ada.run("promote --from prod -s prod").last
+    assert "images come from test" in ada.run("promote --from dev -s prod").last
+    ada.set("prod", imagesFrom="dev")
+    assert "is not deployed" in ada.run("promote --from dev -s prod").text

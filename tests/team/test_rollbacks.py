@@ -1,0 +1,416 @@
+"""Where `rollback` goes, what it restores, and how long that holds."""
+
+import asyncio
+import json
+
+import pytest
+
+from azure_swarm import operate
+from azure_swarm.operate import stacks
+from azure_swarm.providers.swarm.volumes import snapshots
+from tests.team import notes
+from tests.team.lab import WEB
+
+
+@pytest.fixture
+def ada(fast_lab):
+    """Ada has released v1 and v2."""
+    checkout = fast_lab.start({"web": WEB})
+    notes.release(checkout, "v1", "v2")
+    return checkout
+
+
+@pytest.fixture
+def pair(fast_lab):
+    """Ada has released v1 of `api`, and of `web`, which depends on it."""
+    services = {"api": notes.API, "web": {**WEB, "depends_on": ["api"]}}
+    checkout = fast_lab.start(services, notes.make_context("api"))
+    checkout.release("v1")
+    return checkout
+
+
+def configure(checkout, mode, password, **variables):
+    web = {
+        **WEB,
+        "command": ["serve", mode],
+        "environment": {"MODE": mode, "PASSWORD": "${PASSWORD}", **variables},
+        "configs": ["site"],
+    }
+    checkout.compose({"web": web}, configs={"site": {"content": mode}})
+    checkout.must(f"pulumi config set --secret --path variables.PASSWORD {password}")
+
+
+def test_a_rollback_restores_all_but_secrets_and_plain_pulumi_keeps_it(lab):
+    ada = lab.start({"web": WEB})
+    configure(ada, "good-mode", "first-password")
+    ada.release("v1")
+    configure(ada, "bad-mode", "second-password", DEBUG="1")
+    ada.release("v2")
+    bob = ada.clone("bob")
+    assert "good-mode" not in bob.pulumi("stack export -s dev").text
+
+    result = bob.must("rollback --yes")
+
+    web = notes.read_web(lab)
+    assert lab.running() == {"web": "v1"}
+    assert web.container["Args"] == ["serve", "good-mode"]
+    assert sorted(web.environment) == ["MODE=good-mode", "PASSWORD=second-password"]
+    assert notes.read_mounted(lab) == ["good-mode"]
+    assert result.last.endswith("are not rolled back: variable PASSWORD.")
+    assert "-password" not in result.text
+    assert "second-password" not in bob.pulumi("stack export -s dev").text
+
+    unchanged = bob.pulumi(f"{notes.PLAIN_UP} --expect-no-changes")
+    assert unchanged.code == 0
+    assert "stays rolled back to release 1" in unchanged.text
+
+    tasks = lab.tasks("notes_web")
+    configure(bob, "good-mode", "second-password")
+    bob.release("v1")
+    assert lab.tasks("notes_web") == tasks
+    assert list(notes.read_configs(lab).values()) == ["good-mode"]
+    assert notes.list_numbers(bob) == [2, "1 runs"]
+
+
+def test_a_config_with_a_password_is_left_alone(fast_lab):
+    configs = {"site": {"content": "password=${PASSWORD}"}}
+    ada = fast_lab.start({"web": {**WEB, "configs": ["site"]}}, configs=configs)
+    for version in ("v1", "v2"):
+        ada.must(f"pulumi config set --secret --path variables.PASSWORD of-{version}")
+        ada.release(version)
+
+    result = ada.must("rollback --yes")
+
+    assert notes.read_mounted(fast_lab) == ["password=of-v2"]
+    assert "not rolled back: config" in result.last
+
+
+def test_a_repeated_rollback_goes_no_further_and_never_forward(ada):
+    ada.release("v3")
+
+    ada.must("rollback --yes")
+    repeated = ada.must("rollback --yes")
+    numbers = notes.list_numbers(ada)
+    ada.must("rollback 1 --yes")
+    ada.must("rollback --yes")
+    ada.must("up --yes")
+
+    assert "runs release 2 already" in repeated.text
+    assert numbers == [3, "2 runs", 1]
+    assert ada.lab.running() == {"web": "v1"}
+
+
+def test_a_number_goes_forward_again(ada):
+    ada.must("rollback --yes")
+
+    ada.must("rollback 2 --yes")
+    forward = ada.lab.running()
+    ada.must("rollback --yes")
+
+    assert [forward, ada.lab.running()] == [{"web": "v2"}, {"web": "v1"}]
+
+
+def test_new_source_ends_the_rollback_and_the_bad_release_is_skipped(ada):
+    ada.must("rollback --yes")
+
+    ada.release("v3")
+    fixed = ada.lab.running()
+    ada.must("rollback --yes")
+
+    assert [fixed, ada.lab.running()] == [{"web": "v3"}, {"web": "v1"}]
+
+
+def test_another_variable_is_deployed_on_top_of_the_rollback(ada):
+    ada.must("rollback --yes")
+    ada.compose({"web": {**WEB, "environment": {"LOG": "debug"}}})
+
+    ada.must("up --yes")
+
+    assert ada.lab.running() == {"web": "v1"}
+    assert notes.read_web(ada.lab).environment == ["LOG=debug"]
+    ada.must("rollback --yes")
+    ada.must("up --yes")
+    assert ada.lab.running() == {"web": "v1"}
+    assert notes.read_web(ada.lab).environment == []
+
+
+def test_a_lifted_rollback_ends_with_the_next_up(ada):
+    ada.must("rollback --yes")
+
+    ada.must("rollback --lift --yes")
+    lifted = ada.lab.running()
+    ada.must("up --yes")
+
+    assert [lifted, ada.lab.running()] == [{"web": "v1"}, {"web": "v2"}]
+    assert notes.list_numbers(ada) == ["3 runs", 2, 1]
+
+
+def test_a_failed_fix_does_not_end_the_rollback(ada):
+    bob = ada.clone("bob")
+    ada.must("rollback --yes")
+    ada.code("broken")
+    assert ada.run("up --yes").code
+
+    bob.must("up --yes")
+
+    assert ada.lab.running() == {"web": "v1"}
+
+
+def test_a_failed_build_does_not_protect_the_bad_release(ada):
+    ada.code("typo")
+    assert ada.run("up --yes").code
+
+    ada.must("rollback --yes")
+
+    assert ada.lab.running() == {"web": "v1"}
+
+
+def test_after_a_restored_update_the_user_must_name_the_release(ada):
+    ada.code("broken")
+    assert ada.run("up --yes").code
+
+    result = ada.run("rollback --yes")
+
+    assert result.code == 1
+    assert "release 2 is still deployed" in result.last
+    ada.must("rollback 1 --yes")
+    assert ada.lab.running() == {"web": "v1"}
+
+
+@pytest.mark.parametrize("defaults", [1, 2])
+def test_after_a_partly_failed_up_the_last_good_release_returns(pair, defaults):
+    pair.set("dev", defaultsVersion=defaults)
+    pair.release("v2")
+    pair.code("v3", "api")
+    pair.code("broken")
+    assert "azure-swarm rollback" in pair.run("up --yes").last
+
+    pair.must("rollback --yes")
+    pair.must("rollback --yes")
+
+    assert pair.lab.running() == {"api": "v1", "web": "v2"}
+    assert notes.list_numbers(pair) == ["2 runs", 1]
+    pair.run("up --yes")
+    assert pair.lab.running() == {"api": "v1", "web": "v2"}
+
+
+@pytest.mark.parametrize("changes", [1, 2, 3])
+def test_a_killed_rollback_is_finished_by_the_next(pair, changes):
+    pair.release("v2")
+    pair.code("v3", "api")
+    pair.release("v3")
+    machines = pair.lab.machines["dev"]
+    machines.interrupt_at = len(machines.changes) + changes
+    with pytest.raises(asyncio.CancelledError):
+        pair.run("rollback --yes")
+    machines.interrupt_at = None
+
+    pair.must("rollback --yes")
+
+    assert pair.lab.running() == {"api": "v1", "web": "v2"}
+    assert "has not finished" not in pair.pulumi("stack export -s dev").text
+
+
+def test_a_service_that_fails_to_go_back_does_not_stop_the_others(pair):
+    lab = pair.lab
+    old_api = lab.specs()["notes_api"]["TaskTemplate"]["ContainerSpec"]["Image"]
+    pair.code("v2", "api")
+    pair.release("v2")
+    lab.fails = lambda container: container["Image"] == old_api
+
+    result = pair.run("rollback --yes")
+
+    assert result.code == 1
+    assert "Service 'notes_api' failed" in result.text
+    assert lab.running() == {"api": "v2", "web": "v1"}
+    lab.fails = lambda _container: False
+    pair.must("rollback --yes")
+    assert lab.running() == {"api": "v1", "web": "v1"}
+
+
+@pytest.mark.parametrize("source", [{}, {"build": "db", "image": "notes/own"}])
+def test_a_database_and_a_job_go_back_only_by_name(fast_lab, source):
+    services = {"web": WEB, "db": notes.DATABASE | source, "migrate": notes.JOB}
+    ada = fast_lab.start(services, notes.make_context("db"), volumes=notes.VOLUMES)
+    ada.release("v1")
+    first = fast_lab.running()
+    fast_lab.tags["mysql:9"] = "second"
+    ada.code("v2", "db")
+    ada.code("v2")
+    ada.must("up --yes --pull")
+    database = fast_lab.tasks("notes_db")
+    runs = fast_lab.tasks("notes_migrate", state="complete")
+
+    result = ada.must("rollback --yes")
+    ada.must("up --yes")
+
+    assert fast_lab.running()["web"] == "v1"
+    assert fast_lab.tasks("notes_db") == database
+    assert fast_lab.tasks("notes_migrate", state="complete") == runs
+    assert "add --service notes_db" in result.text
+    ada.must("rollback --yes --service notes_db,migrate")
+    assert fast_lab.running() == first
+
+
+def test_a_scheduled_job_goes_back_and_live_replicas_stay(fast_lab):
+    labels = {"swarm.cronjob.enable": "true", "swarm.cronjob.schedule": "0 4 * * *"}
+    report = {"build": "web", "deploy": {"mode": "replicated-job", "labels": labels}}
+    web = {**WEB, "environment": {"IMAGE_DIGEST": "pinned"}}
+    ada = fast_lab.start({"web": web, "report": report})
+    ada.release("v1")
+    first = list(notes.read_web(fast_lab).environment)
+    ada.release("v2")
+    objects = fast_lab.machines["dev"].swarm.objects
+    live = {
+        one["Spec"]["Name"]: one["Spec"] for one in objects.stored["services"].values()
+    }
+    live["notes_web"]["Mode"] = {"Replicated": {"Replicas": 3}}
+
+    ada.must("rollback --yes")
+
+    assert fast_lab.running() == {"web": "v1", "report": "v1"}
+    assert fast_lab.tasks("notes_report", state="complete") == []
+    assert notes.read_web(fast_lab).replicas == 3
+    assert notes.read_web(fast_lab).environment == first
+    assert objects.registry_auths[-1]["password"]
+
+
+def test_the_data_disk_gets_a_snapshot_before_its_service_restarts(
+    fast_lab, monkeypatch
+):
+    web = {**WEB, "volumes": ["data:/app/uploads"]}
+    ada = fast_lab.start({"web": web}, volumes=notes.VOLUMES)
+    notes.release(ada, "v1", "v2")
+    taken = []
+
+    async def take(_self, _context, _disk_id):
+        taken.append(fast_lab.running())
+
+    monkeypatch.setattr(snapshots.Precaution, "take", take)
+    ada.must("rollback --yes")
+
+    assert [*taken, fast_lab.running()] == [{"web": "v2"}, {"web": "v1"}]
+
+
+@pytest.mark.parametrize(
+    ("services", "expected"),
+    [
+        ({"site": WEB}, "Service notes_web no longer exists"),
+        ({"web": {**WEB, "tmpfs": ["/cache"]}}, "are not rolled back: mounts"),
+    ],
+)
+def test_a_release_that_cannot_be_undone_is_an_error(ada, services, expected):
+    before = notes.read_web(ada.lab).mounts
+    ada.compose(services)
+    ada.release("v2")
+
+    result = ada.run("rollback --yes")
+
+    assert result.code == 1
+    assert expected in result.text
+    assert notes.list_numbers(ada) == ["3 runs", 2, 1]
+    notes.revert(ada)
+    ada.must("up --yes")
+    assert notes.read_web(ada.lab).mounts == before
+
+
+def test_a_renamed_service_makes_the_rollback_of_the_others_incomplete(pair):
+    pair.compose({"api": notes.API, "site": WEB})
+    pair.code("v2", "api")
+    pair.release("v2")
+
+    results = [pair.run("rollback --yes"), pair.run("rollback --yes")]
+
+    assert [result.code for result in results] == [1, 1]
+    assert pair.lab.running() == {"api": "v1", "site": "v2"}
+    assert notes.list_numbers(pair) == [2, 1]
+
+
+def test_applications_roll_back_separately(ada):
+    def release_wiki(tag):
+        ada.write(
+            "wiki.yaml", json.dumps({"services": {"web": {"image": f"nginx:{tag}"}}})
+        )
+        ada.commit()
+        ada.must("up --yes")
+
+    ada.set("dev", applications=["notes=../compose.yaml", "wiki=../wiki.yaml"])
+    release_wiki(1)
+
+    ada.must("rollback --yes --application notes")
+    release_wiki(2)
+    ada.must("rollback --yes")
+
+    assert ada.lab.running() == {"web": "v1", "wiki_web": "nginx:1=first"}
+
+
+def test_an_image_that_is_gone_is_refused_before_anything_changes(ada):
+    ada.lab.registries.delete(
+        ada.must("releases --json").json[1]["images"]["notes_web"]
+    )
+    before = ada.pulumi("stack export -s dev").text
+
+    result = ada.run("rollback --yes")
+
+    assert result.code == 1
+    assert "Release 1 needs the image" in result.last
+    assert ada.pulumi("stack export -s dev").text == before
+    assert ada.lab.running() == {"web": "v2"}
+
+
+@pytest.mark.parametrize(
+    ("options", "expected"),
+    [
+        ("", "has no earlier release"),
+        ("7", "--release must be one of 1; got '7'"),
+        ("--application wiki", "--application must be one of notes; got 'wiki'"),
+        ("--service db", "one or more of notes_api, notes_web; got 'db'"),
+    ],
+)
+def test_a_target_that_does_not_exist_is_refused(pair, options, expected):
+    result = pair.run(f"rollback --yes {options}")
+
+    assert result.code == 1
+    assert expected in result.last
+
+
+def test_nothing_changes_for_a_json_plan_or_without_consent(ada):
+    ada.set("dev", tags={"team": "notes"})
+    ada.must("up --yes")
+
+    plan = ada.must("rollback --json").json
+    declined = ada.run("rollback", answer="no")
+
+    web = plan["images"]["notes_web"]
+    versions = ada.lab.registries.versions
+    assert (plan["release"], versions[web["now"]], versions[web["wanted"]]) == (
+        1,
+        "v2",
+        "v1",
+    )
+    assert [step["operation"] for step in plan["changes"]] == ["update"]
+    assert plan["remark"].endswith("Settings that have changed since then: tags.")
+    assert declined.code == 1
+    assert notes.list_numbers(ada) == ["2 runs", 1]
+
+
+def test_a_release_that_comes_while_the_question_is_open_stays(ada):
+    bob = ada.clone("bob")
+
+    result = ada.run("rollback", answer=lambda: bob.release("v3") and "yes")
+
+    assert "Another run has just changed" in result.last
+    assert notes.list_numbers(ada) == ["3 runs", 2, 1]
+
+
+def test_a_rollback_that_met_a_lock_works_when_it_is_repeated(ada, monkeypatch):
+    def refuse(*_arguments):
+        raise operate.ToolError("The stack is currently locked.")
+
+    with monkeypatch.context() as locked:
+        locked.setattr(stacks.Stack, "replace_state", refuse)
+        assert ada.run("rollback --yes").code == 1
+
+    ada.must("rollback --yes")
+
+    assert ada.lab.running() == {"web": "v1"}
