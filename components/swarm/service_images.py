@@ -21,7 +21,7 @@ from azure_swarm.providers.swarm import sdk
 from azure_swarm.releases import record
 
 
-class ServiceImagesArgs(TypedDict):
+class _ImageArguments(TypedDict):
     """The arguments of a `ComposeStack` that concern its images."""
 
     cluster: swarm_cluster.SwarmCluster
@@ -53,7 +53,7 @@ class Wanted:
 class ServiceImages:
     """The images of one `ComposeStack`."""
 
-    def __init__(self, stack: pulumi.Resource, args: ServiceImagesArgs) -> None:
+    def __init__(self, stack: pulumi.Resource, args: _ImageArguments) -> None:
         self._stack = stack
         self._name = stack.pulumi_resource_name
         self._args = args

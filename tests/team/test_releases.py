@@ -212,9 +212,10 @@ def test_a_newer_format_is_refused_with_the_version_to_install(ada, monkeypatch)
 def test_services_outside_compose_files_are_in_the_same_releases(fast_lab):
     ada = fast_lab.start({"web": WEB})
     program = """
-from azure_swarm import AccessOptions, Cluster
+from azure_swarm import AccessOptions, Cluster, transformations
 from azure_swarm.providers.swarm import sdk
 
+transformations.add_tags({})
 access = AccessOptions(operator_networks=("203.0.113.0/24",))
 files = {"notes": "../compose.yaml"}
 swarm = Cluster("", {"access_options": access, "applications": files}).swarm
