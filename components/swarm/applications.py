@@ -153,7 +153,7 @@ def read(
 
 
 def _convert(
-    projects: Sequence[compose.Project],
+    projects: list[compose.Project],
     plan: Sequence[plans.HostPlan],
     hosts: options.HostOptions,
     site_options: built_in.SiteOptions | None,

@@ -4,10 +4,12 @@ Each `ComposeStack` records the names of the entries that it took from each file
 releases recorded nothing, so their services are compared with the new specs instead.
 """
 
+import base64
 import contextlib
 import dataclasses
 import os
 from collections.abc import Collection, Mapping
+from typing import Any
 
 from azure_swarm import compose, failures
 from azure_swarm.components import inputs, last_update
@@ -28,7 +30,10 @@ OUTPUT = "envEntries"
 
 _STACK = "azure-swarm:components:ComposeStack"
 _SERVICE = "swarm:index:Service"
+_BUILD = "docker:index/remoteImage:RemoteImage"
 _CONTAINER = "TaskTemplate.ContainerSpec"
+# A deployment rewrites these fields. The image's label and the IDs show the same changes.
+_DERIVED = (f"{_CONTAINER}.Image", ".ConfigName", ".SecretName")
 _PROFILES = "COMPOSE_PROFILES"
 # The file, the service (empty for `${NAME}`), and the name of an entry.
 _Entries = set[tuple[str, ...]]
@@ -140,6 +145,8 @@ def _list_changed_variables(
         probe = _convert_with(project, name, baseline)
         if running & (probe.services.keys() - baseline.services.keys()):
             lost.add(name)
+        if _changes_build(baseline, probe):
+            lost.add(name)
         for service, paths in changes.items():
             if _differ(baseline, probe, service, paths):
                 lost.add(name)
@@ -164,6 +171,18 @@ def _convert_with(
     return baseline
 
 
+def _changes_build(baseline: compose.StackSpec, probe: compose.StackSpec) -> bool:
+    """True if a build argument that the probe decides was built only with other values."""
+    builds = [state.get("build") or {} for state in last_update.list_states(_BUILD)]
+    built = [build.get("buildArgs") or {} for build in builds]
+    for service, build in baseline.builds.items():
+        for name, _ in probe.builds[service].args.items() - build.args.items():
+            values = [arguments[name] for arguments in built if name in arguments]
+            if values and build.args.get(name) not in values:
+                return True
+    return False
+
+
 def _differ(
     first: compose.StackSpec,
     second: compose.StackSpec,
@@ -178,27 +197,42 @@ def _differ(
 
 def _compare(model: compose.StackSpec, service: str) -> set[str]:
     """List the paths of the fields in which the update would replace a running value."""
+    wanted = _flatten_with_secrets(model, service)
+    changes = set()
+    for spec in present.list_specs(model.services[service]["Name"]):
+        running = upgrades.flatten_running(spec)
+        changes |= {path for path in running if running[path] != wanted.get(path)}
+        # The path of a port has its number, so a changed port is a removal and an addition.
+        shortened = {_get_list(path) for path in running.keys() - wanted.keys()}
+        shortened.discard(f"{_CONTAINER}.Env")
+        added = wanted.keys() - running.keys()
+        changes |= {path for path in added if _get_list(path) in shortened}
+    return {path for path in changes if not path.endswith(_DERIVED)}
+
+
+def _flatten_with_secrets(model: compose.StackSpec, service: str) -> readings.Fields:
+    """Return the fields of a service, with secret settings in place of placeholders."""
     known = {key: text for key, text in model.outputs.items() if isinstance(text, str)}
 
-    def fill(value: object) -> object:
+    def fill(value: Any) -> Any:
+        if isinstance(value, dict):
+            return {name: fill(item) for name, item in value.items()}
         if isinstance(value, list):
             return [fill(item) for item in value]
         if isinstance(value, str):
             return secret_texts.replace_placeholders(value, known.get)
         return value
 
-    wanted = readings.flatten(model, service)
-    changes = set()
-    for spec in present.list_specs(model.services[service]["Name"]):
-        running = upgrades.flatten_running(spec)
-        changes |= {path for path in running if running[path] != fill(wanted.get(path))}
-        # The path of a port has its number, so a changed port is a removal and an addition.
-        shortened = {_get_list(path) for path in running.keys() - wanted.keys()}
-        shortened.discard(f"{_CONTAINER}.Env")
-        added = wanted.keys() - running.keys()
-        changes |= {path for path in added if _get_list(path) in shortened}
-    # The running image may be a copy or a build. A label has the name as it was written.
-    return changes - {f"{_CONTAINER}.Image"}
+    filled = dataclasses.replace(
+        model,
+        services=fill(model.services),
+        configs=fill(model.configs),
+        secrets=fill(model.secrets),
+    )
+    for spec in (*filled.configs.values(), *filled.secrets.values()):
+        text = fill(base64.b64decode(spec["Data"]).decode(errors="surrogateescape"))
+        spec["Data"] = base64.b64encode(text.encode(errors="surrogateescape")).decode()
+    return readings.flatten(filled, service)
 
 
 def _get_list(path: str) -> str:

@@ -116,6 +116,7 @@ class SwarmInputs(TypedDict):
 
     With 2, a failed update restores the previous version of the service, image tags keep
     their digests, and a deployment to Azure refuses values from untracked files.
+    `variables` then also override the entries of an `env_file`.
     """
     max_unavailable: NotRequired[
         Annotated[int, validators.at_least(1), inputs.StackDefault(4)]

@@ -102,12 +102,32 @@ def test_a_branch_gets_the_stacks_files(lab):
     }
     web = {**WEB, "env_file": "web.env", "deploy": {**FAST, "labels": labels}}
     ada = lab.start({"web": web}, _FILES)
+    ada.set("dev", sites="true", publicPorts=[80, 443])
     ada.must("env import")
     ada.release("v1")
 
     ada.clone("runner").must("branch up pr-1")
 
     assert get_variables(lab, "pr-1_web") == ["NAME=notes_blog"]
+    ada.set("dev", envFiles=None)
+    assert "web.env, which git does not track" in ada.run("branch up pr-1").last
+
+
+@pytest.mark.long
+def test_a_state_without_the_record_is_compared_with_the_new_services(lab):
+    blog = {**_BLOG, "mem_limit": "${MEMORY:-64m}", "command": "serve ${FLAG:--v}"}
+    web = {**WEB, "build": {"context": "web", "args": {"A": "${A}", "B": "${B:-1}"}}}
+    ada = lab.start({"blog": blog, "web": web}, {".env": _FILES[".env"] + "A=1"})
+    ada.set("dev", defaultsVersion="1")
+    ada.release("v1")
+    state = ada.pulumi("stack export -s dev").text
+    assert "envEntries" in state
+    ada.write("deploy/state.json", state.replace("envEntries", "unknown"))
+    assert ada.pulumi("stack import -s dev --file state.json").code == 0
+
+    refused = ada.clone("bob").run("up --yes")
+
+    assert "would lose their values of A, PASSWORD, PORT, TAG." in refused.text
 
 
 @pytest.mark.long

@@ -455,3 +455,23 @@ def test_diff_prints_the_refusals_of_both_files(files):
         "nginx:1.27; got 'Nginx'.",
     ]
     assert (done.returncode, done.stdout) == (2, "")
+
+
+@pytest.mark.parametrize(("version", "expected"), [(1, "A=file"), (2, "A=stack")])
+def test_a_stacks_settings_stand_for_env_files(tmp_path, version, expected):
+    (tmp_path / "compose.yaml").write_text(
+        "services: {web: {image: 'web:${TAG:?}', env_file: [.env, web.env]}}"
+    )
+    (tmp_path / "web.env").write_text("A=file")
+    project = {"config": {"defaultsVersion": {"default": version}}}
+    (tmp_path / "Pulumi.yaml").write_text(json.dumps(project))
+    (tmp_path / "Pulumi.prod.yaml").write_text(
+        "config: {a:variables: {A: stack}, a:envFiles: {.env: {secure: x}}}"
+    )
+    options = ["--stack", "a", "--variables", "Pulumi.prod.yaml"]
+
+    done = _run(tmp_path, "convert", "compose.yaml", *options, A="shell")
+
+    web = json.loads(done.stdout)["services"]["web"]
+    assert web["TaskTemplate"]["ContainerSpec"]["Env"] == [expected]
+    assert "cannot decrypt" in done.stderr

@@ -5,7 +5,7 @@ import subprocess
 import pytest
 
 from azure_swarm import compose, operate
-from azure_swarm.scaffold import ignores
+from azure_swarm.scaffold import ignores, review
 
 FILE = """\
 services:
@@ -74,3 +74,18 @@ def test_a_file_that_git_cannot_read_is_refused(tmp_path):
 
     with pytest.raises(operate.ToolError, match="must be saved as UTF-8"):
         ignores.plan_git(tmp_path, [])
+
+
+def test_an_untracked_env_file_comes_with_its_import_command(tmp_path):
+    file = tmp_path / "compose.yaml"
+    file.write_text("services: {web: {image: a, env_file: [shared.env, .env]}}")
+    (tmp_path / "shared.env").write_text("A=1")
+    (tmp_path / ".env").write_text("B=2")
+    subprocess.run(["git", "init", "--quiet", tmp_path], check=True)
+    subprocess.run(["git", "add", "shared.env"], cwd=tmp_path, check=True)
+    project = compose.load([file], "app", environment={})
+
+    (warning,) = review.list_local_files(project, tmp_path)
+
+    assert warning.startswith("Only the sandbox reads .env,")
+    assert warning.endswith("env import .env -s prod --cloud azure")

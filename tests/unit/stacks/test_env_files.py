@@ -5,7 +5,7 @@ import subprocess
 
 import pytest
 
-from azure_swarm import testing
+from azure_swarm import arm, testing
 from azure_swarm.components import inputs, last_update
 from azure_swarm.components.swarm import env_values, missing_files
 from azure_swarm.compose import env_sources
@@ -13,6 +13,7 @@ from azure_swarm.engine_api import Service
 from tests.unit.stacks import environments
 
 _STACK = "azure-swarm:components:ComposeStack"
+_TYPES = (":Service", ":Config", ":Secret", ":Network", ":RemoteImage")
 _OPTIONAL = {"path": "web.env", "required": False}
 _WEB = {
     "image": "web:${TAG}",
@@ -70,8 +71,8 @@ class Application:
         )
         self.state = [
             (resource.token, {**resource.outputs, **resource.inputs})
-            for kind in ("Service", "Config", "Secret", "Network")
-            for resource in self.deployed.all(f"swarm:index:{kind}")
+            for resource in arm.sort(self.deployed.resources)
+            if resource.token.endswith(_TYPES)
         ]
         self.state.append((_STACK, {missing_files.OUTPUT: self._record}))
         return self.deployed.one("swarm:index:Service", "app_web").inputs["spec"]
@@ -185,6 +186,7 @@ _LOSSES = {
     "image": ({"image": "web:${A:-latest}"}, ".env"),
     "port": ({"ports": ["${A:-80}:80"]}, ".env"),
     "command": ({"command": "serve --key=${A}"}, ".env"),
+    "build": ({"build": {"context": ".", "args": ["A"]}}, ".env"),
     "config": ({"configs": ["inline"]}, ".env"),
     "optional": ({"env_file": [_OPTIONAL]}, "web.env"),
     "layered": ({"env_file": ["defaults.env", _OPTIONAL]}, "web.env"),
@@ -196,7 +198,8 @@ def test_a_missing_file_is_refused_and_an_empty_one_is_not(
     app, deploy_first, web, file
 ):
     configs = {"inline": {"content": "key=${A}"}} if "configs" in web else {}
-    app.write(web, {file: "A=8080", "defaults.env": "A=1"}, configs=configs)
+    files = {file: "A=8080", "defaults.env": "A=1", "Dockerfile": "FROM a"}
+    app.write(web, files, configs=configs)
     deploy_first(defaultsVersion=1)
     (app.folder / file).unlink()
 
@@ -234,6 +237,14 @@ def test_a_project_that_never_had_the_files_may_change(app, deploy_first):
     app.write({**web, "environment": ["A=2", "B", "NEW=${NEW:-3}"]})
 
     assert {"A=2", "NEW=3"} <= set(get_variables(app.deploy()))
+
+
+def test_an_unchanged_secret_with_a_default_in_its_name_is_no_loss(app, deploy_first):
+    secrets = {"key": {"name": "key-${VERSION:-1}", "file": "absent"}}
+    app.write({"secrets": ["key"]}, secrets=secrets)
+    before = deploy_first(secrets={"key": "größe"})
+
+    assert app.deploy(secrets={"key": "größe"}) == before
 
 
 def test_a_default_may_change_if_no_file_has_overridden_it(app):
