@@ -155,9 +155,10 @@ fuzz: ## Load damaged files, and compare random ones with Docker's client and Co
 	COMPOSE_RANDOM_SEED=$$seed COMPOSE_RANDOM_CASES=$${CASES:-2000} $(python) -m pytest tests/client/test_random_files.py \
 		tests/client/test_damaged_files.py tests/client/test_compose.py::test_every_difference_is_explained
 
-simulate: ## Play outages, edits and killed commands on environments in memory until Ctrl-C (SEED=n: repeat one, CASES=n: how many, ONLY=hosts or data)
+simulate: ## Play outages, edits and killed commands on environments in memory until Ctrl-C (SEED=n: repeat one, CASES=n: how many, ONLY=hosts, data or team)
 	@tools/setup/run venv toolchain
-	@$(python) -m tests.simulation $(if $(ONLY),--only "$$ONLY") $(if $(SEED),--seed "$$SEED") $(if $(CASES),--count "$$CASES")
+	@$(python) -m $(if $(filter team,$(ONLY)),tests.team.simulation,tests.simulation $(if $(ONLY),--only "$$ONLY")) \
+		$(if $(SEED),--seed "$$SEED") $(if $(CASES),--count "$$CASES")
 
 bench: setup ## Measure the goals for speed, and write docs/speed.md (under 40 minutes; ONLY=one-line: one of them; JSON=1: as JSON)
 	@$(python) -m tests.bench $(if $(ONLY),--only $(ONLY)) $(call flag,JSON,--json)

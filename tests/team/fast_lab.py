@@ -7,7 +7,9 @@ display is not modelled, so assert only on messages of azure-swarm.
 import collections
 import contextlib
 import os
+import signal
 import subprocess
+import threading
 from unittest import mock
 
 from tests.team import lab
@@ -52,6 +54,9 @@ class _Process(contextlib.nullcontext):
         self._options = options
 
     def communicate(self, stdin=None, timeout=None):
+        # The caller ignores Ctrl-C, because a real child process would receive it.
+        if threading.current_thread() is threading.main_thread():
+            signal.signal(signal.SIGINT, signal.default_int_handler)
         variables = dict(self._options.get("env") or os.environ)
         with (
             contextlib.chdir(self._options.get("cwd") or "."),

@@ -17,7 +17,7 @@ _SWITCHES = (
     "continue-on-error create diff expect-no-changes non-interactive open path plaintext "
     "preserve-config preview-only secret show-secrets skip-preview yes"
 )
-_FAILED = 255
+_FAILED = 1
 
 
 class CommandError(Exception):
