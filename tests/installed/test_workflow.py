@@ -79,9 +79,19 @@ def configure(user, stack, **settings):
     file.write_text(yaml.safe_dump(written))
 
 
+def remove_builds(user):
+    """Delete the images that earlier jobs built, since each job gets a new runner."""
+    for file in user.sandbox.state.glob("state/.pulumi/stacks/*/*.json"):
+        latest = json.loads(file.read_text())["checkpoint"].get("latest", {})
+        for resource in latest.get("resources", []):
+            if resource["type"].endswith(":RemoteImage"):
+                environment.docker("rmi", "--force", resource["inputs"]["name"])
+
+
 def run_job(user, runner, job):
     """Run a job that must succeed, on a clean checkout, and leave nothing open."""
     user.run("git", "checkout", ".")
+    remove_builds(user)
     succeeds = runner.run(job)
     print(runner.log, file=sys.stderr)
     user.run("git", "checkout", ".")

@@ -1,5 +1,6 @@
 """The workflow of `init --ci github`, and its steps that need no stack."""
 
+import json
 import os
 import re
 import subprocess
@@ -113,13 +114,27 @@ def test_only_a_run_that_a_person_starts_reaches_prod(runner):
     assert "if" not in jobs["prod"]
 
 
-def test_the_command_in_the_summary_deploys_prod(runner):
-    (runner.folder / "output").write_text("{}\n")
+def test_the_command_in_the_summary_promotes_the_release_that_it_shows(runner):
+    plan = {"changes": [], "release": 12, "warnings": ["The quota is too low."]}
+    (runner.folder / "output").write_text(json.dumps(plan))
     assert runner.run("test"), runner.log
+    summary = (runner.folder / "summary").read_text()
+    runner.add_tool("azure-swarm", '#!/bin/sh\necho "$@"\n')
 
     runner.approve()
 
     assert runner.run("prod"), runner.log
+    assert runner.log.startswith("promote --from test --release 12 -s prod ")
+    assert summary.index("The quota is too low.") < summary.index("changes")
+
+
+def test_an_approval_without_a_release_deploys_nothing(runner):
+    runner.inputs = {"commit": SHA, "release": ""}
+    (runner.folder / "output").write_text("deployed")
+
+    assert not runner.run("prod")
+
+    assert "deployed" not in runner.log
 
 
 @pytest.mark.parametrize(
