@@ -164,6 +164,7 @@ def test_prod_is_previewed_on_azure_and_changed_only_with_consent(
     for words in (
         ("stack", "init", "prod"),
         ("config", "set", "--path", "operatorNetworks[0]", "20.1.2.3/32"),
+        ("config", "set", "--secret", "--path", "secrets.db_password", "of-prod"),
     ):
         operator.run("azure-swarm", "pulumi", *words, *prod)
 
