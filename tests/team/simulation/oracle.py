@@ -43,6 +43,8 @@ class _Memory:
     promoted: Image | None = None
     holds: tuple[set[str], ...] = ()
     """For each rollback that still holds, the parts that it has restored."""
+    is_frozen: bool = False
+    """Whether it keeps its image because a promotion has failed."""
 
 
 class Oracle:
@@ -88,7 +90,7 @@ class Oracle:
         self._swarm = swarm
         self._has_failed = code != 0
         if self._has_failed and request.promoted:
-            self._keep_running_images()
+            self._freeze(request.promoted[-1])
 
     def check_release(self, number):
         """Note the newest release number after a deployment that succeeded."""
@@ -163,12 +165,12 @@ class Oracle:
         for memories in self._memories.values():
             memories[:] = [dataclasses.replace(item, holds=()) for item in memories]
 
-    def _keep_running_images(self):
-        """After a failed promotion, `up` keeps the running images."""
-        for service, version in self._swarm.versions.items():
-            self._memories[service] = [
-                dataclasses.replace(memory, promoted=version.image)
-                for memory in self._memories[service]
+    def _freeze(self, promoted):
+        for service, memories in self._memories.items():
+            image = promoted[service].image
+            memories[:] = [
+                dataclasses.replace(item, promoted=image, is_frozen=True)
+                for item in memories
             ]
 
     def _list_fallbacks(self):
@@ -189,17 +191,20 @@ class Oracle:
             # Neither the commit nor the stack has a value, so no machine may change it.
             declared = dataclasses.replace(declared, secret=running.secret)
 
+        is_frozen = memory.is_frozen and not (
+            request.promoted or request.option == "--build"
+        )
         for promoted in self._list_promoted(service, memory, request):
             source, image = self._choose_image(
                 service, declared.image, promoted, request
             )
-            if request.option == "--keep-images":
+            if running and (is_frozen or request.option == "--keep-images"):
                 source, image = memory.declared.image, running.image
             wanted = dataclasses.replace(declared, image=source)
             version = dataclasses.replace(declared, image=image)
             for holds in _list_remaining_holds(memory, wanted):
                 held = _copy_parts(version, running, set().union(*holds))
-                yield held, _Memory(wanted, promoted, holds)
+                yield held, _Memory(wanted, promoted, holds, is_frozen)
 
     def _list_promoted(self, service, memory, request):
         """List the images that a promotion may give a service; None means no promotion."""
