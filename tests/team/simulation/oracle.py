@@ -64,6 +64,7 @@ class Oracle:
         self._memories = {service: [_Memory()] for service in application.SERVICES}
         # Where `rollback` without a number may go.
         self._fallbacks = []
+        self._before_newest = []
         self._has_failed = False
         self._is_rolled_back = False
 
@@ -91,6 +92,8 @@ class Oracle:
         self._has_failed = code != 0
         if self._has_failed and request.promoted:
             self._freeze(request.promoted[-1])
+        elif request.option == "--build":
+            self._forget(promoted=None, is_frozen=False)
 
     def check_release(self, number):
         """Note the newest release number after a deployment that succeeded."""
@@ -104,6 +107,7 @@ class Oracle:
             self._fallbacks = (
                 [self.good, self.releases[self.current]] if self.good else []
             )
+            self._before_newest = list(self._fallbacks)
             self._is_rolled_back = False
         if number not in self.releases:
             self.releases[number] = versions
@@ -117,6 +121,9 @@ class Oracle:
         is_true = release and not _list_changes(running, _revert(running, release, ""))
         require(is_true, "`releases` marks the release that runs", number)
         self.current = number
+        if number == max(self.releases):
+            # The newest release runs again, so the next rollback undoes it.
+            self._fallbacks = self._fallbacks + self._before_newest
 
     def check_rollback(self, number, named, code, swarm):
         """`number` is None for the previous release; `named` is the value of --service."""
@@ -162,8 +169,11 @@ class Oracle:
         self._swarm = swarm
 
     def lift(self):
+        self._forget(holds=())
+
+    def _forget(self, **fields):
         for memories in self._memories.values():
-            memories[:] = [dataclasses.replace(item, holds=()) for item in memories]
+            memories[:] = [dataclasses.replace(item, **fields) for item in memories]
 
     def _freeze(self, promoted):
         for service, memories in self._memories.items():
@@ -282,10 +292,9 @@ class Oracle:
         invariant = f"The commit and the stack decide the {parts}"
         require(fitting, invariant, f"{service}: expected {expected}; got {after}")
 
-        was_promoted = any(memory.promoted for memory in self._memories[service])
-        ends_promotion = was_promoted and not all(
-            memory.promoted for _, memory in fitting
-        )
+        # The first build after a promotion gives the same version another digest.
+        was_copied = any(_is_copied(memory) for memory in self._memories[service])
+        ends_promotion = was_copied and not all(_is_copied(item) for _, item in fitting)
         is_changed = any(_list_parts(version, before) for version, _ in fitting)
         if not is_changed and not (ends_promotion and _list_parts(before, after)):
             self._require_same_tasks(service, swarm)
@@ -302,6 +311,10 @@ def _list_remaining_holds(memory, wanted):
     changed = _list_parts(memory.declared, wanted)
     holds = tuple(parts for parts in memory.holds if not changed & {"image", *parts})
     return [holds] if holds in (memory.holds, ()) else [holds, ()]
+
+
+def _is_copied(memory):
+    return bool(memory.declared) and memory.declared.image.version.startswith("sha256:")
 
 
 def _is_faulty(version):
