@@ -338,12 +338,9 @@ def _make_files(project: model.Project, section: str) -> model.Section:
             }
         else:
             data = base64.b64encode(_read_data(project, section, key)).decode()
-        if section == "configs":
+        if section == "configs" and _has_secret_source(project, declaration):
             # A rollback must not restore an old password in a config.
-            variable = project.options.environment.get(
-                declaration.get("environment", "")
-            )
-            data = secret_texts.inherit(data, declaration.get("content"), variable)
+            data = secret_texts.SecretText(data)
 
         optional = {
             "Driver": filled(driver),
@@ -356,6 +353,15 @@ def _make_files(project: model.Project, section: str) -> model.Section:
             **filled(optional),
         }
     return files
+
+
+def _has_secret_source(project: model.Project, config: dict[str, Any]) -> bool:
+    """True if a config is an env file, or contains the value of a secret variable."""
+    if "file" in config:
+        file = pathlib.Path(config["file"])
+        return file in project.env_files or file in project.options.stored
+    variable = project.options.environment.get(config.get("environment", ""))
+    return secret_texts.is_secret(config.get("content", variable))
 
 
 def _read_data(project: model.Project, section: str, key: str) -> bytes:

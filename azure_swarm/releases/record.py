@@ -47,7 +47,9 @@ class Hold:
         for rejected in self.rejected:
             restored = self.target.list_restorable(rejected)
             is_unchanged = restored.keys().isdisjoint(wanted.list_changes(rejected))
-            if is_unchanged and wanted.source in ("", rejected.source):
+            if is_unchanged and (
+                not wanted.source or rejected.has_source(wanted.source)
+            ):
                 return True
         return False
 
@@ -169,13 +171,16 @@ class Record:
         target = release.services[name]
         candidates = [running, self.services.get(name, running)]
         if earlier := self.holds.pop(name, None):
+            # Going forward again does not reject the release that ran in between.
+            if earlier.release < release.number:
+                candidates = [
+                    one for one in candidates if one.differs_from(earlier.target)
+                ]
             candidates += earlier.rejected
 
         rejected: list[versions.Version] = []
         for version in candidates:
-            if version not in rejected and not version.roll_back(target).is_same(
-                version
-            ):
+            if version not in rejected and version.differs_from(target):
                 rejected.append(version)
         if rejected:
             self.holds[name] = Hold(release.number, target, rejected)

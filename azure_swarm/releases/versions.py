@@ -62,6 +62,16 @@ class Version:
         """True if two versions have the same image and the same parts."""
         return is_same_image(self.image, other.image) and not self.list_changes(other)
 
+    def differs_from(self, target: "Version") -> bool:
+        """True if a rollback to a target would change this version."""
+        return not self.is_same(self.roll_back(target))
+
+    def has_source(self, source: str) -> bool:
+        """True if a source is that of this image, or names the image by its digest."""
+        digest = self.image.partition("@")[2]
+        tag = self.source.partition("@")[0]
+        return source in (self.source, tag, digest, f"{tag}@{digest}")
+
     def list_changes(self, other: "Version") -> list[str]:
         """List the parts that differ, if both versions have recorded their parts."""
         if not self.hashes or not other.hashes:

@@ -10,7 +10,7 @@ from typing import Annotated, Any, NotRequired, TypedDict
 
 import pulumi
 
-from azure_swarm import compose, failures, hints
+from azure_swarm import compose, failures
 from azure_swarm.components import inputs, validators
 from azure_swarm.components.registry import container_image, copied_image
 from azure_swarm.components.swarm import (
@@ -529,7 +529,7 @@ class ComposeStack(pulumi.ComponentResource):
             )
             return spec, None
 
-        commands = dataclasses.replace(hints.current(), stack=pulumi.get_stack())
+        commands = env_values.make_hints()
         pulumi.warn(
             f"Service '{spec['Name']}' stays rolled back to release {hold.release} until "
             "its source changes. To deploy it anyway, first run "

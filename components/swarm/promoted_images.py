@@ -5,9 +5,8 @@ from collections.abc import Mapping
 
 import pulumi
 
-from azure_swarm import hints
 from azure_swarm.components.registry import copied_image, stack_images
-from azure_swarm.components.swarm import release_record
+from azure_swarm.components.swarm import env_values, release_record
 
 
 def choose(
@@ -43,7 +42,7 @@ def choose(
         promoted = images.apply(lambda known: _replace_digests(*known))
         source = dataclasses.replace(source, images=promoted)
     elif not promotion.is_complete:
-        commands = dataclasses.replace(hints.current(), stack=pulumi.get_stack())
+        commands = env_values.make_hints()
         pulumi.warn(
             f"The promotion of release {promotion.release} of stack {promotion.stack} did "
             "not finish. Services keep their running images until "

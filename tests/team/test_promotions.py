@@ -138,6 +138,19 @@ def test_a_rollback_holds_until_another_image_is_promoted(ada):
     assert [held, ada.lab.running("prod")] == [{"web": "v1"}, {"web": "v3"}]
 
 
+def test_promoting_the_digest_of_a_rolled_back_tag_keeps_the_rollback(fast_lab):
+    ada = fast_lab.start({"web": {"image": "nginx:1"}}, stacks=STACKS)
+    ada.must("up -s prod --yes")
+    ada.compose({"web": {"image": "nginx:2"}})
+    ada.must("up -s test --yes")
+    ada.must("up -s prod --yes")
+    ada.must("rollback -s prod --yes")
+
+    ada.must(f"{PROMOTE} --yes")
+
+    assert fast_lab.running("prod") == {"web": "nginx:1=first"}
+
+
 def test_a_stack_that_follows_another_stays_rolled_back(fast_lab):
     ada = fast_lab.start({"web": WEB}, stacks=STACKS)
     ada.set("prod", imagesFrom="test")

@@ -110,6 +110,54 @@ def test_a_number_goes_forward_again(ada):
     assert [forward, ada.lab.running()] == [{"web": "v2"}, {"web": "v1"}]
 
 
+def test_going_forward_does_not_block_a_later_revert(ada):
+    ada.must("rollback --yes")
+    ada.must("rollback 2 --yes")
+
+    ada.release("v1")
+
+    assert ada.lab.running() == {"web": "v1"}
+
+
+def test_a_failed_rollback_is_given_up_by_naming_the_running_release(ada):
+    lab = ada.lab
+    lab.fails = lambda container: lab.describe(container["Image"]) == "v1"
+    assert ada.run("rollback --yes").code == 1
+    ada.must("refresh --yes")
+
+    ada.must("rollback 2 --yes")
+    ada.must("up --yes")
+
+    assert notes.list_numbers(ada) == ["2 runs", 1]
+
+
+def test_a_failed_database_upgrade_is_undone_as_advised(fast_lab):
+    ada = fast_lab.start({"db": notes.DATABASE}, volumes=notes.VOLUMES)
+    ada.must("up --yes")
+    fast_lab.tags["mysql:9"] = "broken"
+    advice = ada.run("up --yes --pull").text.partition("anyway, run 'azure-swarm ")[2]
+
+    assert ada.run("rollback --yes").code == 1
+    ada.must(advice.partition("'")[0], answer="yes", cloud=None)
+
+    assert fast_lab.running() == {"db": "mysql:9=first"}
+    assert fast_lab.tasks("notes_db")
+
+
+def test_a_mounted_env_file_is_left_alone(fast_lab):
+    web = {**WEB, "env_file": ".env", "volumes": ["./.env:/app/.env:ro"]}
+    ada = fast_lab.start({"web": web}, {".env": "PASSWORD=local"})
+    for version in ("v1", "v2"):
+        ada.write(".env", f"PASSWORD=of-{version}")
+        ada.must("env import")
+        ada.release(version)
+
+    ada.must("rollback --yes")
+
+    assert notes.read_web(fast_lab).environment == ["PASSWORD=of-v2"]
+    assert notes.read_mounted(fast_lab) == ["PASSWORD=of-v2"]
+
+
 def test_new_source_ends_the_rollback_and_the_bad_release_is_skipped(ada):
     ada.must("rollback --yes")
 

@@ -4,7 +4,7 @@ import dataclasses
 from collections.abc import Collection
 
 from azure_swarm import operate
-from azure_swarm.engine_api import Service, databases
+from azure_swarm.engine_api import databases
 from azure_swarm.operate.deployment import history, releases, surveys
 from azure_swarm.operate.stack import release_state
 from azure_swarm.operate.stacks import Stack
@@ -103,14 +103,7 @@ class Planner:
         for name in self.running:
             if release := targets.get(record.get_application(name)):
                 self._plan_service(plan, name, release, name in named)
-        for key, release in targets.items():
-            for name in (
-                record.select(release.services, key).keys() - self.running.keys()
-            ):
-                plan.left[name] = (
-                    f"Service {name} no longer exists, and is not recreated."
-                )
-                plan.blocked.append(name)
+        self._add_blocked(plan)
 
         marks = self.record.rolled_back
         is_repeated = any(marks.get(key) == targets[key].number for key in targets)
@@ -125,21 +118,18 @@ class Planner:
     ) -> dict[str, record.Release]:
         """Undo an unfinished update, or else the newest release. Never go further twice."""
         stored = self.record
-        newest = stored.find(stored.newest)
         unfinished = set(map(record.get_application, self._list_unfinished()))
-        unfinished |= {
-            key for key in applications if stored.rolled_back.get(key) == stored.newest
-        }
-        if unfinished := unfinished.intersection(applications):
-            numbers = {key: stored.get_current(key) for key in sorted(unfinished)}
-        elif undone := stored.find_last_change(application) if application else newest:
-            changed = [application] if application else undone.previous
-            numbers = {
-                key: stored.rolled_back.get(key, undone.previous[key])
-                for key in changed
-            }
-        else:
-            numbers = {}
+        numbers = {}
+        for key in applications:
+            if key in unfinished or stored.rolled_back.get(key) == stored.newest:
+                numbers[key] = stored.get_current(key)
+
+        undone = stored.find(stored.newest)
+        if application:
+            undone = stored.find_last_change(application)
+        if undone and not numbers:
+            for key in [application] if application else undone.previous:
+                numbers[key] = stored.rolled_back.get(key, undone.previous[key])
 
         known = {release.number: release for release in stored.releases}
         if not numbers or not known.keys() >= set(numbers.values()):
@@ -181,40 +171,55 @@ class Planner:
             plan.left[name] = f"Service {name} was added later, and is not removed."
             return
 
-        parts = target.list_restorable(running)
-        images = (running.image, self._task_images[name])
-        has_image = all(versions.is_same_image(target.image, one) for one in images)
-        is_due = (
-            parts or not has_image or release_state.is_rolling_back(self.entries[name])
-        )
-        is_database = databases.is_database(Service(self.survey.services[name]).source)
-        include = f"To include it, add {self._stack.hints.option('SERVICE', name)}."
-        if is_due and name in self._one_off and not is_named:
-            plan.left[name] = (
-                f"The one-off job {name} is not rolled back or rerun. {include}"
-            )
+        is_due = self._is_due(name, target)
+        exemption = self._find_exemption(name, target)
+        if is_due and exemption and not is_named:
+            option = self._stack.hints.option("SERVICE", name)
+            plan.left[name] = f"{exemption} To include it, add {option}."
             return
-        if is_database and not has_image and not is_named:
-            plan.left[name] = (
-                f"The database {name} is not rolled back, because an older image may not "
-                f"read its data. {include}"
-            )
-        else:
-            if is_due:
-                plan.steps[name] = Step(release, running, target.image, parts)
-            if kept := [
-                part for part in target.list_changes(running) if part not in parts
-            ]:
-                plan.left[name] = (
-                    f"These changes of {name} are not rolled back: {', '.join(kept)}."
-                )
 
-        if (
-            name in plan.left
-            and name not in plan.steps
-            and self.entries[name].get("initErrors")
-        ):
-            plan.blocked.append(name)
+        parts = target.list_restorable(running)
+        if is_due:
+            plan.steps[name] = Step(release, running, target.image, parts)
+        kept = ", ".join(sorted(set(target.list_changes(running)) - parts.keys()))
+        if kept:
+            plan.left[name] = f"These changes of {name} are not rolled back: {kept}."
+
+    def _is_due(self, name: str, target: versions.Version) -> bool:
+        """True unless the tasks, the spec, the record and the state all have a version."""
+        return (
+            not versions.is_same_image(target.image, self._task_images[name])
+            or self.running[name].differs_from(target)
+            or self.record.services.get(name, target).differs_from(target)
+            or release_state.is_rolling_back(self.entries[name])
+        )
+
+    def _find_exemption(self, name: str, target: versions.Version) -> str:
+        """Return why a service goes back only if the user names it; otherwise empty."""
+        if name in self._one_off:
+            return f"The one-off job {name} is not rolled back or rerun."
+        images = (self.running[name].image, self._task_images[name])
+        has_image = all(versions.is_same_image(target.image, one) for one in images)
+        if not has_image and databases.is_database(self.survey.services[name]):
+            return (
+                f"The database {name} is not rolled back, because an older image may not "
+                "read its data."
+            )
+        return ""
+
+    def _add_blocked(self, plan: Plan) -> None:
+        """Note the services that stay broken after a failed update, or stay missing."""
+        deviating = self.list_deviating()
+        for name in sorted(plan.left.keys() - plan.steps.keys()):
+            if self.entries[name].get("initErrors") and name in deviating:
+                plan.blocked.append(name)
+        for application, release in plan.targets.items():
+            released = record.select(release.services, application)
+            for name in sorted(released.keys() - self.running.keys()):
+                plan.left[name] = (
+                    f"Service {name} no longer exists, and is not recreated."
+                )
+                plan.blocked.append(name)
 
     def _require_effect(self, plan: Plan, *, is_explicit: bool) -> None:
         """Refuse a rollback without steps, unless the requested release really runs."""
