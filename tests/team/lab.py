@@ -83,7 +83,7 @@ class Lab(contextlib.ExitStack):
         self._machines_by_ca = {}
 
         for name in ("state", "bin"):
-            (folder / name).mkdir(parents=True)
+            (folder / name).mkdir(parents=True, exist_ok=True)
         azure_cli.install(folder / "bin")
         certificates.trust_only_sandbox(folder / "azure")
         variables = pulumi_project.make_environment(folder) | {

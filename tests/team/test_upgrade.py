@@ -1,0 +1,243 @@
+"""A stack keeps its releases through an upgrade, even if a colleague has not upgraded.
+
+3997c0c is the last version that stored the list of releases only on the swarm.
+"""
+
+import shutil
+
+import pytest
+
+from tests.team import checkouts, released_version
+from tests.team.lab import FAST, WEB, Lab
+
+SERVICES = {
+    "web": WEB,
+    "db": {"image": "mysql:9", "volumes": ["data:/data"], "deploy": FAST},
+}
+FIELDS = ("number", "running", "commit", "dirty", "person", "time", "images")
+PLAIN_UP = "up -s dev --yes --skip-preview"
+
+
+@pytest.fixture(scope="module")
+def old(tmp_path_factory):
+    return released_version.ReleasedVersion("3997c0c", tmp_path_factory.mktemp("old"))
+
+
+@pytest.fixture(scope="module")
+def history(old, tmp_path_factory):
+    """A saved lab, in which 3997c0c released v1 to v3 and then rolled back to v2."""
+    folder = tmp_path_factory.mktemp("history")
+    with Lab(folder / "lab") as lab:
+        ada = old.start(lab, SERVICES, volumes={"data": None})
+        for version in ("v1", "v2", "v3"):
+            ada.code(version)
+            ada.commit()
+            old.must(ada, "up --yes")
+        old.must(ada, "rollback --yes")
+        released_version.save(folder / "memory", ada)
+    lab.folder.rename(folder / "saved")
+    return folder
+
+
+@pytest.fixture
+def lab(history):
+    """A copy of the saved lab at its original path, which the state contains."""
+    shutil.copytree(history / "saved", history / "lab", symlinks=True)
+    with Lab(history / "lab") as opened:
+        yield opened
+    shutil.rmtree(opened.folder)
+
+
+@pytest.fixture
+def ada(lab, history):
+    """The checkout that made the releases. It is still at v3."""
+    ada = checkouts.Checkout(lab, "ada")
+    released_version.load(history / "memory", ada)
+    assert lab.running()["web"] == "v2"
+    return ada
+
+
+def list_tasks(lab, stack="dev"):
+    return {name: lab.tasks(name, stack) for name in lab.specs(stack)}
+
+
+def list_history(result):
+    """Return the fields of `releases --json` that both versions print."""
+    return [{field: row[field] for field in FIELDS} for row in result.json]
+
+
+def has_record(person):
+    state = person.pulumi("stack export -s dev").json["deployment"]
+    return any(one["type"].endswith(":ReleaseRecord") for one in state["resources"])
+
+
+def list_numbers(result):
+    return [(row["number"], row["running"]) for row in result.json]
+
+
+@pytest.mark.parametrize(
+    "first_run",
+    [
+        pytest.param(lambda ada: ada.run("up --yes"), id="up"),
+        pytest.param(
+            lambda ada: ada.pulumi(PLAIN_UP), id="pulumi-up", marks=pytest.mark.long
+        ),
+        pytest.param(
+            lambda ada: ada.run("rollback --yes"), id="rollback", marks=pytest.mark.long
+        ),
+    ],
+)
+def test_an_upgrade_keeps_the_history_and_restarts_nothing(lab, old, ada, first_run):
+    before = old.must(ada, "releases --json")
+    assert list_numbers(before) == [(3, False), (2, True), (1, False)]
+    tasks = list_tasks(lab)
+    # 3997c0c tells the user to do this after a rollback.
+    ada.git("revert", "--no-edit", "HEAD")
+
+    assert first_run(ada).code == 0
+
+    assert list_tasks(lab) == tasks
+    assert list_history(ada.must("releases --json")) == list_history(before)
+
+    ada.must("rollback 1 --yes")
+
+    assert lab.running()["web"] == "v1"
+    assert lab.tasks("notes_db") == tasks["notes_db"]
+    after = old.must(ada, "releases --json")
+    assert list_numbers(after) == [(3, False), (2, False), (1, True)]
+
+
+@pytest.mark.long
+def test_a_release_with_plain_pulumi_continues_the_numbers(lab, ada):
+    ada.code("v4")
+    commit = ada.commit()
+
+    assert ada.pulumi(PLAIN_UP).code == 0
+
+    listed = ada.must("releases --json")
+    assert list_numbers(listed) == [(4, True), (3, False), (2, False), (1, False)]
+    assert listed.json[0]["commit"] == commit
+    ada.must("rollback --yes")
+    assert lab.running()["web"] == "v2"
+
+
+@pytest.mark.long
+def test_a_rollback_holds_if_it_is_the_first_command_after_the_upgrade(lab, ada):
+    ada.must("rollback 1 --yes")
+    tasks = list_tasks(lab)
+
+    ada.must("up --yes")
+
+    assert lab.running()["web"] == "v1"
+    assert list_tasks(lab) == tasks
+
+
+@pytest.mark.long
+def test_a_stack_that_the_old_version_promoted_keeps_its_images(lab, old, ada):
+    old.must(ada, "pulumi stack init prod")
+    old.must(ada, "promote --from dev -s prod --yes")
+    before = list_history(old.must(ada, "releases -s prod --json"))
+    tasks = list_tasks(lab, "prod")
+    ada.release("v4")
+
+    ada.must("up -s prod --yes")
+
+    assert list_tasks(lab, "prod") == tasks
+    assert list_history(ada.must("releases -s prod --json")) == before
+
+
+@pytest.mark.long
+def test_a_promotion_that_ci_did_not_commit_survives_the_upgrade(lab, old, ada):
+    runner = ada.clone("runner")
+    ada.must("pulumi stack init prod")
+    ada.commit()
+    runner.pull(ada)
+    old.must(runner, "promote --from dev -s prod --yes")
+    tasks = list_tasks(lab, "prod")
+
+    ada.must("up -s prod --yes")
+
+    assert lab.running("prod")["web"] == "v2"
+    assert list_tasks(lab, "prod") == tasks
+
+
+@pytest.mark.long
+def test_a_rollback_of_the_old_version_does_not_hold(lab, ada):
+    ada.must("up --yes")
+
+    assert lab.running()["web"] == "v3"
+    assert list_numbers(ada.must("releases --json"))[:2] == [(4, True), (3, False)]
+
+
+@pytest.mark.long
+def test_the_new_defaults_restart_nothing_and_stop_an_up_of_the_old_version(
+    lab, old, ada
+):
+    tasks = list_tasks(lab)
+    ada.code("v2")
+    ada.set("dev", defaultsVersion="2")
+    lab.tags["mysql:9"] = "second"
+
+    ada.must("up --yes")
+    ada.code("v4")
+    refused = old.run(ada, "up --yes")
+
+    assert refused.code != 0
+    assert "defaultsVersion" in refused.text
+    assert list_tasks(lab) == tasks
+    assert has_record(ada)
+
+
+@pytest.mark.long
+def test_a_rollback_of_a_colleague_with_the_old_version_is_recognized(lab, old, ada):
+    ada.release("v4")
+    bob = ada.clone("bob")
+    listed = list_history(ada.must("releases --json"))
+    assert list_history(old.must(bob, "releases --json")) == listed
+
+    old.must(bob, "rollback --yes")
+
+    assert lab.running()["web"] == "v2"
+    numbers = list_numbers(ada.must("releases --json"))
+    assert numbers == [(4, False), (3, False), (2, True), (1, False)]
+
+    ada.must("up --yes")
+
+    assert lab.running()["web"] == "v4"
+    assert list_numbers(ada.must("releases --json"))[0] == (5, True)
+
+
+@pytest.mark.long
+def test_an_up_of_the_old_version_ends_a_rollback_and_keeps_the_history(lab, old, ada):
+    ada.release("v4")
+    ada.must("rollback --yes")
+    assert has_record(ada)
+    bob = ada.clone("bob")
+
+    old.must(bob, "up --yes")
+
+    assert lab.running()["web"] == "v4"
+    assert not has_record(ada)
+    listed = old.must(bob, "releases --json")
+    assert [row["number"] for row in listed.json] == [5, 4, 3, 2, 1]
+    tasks = list_tasks(lab)
+
+    ada.must("up --yes")
+
+    assert list_tasks(lab) == tasks
+    assert list_history(ada.must("releases --json")) == list_history(listed)
+    ada.must("rollback --yes")
+    assert lab.running()["web"] == "v2"
+
+
+@pytest.mark.long
+def test_an_up_of_the_old_version_ends_a_promotion(lab, old, ada):
+    ada.must("pulumi stack init prod")
+    ada.must("promote --from dev -s prod --yes")
+    assert lab.running("prod")["web"] == "v2"
+
+    old.must(ada, "up -s prod --yes")
+
+    assert lab.running("prod")["web"] == "v3"
+    ada.must("promote --from dev -s prod --yes")
+    assert lab.running("prod")["web"] == "v2"
