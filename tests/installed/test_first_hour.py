@@ -121,6 +121,42 @@ def test_a_new_version_loses_no_request(user, url):
     assert json.loads(waiting.read_page(url)) == "second"
 
 
+def list_task_ids(user):
+    tasks = [*user.sandbox.tasks("notes_web"), *user.sandbox.tasks("notes_db")]
+    return sorted(task["ID"] for task in tasks)
+
+
+def read_web_image(user):
+    (service,) = user.sandbox.swarm("service", "inspect", "notes_web")
+    return service["Spec"]["TaskTemplate"]["ContainerSpec"]["Image"]
+
+
+def test_a_failed_release_is_replaced_by_the_previous_version(user, url):
+    image = read_web_image(user)
+    program = user.repository / "notes.py"
+    working = program.read_text()
+    program.write_text(working.replace("  serve()", '  sys.exit("Cannot start.")'))
+
+    failed = user.start("azure-swarm", "up")
+
+    program.write_text(working)
+    assert failed.returncode != 0
+    assert "Cannot start." in failed.stdout + failed.stderr
+    assert read_web_image(user) == image
+    assert json.loads(waiting.read_page(url)) == "second"
+
+
+def test_a_rollback_holds_through_the_next_up(user, url):
+    user.run("azure-swarm", "rollback", "1")
+    assert json.loads(waiting.read_page(url)) == "first"
+    tasks = list_task_ids(user)
+
+    user.run("azure-swarm", "up")
+
+    assert json.loads(waiting.read_page(url)) == "first"
+    assert list_task_ids(user) == tasks
+
+
 def test_a_restore_brings_back_the_notes_of_the_backup(user, url):
     add_note(url, "earlier")
     user.run("azure-swarm", "backup")
