@@ -1,0 +1,3 @@
+FROM debian:trixie-slim
+COPY version /
+CMD ["sleep", "infinity"]

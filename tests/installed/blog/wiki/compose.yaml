@@ -1,0 +1,5 @@
+# A second application, which a rollback of the blog must not change.
+services:
+  pages:
+    build: .
+    init: true
