@@ -166,10 +166,16 @@ class Record:
         for application in changed:
             self.rolled_back.pop(application, None)
 
-    def roll_back(self, name: str, running: versions.Version, release: Release) -> None:
+    def roll_back(
+        self,
+        name: str,
+        running: versions.Version,
+        release: Release,
+        also_rejected: Sequence[versions.Version] = (),
+    ) -> None:
         """Note that a service returns to a release, and hold it there."""
         target = release.services[name]
-        candidates = [running, self.services.get(name, running)]
+        candidates = [running, self.services.get(name, running), *also_rejected]
         if earlier := self.holds.pop(name, None):
             # Going forward again does not reject the release that ran in between.
             if earlier.release < release.number:

@@ -193,6 +193,18 @@ def test_a_lifted_rollback_ends_with_the_next_up(ada):
     assert notes.list_numbers(ada) == ["3 runs", 2, 1]
 
 
+@pytest.mark.parametrize("number", [1, 2])
+def test_a_rollback_holds_after_an_earlier_one_was_lifted(ada, number):
+    ada.release("v3")
+    ada.must("rollback --yes")
+    ada.must("rollback --lift --yes")
+
+    ada.must(f"rollback {number} --yes")
+    ada.must("up --yes")
+
+    assert ada.lab.running() == {"web": f"v{number}"}
+
+
 def test_a_failed_fix_does_not_end_the_rollback(ada):
     bob = ada.clone("bob")
     ada.must("rollback --yes")

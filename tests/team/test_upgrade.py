@@ -122,13 +122,16 @@ def test_a_release_with_plain_pulumi_continues_the_numbers(lab, ada):
 
 
 @pytest.mark.long
-def test_a_rollback_holds_if_it_is_the_first_command_after_the_upgrade(lab, ada):
-    ada.must("rollback 1 --yes")
+@pytest.mark.parametrize(("number", "version"), [("1", "v1"), ("", "v2")])
+def test_a_rollback_holds_if_it_is_the_first_command_after_the_upgrade(
+    lab, ada, number, version
+):
+    ada.must(f"rollback {number} --yes")
     tasks = list_tasks(lab)
 
     ada.must("up --yes")
 
-    assert lab.running()["web"] == "v1"
+    assert lab.running()["web"] == version
     assert list_tasks(lab) == tasks
 
 
@@ -147,7 +150,9 @@ def test_a_stack_that_the_old_version_promoted_keeps_its_images(lab, old, ada):
 
 
 @pytest.mark.long
-def test_a_promotion_that_ci_did_not_commit_survives_the_upgrade(lab, old, ada):
+def test_a_promotion_that_ci_did_not_commit_is_reported_until_it_is_repeated(
+    lab, old, ada
+):
     runner = ada.clone("runner")
     ada.must("pulumi stack init prod")
     ada.commit()
@@ -155,16 +160,21 @@ def test_a_promotion_that_ci_did_not_commit_survives_the_upgrade(lab, old, ada):
     old.must(runner, "promote --from dev -s prod --yes")
     tasks = list_tasks(lab, "prod")
 
-    ada.must("up -s prod --yes")
+    preview = ada.must("preview -s prod")
+    promotion = ada.must("promote --from dev -s prod --yes")
+    update = ada.must("up -s prod --yes")
 
+    assert "use 'azure-swarm promote --from dev -s prod" in preview.text
+    assert "An older azure-swarm" not in promotion.text + update.text
     assert lab.running("prod")["web"] == "v2"
     assert list_tasks(lab, "prod") == tasks
 
 
 @pytest.mark.long
 def test_a_rollback_of_the_old_version_does_not_hold(lab, ada):
-    ada.must("up --yes")
+    update = ada.must("up --yes")
 
+    assert "revert the bad change first" in update.text
     assert lab.running()["web"] == "v3"
     assert list_numbers(ada.must("releases --json"))[:2] == [(4, True), (3, False)]
 

@@ -10,12 +10,20 @@ from azure_swarm.releases import record
 
 
 def show_upgrade_hints(stack: Stack) -> None:
-    """Mention older defaults, and a rollback by an older client, which does not hold."""
+    """Mention older defaults, and an older client's rollback or promotion, which may end."""
     has_setting = settings_files.runs_our_program(stack.project.folder)
     if has_setting and str(stack.settings[defaults.SETTING]) == str(defaults.OLDEST):
         command = stack.hints.configure(defaults.SETTING, str(defaults.LATEST))
         terminal.log(
             f"For safer defaults, such as undoing failed updates, run: {command}"
+        )
+
+    source = release_state.find_old_promotion(stack.public.whole_export)
+    if has_setting and source and not stack.settings["imagesFrom"]:
+        terminal.log(
+            f"An older azure-swarm promoted the images of stack {source} to {stack.name}, "
+            "but your settings do not record that, so 'up' builds this checkout. "
+            f"To run promoted images, use '{stack.hints.promote(source)}' instead."
         )
 
     for cluster in stack.public.list_clusters():

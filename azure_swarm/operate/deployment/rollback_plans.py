@@ -245,7 +245,9 @@ class Planner:
         """Change the record to describe the result of a plan."""
         stored = self.record
         for name, step in plan.steps.items():
-            stored.roll_back(name, step.running, step.release)
+            built = release_state.list_last_built(self._stack.export, stored, name)
+            stored.roll_back(name, step.running, step.release, built)
+        self._hold_unchanged(plan)
         changed = set(map(record.get_application, [*plan.steps, *plan.left]))
         for key, release in plan.targets.items():
             last_change = stored.find_last_change(key) or release
@@ -256,6 +258,18 @@ class Planner:
                 del stored.rolled_back[key]
             elif key in changed:
                 stored.rolled_back[key] = stored.newest
+
+    def _hold_unchanged(self, plan: Plan) -> None:
+        """Hold the services that a lifted or an older client's rollback has restored."""
+        stored = self.record
+        for application, release in plan.targets.items():
+            for name, target in record.select(release.services, application).items():
+                running = stored.services.get(name)
+                if name in stored.holds or not running or not running.is_same(target):
+                    continue
+                built = release_state.list_last_built(self._stack.export, stored, name)
+                if built and built[0].image != target.image:
+                    stored.holds[name] = record.Hold(release.number, target, built)
 
 
 def find_release(stored: record.Record, number: str) -> record.Release:

@@ -53,6 +53,16 @@ def find_old_rollback(export: Any) -> int:
     return 0
 
 
+def find_old_promotion(whole_export: Any) -> str:
+    """Return the stack whose images an older client has deployed here, or an empty string."""
+    if state.list_current(whole_export, storage.TYPE):
+        return ""
+    for entry in state.list_current(whole_export, "pulumi:pulumi:StackReference"):
+        if state.get_name(entry["urn"]) == "images-from":
+            return str(entry["id"]).rpartition("/")[2]
+    return ""
+
+
 def index_services(export: Any) -> dict[str, Entry]:
     """Return the services that releases consist of by name, each after its dependencies."""
     entries = {}
@@ -95,6 +105,20 @@ def read_versions(
         source = stored.find_source(name, version.image) or source
         found[name] = dataclasses.replace(version, source=source)
     return found
+
+
+def list_last_built(
+    export: Any, stored: record.Record, name: str
+) -> list[versions.Version]:
+    """List a service's version in the newest release, if the last `up` built or copied it.
+
+    After a rollback that does not hold, the checkout still asks for this version.
+    """
+    version = stored.releases[-1].services.get(name)
+    if version is None:
+        return []
+    source = _index_sources(export).get(version.image.partition("@")[2])
+    return [dataclasses.replace(version, source=source)] if source else []
 
 
 def _merge_live(stated: ApiObject, live: ApiObject) -> ApiObject:
