@@ -90,6 +90,10 @@ class Record:
     """The oldest release comes first."""
     services: dict[str, versions.Version] = dataclasses.field(default_factory=dict)
     """The versions that the last successful update or rollback has set."""
+    unreleased: dict[str, versions.Version] = dataclasses.field(default_factory=dict)
+    """The versions that have succeeded since then, in updates that failed as a whole."""
+    failed: list[str] = dataclasses.field(default_factory=list)
+    """The services that the last update failed to deploy."""
     rolled_back: dict[str, int] = dataclasses.field(default_factory=dict)
     """For each application that was rolled back since its last change, the target."""
     holds: dict[str, Hold] = dataclasses.field(default_factory=dict)
@@ -135,10 +139,16 @@ class Record:
                 return release
         return None
 
+    def list_working(self, name: str) -> list[versions.Version]:
+        """List the last successful version of a service, and then its released version."""
+        return [
+            known[name] for known in (self.unreleased, self.services) if name in known
+        ]
+
     def find_source(self, name: str, image: str) -> str:
         """Return the source that was recorded for an image of a service, if any."""
         history = [release.services for release in reversed(self.releases)]
-        for services in (self.services, *history):
+        for services in (self.unreleased, self.services, *history):
             version = services.get(name)
             if version and version.source and version.image == image:
                 return version.source
@@ -150,6 +160,8 @@ class Record:
             get_application(one) for one in list_changed(self.services, services)
         }
         self.services = dict(services)
+        self.unreleased = {}
+        self.failed = []
         self.holds = {name: self.holds[name] for name in services if name in self.holds}
         # A rollback to the newest release has only undone a failed update.
         self.rolled_back = {
@@ -191,6 +203,7 @@ class Record:
         if rejected:
             self.holds[name] = Hold(release.number, target, rejected)
         self.services[name] = running.roll_back(target)
+        self.unreleased.pop(name, None)
 
 
 def get_application(service: str) -> str:

@@ -87,6 +87,7 @@ def decode(outputs: Mapping[str, Any]) -> record.Record:
         holder["services"] = {
             name: known[key] for name, key in holder["services"].items()
         }
+    data["unreleased"] = {name: known[key] for name, key in data["unreleased"].items()}
     for release in data["releases"]:
         release["origin"] = make(origins.Origin, release["origin"])
     for name, hold in data["holds"].items():

@@ -119,6 +119,12 @@ class ReleaseRecord(pulumi.ComponentResource):
             stored.declared = []
         elif deployed.keys() == declared.keys():
             self._add_release(deployed)
+        else:
+            stored.failed = sorted(declared.keys() - deployed.keys())
+            # `platform` must describe every image that a later update may reuse.
+            if stored.platform in ("", self._platform):
+                stored.platform = self._platform
+                stored.unreleased |= deployed
         self.register_outputs(storage.encode(stored, pulumi.Output.secret))
 
     def _add_release(self, deployed: record.Services) -> None:

@@ -106,7 +106,14 @@ class ServiceImages:
         if not self._update.keeps_images:
             return ""
         state = last_update.find(sdk.Service.token, self._make_name(service))
-        return Service(state.get("spec")).image
+        deployed = Service(state.get("spec"))
+        stored = self._update.record
+        name = self._model.services[service]["Name"]
+        # Pulumi repeats a failed job, and with its failed image it would fail again.
+        working = stored.list_working(name)
+        if deployed.is_job and name in stored.failed and working:
+            return working[0].image
+        return deployed.image
 
     def _require_registry(self, service: str, image: str) -> pulumi.Output[str]:
         """Return an earlier image, unless this update replaces the registry that has it."""
@@ -132,8 +139,9 @@ class ServiceImages:
         a restart.
         """
         stored = self._update.record
-        released = stored.services.get(self._model.services[service]["Name"])
-        if not released or released.source != wanted.source or not wanted.is_reusable:
+        working = stored.list_working(self._model.services[service]["Name"])
+        released = next((one for one in working if one.source == wanted.source), None)
+        if not released or not wanted.is_reusable:
             return wanted.image
         if stored.platform not in ("", self._cluster.platform):
             return wanted.image

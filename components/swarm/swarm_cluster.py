@@ -115,7 +115,8 @@ class SwarmInputs(TypedDict):
     """The version of the default behaviour; default 1. New projects use 2.
 
     With 2, a failed update restores the previous version of the service, image tags keep
-    their digests, and a deployment to Azure refuses values from untracked files.
+    their digests, `variables` override each `env_file`, the project records its state
+    backend, and a deployment to Azure refuses values from untracked files.
     `variables` then also override the entries of an `env_file`.
     """
     max_unavailable: NotRequired[

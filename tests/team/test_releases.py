@@ -131,6 +131,33 @@ def test_images_are_kept_after_a_failed_build(ada):
     assert ada.lab.running() == {"web": "v1"}
 
 
+def test_hosts_can_change_after_a_failed_migration(fast_lab):
+    ada = fast_lab.start({"migrate": notes.JOB})
+    ada.release("v1")
+    ada.code("broken")
+    assert ada.run("up --yes").code
+
+    ada.must("up --yes --keep-images")
+
+    assert fast_lab.running() == {"migrate": "v1"}
+
+
+def test_a_service_that_succeeded_in_a_failed_up_keeps_its_digest(fast_lab):
+    ada = fast_lab.start({"web": WEB, "api": notes.API}, notes.make_context("api"))
+    ada.release("v1")
+    ada.code("v2", "api")
+    ada.commit()
+    ada.code("typo")
+    assert ada.run("up --yes").code
+    tasks = fast_lab.tasks("notes_api")
+    runner = ada.clone("runner")
+
+    assert runner.pulumi("refresh -s dev --yes").code == 0
+    runner.must("up --yes")
+
+    assert fast_lab.tasks("notes_api") == tasks
+
+
 def test_a_new_service_has_no_image_to_keep(ada):
     ada.code("v1", "api")
     ada.compose({"web": WEB, "api": notes.API})
