@@ -45,6 +45,8 @@ class _Memory:
     """For each rollback that still holds, the parts that it has restored."""
     is_frozen: bool = False
     """Whether it keeps its image because a promotion has failed."""
+    is_copied: bool = False
+    """Whether its last deployment was that of a promoted image."""
 
 
 class Oracle:
@@ -208,13 +210,21 @@ class Oracle:
             source, image = self._choose_image(
                 service, declared.image, promoted, request
             )
+            is_copied = promoted is not None
+            if memory.holds and source == memory.declared.image and not source.digest:
+                source = memory.declared.image
             if running and (is_frozen or request.option == "--keep-images"):
                 source, image = memory.declared.image, running.image
+                is_copied = memory.is_copied
             wanted = dataclasses.replace(declared, image=source)
             version = dataclasses.replace(declared, image=image)
-            for holds in _list_remaining_holds(memory, wanted):
+            remaining = _list_remaining_holds(memory, wanted)
+            if memory.is_copied and not is_copied:
+                # The end of a promotion may count as a change of the source.
+                remaining.append(())
+            for holds in remaining:
                 held = _copy_parts(version, running, set().union(*holds))
-                yield held, _Memory(wanted, promoted, holds, is_frozen)
+                yield held, _Memory(wanted, promoted, holds, is_frozen, is_copied)
 
     def _list_promoted(self, service, memory, request):
         """List the images that a promotion may give a service; None means no promotion."""
@@ -232,9 +242,7 @@ class Oracle:
         """Return the source of a service's image, and the image."""
         tag = self._app.find_tag(request.commit, service)
         if not tag:
-            return (
-                (Image(promoted.digest), promoted) if promoted else (declared, declared)
-            )
+            return (promoted, promoted) if promoted else (declared, declared)
         if promoted and promoted.version.startswith(f"{tag}="):
             return Image(tag, promoted.digest), promoted
         running = self._swarm.versions.get(service)
@@ -293,12 +301,12 @@ class Oracle:
         require(fitting, invariant, f"{service}: expected {expected}; got {after}")
 
         # The first build after a promotion gives the same version another digest.
-        was_copied = any(_is_copied(memory) for memory in self._memories[service])
-        ends_promotion = was_copied and not all(_is_copied(item) for _, item in fitting)
+        was_copied = any(memory.is_copied for memory in self._memories[service])
+        ends_promotion = was_copied and not all(item.is_copied for _, item in fitting)
         is_changed = any(_list_parts(version, before) for version, _ in fitting)
         if not is_changed and not (ends_promotion and _list_parts(before, after)):
             self._require_same_tasks(service, swarm)
-        return [memory for _, memory in fitting]
+        return [_add_digest(memory, after) for _, memory in fitting]
 
     def _require_same_tasks(self, service, swarm):
         if service not in self._swarm.unsettled:
@@ -313,8 +321,13 @@ def _list_remaining_holds(memory, wanted):
     return [holds] if holds in (memory.holds, ()) else [holds, ()]
 
 
-def _is_copied(memory):
-    return bool(memory.declared) and memory.declared.image.version.startswith("sha256:")
+def _add_digest(memory, running):
+    """Return a memory with the digest that its source turned out to have."""
+    if any("image" in parts for parts in memory.holds):
+        return memory
+    image = Image(memory.declared.image.version, running.image.digest)
+    declared = dataclasses.replace(memory.declared, image=image)
+    return dataclasses.replace(memory, declared=declared)
 
 
 def _is_faulty(version):
