@@ -183,8 +183,9 @@ config:
     type: integer
     description: >-
       The version of the default behaviour. New projects use 2. With 2, a failed update restores the previous version of
-      the service, image tags keep their digests, and a deployment to Azure refuses values from untracked files.
-      `variables` then also override the entries of an `env_file`.
+      the service, image tags keep their digests, `variables` override each `env_file`, the project records its state
+      backend, and a deployment to Azure refuses values from untracked files. `variables` then also override the entries
+      of an `env_file`.
     default: 1
   maxUnavailable:
     type: integer

@@ -60,7 +60,13 @@ def advise_on_missing(file: pathlib.Path) -> str:
     path = env_sources.show(file)
     if commands.cloud == "sandbox":
         return f"Create {path}, or copy it from a machine that has it."
+    # A missing .env is no error in a first deployment, so it would go unnoticed.
+    reminder = (
+        ""
+        if file.name == ".env"
+        else " If you use a .env file, the stack needs that too."
+    )
     return (
         f"On a machine that has {path}, run '{commands.env('import', path)}', and "
-        f"commit Pulumi.{commands.stack}.yaml."
+        f"commit Pulumi.{commands.stack}.yaml.{reminder}"
     )

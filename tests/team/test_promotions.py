@@ -244,6 +244,15 @@ def test_a_service_that_is_deployed_while_the_question_is_open_stays(ada):
     assert ada.lab.running("prod") == {"web": "v1", "cache": "nginx:1=first"}
 
 
+def test_a_missing_env_file_is_explained(ada):
+    ada.compose({"web": {**WEB, "env_file": "web.env"}})
+
+    result = ada.run(f"{PROMOTE} --yes")
+
+    assert result.code == 1
+    assert "azure-swarm env import web.env -s prod" in result.last
+
+
 def test_a_source_without_the_images_is_refused(ada):
     ada.code("v1", "api")
     ada.compose({"web": WEB, "api": {**notes.API, "scale": "${COUNT:?}"}})

@@ -144,6 +144,19 @@ def test_a_failed_database_upgrade_is_undone_as_advised(fast_lab):
     assert fast_lab.tasks("notes_db")
 
 
+def test_a_database_that_a_failed_up_has_upgraded_is_listed_as_left_alone(fast_lab):
+    ada = fast_lab.start({"web": WEB, "db": notes.DATABASE}, volumes=notes.VOLUMES)
+    notes.release(ada, "v1", "v2")
+    fast_lab.tags["mysql:9"] = "second"
+    ada.code("broken")
+    assert ada.run("up --yes --pull").code
+
+    ada.must("rollback 1 --yes")
+
+    assert notes.list_numbers(ada) == [2, "1 runs"]
+    assert "notes_db keeps changes of a failed update" in ada.must("releases").last
+
+
 def test_a_mounted_env_file_is_left_alone(fast_lab):
     web = {**WEB, "env_file": ".env", "volumes": ["./.env:/app/.env:ro"]}
     ada = fast_lab.start({"web": web}, {".env": "PASSWORD=local"})

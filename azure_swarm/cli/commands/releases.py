@@ -21,7 +21,9 @@ def run(stack: Stack, as_json: bool) -> int:
     """Print the releases, the newest first, and mark the one that the swarm runs."""
     stack.require_swarm()
     planner = rollback_plans.Planner(stack)
-    deviating = planner.list_deviating()
+    changed = planner.list_deviating()
+    left_alone = [name for name in changed if planner.was_left_alone(name)]
+    deviating = [name for name in changed if name not in left_alone]
     running = None if deviating else planner.record.find_running()
     if running and not running.services.keys() <= planner.running.keys():
         # A rollback does not recreate a service that was removed or renamed.
@@ -46,6 +48,10 @@ def run(stack: Stack, as_json: bool) -> int:
     )
     for name, hold in sorted(planner.record.holds.items()):
         print(f"Service {name} is rolled back to release {hold.release}.")
+    for name in left_alone:
+        print(
+            f"Service {name} keeps changes of a failed update, which a rollback leaves alone."
+        )
     if promoted := planner.record.promotion:
         result = "" if promoted.is_complete else ", and it did not finish"
         print(

@@ -104,6 +104,7 @@ def _list_configured_digests(stack: Stack, stored: record.Record) -> list[str]:
 def list_built(stack: Stack) -> list[str]:
     """List the services of a stack whose images are built, such as shop_web."""
     # Imported here because every command would wait for Pulumi's SDK.
+    from azure_swarm.components import inputs
     from azure_swarm.components.swarm import compose_stack, secret_values
 
     settings = stack.settings
@@ -116,13 +117,16 @@ def list_built(stack: Stack) -> list[str]:
     built = []
     for name, file in files.items():
         # Not converted, since the files of secrets need not be here.
-        project = compose_stack.load_project(
-            name,
-            [file],
-            environment,
-            allow_outside=allow_outside,
-            stored=stored,
-        )
+        try:
+            project = compose_stack.load_project(
+                name,
+                [file],
+                environment,
+                allow_outside=allow_outside,
+                stored=stored,
+            )
+        except inputs.ComponentError as error:
+            raise operate.ToolError(str(error)) from error
         for service, keys in sorted(project.services.items()):
             if "build" in keys:
                 built.append(f"{name}_{service}")

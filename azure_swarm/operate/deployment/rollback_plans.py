@@ -65,6 +65,21 @@ class Planner:
                 deviating.add(name)
         return sorted(deviating.difference(self._one_off))
 
+    def was_left_alone(self, name: str) -> bool:
+        """True for a service that a failed `up` did update, and a rollback has kept."""
+        updated = self.record.unreleased.get(name)
+        if (
+            updated is None
+            or record.get_application(name) not in self.record.rolled_back
+        ):
+            return False
+        if name not in self.running or not updated.is_same(self.running[name]):
+            return False
+        target = self.record.services.get(name)
+        if target is None or not self._is_due(name, target):
+            return True
+        return bool(self._find_exemption(name, target))
+
     def list_applications(self, chosen: str) -> list[str]:
         """List the chosen application, or all. Raise an `OptionError` for an unknown one."""
         names = {*self.running, *self.record.services}
