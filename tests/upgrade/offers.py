@@ -28,7 +28,7 @@ _PROGRAMS = (
     "tools.record",
 )
 """The programs whose `--help` people read."""
-_VARIABLE = re.compile(r"\b([A-Z]+)=")
+_VARIABLE = re.compile(r"\b([A-Z][A-Z_]*)=")
 _MAKE = re.compile(r"(?:^|`)make ([a-z-]+)([^`#\n]*)", re.MULTILINE)
 
 Fields = Mapping[str, bool]

@@ -296,7 +296,7 @@ def test_an_even_or_too_large_number_of_managers_is_refused(managers):
         ),
         (
             {"resolve_image": "no"},
-            "resolve_image must be one of always, changed, never; got 'no'.",
+            "resolve_image must be one of auto, always, changed, never; got 'no'.",
         ),
         ({"drained": "worker-0"}, "drained must be a list; got 'worker-0'."),
         ({"drained": ["x"]}, "drained must be among the hosts ['manager-0']; got 'x'."),
@@ -327,7 +327,7 @@ def test_an_even_or_too_large_number_of_managers_is_refused(managers):
         (
             {"hosts": []},
             "every input must be one of address_pool, allow_data_loss, autolock, "
-            "data_path_port, drain_seconds, "
+            "data_path_port, defaults_version, drain_seconds, "
             "drained, labels, managers, max_unavailable, moving_volumes, "
             "ready_seconds, registry_authorities, "
             "resolve_image, subnet_size, token_rotation, workers; got 'hosts'.",

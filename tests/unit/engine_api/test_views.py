@@ -24,6 +24,8 @@ KNOW_THE_TEMPLATE = {
     "azure_swarm/providers/swarm/services/ports.py": "names a path in Pulumi's diff",
     "azure_swarm/providers/swarm/types/service.py": "names paths in Pulumi's diff",
     "azure_swarm/policy/services.py": "names paths, as for every other resource",
+    "azure_swarm/releases/versions.py": "groups the paths of a spec into parts",
+    "components/swarm/missing_files.py": "names the paths of running values",
 }
 
 
