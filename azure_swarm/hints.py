@@ -48,12 +48,13 @@ class Hints:
         flag = "-s" if name == "STACK" else f"--{name.lower().replace('_', '-')}"
         return f"{flag} {_quote(value)}" if value and value is not True else flag
 
-    def promote(self, source: str) -> str:
-        """Return the command that promotes the running release of another stack."""
+    def promote(self, source: str, release: int = 0) -> str:
+        """Return the command that promotes a release, by default the running one."""
+        options = {"RELEASE": str(release)} if release else {}
         if self.program == MAKE:
             without_stack = dataclasses.replace(self, stack="dev")
-            return without_stack.make("promote", FROM=source, TO=self.stack)
-        return self.make("promote", FROM=source)
+            return without_stack.make("promote", FROM=source, TO=self.stack, **options)
+        return self.make("promote", FROM=source, **options)
 
     def pulumi(self, arguments: str) -> str:
         """Return a command of Pulumi's own, such as `config get workers`."""

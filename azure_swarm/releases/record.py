@@ -98,6 +98,8 @@ class Record:
     """For each application that was rolled back since its last change, the target."""
     holds: dict[str, Hold] = dataclasses.field(default_factory=dict)
     promotion: Promotion | None = None
+    checkout: str = ""
+    """The commit whose settings were deployed last. The images may be from another one."""
     platform: str = ""
     """The platform that the images in `services` were built for."""
     declared: list[str] = dataclasses.field(default_factory=list)

@@ -533,7 +533,7 @@ class ComposeStack(pulumi.ComponentResource):
         pulumi.warn(
             f"Service '{spec['Name']}' stays rolled back to release {hold.release} until "
             "its source changes. To deploy it anyway, first run "
-            f"'{commands.make('rollback', LIFT=True)}'.",
+            f"'{commands.make('rollback', LIFT=True, SERVICE=spec['Name'])}'.",
             self,
         )
         parts = hold.list_parts(wanted)

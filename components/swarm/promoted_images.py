@@ -44,9 +44,14 @@ def choose(
     elif not promotion.is_complete:
         commands = env_values.make_hints()
         pulumi.warn(
-            f"The promotion of release {promotion.release} of stack {promotion.stack} did "
-            "not finish. Services keep their running images until "
-            f"'{commands.promote(promotion.stack)}' succeeds."
+            "The last promotion or 'up --build' did not finish, so services keep their "
+            "running images. To deploy the promoted release again, run "
+            f"'{commands.promote(promotion.stack, promotion.release)}'."
+        )
+    if update.request.pull and promotion.pulled:
+        pulumi.warn(
+            f"The promoted images of {', '.join(sorted(promotion.pulled))} are not updated. "
+            f"Update them in stack {promotion.stack}, and promote that release."
         )
     return source, chosen
 

@@ -32,6 +32,8 @@ class Update:
 
     record: record.Record
     request: requests.Request = dataclasses.field(default_factory=requests.Request)
+    ended_promotion: record.Promotion | None = None
+    """The promotion that `up --build` ends if it succeeds."""
     services: dict[str, DeclaredService] = dataclasses.field(default_factory=dict)
     configs: list[sdk.Config] = dataclasses.field(default_factory=list)
     config_inputs: dict[str, Any] = dataclasses.field(default_factory=dict)
@@ -58,23 +60,25 @@ def begin_update(swarm: str) -> Update:
     request = requests.read()
     if request.cluster and swarm not in (request.cluster, f"{request.cluster}-swarm"):
         request = dataclasses.replace(request, promotion=None)
+    ended = stored.promotion if request.build else None
     if request.promotion or request.build:
         stored.promotion = request.promotion
     _warn_of_old_checkout(stored)
-    return Update(stored, request)
+    return Update(stored, request, ended)
 
 
 def _warn_of_old_checkout(stored: record.Record) -> None:
-    numbers = [
-        stored.get_current(record.get_application(one)) for one in stored.services
-    ]
-    release = stored.find(max(numbers, default=0))
-    if release and origins.is_commit_missing(pathlib.Path.cwd(), release.origin.commit):
-        pulumi.warn(
-            f"This checkout does not contain commit {release.origin.commit[:10]}, which "
-            f"runs as release {release.number}. Deploying it may undo newer changes. "
-            "To keep them, pull or merge that commit first."
-        )
+    applications = map(record.get_application, stored.services)
+    release = stored.find(max(map(stored.get_current, applications), default=0))
+    commits = [release.origin.commit if release else "", stored.checkout]
+    for commit in dict.fromkeys(commits):
+        if origins.is_commit_missing(pathlib.Path.cwd(), commit):
+            pulumi.warn(
+                f"This checkout does not contain commit {commit[:10]}, which was deployed "
+                "to this stack. This update may undo newer changes. To keep them, pull or "
+                "merge that commit first."
+            )
+            return
 
 
 class ReleaseRecord(pulumi.ComponentResource):
@@ -97,7 +101,9 @@ class ReleaseRecord(pulumi.ComponentResource):
         if pulumi.runtime.is_dry_run() or not plugins.is_run_by_pulumi():
             return
 
-        self._origin = _read_origin(update)
+        checkout = origins.read_checkout(pathlib.Path.cwd())
+        update.record.checkout = checkout.commit
+        self._origin = _make_origin(update, checkout)
         # Pulumi waits for every output.
         self._written: pulumi.Output[None] = pulumi.Output.from_input(
             self._write(joined)
@@ -120,12 +126,18 @@ class ReleaseRecord(pulumi.ComponentResource):
         elif deployed.keys() == declared.keys():
             self._add_release(deployed)
         else:
-            stored.failed = sorted(declared.keys() - deployed.keys())
-            # `platform` must describe every image that a later update may reuse.
-            if stored.platform in ("", self._platform):
-                stored.platform = self._platform
-                stored.unreleased |= deployed
+            self._note_failure(deployed)
         self.register_outputs(storage.encode(stored, pulumi.Output.secret))
+
+    def _note_failure(self, deployed: record.Services) -> None:
+        stored = self._update.record
+        stored.failed = sorted(self._update.services.keys() - deployed.keys())
+        if promotion := self._update.ended_promotion:
+            stored.promotion = dataclasses.replace(promotion, is_complete=False)
+        # `platform` must describe every image that a later update may reuse.
+        if stored.platform in ("", self._platform):
+            stored.platform = self._platform
+            stored.unreleased |= deployed
 
     def _add_release(self, deployed: record.Services) -> None:
         stored = self._update.record
@@ -164,14 +176,14 @@ class ReleaseRecord(pulumi.ComponentResource):
 
         source = stored.find_source(name, image)
         wanted = await pulumi.Output.all(service.image, service.source).future()
-        if wanted and versions.is_same_image(wanted[0], image):
+        is_kept = source and self._update.keeps_images
+        if wanted and not is_kept and versions.is_same_image(wanted[0], image):
             source = wanted[1] or source
         return dataclasses.replace(version, image=image, source=source)
 
 
-def _read_origin(update: Update) -> origins.Origin:
+def _make_origin(update: Update, origin: origins.Origin) -> origins.Origin:
     """Return the origin of this update, with the commit that its images were built from."""
-    origin = origins.read_checkout(pathlib.Path.cwd())
     built: origins.Origin | record.Promotion = update.record.promotion or origin
     if update.keeps_images and (running := update.record.find_running()):
         built = running.origin

@@ -132,6 +132,7 @@ def test_a_rollback_holds_until_another_image_is_promoted(ada):
     ada.release("v3", "test")
     ada.must(f"{PROMOTE} --yes")
 
+    assert plan["images"]["notes_web"]["wanted"] == read_digest(ada, 1)
     (question,) = repeated.asked
     assert "stays rolled back to release 1" in question
     assert "stays rolled back to release 1" in " ".join(plan["warnings"])
@@ -185,7 +186,7 @@ def test_a_failed_promotion_is_not_retried_by_an_unrelated_up(ada):
     result = ada.must("up -s prod --yes")
 
     assert lab.tasks("notes_web", "prod") == tasks
-    assert f"azure-swarm {PROMOTE}" in result.text
+    assert "promote --from test --release 2 -s prod" in result.text
     lab.fails = lambda _container: False
     ada.must(f"{PROMOTE} --yes")
     assert lab.running("prod") == {"web": "v2"}
@@ -208,6 +209,35 @@ def test_promotions_from_before_any_release_list_can_be_rolled_back(
 
     assert fast_lab.running("prod") == {"web": "v2"}
     assert notes.list_numbers(ada, "prod") == [3, "2 runs", 1]
+
+
+def test_the_plan_shows_a_tag_that_the_release_did_not_run(fast_lab):
+    ada = fast_lab.start({"cache": {"image": "nginx:1"}}, stacks=STACKS)
+    ada.must("up -s test --yes")
+    ada.compose({"cache": {"image": "nginx:2"}})
+
+    plan = ada.must(f"{PROMOTE} --json").json
+
+    assert plan["images"]["notes_cache"]["wanted"] == "nginx:2"
+    assert "did not run that image" in plan["warnings"][0]
+
+
+def test_a_checkout_without_the_deployed_settings_gets_a_warning(ada):
+    bob = ada.clone("bob")
+    ada.set("prod", tags={"team": "notes"})
+    commit = ada.commit()
+    ada.must("up -s prod --yes")
+
+    assert f"does not contain commit {commit[:10]}" in bob.must("preview -s prod").text
+
+
+def test_a_failed_build_does_not_end_the_promotion(ada):
+    ada.code("typo")
+    assert ada.run("up -s prod --yes --build").code
+
+    ada.release("v3", "prod")
+
+    assert ada.lab.running("prod") == {"web": "v1"}
 
 
 def test_a_build_ends_the_promotion(ada):

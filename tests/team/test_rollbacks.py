@@ -218,6 +218,19 @@ def test_a_rollback_holds_after_an_earlier_one_was_lifted(ada, number):
     assert ada.lab.running() == {"web": f"v{number}"}
 
 
+def test_the_advice_for_one_service_lifts_only_its_rollback(pair):
+    pair.code("v2", "api")
+    pair.release("v2")
+    pair.must("rollback --yes")
+    advice = "rollback --lift --service notes_api"
+    assert advice in pair.must("preview").text
+
+    pair.must(f"{advice} --yes")
+    pair.must("up --yes")
+
+    assert pair.lab.running() == {"api": "v2", "web": "v1"}
+
+
 def test_a_failed_fix_does_not_end_the_rollback(ada):
     bob = ada.clone("bob")
     ada.must("rollback --yes")
@@ -437,6 +450,7 @@ def test_an_image_that_is_gone_is_refused_before_anything_changes(ada):
         ("", "has no earlier release"),
         ("7", "--release must be one of 1; got '7'"),
         ("--application wiki", "--application must be one of notes; got 'wiki'"),
+        ("--service web", "must be a database or one-off job"),
         ("--service db", "one or more of notes_api, notes_web; got 'db'"),
     ],
 )

@@ -9,6 +9,7 @@ Examples:
 """
 
 import json
+from collections.abc import Mapping
 
 from azure_swarm import operate
 from azure_swarm.cli.commands import PLAN, Command, Option, Subject, up
@@ -25,7 +26,7 @@ from azure_swarm.operate.deployment import (
 from azure_swarm.operate.stack import pulumi_cli, release_state
 from azure_swarm.operate.stacks import Stack
 from azure_swarm.providers import kit
-from azure_swarm.releases import record, requests
+from azure_swarm.releases import record, requests, versions
 
 COMMAND = Command(
     Subject.DEPLOY,
@@ -47,7 +48,8 @@ def run(stack: Stack, source: str, as_json: bool, release: str = "") -> int:
     other = stack.open_other(source)
     other_record = _read_source(other)
     chosen = _choose_release(other, other_record, release)
-    promoted = promotion.make_promotion(stack, other, other_record, chosen)
+    written = promotion.read_written_images(stack)
+    promoted = promotion.make_promotion(stack, other, other_record, chosen, written)
     request = requests.Request(promotion=promoted, cluster=stack.cluster)
     if code := runs.select_stack(stack):
         return code
@@ -56,18 +58,20 @@ def run(stack: Stack, source: str, as_json: bool, release: str = "") -> int:
     current = releases.read_offline(stack)
     images = {name: version.image for name, version in current.services.items()}
     running = image_plans.list_digests(images)
-    plan = _make_plan(other, chosen, promoted)
+    untested = promotion.list_untested(written, chosen)
+    warnings = _list_warnings(other, other_record, chosen, untested)
+    plan = _make_plan(chosen, promoted, current, untested)
     with request.publish():
         if as_json:
             preview = stack.pulumi.read("preview", "--json")
             report = plan.make_report(running, preview["steps"])
             report |= {
                 "release": chosen.number,
-                "warnings": pulumi_cli.list_warnings(preview),
+                "warnings": [*warnings, *pulumi_cli.list_warnings(preview)],
             }
             print(json.dumps(report, indent=2))
             return 0
-        terminal.show(plan.make_table(running))
+        terminal.show("\n".join([plan.make_table(running), *warnings]))
         if code := stack.run("preview"):
             return code
 
@@ -114,22 +118,56 @@ def _choose_release(
     )
 
 
-def _make_plan(
+def _list_warnings(
     source: Stack,
+    stored: record.Record,
+    release: record.Release,
+    untested: Mapping[str, str],
+) -> list[str]:
+    """List the reasons why the deployment may differ from what the source has run well."""
+    warnings = []
+    if release.origin.dirty:
+        warnings.append(
+            f"Release {release.number} was deployed with uncommitted changes."
+        )
+    if history.has_failed(source):
+        warnings.append(f"The last 'up' of stack {source.name} failed.")
+    for name, image in untested.items():
+        warnings.append(
+            f"Service {name} gets the image {image} from this checkout. Release "
+            f"{release.number} of stack {source.name} did not run that image."
+        )
+    if stored.holds:
+        warnings.append(
+            f"Stack {source.name} has rolled back {', '.join(sorted(stored.holds))}. "
+            "Commands, variables and configs come from this checkout, so revert any bad "
+            "change of those first."
+        )
+    return warnings
+
+
+def _make_plan(
     release: record.Release,
     promoted: record.Promotion,
+    current: record.Record,
+    untested: Mapping[str, str],
 ) -> image_plans.Plan:
+    """Return the images that the services will run."""
     remarks = [
-        f"These images are release {release.number} of stack {source.name}, "
+        f"Promoting release {release.number} of stack {promoted.stack}, "
         f"commit {release.origin.title}."
     ]
-    if release.origin.dirty:
-        remarks.append("That release was deployed with uncommitted changes.")
-    if history.has_failed(source):
-        remarks.append(f"The last 'up' of stack {source.name} failed.")
-    digests = {**promoted.digests, **image_plans.list_digests(promoted.pulled)}
-    times = dict.fromkeys(digests, release.origin.time)
-    return image_plans.Plan(digests, times, "\n".join(remarks))
+    images = {**promoted.digests, **promoted.pulled, **untested}
+    times = dict.fromkeys(images.keys() - untested.keys(), release.origin.time)
+    for name, hold in current.holds.items():
+        if name in images and hold.applies_to(versions.Version("", images[name])):
+            images[name] = hold.target.image
+            times.pop(name, None)
+            remarks.append(
+                f"Service {name} is rolled back, and keeps its image unless the preview "
+                "says that the rollback ends."
+            )
+    return image_plans.Plan(image_plans.list_digests(images), times, "\n".join(remarks))
 
 
 def _note_start(stack: Stack, promoted: record.Promotion) -> None:

@@ -53,7 +53,9 @@ def run(stack: Stack, as_json: bool) -> int:
             f"Service {name} keeps changes of a failed update, which a rollback leaves alone."
         )
     if promoted := planner.record.promotion:
-        result = "" if promoted.is_complete else ", and it did not finish"
+        result = (
+            "" if promoted.is_complete else "; it, or a later build, did not finish"
+        )
         print(
             f"The last promotion was release {promoted.release} of stack {promoted.stack}{result}."
         )

@@ -53,20 +53,20 @@ def run(
     lift: bool = False,
 ) -> int:
     """Show the plan of a rollback, and apply it. As JSON, only show it."""
-    if lift and (release or service or as_json):
+    if lift and (release or as_json):
         option = stack.hints.option
         raise operate.ToolError(
-            f"{option('LIFT', True)} can only be combined with {option('APPLICATION')}."
+            f"{option('LIFT', True)} can only be combined with {option('APPLICATION')} "
+            f"and {option('SERVICE')}."
         )
     stack.require_swarm()
     seen = stack.whole_export
     planner = rollback_plans.Planner(stack)
+    named = planner.find_services(service, application)
     if lift:
-        return _lift(stack, planner, application)
+        return _lift(stack, planner, application, named)
 
-    plan = planner.plan(
-        release, application, planner.find_services(service, application)
-    )
+    plan = planner.plan(release, application, named)
     rollback = rollbacks.Rollback(stack, plan)
     rollback.require_images()
     summary = _summarize(stack, plan)
@@ -158,13 +158,20 @@ def _show_result(stack: Stack, plan: rollback_plans.Plan) -> None:
         print(sentence)
 
 
-def _lift(stack: Stack, planner: rollback_plans.Planner, application: str) -> int:
+def _lift(
+    stack: Stack,
+    planner: rollback_plans.Planner,
+    application: str,
+    named: list[str],
+) -> int:
     """Remove the holds from the record. No service changes until the next `up`."""
     holds = planner.record.holds
     applications = planner.list_applications(application)
     lifted = sorted(
         name for name in holds if record.get_application(name) in applications
     )
+    if named:
+        lifted = [name for name in lifted if name in named]
     if not lifted:
         print("There is no rollback to lift.")
         return 0
@@ -176,6 +183,6 @@ def _lift(stack: Stack, planner: rollback_plans.Planner, application: str) -> in
     releases.store(stack, planner.record)
     print(
         f"Lifted the rollback of {', '.join(lifted)}. The next '{stack.hints.make('up')}' "
-        "deploys the versions that were rolled back, unless you have reverted them."
+        "deploys your checkout or promotion, including the changes that were rolled back."
     )
     return 0

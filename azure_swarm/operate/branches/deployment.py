@@ -16,7 +16,7 @@ from typing import Any
 
 from pulumi import automation
 
-from azure_swarm import compose, defaults, hints, operate
+from azure_swarm import compose, hints, operate
 from azure_swarm.components import inputs
 from azure_swarm.components.swarm import untracked_files
 from azure_swarm.components.swarm.branches import isolation, program
@@ -59,7 +59,7 @@ class Checkout:
         files = settings_files.list_applications(self._stack.name, folder)
         (served,) = state.list_ours(self._stack.export, "Sites")
         engines = [NodeFacts(node).engine_version for node in nodes]
-        rules = defaults.Defaults(int(self._settings[defaults.SETTING]))
+        rules = self._stack.defaults
         try:
             branch = isolation.read(
                 name,

@@ -59,7 +59,9 @@ def list_digests(images: Mapping[str, str]) -> dict[str, str]:
 
 
 def _shorten(digest: str) -> str:
-    return digest.partition(":")[2][:_SHOWN_DIGITS] or "-"
+    if not digest.startswith("sha256:"):
+        return digest or "-"
+    return digest.partition(":")[2][:_SHOWN_DIGITS]
 
 
 def _describe_age(time: str) -> str:

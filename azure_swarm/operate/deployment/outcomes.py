@@ -12,7 +12,7 @@ from azure_swarm.releases import record
 def show_upgrade_hints(stack: Stack) -> None:
     """Mention older defaults, and an older client's rollback or promotion, which may end."""
     has_setting = settings_files.runs_our_program(stack.project.folder)
-    if has_setting and str(stack.settings[defaults.SETTING]) == str(defaults.OLDEST):
+    if has_setting and stack.defaults.version < defaults.LATEST:
         command = stack.hints.configure(defaults.SETTING, str(defaults.LATEST))
         terminal.log(
             f"For safer defaults, such as undoing failed updates, run: {command}"

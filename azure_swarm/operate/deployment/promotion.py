@@ -3,7 +3,7 @@
 import itertools
 from collections.abc import Mapping
 
-from azure_swarm import defaults, operate, pulumi_files
+from azure_swarm import operate, pulumi_files
 from azure_swarm.engine_api import databases
 from azure_swarm.operate import env_settings, settings_files
 from azure_swarm.operate.deployment import history, image_plans, releases
@@ -20,9 +20,10 @@ def make_promotion(
     source: Stack,
     source_record: record.Record,
     release: record.Release,
+    written: Mapping[str, str],
 ) -> record.Promotion:
     """Return the promotion of a release. Raise a `ToolError` if an image is missing."""
-    built = list_built(stack)
+    built = [name for name, image in written.items() if not image]
     exported = source.outputs.get("images", {}).keys() & release.services.keys()
     if missing := [service for service in built if service not in exported]:
         raise operate.ToolError(
@@ -39,16 +40,17 @@ def make_promotion(
         if databases.is_database({**specs[name], "Name": name})
     }
     digests = _list_digests(source_record, release, database_images)
-    pins_tags = defaults.Defaults(int(stack.settings[defaults.SETTING])).pins_tags
+    pulled = {}
+    if stack.defaults.pins_tags:
+        pulled = _list_pulled(source_record, release, database_images)
+    untested = list_untested(written, release)
     return record.Promotion(
         stack=source.name,
         release=release.number,
         commit=release.origin.commit,
         dirty=release.origin.dirty,
         digests={service: digests[service] for service in built},
-        pulled=_list_pulled(source_record, release, database_images)
-        if pins_tags
-        else {},
+        pulled={name: pulled[name] for name in pulled if name not in untested},
         superseded=_list_configured_digests(stack, stored),
     )
 
@@ -101,8 +103,26 @@ def _list_configured_digests(stack: Stack, stored: record.Record) -> list[str]:
     return sorted(digests)
 
 
-def list_built(stack: Stack) -> list[str]:
-    """List the services of a stack whose images are built, such as shop_web."""
+def list_untested(
+    written: Mapping[str, str], release: record.Release
+) -> dict[str, str]:
+    """Return the pulled images of the checkout that a release does not have."""
+    untested = {}
+    for name, image in written.items():
+        version = release.services.get(name, versions.Version(""))
+        is_released = version.has_source(image) or versions.is_same_image(
+            image, version.image
+        )
+        if image and not is_released:
+            untested[name] = image
+    return untested
+
+
+def read_written_images(stack: Stack) -> dict[str, str]:
+    """Return the image of each service in the compose files; empty if it is built.
+
+    A service that runs the build of another service is left out.
+    """
     # Imported here because every command would wait for Pulumi's SDK.
     from azure_swarm.components import inputs
     from azure_swarm.components.swarm import compose_stack, secret_values
@@ -114,7 +134,7 @@ def list_built(stack: Stack) -> list[str]:
     files = settings_files.list_applications(stack.name, stack.project.folder)
     stored = env_settings.read_if_set(stack)
 
-    built = []
+    written = {}
     for name, file in files.items():
         # Not converted, since the files of secrets need not be here.
         try:
@@ -127,7 +147,12 @@ def list_built(stack: Stack) -> list[str]:
             )
         except inputs.ComponentError as error:
             raise operate.ToolError(str(error)) from error
+        built = {
+            keys.get("image") for keys in project.services.values() if "build" in keys
+        }
         for service, keys in sorted(project.services.items()):
             if "build" in keys:
-                built.append(f"{name}_{service}")
-    return built
+                written[f"{name}_{service}"] = ""
+            elif keys.get("image") and keys["image"] not in built:
+                written[f"{name}_{service}"] = keys["image"]
+    return written

@@ -109,6 +109,12 @@ class Planner:
     def plan(self, number: str, application: str, named: Collection[str]) -> Plan:
         """Plan a rollback. Raise a `ToolError` if it could not undo anything."""
         applications = self.list_applications(application)
+        for name in set(named).difference(self._one_off):
+            if not databases.is_database(self.survey.services[name]):
+                expected = (
+                    "a database or one-off job to roll back with all other services"
+                )
+                raise operate.OptionError("SERVICE", expected, name)
         if number:
             targets = dict.fromkeys(applications, find_release(self.record, number))
         else:
@@ -217,7 +223,7 @@ class Planner:
         has_image = all(versions.is_same_image(target.image, one) for one in images)
         if not has_image and databases.is_database(self.survey.services[name]):
             return (
-                f"The database {name} is not rolled back, because an older image may not "
+                f"The database {name} is not rolled back, because another image may not "
                 "read its data."
             )
         return ""

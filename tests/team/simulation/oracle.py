@@ -78,6 +78,9 @@ class Oracle:
         )
 
     def check_deployment(self, request, code, swarm):
+        was_promoted = any(
+            item.promoted or item.is_frozen for item in self._memories["web"]
+        )
         outcomes = {
             service: [
                 outcome
@@ -95,7 +98,7 @@ class Oracle:
         if self._has_failed and request.promoted:
             self._freeze(request.promoted[-1])
         elif request.option == "--build":
-            self._forget(promoted=None, is_frozen=False)
+            self._forget(promoted=None, is_frozen=was_promoted and self._has_failed)
 
     def check_release(self, number):
         """Note the newest release number after a deployment that succeeded."""
