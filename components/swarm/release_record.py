@@ -12,6 +12,9 @@ from azure_swarm.components import inputs, last_update
 from azure_swarm.providers.swarm import sdk
 from azure_swarm.releases import origins, record, requests, storage, versions
 
+# In `Update`, a field hides the name of the module.
+_Promotion = record.Promotion
+
 
 @dataclasses.dataclass(frozen=True)
 class DeclaredService:
@@ -32,7 +35,7 @@ class Update:
 
     record: record.Record
     request: requests.Request = dataclasses.field(default_factory=requests.Request)
-    ended_promotion: record.Promotion | None = None
+    ended_promotion: _Promotion | None = None
     """The promotion that `up --build` ends if it succeeds."""
     services: dict[str, DeclaredService] = dataclasses.field(default_factory=dict)
     configs: list[sdk.Config] = dataclasses.field(default_factory=list)
