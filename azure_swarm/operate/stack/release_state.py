@@ -175,7 +175,8 @@ class Edit:
 
     def set_record(self, source: record.Record) -> None:
         """Store a record, adding its component to a state of an older format."""
-        (swarm,) = state.list_ours(self._cluster, "SwarmCluster")
+        # After an interrupted move of the component, the state also has the old one.
+        swarm, *_ = state.list_ours(self._cluster, "SwarmCluster")
         if not state.list_current(self._cluster, storage.TYPE):
             name = storage.make_name(state.get_name(swarm["urn"]))
             urn = f"{swarm['urn'].rpartition('::')[0]}${storage.TYPE}::{name}"
@@ -187,8 +188,8 @@ class Edit:
             }
             state.list_entries(self.result).append(entry)
             self._own.add(urn)
-        (entry,) = state.list_current(self._cluster, storage.TYPE)
-        entry["outputs"] = storage.encode(source, state.make_secret)
+        for entry in state.list_current(self._cluster, storage.TYPE):
+            entry["outputs"] = storage.encode(source, state.make_secret)
         swarm.get("outputs", {}).pop(_OLD_ROLLBACK, None)
 
     def set_service(self, name: str, spec: ApiObject) -> None:
