@@ -1,6 +1,7 @@
 """After a restored update, Pulumi's state describes the swarm and keeps its secrets."""
 
 import json
+import subprocess
 
 from azure_swarm.engine_api import Service
 from azure_swarm.operate.stack import state
@@ -16,6 +17,9 @@ def _write_release(file, image, environment):
         "deploy": {"update_config": {"order": "start-first"}},
     }
     file.with_name("key").write_text(f"key of {image}")
+    # With defaultsVersion 2, a deployment refuses a secret's file that git does not track.
+    subprocess.run(["git", "init", "--quiet"], cwd=file.parent, check=True)
+    subprocess.run(["git", "add", "key"], cwd=file.parent, check=True)
     document = {
         "services": {"web": web},
         "configs": {"page": {"content": f"page of {image}"}},
