@@ -44,7 +44,7 @@ def _outline(properties):
 def _read_state(checkout, stack):
     export = checkout.pulumi(f"stack export -s {stack}").json
     return {
-        (entry["urn"], *(mark for mark in _MARKS if entry.get(mark))): (
+        (entry["urn"], *filter(entry.get, _MARKS)): (
             _outline(entry.get("inputs", {})),
             _outline(entry.get("outputs", {})),
             sorted(engine.list_needed(entry)),

@@ -63,7 +63,10 @@ def list_tasks(lab, stack="dev"):
 
 def list_history(result):
     """Return the fields of `releases --json` that both versions print."""
-    return [{field: row[field] for field in FIELDS} for row in result.json]
+    rows = []
+    for row in result.json:
+        rows.append({field: row[field] for field in FIELDS})
+    return rows
 
 
 def has_record(person):

@@ -114,10 +114,10 @@ class Command:
             values.to_plaintext if self._options.show_secrets else values.to_ciphertext
         )
         # Pulumi omits empty fields.
-        resources = [
-            {key: value for key, value in entry.items() if value or key == "custom"}
-            for entry in self._stack.resources
-        ]
+        resources = []
+        for entry in self._stack.resources:
+            keys = [key for key in entry if entry[key] or key == "custom"]
+            resources.append({key: entry[key] for key in keys})
         deployment = {"resources": show(resources)} if resources else {}
         self._print({"version": 3, "deployment": deployment})
 

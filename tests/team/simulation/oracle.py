@@ -81,14 +81,10 @@ class Oracle:
         was_promoted = any(
             item.promoted or item.is_frozen for item in self._memories["web"]
         )
-        outcomes = {
-            service: [
-                outcome
-                for memory in memories
-                for outcome in self._predict(service, memory, request)
-            ]
-            for service, memories in self._memories.items()
-        }
+        outcomes = {service: [] for service in self._memories}
+        for service, memories in self._memories.items():
+            for memory in memories:
+                outcomes[service] += self._predict(service, memory, request)
         if code == 0:
             self._check_success(request, outcomes, swarm)
         else:
@@ -217,7 +213,8 @@ class Oracle:
             if memory.holds and source == memory.declared.image and not source.digest:
                 source = memory.declared.image
             if running and (is_frozen or request.option == "--keep-images"):
-                source, image = memory.declared.image, running.image
+                source = memory.declared.image
+                image = running.image
                 is_copied = memory.is_copied
             wanted = dataclasses.replace(declared, image=source)
             version = dataclasses.replace(declared, image=image)
@@ -264,11 +261,10 @@ class Oracle:
             self._memories[service] = self._follow(service, possible, swarm)
 
     def _check_failure(self, outcomes, swarm):
-        failing = {
-            service
-            for service, possible in outcomes.items()
-            if any(_is_faulty(version) for version, _ in possible)
-        }
+        failing = set()
+        for service, possible in outcomes.items():
+            if any(_is_faulty(version) for version, _ in possible):
+                failing.add(service)
         require(failing, "A good commit deploys from every machine")
 
         for service, possible in outcomes.items():
