@@ -28,9 +28,11 @@ def test_prod_is_created_as_it_is_written(tmp_path):
         file.write("events\nsandbox\nstate\n.pulumi\n")
 
     with project.Project(deploy, "prod").open() as environment:
+        # On Azure, a secret must not come from a file that git does not track.
+        environment.type("pulumi config set --secret --path secrets.db_password prod")
         created = environment.up()
+        assert not created.error, created.error
         tasks = environment.list_tasks()
 
-    assert not created.error, created.error
     assert len(tasks["notes_web"]) == 2
     assert len(tasks["notes_db"]) == 1
