@@ -410,11 +410,12 @@ class ComposeStack(pulumi.ComponentResource):
             self.built_images[self._make_name(service)] = self.images[service]
         self.ports = list_ports(model)
         readings = upgrades.count_readings(model, self.services)
+        env_entries = missing_files.make_record(model, self.services)
         self.register_outputs(
             {
                 "services": sorted(self.services),
                 "readings": readings,
-                missing_files.OUTPUT: missing_files.make_record(model, self.services),
+                missing_files.OUTPUT: pulumi.Output.from_input(env_entries),
             }
         )
 
