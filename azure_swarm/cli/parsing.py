@@ -93,9 +93,17 @@ def parse(program: str, word: str, name: str, arguments: list[str]) -> dict[str,
         found, words = parser.parse_known_args(arguments[:end])
         return {**vars(found), "words": words + rest}
 
-    options = vars(parser.parse_intermixed_args(arguments[:end]))
-    if rest and "cmd" not in options:
-        parser.error(f"unrecognized arguments: {shlex.join(rest)}")
+    found, unknown = parser.parse_known_intermixed_args(arguments[:end])
+    options = vars(found)
+    if "cmd" not in options:
+        unknown += rest
+    if unknown and command.takes_secret:
+        parser.error(
+            "unrecognized arguments, which are not shown because they may be secret. "
+            "Pass a value on standard input, or at the prompt."
+        )
+    if unknown:
+        parser.error(f"unrecognized arguments: {shlex.join(unknown)}")
     if words := rest[1:]:
         # One word is a line for a shell, as in `-- 'ls | wc'`.
         options["cmd"] = words[0] if len(words) == 1 else shlex.join(words)

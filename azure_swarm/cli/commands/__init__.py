@@ -131,6 +131,8 @@ class Command:
     """Install Pulumi first, if it is missing."""
     needs_docker: bool = False
     """Set up Docker first, and for the sandbox its images."""
+    takes_secret: bool = False
+    """Never repeat unrecognized arguments, since a user may have typed a secret there."""
 
     def list_options(self) -> list[Option]:
         """List the command's own options, and those that it shares with others."""

@@ -36,6 +36,7 @@ COMMAND = Command(
     ],
     announces_stack=True,
     needs_settings=True,
+    takes_secret=True,
 )
 
 _NAME = re.compile(r"[\w.-]+", re.ASCII)

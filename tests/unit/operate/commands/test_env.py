@@ -6,6 +6,7 @@ import json
 import pytest
 
 from azure_swarm import compose, operate
+from azure_swarm.cli import parsing
 from azure_swarm.cli.commands import env
 from azure_swarm.operate import clouds, env_settings, projects, stacks
 
@@ -168,3 +169,13 @@ def test_bad_input_changes_nothing_and_shows_no_value(run, stack, arguments, mes
 
     assert stack.pulumi.files == before
     assert "MARKER" not in str(refused.value)
+
+
+@pytest.mark.parametrize("value", [["MARKER"], ["--", "MARKER"], ["--value=MARKER"]])
+def test_a_value_among_the_arguments_is_refused_and_not_repeated(value, capsys):
+    with pytest.raises(SystemExit, match="2"):
+        parsing.parse("azure-swarm", "env", "env", ["set", "A", *value])
+
+    error = capsys.readouterr().err
+    assert "standard input" in error
+    assert "MARKER" not in error
