@@ -1,7 +1,7 @@
 """The provider's resource types: what Pulumi can create, read, update and delete.
 
 Each is a `kit.ResourceType`, and ../plugin.py lists them all. Open `host_text` first
-to see the shape of one, then `service`, which most updates go through.
+for a simple example, then `service`, which most updates go through.
 
 - The swarm: `swarm`, with its network `ingress`, and `nodes`.
 - Objects in it: `service`, `network` and `content` (configs and secrets). They share

@@ -1,4 +1,4 @@
-"""AttachedDisk: the disk with the volumes, on the host whose services use it."""
+"""AttachedDisk: keeps the data disk, which stores volumes, attached to the storage host."""
 
 import functools
 
@@ -15,10 +15,11 @@ from azure_swarm.providers.swarm.volumes.disk_move import DiskMove
 
 
 class AttachedDisk(kit.ResourceType):
-    """A managed disk that follows its host; volumes/disk_move.py does the work.
+    """A resource that attaches the data disk to a host, and moves it when the host changes.
 
-    Services stop while it moves, and volumes of hosts are copied to it. A deletion
-    leaves the disk where it is: services that have used it go on.
+    Services that use the disk stop during a move, and their host-local volumes are copied
+    to it; see volumes/disk_move.py. Deleting the resource leaves the disk attached, so
+    these services keep running.
     """
 
     token = "swarm:index:AttachedDisk"
@@ -76,7 +77,10 @@ class AttachedDisk(kit.ResourceType):
         self._precaution = precaution
 
     def diff(self, state: Plain, inputs: Plain) -> dict[str, kit.Change]:
-        """Return the changes. Other accounts matter only to the next move."""
+        """Return the changed inputs, ignoring registry credentials.
+
+        The credentials are not needed until the next disk move.
+        """
         apart = {"registryAuths": None}
         return super().diff(state | apart, inputs | apart)
 
@@ -87,10 +91,10 @@ class AttachedDisk(kit.ResourceType):
         state: Plain,
         inputs: Plain,
     ) -> dict[str, kit.Change]:
-        """Find out whether the disk is away from its host.
+        """Report a change if the data disk is not on its host, or services are waiting for it.
 
-        A run may have been killed, the machine may be a new one, or somebody may have
-        detached the disk.
+        This happens if a run was killed, the VM was recreated, or somebody detached the
+        disk.
         """
 
         async def read(client: SwarmClient) -> bool:
@@ -106,9 +110,10 @@ class AttachedDisk(kit.ResourceType):
         return {}
 
     async def preview_create(self, context: kit.Context, inputs: Plain) -> Plain:
-        """Say which services stop.
+        """Report which services will stop while the data disk is set up.
 
-        Refuse volumes that do not fit, and a login that only azure-native has.
+        Fails if the volumes do not fit on the disk, or if this provider has no Azure login.
+        It cannot use credentials that are configured only for azure-native.
         """
         disk_id = "" if inputs["diskId"] is kit.UNKNOWN else inputs["diskId"]
         azure_login.require_login(resource_manager.read_subscription(disk_id))
@@ -123,7 +128,7 @@ class AttachedDisk(kit.ResourceType):
         state: Plain,
         inputs: Plain,
     ) -> Plain:
-        """Say which services stop. Refuse volumes that do not fit."""
+        """Report which services will stop, and fail if the volumes do not fit on the data disk."""
         _warn_of_new_names(context, state, inputs)
         await self._client.try_read(
             lambda client: self._make_move(client, context, inputs, state).announce()
@@ -131,7 +136,7 @@ class AttachedDisk(kit.ResourceType):
         return self.predict_update(state, inputs)
 
     async def create(self, context: kit.Context, inputs: Plain) -> kit.CreateResult:
-        """Bring the disk to its host, with all volumes."""
+        """Attach the data disk to its host, and copy the existing volumes to the disk."""
         move = self._make_move(self._client.get(), context, inputs, {})
         await move.perform(self._precaution)
         return kit.CreateResult(inputs["diskId"], {})
@@ -142,7 +147,7 @@ class AttachedDisk(kit.ResourceType):
         resource_id: str,
         state: Plain,
     ) -> kit.ReadResult | None:
-        """Return the state: `find_drift` looks where the disk is."""
+        """Return the stored inputs unchanged; `find_drift` checks where the disk is attached."""
         inputs = self.pick_inputs(state)
         return kit.ReadResult(resource_id, {}, inputs)
 
@@ -153,7 +158,7 @@ class AttachedDisk(kit.ResourceType):
         state: Plain,
         inputs: Plain,
     ) -> Plain:
-        """Bring the disk to its host, as `create` does."""
+        """Move the data disk to the desired host, and copy any added volumes to the disk."""
         _warn_of_new_names(context, state, inputs)
         move = self._make_move(self._client.get(), context, inputs, state)
         await move.perform(self._precaution)
@@ -161,7 +166,7 @@ class AttachedDisk(kit.ResourceType):
 
 
 def _warn_of_new_names(context: kit.Context, state: Plain, inputs: Plain) -> None:
-    """Warn if volumes go while others come, as when their application is renamed."""
+    """Warn if an update both removes and adds volumes, as when an application is renamed."""
     before = disk.collect_volumes(state["services"])
     after = disk.collect_volumes(inputs["services"])
     gone = sorted(before - after)

@@ -1,6 +1,7 @@
-"""BackupSchedule: Azure Disk Backup for the disk with the volumes.
+"""BackupSchedule: scheduled backups of the data disk with Azure Disk Backup.
 
-azure-native would delete the backups with their instance (docs/adr/backups.md).
+We do not use azure-native for this, because it would delete the backups together with their
+backup instance (docs/adr/backups.md).
 """
 
 import asyncio
@@ -17,7 +18,10 @@ _DRIFT_SECONDS = 20
 
 
 class BackupSchedule(kit.ResourceType):
-    """A schedule that Azure keeps. Deleting it stops the schedule, and keeps the backups."""
+    """A disk backup schedule that Azure runs.
+
+    Deleting the resource stops the schedule and keeps the existing backups.
+    """
 
     token = disk_backup.SCHEDULE
     description = (
@@ -63,7 +67,7 @@ class BackupSchedule(kit.ResourceType):
         return values.changed_paths(found, state["schedule"], "schedule")
 
     async def create(self, context: kit.Context, inputs: Plain) -> kit.CreateResult:
-        """Start the schedule, or resume that of an earlier environment."""
+        """Start the backup schedule, or resume the schedule that an earlier environment left."""
         vault = self._open(inputs)
         schedule = disk_backup.read_schedule(inputs["schedule"])
         await vault.start(context, schedule, inputs["keepDays"])
@@ -78,7 +82,11 @@ class BackupSchedule(kit.ResourceType):
         state: Plain,
         inputs: Plain,
     ) -> Plain:
-        """Change or repair the schedule. After a repair, a late backup is still late."""
+        """Change or repair the backup schedule.
+
+        The start time `since` is reset only if the cron expression changes, so a repair
+        does not hide an overdue backup.
+        """
         created = await self.create(context, inputs)
         if inputs["schedule"] == state["schedule"]:
             return self.predict_update(state, inputs)
@@ -101,5 +109,5 @@ class BackupSchedule(kit.ResourceType):
         resource_id: str,
         state: Plain,
     ) -> None:
-        """Stop the schedule and its retention."""
+        """Stop taking scheduled backups, and stop the expiry of existing backups."""
         await self._open(state).stop()

@@ -1,4 +1,4 @@
-"""ServerCertificate: the TLS key of an internal server, with its own authority."""
+"""ServerCertificate: a TLS key and certificate for an internal server, with a dedicated CA."""
 
 import datetime
 import ipaddress
@@ -15,9 +15,9 @@ _NAME = re.compile("[a-z][a-z0-9-]{0,49}")
 
 
 class ServerCertificate(keys.StateOnly):
-    """A key pair with a certificate.
+    """A server's TLS key pair, with a certificate from a dedicated CA.
 
-    The authority's own key is forgotten at once, so it can sign nothing else.
+    The CA's private key is discarded immediately, so it cannot sign any other certificate.
     """
 
     token = "swarm:index:ServerCertificate"
@@ -43,7 +43,7 @@ class ServerCertificate(keys.StateOnly):
     }
 
     def check(self, inputs: Plain, old_inputs: Plain) -> kit.CheckResult:
-        """Refuse an address that is neither an IP address nor such a name."""
+        """Reject an `address` that is neither an IP address nor a hostname without dots."""
         checked = super().check(inputs, old_inputs)
         address = inputs.get("address")
         if not isinstance(address, str) or kit.contains_unknown(address):
@@ -58,8 +58,8 @@ class ServerCertificate(keys.StateOnly):
         return checked
 
     async def create(self, context: kit.Context, inputs: Plain) -> kit.CreateResult:
-        """Create the authority and the server's key, and sign it."""
-        # Imported here, since most runs create no certificate.
+        """Create a CA, the server's private key, and a server certificate signed by the CA."""
+        # Imported here because most runs do not create a certificate.
         from azure_swarm import tls
 
         address = inputs["address"]

@@ -1,4 +1,4 @@
-"""Container: one outside the swarm, such as a server that the swarm itself needs."""
+"""Container: a standalone Docker container, such as a server that the swarm itself needs."""
 
 import asyncio
 import contextlib
@@ -20,9 +20,10 @@ _PULL_SECONDS = 600
 
 
 class Container(kit.ResourceType):
-    """A running container.
+    """A container that runs on one host, outside the swarm.
 
-    Any change replaces it, the old one first, since both have the same name and ports.
+    Changing its host, name or spec replaces it. On the same host, the old container is
+    deleted first, because both have the same name and ports.
     """
 
     token = "swarm:index:Container"
@@ -54,14 +55,17 @@ class Container(kit.ResourceType):
         self._client = client
 
     def deletes_first(self, state: Plain, inputs: Plain) -> bool:
-        """True on the same host; on another, the old one stays until the new runs."""
+        """True if the replacement is on the same host, so the old container is deleted first.
+
+        If the host changes, the old container is kept until its replacement is running.
+        """
         return bool(state.get("host") == inputs.get("host"))
 
     async def _engine(self, host: str) -> Engine:
         return await self._client.get().hosts.engine(host)
 
     async def create(self, context: kit.Context, inputs: Plain) -> kit.CreateResult:
-        """Pull the image if the host lacks it, and start the container."""
+        """Pull the image if it is missing on the host, and start the container."""
         host = inputs["host"]
         image = shlex.quote(inputs["spec"]["Image"])
         context.progress("waiting for the image")
@@ -93,7 +97,7 @@ class Container(kit.ResourceType):
         resource_id: str,
         state: Plain,
     ) -> kit.ReadResult | None:
-        """Return what is in the state, unless the container is deleted or stopped."""
+        """Return the stored state, or None if the container was deleted or is not running."""
         container = state["containerId"]
         engine = await self._engine(state["host"])
         request = engine.request("GET", f"/containers/{container}/json")
@@ -110,9 +114,9 @@ class Container(kit.ResourceType):
         state: Plain,
         inputs: Plain,
     ) -> Plain:
-        """Start the container again if it is gone.
+        """Recreate the container if it is missing or stopped.
 
-        While the host did not answer, another machine may have taken its place.
+        The host's VM may have been replaced while the host was unreachable.
         """
         found = await self.read(context, resource_id, state)
         if found is not None:
@@ -126,7 +130,11 @@ class Container(kit.ResourceType):
         resource_id: str,
         state: Plain,
     ) -> None:
-        """Stop and delete the container. It is gone with its host."""
+        """Stop and delete the container.
+
+        An unreachable host is not an error, because deleting a host also deletes its
+        containers.
+        """
         with contextlib.suppress(HostUnreachable):
             engine = await self._engine(state["host"])
             await _remove(engine, state["containerId"])

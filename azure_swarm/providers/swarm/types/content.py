@@ -1,10 +1,9 @@
-"""Config and Secret: content that services read as files.
+"""Config and Secret: swarm objects whose content services read as files.
 
-The engine cannot change content, so new content becomes a new object with a new name.
-
-An object that `docker stack deploy` created has the plain name. If its content is the
-wanted one, it is adopted under that name, so that no task restarts; its next content is
-a new object with a hash in its name.
+Docker cannot change their content, so new content creates a new object whose name includes
+a hash of that content. An object created by `docker stack deploy` has no hash in its name.
+If it has the desired content, it is adopted under that name, so that no task restarts. The
+next content change replaces it with an object that has a hashed name.
 """
 
 import abc
@@ -25,13 +24,13 @@ from azure_swarm.providers.swarm.transport.swarm_client import (
 )
 from azure_swarm.providers.swarm.types import objects
 
-# Inputs that are fields of the engine's spec.
+# Maps inputs to the corresponding fields of the Engine API spec.
 _SPEC_KEYS = {"templating": "Templating", "driver": "Driver"}
 _MOST_HOSTS = 3
 
 
 class _Content(kit.ResourceType, abc.ABC):
-    """A config or a secret."""
+    """The base class of the resource types for swarm configs and secrets."""
 
     path: str
     kind: str
@@ -82,7 +81,7 @@ class _Content(kit.ResourceType, abc.ABC):
         state: Plain,
         inputs: Plain,
     ) -> dict[str, kit.Change]:
-        """Find out whether somebody has deleted it."""
+        """Report a replacement if the config or secret was deleted outside Pulumi."""
         if not self.diff(state, inputs):
             await objects.note_leftover(self._client, self.path, state, state["labels"])
         return await objects.find_deletion(
@@ -94,11 +93,11 @@ class _Content(kit.ResourceType, abc.ABC):
         )
 
     def predict_create(self, inputs: Plain) -> Plain:
-        """Return the name, which follows from the content, and an unknown id."""
+        """Predict the outputs: the name is derived from the content, and the id is unknown."""
         return {self.identifier: kit.UNKNOWN, "objectName": _add_hash(inputs)}
 
     async def preview_create(self, context: kit.Context, inputs: Plain) -> Plain:
-        """Return the id and name of an object to adopt."""
+        """Predict the outputs, using an existing object's id and name if it will be adopted."""
         self._client.planned.add(f"{self.kind}:{inputs['name']}")
         if kit.contains_unknown(inputs):
             return self.predict_create(inputs)
@@ -108,7 +107,7 @@ class _Content(kit.ResourceType, abc.ABC):
         return self._make_outputs(adopted) if adopted else self.predict_create(inputs)
 
     async def create(self, context: kit.Context, inputs: Plain) -> kit.CreateResult:
-        """Create the object, or adopt the stack's object of the same content."""
+        """Create the config or secret, or adopt it if the Docker stack has an identical object."""
         client = self._client.get()
         name = _add_hash(inputs)
         adopted, plain = await self._find(client, inputs)
@@ -145,10 +144,11 @@ class _Content(kit.ResourceType, abc.ABC):
         client: SwarmClient,
         inputs: Plain,
     ) -> tuple[Plain | None, Plain | None]:
-        """Return the object to adopt, and the stack's object with the plain name.
+        """Return the object to adopt, and the Docker stack's object with the unhashed name.
 
-        The first has the name with the hash, or else the plain name and the same
-        content. The second may have any content.
+        An object can be adopted if it has the hashed name, or else the unhashed name and
+        the desired content. The second result may have any content. Either result may be
+        None.
         """
         name = _add_hash(inputs)
         existing = await objects.find_by_name(client, self.path, inputs["name"])
@@ -185,7 +185,7 @@ class _Content(kit.ResourceType, abc.ABC):
         existing: Plain,
         inputs: Plain,
     ) -> bool:
-        """True if an object has the wanted data."""
+        """True if an existing config or secret has the desired content."""
 
     def _make_outputs(self, existing: Plain) -> Plain:
         return {self.identifier: existing["ID"], "objectName": existing["Spec"]["Name"]}
@@ -196,7 +196,7 @@ class _Content(kit.ResourceType, abc.ABC):
         resource_id: str,
         state: Plain,
     ) -> kit.ReadResult | None:
-        """Return the object with its labels; nothing else can change."""
+        """Read the config or secret from the swarm; only its labels can have changed."""
         existing = await objects.read_object(
             self._client,
             self.path,
@@ -217,7 +217,7 @@ class _Content(kit.ResourceType, abc.ABC):
         state: Plain,
         inputs: Plain,
     ) -> Plain:
-        """Change the labels, which is all that the engine changes in place."""
+        """Update the labels, the only part of a config or secret that Docker changes in place."""
         await self._relabel(resource_id, inputs["labels"])
         return self.predict_update(state, inputs)
 
@@ -233,14 +233,14 @@ class _Content(kit.ResourceType, abc.ABC):
         resource_id: str,
         state: Plain,
     ) -> None:
-        """Delete the object; the engine refuses while a service uses it."""
+        """Delete the config or secret, which Docker rejects while a service uses it."""
         client = self._client.get()
         with objects.gone_with_swarm(client):
             await ignore_missing(client.request("DELETE", f"{self.path}/{resource_id}"))
 
 
 def _add_hash(inputs: Plain) -> Any:
-    """Return the name with a hash of the content; unknown while the content is."""
+    """Return the object's name with a content hash, or `UNKNOWN` if the content is unknown."""
     content = {key: inputs.get(key) for key in ("name", "data", "templating", "driver")}
     if kit.contains_unknown(content):
         return kit.UNKNOWN
@@ -248,7 +248,7 @@ def _add_hash(inputs: Plain) -> Any:
 
 
 class Config(_Content):
-    """A config."""
+    """The resource type for a Docker swarm config."""
 
     token = "swarm:index:Config"
     description = (
@@ -277,7 +277,7 @@ class Config(_Content):
 
 
 class Secret(_Content):
-    """A secret."""
+    """The resource type for a Docker swarm secret."""
 
     token = "swarm:index:Secret"
     description = (
@@ -316,9 +316,12 @@ class Secret(_Content):
         existing: Plain,
         inputs: Plain,
     ) -> bool:
-        """Compare hashes on a host that has the secret: the engine never returns data.
+        """True if an existing secret has the desired content.
 
-        The file says nothing about the data if a driver or a template produces it.
+        Docker's API never returns a secret's content, so this hashes the secret's file on a
+        host where a task uses it. That does not work if a driver or template generates the
+        file: a secret with a driver always matches, and any other templated secret never
+        does.
         """
         if "driver" in inputs:
             return True
@@ -331,7 +334,7 @@ class Secret(_Content):
         nodes = await client.request("GET", "/nodes")
         hosts = {node["ID"]: read_hostname(node) for node in nodes}
 
-        # The running tasks that use the secret, as host and container.
+        # The host and container id of each running task that uses the secret.
         users = []
         for task in judgement.list_in(tasks, "running"):
             secrets = Service(Task(task).spec).secrets
@@ -347,7 +350,7 @@ class Secret(_Content):
                 file = f"{root}/containers/{container}/mounts/secrets/{secret_id}"
                 output = await client.hosts.run(host, f"sudo sha256sum '{file}'")
             except kit.ResourceError:
-                # This host cannot tell; the next one may.
+                # The file cannot be read on this host, so try the next host.
                 continue
             digest = output.partition(" ")[0]
             if digest:

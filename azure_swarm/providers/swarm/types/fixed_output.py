@@ -6,10 +6,11 @@ from azure_swarm.providers.swarm.types import keys
 
 
 class FixedOutput(keys.StateOnly):
-    """A value that no update of its owner changes, such as a static address.
+    """Stores a value that updates of its resource never change, such as a static IP address.
 
-    In the preview of an update, azure-native knows the id of a resource, but hardly any
-    other output. Whatever uses one would seem to change (docs/adr/azure-resources.md).
+    When it previews an update, azure-native reports nearly all outputs except the id as
+    unknown. Every resource that uses such an output would appear to change
+    (docs/adr/azure-resources.md).
     """
 
     token = "swarm:index:FixedOutput"
@@ -29,19 +30,19 @@ class FixedOutput(keys.StateOnly):
     outputs = {"value": kit.Property("string", "The output as it was last known.")}
 
     def diff(self, state: Plain, inputs: Plain) -> dict[str, kit.Change]:
-        """Return the changes; an unknown output is none."""
+        """Return the changed inputs, treating an unknown `output` as unchanged."""
         if kit.contains_unknown(inputs["output"]):
             inputs = {**inputs, "output": state["output"]}
         return super().diff(state, inputs)
 
     def predict_create(self, inputs: Plain) -> Plain:
-        """Return the output, known or not."""
+        """Predict that `value` equals the input `output`, even if that input is unknown."""
         return {"value": inputs["output"]}
 
     def predict_update(self, state: Plain, inputs: Plain) -> Plain:
-        """Return the new output."""
+        """Predict that `value` equals the updated input `output`."""
         return self.predict_create(inputs)
 
     async def create(self, context: kit.Context, inputs: Plain) -> kit.CreateResult:
-        """Note the output."""
+        """Store the other resource's output in the Pulumi state."""
         return kit.CreateResult(context.name, self.predict_create(inputs))

@@ -10,9 +10,9 @@ from azure_swarm.providers.swarm.transport.swarm_client import SwarmClientSource
 
 
 class HostOperators(kit.ResourceType):
-    """The operators of a host or jump host.
+    """The SSH public keys of the people who may log in to a host or jump host.
 
-    A deletion does nothing: the keys go with their host.
+    Deleting the resource does nothing, because the keys are deleted with the host.
     """
 
     token = "swarm:index:HostOperators"
@@ -33,7 +33,7 @@ class HostOperators(kit.ResourceType):
         self._client = client
 
     async def create(self, context: kit.Context, inputs: Plain) -> kit.CreateResult:
-        """Give the host these operators, and no others."""
+        """Replace the operators' SSH keys on the host with the keys in the inputs."""
         request = ["operators", *ssh_keys.list_operators(inputs["operators"])]
         await send(self._client.get().hosts, inputs["host"], request)
         return kit.CreateResult(inputs["host"], {})
@@ -44,7 +44,7 @@ class HostOperators(kit.ResourceType):
         resource_id: str,
         state: Plain,
     ) -> kit.ReadResult | None:
-        """Return the state. Each `up` asks the host, so a refresh need not."""
+        """Return the stored state without contacting the host, which every `up` checks anyway."""
         return kit.ReadResult(resource_id, state, self.pick_inputs(state))
 
     async def update(
@@ -54,7 +54,7 @@ class HostOperators(kit.ResourceType):
         state: Plain,
         inputs: Plain,
     ) -> Plain:
-        """Do as `create` does."""
+        """Replace the operators' SSH keys on the host with the keys in the new inputs."""
         return (await self.create(context, inputs)).outputs
 
     async def find_drift(
@@ -64,7 +64,10 @@ class HostOperators(kit.ResourceType):
         state: Plain,
         inputs: Plain,
     ) -> dict[str, kit.Change]:
-        """Find out whether the host has other operators, as a new machine of its name has."""
+        """Report a change if the operators' SSH keys on the host differ from the inputs.
+
+        This happens, for example, when the VM is recreated under the same name.
+        """
         if state["operators"] != inputs["operators"]:
             return {}
         found = await self._client.try_read(
@@ -77,7 +80,7 @@ class HostOperators(kit.ResourceType):
 
 
 async def send(hosts: Hosts, host: str, request: Sequence[str]) -> list[str]:
-    """Send a request about its keys to a host, and return the lines of its operators."""
+    """Send an SSH key management request to a host, and return its operators' key lines."""
     text = "\n".join([*request, ssh_keys.END])
     answer = await hosts.run(host, ssh_keys.make_command(), stdin=text)
     lines = answer.splitlines()

@@ -16,18 +16,18 @@ from azure_swarm.providers.swarm.transport.swarm_client import SwarmClientSource
 
 _READY_SECONDS = 900
 _LOGIN_SECONDS = 20
-# A new jump host may still boot.
+# A new jump host may still be booting.
 _ACCESS_SECONDS = 180
 _FINISHED = ("done", "disabled")
-# An existing machine may have no cloud-init. The exit status says little: cloud-init 23
-# and newer exit with 2 for a mere warning.
+# An existing machine may not have cloud-init. The exit status is ignored, because
+# cloud-init 23 and newer exit with 2 even for a warning.
 CLOUD_INIT = (
     "command -v cloud-init >/dev/null || exit 0; "
     "cloud-init status --wait --format json 2>/dev/null || true"
 )
 _LOG = "/var/log/cloud-init-output.log"
-# The last lines of the commands in the user-data, which run last, without what
-# cloud-init itself logs about them.
+# Prints the last output lines of the user-data commands, which run in cloud-init's final
+# stage. Omits cloud-init's own log messages about them.
 READ_LOG = (
     r"sudo sed -n '/modules:final/,/\[WARNING\]\|^Cloud-init .* finished/{//!p}' "
     f"{_LOG} | tail -n 5"
@@ -35,7 +35,7 @@ READ_LOG = (
 
 
 class HostReady(kit.ResourceType):
-    """A host that answers over SSH, has finished cloud-init and runs an engine."""
+    """A resource that waits until a host accepts SSH, has finished cloud-init and runs Docker."""
 
     token = "swarm:index:HostReady"
     description = (
@@ -92,9 +92,10 @@ class HostReady(kit.ResourceType):
         self._client = client
 
     def diff(self, state: Plain, inputs: Plain) -> dict[str, kit.Change]:
-        """Return the changes, without that of `access`.
+        """Return the changed inputs, ignoring `access`, the SSH route to the hosts.
 
-        A new access is a change only while no host answers by it; see `find_drift`.
+        A new route counts as a change only while no host is reachable through it; see
+        `find_drift`.
         """
         return {
             path: change
@@ -109,9 +110,9 @@ class HostReady(kit.ResourceType):
         state: Plain,
         inputs: Plain,
     ) -> dict[str, kit.Change]:
-        """Find out whether no host answers by a new access.
+        """Report a change if the SSH route (`access`) is new and no host responds through it.
 
-        An access is also new if an older program has not noted it in the state.
+        The route also counts as new if an older program did not record it in the state.
         """
         access = inputs.get("access")
         if access in (None, state.get("access")) or kit.contains_unknown(access):
@@ -122,7 +123,7 @@ class HostReady(kit.ResourceType):
         return {} if answered else {"access": kit.Change(kit.ChangeKind.UPDATE)}
 
     async def create(self, context: kit.Context, inputs: Plain) -> kit.CreateResult:
-        """Wait for SSH, cloud-init and the engine, with one deadline for all."""
+        """Wait for SSH, cloud-init and the Docker engine, with one shared deadline."""
         host = inputs["host"]
         deadline = waiting.get_time() + (context.timeout or inputs["timeoutSeconds"])
 
@@ -168,18 +169,18 @@ class HostReady(kit.ResourceType):
             try:
                 return await self._read_outputs(host)
             except (HostUnreachable, EngineError) as error:
-                # The user may have joined the group docker after this login, and groups
-                # only change with a new one.
+                # The SSH user may have been added to the `docker` group after this login.
+                # Group membership takes effect only at the next login.
                 await self._client.get().hosts.disconnect(host)
                 await waiter.pause(str(error).rstrip("."))
 
     async def _quote_log(self, host: str) -> str:
-        """Quote the end of the log of the host's installation; empty without one."""
+        """Quote the end of the host's cloud-init log for an error; empty if unavailable."""
         try:
             hosts = self._client.get().hosts
             output = await hosts.run(host, READ_LOG, seconds=_LOGIN_SECONDS)
         except kit.ResourceError:
-            # This must not hide the failure itself.
+            # An error while reading the log must not hide the original failure.
             return ""
         lines = output.strip()
         return f" {_LOG} there ends with:\n{lines}" if lines else ""
@@ -192,9 +193,10 @@ class HostReady(kit.ResourceType):
         deadline: float,
         seconds: float | None = None,
     ) -> str:
-        """Return the output of a command.
+        """Run a command on a host and return its output.
 
-        Try again while the host cannot be reached: its network may restart.
+        Retries until the deadline while the host is unreachable, because its network may
+        restart.
         """
         waiter = waiting.Waiter(what, _get_remaining(deadline))
         while True:
@@ -220,10 +222,11 @@ class HostReady(kit.ResourceType):
         resource_id: str,
         state: Plain,
     ) -> kit.ReadResult | None:
-        """Return the engine's facts.
+        """Read the Docker engine's version and id, and the host's CPU count and memory.
 
-        Raises `InitializationFailed` for another machine of the same name: its engine
-        answers before cloud-init has ended, and also if that has failed.
+        Raises `InitializationFailed` if the VM was recreated under the same name, so that
+        the next `up` waits for it. A responding engine is not enough: Docker responds
+        before cloud-init has finished, and even if cloud-init has failed.
         """
         try:
             outputs = await self._read_outputs(resource_id)
@@ -253,13 +256,14 @@ class HostReady(kit.ResourceType):
         state: Plain,
         inputs: Plain,
     ) -> Plain:
-        """Wait until a host answers by a new access.
+        """Wait until a host responds through the new SSH route, if `access` has changed.
 
-        Only then does Pulumi delete the old way, such as a jump host.
+        Only then does Pulumi delete the old route, such as a jump host. If the route is
+        unchanged, repeat the boot checks of `create`.
         """
         access = inputs.get("access")
         if access in (None, state.get("access")):
-            # While the host did not answer, another machine may have taken its place.
+            # The VM may have been replaced while the host was unreachable.
             return (await self.create(context, inputs)).outputs
 
         async def probe(waiter: waiting.Waiter) -> bool | None:
@@ -283,9 +287,9 @@ class HostReady(kit.ResourceType):
         return self.predict_update(state, inputs)
 
     async def _reach_any(self, host: str) -> bool:
-        """Connect to this host and to the managers.
+        """Return True if this host or any manager is reachable over SSH.
 
-        Raises a `HostUnreachable` if none of them answers.
+        Raises `HostUnreachable` otherwise.
         """
         client = self._client.get()
         names = dict.fromkeys([host, *client.known_managers])
@@ -304,9 +308,9 @@ class HostReady(kit.ResourceType):
         resource_id: str,
         state: Plain,
     ) -> None:
-        """Stop the traffic to a host that serves outside the swarm.
+        """Drain load balancer traffic from a host that serves requests outside the swarm.
 
-        Its successor gets requests already.
+        By this time, the replacement host already receives requests.
         """
         if seconds := state.get("drainSeconds"):
             client = self._client.get()
@@ -318,9 +322,9 @@ def _get_remaining(deadline: float) -> float:
 
 
 def find_failure(host: str, answer: str) -> str:
-    """Return why cloud-init has failed, or an empty string.
+    """Return an error message if cloud-init's status shows a failure, or else an empty string.
 
-    An empty answer means that the host has no cloud-init.
+    Empty status output means that cloud-init is not installed, which is not a failure.
     """
     if not answer.strip():
         return ""

@@ -17,11 +17,11 @@ _SECONDS = 600
 
 
 class HostSoftware(kit.ResourceType):
-    """The files of a host that booted with an older program or other settings.
+    """Updates the managed files on a host that booted with an older program or other settings.
 
-    The host keeps a mark of what it has got, so a refresh notices another machine of
-    the same name, and a run that was killed. A deletion does nothing: the files go with
-    their host.
+    The host stores a hash of the applied configuration, so a refresh detects a killed run
+    or a VM that was recreated under the same name. Deleting the resource does nothing,
+    because the files are deleted with the host.
     """
 
     token = "swarm:index:HostSoftware"
@@ -76,13 +76,13 @@ class HostSoftware(kit.ResourceType):
         self._client = client
 
     async def create(self, context: kit.Context, inputs: Plain) -> kit.CreateResult:
-        """Write the files that differ, and let their readers know."""
+        """Write the changed files to the host, and notify the programs that use them."""
         host = inputs["host"]
         try:
             await self._write(context, inputs)
         except (kit.ResourceError, asyncio.CancelledError) as error:
-            # Some files may have changed, so the next `up` must run again even if the
-            # edit is taken back.
+            # Some files may have changed, so the next `up` must run this again even if the
+            # user reverts the edit.
             interrupted = f"The update of the files on host '{host}' was interrupted."
             raise kit.InitializationFailed(
                 str(error) or interrupted,
@@ -92,7 +92,7 @@ class HostSoftware(kit.ResourceType):
         return kit.CreateResult(host, {})
 
     async def _write(self, context: kit.Context, inputs: Plain) -> None:
-        """Bring our files and the user's up to date, whatever the host had before."""
+        """Update our files and the user's `hostConfig` files, from any previous host state."""
         host = inputs["host"]
         config = inputs.get("config") or host_config.NO_UPDATE
         script = upkeep.make_script(
@@ -123,10 +123,11 @@ class HostSoftware(kit.ResourceType):
         resource_id: str,
         state: Plain,
     ) -> kit.ReadResult | None:
-        """Return the state. The next change undoes any edits by somebody else.
+        """Check the configuration hash on the host, and return the stored state.
 
-        Raises `InitializationFailed` if the host has another mark, or if its automation
-        does not run.
+        Raises `InitializationFailed` if the hash differs, or if the host's job scheduling
+        and autoscaling are enabled but not running. Manual edits of files are not detected,
+        and the next update overwrites them.
         """
         inputs = self.check(self.pick_inputs(state), {}).inputs
         query = upkeep.make_mark_query(_read_software(inputs))
@@ -148,7 +149,10 @@ class HostSoftware(kit.ResourceType):
         state: Plain,
         inputs: Plain,
     ) -> Plain:
-        """Name the user's files and packages that change, which Pulumi hides as secret."""
+        """Report which `hostConfig` files and packages will change.
+
+        Pulumi's own diff hides them, because the input is secret.
+        """
         old = _index_files(state.get("config"))
         new = _index_files(inputs.get("config"))
         changes = [f"writes {path}" for path in new if new[path] != old.get(path)]
@@ -166,7 +170,7 @@ class HostSoftware(kit.ResourceType):
         state: Plain,
         inputs: Plain,
     ) -> Plain:
-        """Write the files that differ, as `create` does."""
+        """Write the changed files to the host, as `create` does."""
         _warn_of_packages(context, state, inputs)
         return (await self.create(context, inputs)).outputs
 
@@ -181,7 +185,7 @@ def _read_software(inputs: Plain) -> boot.Software:
 
 
 def _make_mark(inputs: Plain) -> str:
-    """Return a hash of all that a host gets."""
+    """Return a hash of the managed files' version and the user's host configuration."""
     text = json.dumps([inputs.get("version"), inputs.get("config")], sort_keys=True)
     return hashlib.sha256(text.encode()).hexdigest()
 
@@ -193,14 +197,17 @@ def _index_files(config: Plain | None) -> dict[str, str]:
 
 
 def _list_added(old: Plain, new: Plain) -> list[str]:
-    """List the packages that only the new inputs have."""
+    """List the packages that are in the `new` inputs but not in the `old` inputs."""
     before = old.get("config") or host_config.NO_UPDATE
     after = new.get("config") or host_config.NO_UPDATE
     return [name for name in after["packages"] if name not in before["packages"]]
 
 
 def _warn_of_packages(context: kit.Context, state: Plain, inputs: Plain) -> None:
-    """Warn of packages that are taken out, unless another version takes their place."""
+    """Warn that packages removed from `hostConfig` stay installed on the host.
+
+    A package that only changes its version does not cause a warning.
+    """
     added = {package.partition("=")[0] for package in _list_added(state, inputs)}
     dropped = {package.partition("=")[0] for package in _list_added(inputs, state)}
     if names := ", ".join(sorted(dropped - added)):

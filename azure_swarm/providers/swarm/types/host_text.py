@@ -1,4 +1,4 @@
-"""HostText: one of several texts in a host's file, such as an account or authority."""
+"""HostText: one fragment of a file on a host, such as a user entry or a CA certificate."""
 
 import hashlib
 import posixpath
@@ -9,8 +9,8 @@ from azure_swarm.providers.kit import Plain
 from azure_swarm.providers.swarm.transport.hosts import HOST_INPUT, HostUnreachable
 from azure_swarm.providers.swarm.transport.swarm_client import SwarmClientSource
 
-# Each text has a file of its own in a hidden folder. The file that programs read joins
-# them all, and is removed with the last text.
+# Each fragment is stored as a separate file in a hidden folder. The target file is the
+# concatenation of all fragments, and is removed with the last fragment.
 _WRITE = """\
 parts=$1 file=$2
 mkdir -p "$parts"
@@ -25,10 +25,10 @@ mv "$parts.new" "$file"
 
 
 class HostText(kit.ResourceType):
-    """A text in a file.
+    """A text fragment in a file on a host, to which other resources may add fragments.
 
-    Pulumi adds a new text before it removes the old one, so a reader can use both
-    meanwhile.
+    Pulumi adds a replacement fragment before it removes the old fragment, so both are valid
+    during the update.
     """
 
     token = "swarm:index:HostText"
@@ -62,7 +62,7 @@ class HostText(kit.ResourceType):
         await self._client.get().hosts.run(host, command)
 
     async def create(self, context: kit.Context, inputs: Plain) -> kit.CreateResult:
-        """Add the text, unless an interrupted run did."""
+        """Add the text fragment to the host's file, unless an interrupted run already added it."""
         await self._run(inputs["host"], *_make_command(inputs), inputs["text"])
         resource_id = f"{inputs['host']}:{_make_part_path(inputs)}"
         return kit.CreateResult(resource_id, {})
@@ -73,7 +73,7 @@ class HostText(kit.ResourceType):
         resource_id: str,
         state: Plain,
     ) -> kit.ReadResult | None:
-        """Return the state, or None if the text is gone."""
+        """Return the stored state, or None if the text fragment is missing on the host."""
         try:
             await self._run(state["host"], "test", "-e", _make_part_path(state))
         except HostUnreachable:
@@ -90,9 +90,9 @@ class HostText(kit.ResourceType):
         state: Plain,
         inputs: Plain,
     ) -> Plain:
-        """Add the text again.
+        """Write the text fragment to the host again.
 
-        While the host did not answer, another machine may have taken its place.
+        The host's VM may have been replaced while the host was unreachable.
         """
         return (await self.create(context, inputs)).outputs
 
@@ -102,7 +102,11 @@ class HostText(kit.ResourceType):
         resource_id: str,
         state: Plain,
     ) -> None:
-        """Remove the text. It is gone with its host."""
+        """Remove the text fragment from the host's file.
+
+        An unreachable host causes only a warning, because deleting a host also deletes its
+        files.
+        """
         try:
             await self._run(state["host"], *_make_command(state))
         except HostUnreachable as error:
@@ -112,14 +116,17 @@ class HostText(kit.ResourceType):
 
 
 def _make_part_path(inputs: Plain) -> str:
-    """Return the path of the hidden file that holds this text alone."""
+    """Return the path of the hidden file that stores only this text fragment."""
     folder, name = posixpath.split(inputs["path"])
     digest = hashlib.sha256(inputs["text"].encode()).hexdigest()[:16]
-    # Docker's engine would read a name that ends in .crt.
+    # The folder's name must not end in .crt, or Docker would read it as a certificate.
     return f"{folder}/.{name}.parts/{digest}"
 
 
 def _make_command(inputs: Plain) -> list[str]:
-    """Return the command that removes the text; given the text, it adds it."""
+    """Return the shell command that removes a text fragment from its file.
+
+    With the text appended as a last argument, the command adds the fragment instead.
+    """
     parts, name = posixpath.split(_make_part_path(inputs))
     return ["sh", "-euc", _WRITE, "sh", parts, inputs["path"], name]

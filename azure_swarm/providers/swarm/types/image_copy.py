@@ -1,4 +1,4 @@
-"""ImageCopy: an image of another registry, copied by its digest."""
+"""ImageCopy: copies a container image from another registry by its digest."""
 
 import asyncio
 import contextlib
@@ -11,15 +11,15 @@ from azure_swarm.providers import kit
 from azure_swarm.providers.kit import Plain
 from azure_swarm.providers.swarm.transport import image_copier, image_registry
 
-# A registry that does not answer must not hold up a preview.
+# An unreachable registry must not delay a preview.
 _SECONDS = 5.0
 _TO_PLAN = ("source", "sourceLogin", "authorities", "platforms")
 
 
 class ImageCopy(kit.ResourceType):
-    """An image that is copied from registry to registry, unless it is there already.
+    """An image that is copied to a target registry, unless that registry already has it.
 
-    Old ones stay for rollbacks.
+    Earlier copies are kept for rollbacks.
     """
 
     token = "swarm:index:ImageCopy"
@@ -70,13 +70,15 @@ class ImageCopy(kit.ResourceType):
 
     def __init__(self) -> None:
         self._copier = image_copier.Copier()
-        # The digests of tags; a run asks for each once.
+        # Caches the digest of each tag, so that a run resolves it only once.
         self._digests: dict[str, str] = {}
 
     def diff(self, state: Plain, inputs: Plain) -> dict[str, kit.Change]:
-        """Compare the inputs, but for the platforms: the copy may have the new ones, too.
+        """Return the changed inputs, ignoring changes that may not need a new image copy.
 
-        If the digest stays, the source and its login do not count: the copy is there.
+        `platforms` is ignored because the copy may already include the new platforms. The
+        source and its credentials are ignored if the source specifies the digest that was
+        already copied.
         """
         ignored: tuple[str, ...] = ("platforms",)
         if _find_digest(inputs["source"]) == state["digest"]:
@@ -94,7 +96,7 @@ class ImageCopy(kit.ResourceType):
         state: Plain,
         inputs: Plain,
     ) -> dict[str, kit.Change]:
-        """Find out whether the tag has moved, or the copy lacks a new platform."""
+        """Report a change if the source tag has a new digest, or the copy is missing a platform."""
         previous = _get_previous(state, state)
         digest = await self._resolve(inputs)
         if digest not in ("", previous.digest, previous.source_digest):
@@ -102,7 +104,7 @@ class ImageCopy(kit.ResourceType):
 
         if _has_same_hosts(previous, inputs):
             return {}
-        # If the plan is refused, the update says why.
+        # If planning fails, report a change. The update then shows the error.
         with contextlib.suppress(kit.ResourceError):
             plan = await self._try_plan(inputs, previous.source_digest, previous)
             if plan and plan.digest == previous.digest:
@@ -110,7 +112,7 @@ class ImageCopy(kit.ResourceType):
         return {"platforms": kit.Change(kit.ChangeKind.UPDATE)}
 
     async def preview_create(self, context: kit.Context, inputs: Plain) -> Plain:
-        """Say which digest a tag means, and how large the copy is."""
+        """Report the digest that the source tag resolves to, and the size of the image copy."""
         return await self._preview(context, inputs, None)
 
     async def preview_update(
@@ -119,7 +121,7 @@ class ImageCopy(kit.ResourceType):
         state: Plain,
         inputs: Plain,
     ) -> Plain:
-        """Say where a tag has moved, and how large the copy is."""
+        """Report whether the source tag points to a new digest, and the size of the image copy."""
         previous = _get_previous(state, context.inputs)
         if inputs["source"] != state["source"]:
             return await self._preview(context, inputs, previous)
@@ -143,7 +145,7 @@ class ImageCopy(kit.ResourceType):
         return outputs
 
     async def create(self, context: kit.Context, inputs: Plain) -> kit.CreateResult:
-        """Copy what the registry lacks."""
+        """Copy the parts of the image that are missing from the target registry."""
         outputs = await self._copy(context, inputs, None)
         return kit.CreateResult(inputs["repository"], outputs)
 
@@ -154,7 +156,7 @@ class ImageCopy(kit.ResourceType):
         state: Plain,
         inputs: Plain,
     ) -> Plain:
-        """Copy what the registry lacks."""
+        """Copy the parts of the updated image that are missing from the target registry."""
         return await self._copy(context, inputs, _get_previous(state, context.inputs))
 
     async def read(
@@ -176,7 +178,7 @@ class ImageCopy(kit.ResourceType):
             context.warn(str(error))
         inputs = self.pick_inputs(state)
         if "platforms" in context.inputs:
-            # They change without an update, so the state may have older ones.
+            # The platforms can change without an update, so the state may be outdated.
             inputs["platforms"] = context.inputs["platforms"]
         return kit.ReadResult(resource_id, state, inputs)
 
@@ -186,7 +188,7 @@ class ImageCopy(kit.ResourceType):
         inputs: Plain,
         previous: image_copier.Previous | None,
     ) -> Plain:
-        """Return the outputs for a new source."""
+        """Predict the outputs for a new source image, and report its digest and size."""
         digest = await self._resolve(inputs)
         if digest and not _find_digest(inputs["source"]):
             context.info(f"The tag of {inputs['source']} means {digest}.")
@@ -199,7 +201,7 @@ class ImageCopy(kit.ResourceType):
         digest: str,
         previous: image_copier.Previous | None,
     ) -> image_copier.Plan | None:
-        """Return the plan of a preview; None if an input is unknown or a registry fails."""
+        """Plan the image copy for a preview; None if an input is unknown or a registry fails."""
         needed = [inputs.get(key) for key in _TO_PLAN]
         if not digest or kit.contains_unknown(needed):
             return None
@@ -207,7 +209,7 @@ class ImageCopy(kit.ResourceType):
         if not kit.contains_unknown([inputs["login"], inputs["repository"]]):
             target = _open_copies(inputs, _SECONDS)
         elif previous:
-            # Only the target can say whether the previous copy stays.
+            # Deciding whether to keep the previous copy requires the target registry.
             return None
 
         source, _ = _open_source(inputs, _SECONDS)
@@ -228,7 +230,7 @@ class ImageCopy(kit.ResourceType):
         target = _open_copies(inputs)
         digest = await self._resolve(inputs)
         if not digest:
-            # Now the registry gets more time, and its error counts.
+            # The quick lookup failed. Retry with a longer timeout, and raise any error.
             find_digest = functools.partial(source.find_digest, tag)
             digest = await asyncio.to_thread(image_registry.repeat, find_digest)
         if not digest:
@@ -265,22 +267,26 @@ class ImageCopy(kit.ResourceType):
 
 
 def _get_previous(state: Plain, old_inputs: Plain) -> image_copier.Previous:
-    # A state without the source's digest is that of a whole copy.
+    # If the state has no source digest, the whole image was copied, so the digests are
+    # equal.
     source_digest = state.get("sourceDigest") or state["digest"]
     platforms = old_inputs.get("platforms", [])
     return image_copier.Previous(state["digest"], source_digest, platforms)
 
 
 def _has_same_hosts(previous: image_copier.Previous, inputs: Plain) -> bool:
-    """True if the platforms give no reason to look at the previous copy."""
-    # Without platforms, or by its digest, it was made whole.
+    """True if the previous image copy is known to cover the desired platforms."""
+    # An image is copied whole if no platforms are given, or if it is specified by digest.
     if not previous.platforms or _find_digest(inputs["source"]):
         return True
     return previous.platforms == inputs.get("platforms")
 
 
 def _list_platforms(inputs: Plain) -> list[str]:
-    """List the platforms to copy; none means all, which a digest demands."""
+    """List the image platforms to copy, where an empty list means all platforms.
+
+    An image that is specified by digest is always copied whole, to preserve the digest.
+    """
     return [] if _find_digest(inputs["source"]) else inputs.get("platforms", [])
 
 
@@ -290,7 +296,7 @@ def _predict(
     source_digest: str,
     plan: image_copier.Plan | None,
 ) -> Plain:
-    """Say how large a copy is, and return its outputs as far as they are known."""
+    """Report the size of the image copy, and return its predicted digests, which may be unknown."""
     digest = "" if _list_platforms(inputs) else source_digest
     if plan:
         digest = plan.digest
@@ -311,7 +317,7 @@ def _open_source(
     inputs: Plain,
     seconds: float | None = None,
 ) -> tuple[image_registry.Repository, str]:
-    """Return where the source is, and its tag or digest there."""
+    """Return a client for the source image's repository, and the image's tag or digest."""
     server, name, reference = names.split_reference(inputs["source"])
     login = inputs.get("sourceLogin")
     authorities = inputs["authorities"]

@@ -1,9 +1,9 @@
-"""The network `ingress`, by which the nodes forward published ports.
+"""Recreates a new swarm's `ingress` network, which routes published ports, with our MTU.
 
-The engine creates it with the swarm, and cannot change it. So a new swarm gets another
-one, before its first service. Until that is done, the swarm has a label: if a run is
-interrupted, even after the removal, the next one goes on. A swarm without the label
-keeps its network.
+Docker creates this network with the swarm and cannot modify it, so it is replaced before
+the first service is deployed. A swarm label marks the replacement as unfinished. If a run
+is interrupted, even after deleting the old network, the next run continues. A swarm without
+the label keeps its network.
 """
 
 from azure_swarm.providers.swarm.transport import waiting
@@ -13,14 +13,14 @@ from azure_swarm.providers.swarm.types import network
 
 _UNFINISHED = "azure-swarm.ingress"
 LABELS = {_UNFINISHED: "unfinished"}
-"""The labels that a new swarm starts with."""
+"""A new swarm's initial labels, which mark its ingress network as not yet replaced."""
 _SPEC = network.add_mtu({"Name": "ingress", "Driver": "overlay", "Ingress": True})
 _SECONDS = 60
 _TAKEN = 409
 
 
 async def finish(client: SwarmClient) -> None:
-    """Give a new swarm its network, unless an earlier run has done so."""
+    """Recreate a new swarm's ingress network with our MTU, unless an earlier run has done so."""
     swarm = await client.request("GET", "/swarm")
     if _UNFINISHED not in (swarm["Spec"].get("Labels") or {}):
         return
@@ -34,7 +34,7 @@ async def finish(client: SwarmClient) -> None:
             try:
                 await client.request("POST", "/networks/create", body=_SPEC)
             except EngineError as error:
-                # The engine forgets the old network a moment after the managers.
+                # The engine frees the old network's name shortly after the managers do.
                 if error.status != _TAKEN:
                     raise
                 waiter.last_seen = str(error).rstrip(".")
@@ -42,12 +42,13 @@ async def finish(client: SwarmClient) -> None:
                 waiter.last_seen = "created"
         elif is_used or network.has_mtu(existing):
             break
-        # A new network has no driver until the managers have given it its options.
+        # A new network reports no driver until the managers have set its options.
         elif existing["Driver"]:
             try:
                 await client.request("DELETE", f"/networks/{existing['Id']}")
             except EngineError as error:
-                # Until the engine has forgotten a deleted network, its status is 500.
+                # The engine returns status 500 for a network whose deletion it is still
+                # processing.
                 if "not found" not in str(error):
                     raise
         await waiter.pause()

@@ -1,8 +1,8 @@
-"""SshAuthority, HostIdentity and RandomToken: random values that live in the state.
+"""SshAuthority, HostIdentity and RandomToken: random keys and tokens in the Pulumi state.
 
-Each is created once; only `rotate-keys` gives the first two other keys. asyncssh is
-imported only where a key is created: most runs create none, and the import takes a third
-of a plugin's start.
+Each value is generated once, and only `rotate-keys` changes the SSH keys afterwards.
+asyncssh is imported only inside the functions that need it: most runs do not create a key,
+and the import takes a third of the plugin's startup time.
 """
 
 import datetime
@@ -17,13 +17,13 @@ if TYPE_CHECKING:
 
 _KEY_TYPE = "ssh-ed25519"
 _SHORTEST_TOKEN = 8
-# The least that bcrypt accepts is 4. It uses no more than 72 bytes of a password.
+# bcrypt's minimum cost factor is 4. It uses only the first 72 bytes of a password.
 _ROUNDS = 5
 _HASHED_BYTES = 72
 
 
 class StateOnly(kit.ResourceType):
-    """A resource that exists only in the state."""
+    """A resource that exists only in the Pulumi state."""
 
     async def read(
         self,
@@ -31,13 +31,13 @@ class StateOnly(kit.ResourceType):
         resource_id: str,
         state: Plain,
     ) -> kit.ReadResult | None:
-        """Return the state."""
+        """Return the stored state unchanged, because there is no external object to read."""
         inputs = self.pick_inputs(state)
         return kit.ReadResult(resource_id, state, inputs)
 
 
 class SshAuthority(StateOnly):
-    """A cluster's authority, which signs host keys, and the operator's key pair."""
+    """A cluster's SSH CA, which signs host keys, and the operator's key pair."""
 
     token = "swarm:index:SshAuthority"
     description = (
@@ -74,13 +74,13 @@ class SshAuthority(StateOnly):
     }
 
     async def create(self, context: kit.Context, inputs: Plain) -> kit.CreateResult:
-        """Create two ed25519 key pairs."""
+        """Create ed25519 key pairs for the SSH CA and the operator."""
         comment = inputs["comment"]
         return kit.CreateResult(comment, create_authority(comment))
 
 
 class HostIdentity(StateOnly):
-    """A host's key pair and its certificate, which the host gets in its user-data."""
+    """A host's SSH key pair and certificate, which are delivered in its user-data."""
 
     token = "swarm:index:HostIdentity"
     description = (
@@ -119,7 +119,7 @@ class HostIdentity(StateOnly):
     }
 
     def check(self, inputs: Plain, old_inputs: Plain) -> kit.CheckResult:
-        """Refuse an empty list of principals: OpenSSH takes that for every name."""
+        """Reject an empty list of principals, which OpenSSH treats as valid for any hostname."""
         checked = super().check(inputs, old_inputs)
         if checked.inputs.get("principals") != []:
             return checked
@@ -132,7 +132,7 @@ class HostIdentity(StateOnly):
 
 
 class RandomToken(StateOnly):
-    """A random string, such as a password, that stays while the resource exists."""
+    """A random string, such as a password, that is constant for the resource's lifetime."""
 
     token = "swarm:index:RandomToken"
     description = (
@@ -171,15 +171,15 @@ class RandomToken(StateOnly):
 
         length = inputs["length"]
         value = secrets.token_urlsafe(length)[:length]
-        # A server checks it at every request, and nobody guesses a random text: few
-        # rounds are enough.
+        # A low cost factor is enough, because a random token cannot be guessed. The server
+        # verifies the hash on every request.
         salt = bcrypt.gensalt(_ROUNDS)
         hashed = bcrypt.hashpw(value.encode()[:_HASHED_BYTES], salt).decode()
         return kit.CreateResult(context.name, {"value": value, "hash": hashed})
 
 
 def create_authority(comment: str) -> Plain:
-    """Create the outputs of an `SshAuthority`."""
+    """Create key pairs for the SSH CA and the operator, as the outputs of an `SshAuthority`."""
     import asyncssh
 
     authority = asyncssh.generate_private_key(_KEY_TYPE, comment=f"{comment}-ca")
@@ -193,7 +193,7 @@ def create_authority(comment: str) -> Plain:
 
 
 def create_identity(inputs: Plain) -> Plain:
-    """Create the outputs of a `HostIdentity`; the certificate does not expire."""
+    """Create an SSH host key and a non-expiring certificate, as the outputs of a `HostIdentity`."""
     import asyncssh
 
     try:
@@ -221,7 +221,7 @@ def create_identity(inputs: Plain) -> Plain:
 
 
 def derive_public_key(private_key: str) -> str:
-    """Return the public half of a key."""
+    """Return the public key of an SSH private key, in OpenSSH format."""
     import asyncssh
 
     return _export_public(asyncssh.import_private_key(private_key))

@@ -1,9 +1,9 @@
-"""Network: a swarm-scoped network.
+"""Network: a swarm-scoped Docker network.
 
-The engine changes no network in place, and services stay attached to the one they have.
-So a network with other options is created beside the old one, the services move, and
-the old one goes last. The new one has the name from the file or, if that is taken, the
-name with a hash of the spec (docs/adr/compose-files.md).
+Docker cannot modify a network, and services stay attached to their current network. To
+change options, a second network is created, the services move to it, and the old network is
+deleted last. The new network uses the name from the compose file. If that name is taken, a
+hash of the spec is appended (docs/adr/compose-files.md).
 """
 
 import ipaddress
@@ -28,10 +28,10 @@ _DETACH_SECONDS = 600
 _IN_USE = "in use"
 _VXLAN = "vxlanid_list"
 _MTU = "com.docker.network.driver.mtu"
-# Azure splits packets of more than 1,400 bytes, and drops parts that are out of order:
+# Azure fragments packets larger than 1,400 bytes, and drops out-of-order fragments:
 # https://learn.microsoft.com/azure/virtual-network/virtual-network-tcpip-performance-tuning
-# The overlay driver subtracts its headers from this, and those of encryption: tasks get
-# 1,350 or 1,324 bytes.
+# The overlay driver subtracts its headers, so tasks have an MTU of 1,350 bytes, or 1,324
+# with encryption.
 _WIRE_BYTES = "1400"
 
 
@@ -72,11 +72,11 @@ class Network(kit.ResourceType):
 
     def __init__(self, client: SwarmClientSource) -> None:
         self._client = client
-        # The ids of the networks that are being replaced, by the name of the new one.
+        # Maps a new network's name to the ids of the networks that it replaces.
         self._replaced: dict[str, list[str]] = {}
 
     def check(self, inputs: Plain, old_inputs: Plain) -> kit.CheckResult:
-        """Refuse a name that no swarm accepts, with or without a hash."""
+        """Reject a network name that swarm would not accept, with or without a hash suffix."""
         checked = super().check(inputs, old_inputs)
         failures = objects.check_name("network", checked.inputs.get("name"))
         return checked.refuse(*failures)
@@ -91,8 +91,8 @@ class Network(kit.ResourceType):
         }
 
         if "networkId" in state:
-            # If an earlier run ended too soon, some services are still on the networks
-            # that it was to delete.
+            # If an earlier run ended early, some services still use the networks that it
+            # should have deleted.
             leaving = list(state.get("replaced", ()))
             if replacements:
                 leaving.append(state["networkId"])
@@ -108,7 +108,7 @@ class Network(kit.ResourceType):
         state: Plain,
         inputs: Plain,
     ) -> dict[str, kit.Change]:
-        """Find out whether somebody has deleted it."""
+        """Report a replacement if the network was deleted outside Pulumi."""
         if not self.diff(state, inputs):
             labels = state["spec"].get("Labels")
             await objects.note_leftover(self._client, "/networks", state, labels)
@@ -121,7 +121,7 @@ class Network(kit.ResourceType):
         )
 
     async def preview_create(self, context: kit.Context, inputs: Plain) -> Plain:
-        """Return the id of a network to adopt.
+        """Predict the outputs, using an existing network's id and name if it will be adopted.
 
         Raises a `ResourceError` if the network cannot be created.
         """
@@ -134,7 +134,7 @@ class Network(kit.ResourceType):
         return _make_outputs(adopted) if adopted else self.predict_create(inputs)
 
     async def create(self, context: kit.Context, inputs: Plain) -> kit.CreateResult:
-        """Create the network, or adopt the stack's network with the same options."""
+        """Create the network, or adopt the Docker stack's existing network if its options match."""
         client = self._client.get()
         adopted, plain = await self._find(client, inputs)
         if adopted is None:
@@ -153,8 +153,8 @@ class Network(kit.ResourceType):
             client.superseded.add(f"/networks/{plain['Id']}")
             await objects.sweep(client, context.warn)
 
-        # List the networks that Pulumi deletes at the end of this run, or of a later
-        # one. A change that is taken back adopts one of them, which then stays.
+        # List the old networks that Pulumi deletes at the end of this or a later run.
+        # Reverting a change adopts an old network again, so that network is kept.
         network_id = adopted["Id"]
         self._client.replaced_networks.pop(network_id, None)
         leaving = set(self._replaced.get(inputs["name"], ())) - {network_id}
@@ -174,10 +174,10 @@ class Network(kit.ResourceType):
         client: SwarmClient,
         inputs: Plain,
     ) -> tuple[Plain | None, Plain | None]:
-        """Return the network to adopt, and the one with the plain name.
+        """Return the existing network to adopt, and the network with the unhashed name.
 
-        Raises a `ResourceError` if a name belongs to others, or if there is nothing to
-        adopt and a subnet is taken.
+        Either result may be None. Raises a `ResourceError` if a network outside this Docker
+        stack has the name, or if a new network is needed and its subnet is in use.
         """
         name = inputs["name"]
         spec = inputs["spec"]
@@ -209,7 +209,7 @@ class Network(kit.ResourceType):
         resource_id: str,
         state: Plain,
     ) -> kit.ReadResult | None:
-        """Return the network, with those parts of its spec that were changed."""
+        """Read the live network and return its spec, including any drift; None if it is missing."""
         network = await objects.read_object(
             self._client,
             "/networks",
@@ -278,10 +278,10 @@ class Network(kit.ResourceType):
 
 
 def add_mtu(spec: Plain) -> Plain:
-    """Return the spec of a new network with an MTU at which Azure splits no packet.
+    """Return a new overlay network's spec with an MTU that avoids fragmentation on Azure.
 
-    An MTU in the spec wins. This default is not part of the inputs, so networks that
-    are older than it stay as they are.
+    An explicit MTU in the spec takes precedence. The default is not part of the resource's
+    inputs, so existing networks without it are not replaced.
     """
     if spec.get("Driver") != "overlay":
         return spec
@@ -289,7 +289,7 @@ def add_mtu(spec: Plain) -> Plain:
 
 
 def has_mtu(network: Plain) -> bool:
-    """True if a network has an MTU of its own, not its driver's default."""
+    """True if a network sets an explicit MTU instead of using its driver's default."""
     return _MTU in (network.get("Options") or {})
 
 
@@ -298,9 +298,9 @@ def _make_outputs(network: Plain) -> Plain:
 
 
 def _matches(network: Plain, spec: Plain) -> bool:
-    """True if a network has the options of a spec.
+    """True if an existing network has the labels and options of the desired spec.
 
-    The engine chooses the addresses that the spec leaves open.
+    IP ranges that the spec omits are ignored, because Docker chooses them.
     """
     if (network.get("Labels") or {}) != (spec.get("Labels") or {}):
         return False
@@ -327,9 +327,9 @@ def _get_options(network: Plain) -> Plain:
 
 
 def _refuse_overlap(name: str, spec: Plain, networks: list[Plain]) -> None:
-    """Raise a `ResourceError` if a subnet is taken.
+    """Raise a `ResourceError` if a requested subnet overlaps an existing swarm network.
 
-    The engine would create the network, but start no task on it.
+    Docker would create the network, but would not start any task on it.
     """
     in_swarm = [network for network in networks if network.get("Scope") == "swarm"]
     for wanted in _list_subnets(spec):
@@ -344,7 +344,11 @@ def _refuse_overlap(name: str, spec: Plain, networks: list[Plain]) -> None:
 
 
 def _list_subnets(network: Mapping[str, Any]) -> list[str]:
-    """List the ranges that a network takes addresses from; these may share a subnet."""
+    """List the IP ranges from which a network allocates addresses.
+
+    A pool's `IPRange` takes precedence over its subnet, because several ranges may share a
+    subnet.
+    """
     pools = (network.get("IPAM") or {}).get("Config") or []
     return [
         pool.get("IPRange") or pool["Subnet"] for pool in pools if pool.get("Subnet")
@@ -358,9 +362,9 @@ def _overlap(first: str, second: str) -> bool:
 
 
 def _select(wanted: Any, live: Any) -> Any:
-    """Return the part of a live value that the wanted one specifies.
+    """Return only the fields of a live value that the desired value specifies.
 
-    The engine adds subnets, VXLAN ids and more.
+    This omits fields that Docker adds, such as subnets and VXLAN ids.
     """
     if isinstance(wanted, dict) and isinstance(live, dict):
         # A key that the engine does not report, such as CheckDuplicate, is unchanged.

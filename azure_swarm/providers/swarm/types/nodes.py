@@ -1,4 +1,4 @@
-"""SwarmNode: a host's membership, and the limit to how many workers leave at once."""
+"""SwarmNode: a host's swarm membership, with a limit on how many workers leave at once."""
 
 import asyncio
 import contextlib
@@ -26,7 +26,7 @@ from azure_swarm.providers.swarm.types import objects
 from azure_swarm.providers.swarm.volumes import node_data
 
 _STEP_SECONDS = 180
-# Nodes also change without us, so a waiting worker checks again after a while.
+# Nodes can also change outside this run, so a waiting worker rechecks at this interval.
 _CHECK_SECONDS = 10
 
 
@@ -38,8 +38,8 @@ class LeaveQueue:
     """
 
     def __init__(self) -> None:
-        # Set when a worker has left or given up, and then replaced by a new event. A
-        # list of nodes from before that moment is out of date.
+        # Set when a worker has left or failed to leave, and then replaced by a new event.
+        # Any node list that was read before that moment is outdated.
         self._changed = asyncio.Event()
         self._listing: asyncio.Task[list[Node]] | None = None
         self._leaving: set[str] = set()
@@ -54,10 +54,10 @@ class LeaveQueue:
         node_id: str,
         progress: Callable[[str], None],
     ) -> AsyncIterator[None]:
-        """Wait until the worker may leave; at the end, let the next one go.
+        """Wait for this worker's turn to leave or drain, and hold its slot until the block exits.
 
-        Raises a `ResourceError` if a worker before it failed: as in any rolling update,
-        the others then stay.
+        Raises a `ResourceError` if an earlier worker failed to leave. As in any rolling
+        update, the remaining active workers then stay in the swarm.
         """
         self._waiting.add(node_id)
         try:
@@ -84,8 +84,8 @@ class LeaveQueue:
     ) -> None:
         while True:
             changed = self._changed
-            # Workers that need the list at the same time share it: in a large swarm,
-            # it takes a while.
+            # Concurrent waiters share one request, because listing the nodes of a large
+            # swarm is slow.
             if self._listing is None:
                 self._listing = asyncio.ensure_future(client.list_nodes())
             listing = self._listing
@@ -192,9 +192,10 @@ class SwarmNode(kit.ResourceType):
         state: Plain,
         inputs: Plain,
     ) -> dict[str, kit.Change]:
-        """Find out whether the host must join again, or has the wrong availability.
+        """Report a change if the host must rejoin the swarm, or has the wrong availability.
 
-        A run that failed may have drained it, and a restart may have ended its drain.
+        A failed run may have left the node drained, and a restart may have restored traffic
+        to a drained node.
         """
         wanted = str(inputs.get("availability"))
 
@@ -205,7 +206,7 @@ class SwarmNode(kit.ResourceType):
             node = next((node for node in nodes if node.node_id == node_id), None)
             if node is None:
                 await _refuse_other_swarm(client, state["host"], nodes)
-                # The managers may have removed it while it was silent.
+                # The managers may have removed the node while it was unreachable.
                 engine = await client.inspect(state["host"])
                 if engine is None:
                     return False
@@ -236,7 +237,7 @@ class SwarmNode(kit.ResourceType):
         )
 
     async def create(self, context: kit.Context, inputs: Plain) -> kit.CreateResult:
-        """Join the host, or adapt a member."""
+        """Join the host to the swarm, or update its node if it is already a member."""
         outputs = await self._apply(context, "", {}, inputs)
         return kit.CreateResult(outputs["nodeId"], outputs)
 
@@ -247,11 +248,11 @@ class SwarmNode(kit.ResourceType):
         state: Plain,
         inputs: Plain,
     ) -> Plain:
-        """Make the host the wanted node, and return the outputs.
+        """Join or update the host's node to match the inputs, and return the outputs.
 
-        If that fails or is interrupted, a member stays in the state as incomplete. So
-        the next `up` changes it again or lets it leave, even if the program takes the
-        change back.
+        After a failure or interruption, a host that has joined is recorded in the state as
+        partially initialized. The next `up` then updates or removes the node, even if the
+        user reverts the change.
         """
         member = self._make_membership(context, inputs)
         try:
@@ -263,7 +264,7 @@ class SwarmNode(kit.ResourceType):
             host = inputs["host"]
             engine = await self._client.get().inspect(host)
             if engine is None:
-                # A host that has fallen silent may have changed, too.
+                # The host is unreachable now, but it may already have changed.
                 member_id = state.get("nodeId", "")
                 if not member_id and not member.has_asked_to_join:
                     raise
@@ -289,8 +290,8 @@ class SwarmNode(kit.ResourceType):
         inputs: Plain,
     ) -> Plain:
         """Wait for the node's turn, change it, and return the outputs."""
-        # The state does not tell whether the node has been drained: after a failure, it
-        # holds the wanted availability.
+        # The state does not show whether the node has been drained, because after a failure
+        # it records the desired availability.
         drains = bool(node_id) and inputs["availability"] == "drain"
         limit: contextlib.AbstractAsyncContextManager[None] = contextlib.nullcontext()
         if _is_manager(state) or _is_manager(inputs):
@@ -329,12 +330,12 @@ class SwarmNode(kit.ResourceType):
         resource_id: str,
         state: Plain,
     ) -> kit.ReadResult | None:
-        """Return the node; None if host or managers say that it has left.
+        """Read the node, or return None if the host or the managers report that it has left.
 
-        For an import, the id is the host's name.
+        For an import, the resource id is the host's name.
 
-        Raises `InitializationFailed` if that is uncertain: the node stays in the state,
-        so that the next `up` repairs it or makes it leave.
+        Raises `InitializationFailed` if its membership is uncertain. The node then stays in
+        the state, so that the next `up` repairs or removes it.
         """
         client = self._client.get()
         host = state.get("host", resource_id)
@@ -354,8 +355,8 @@ class SwarmNode(kit.ResourceType):
             return None
 
         availability = node.availability
-        # An interrupted leave may have stopped only the traffic. Then the next `up`
-        # must resume it.
+        # An interrupted removal may have stopped load balancer traffic without draining the
+        # node. Report drift, so that the next `up` restores the traffic.
         if availability == "active" and not await traffic.gets_traffic(client, host):
             availability = "pause"
         inputs = {
@@ -374,7 +375,7 @@ class SwarmNode(kit.ResourceType):
         state: Plain,
         inputs: Plain,
     ) -> Plain:
-        """Refuse to drain a node on which a service would leave its data behind."""
+        """Refuse to drain a node if a service would move away from its data on that node."""
         was_drained = state.get("availability") == "drain"
         if inputs.get("availability") == "drain" and not was_drained:
             await self._client.try_read(
@@ -393,9 +394,10 @@ class SwarmNode(kit.ResourceType):
         state: Plain,
         inputs: Plain,
     ) -> Plain:
-        """Change role, labels or availability in place; a host that left rejoins.
+        """Update the node's role, labels or availability, and rejoin the swarm if it has left.
 
-        Labels change even while the host is away, such as `storage` in a lost zone.
+        Labels can change even while the host is down, such as the `storage` label during a
+        zone outage.
         """
         changed = self.diff(state, inputs)
         if changed and all(path.startswith("labels") for path in changed):
@@ -417,7 +419,7 @@ class SwarmNode(kit.ResourceType):
         host = state["host"]
         client = self._client.get()
         if _is_manager(state):
-            # It may be the only one that still has a part in the swarm.
+            # This host may be the last manager that is still in the swarm.
             client.remember([host])
         has_managers = await client.exists()
         if not has_managers and not await client.await_return(context.progress):
@@ -434,7 +436,7 @@ class SwarmNode(kit.ResourceType):
             snapshot = await member.take_snapshot()
             engine = snapshot.engine
             if engine is not None and context.is_claimed(engine.node_id):
-                # It has joined again since, for another resource.
+                # The host has rejoined since, and another resource owns its node.
                 return
             await node_data.check_departure(client, host)
             await member.perform(planner.plan_leave(host, node_id, snapshot))
@@ -445,10 +447,10 @@ class SwarmNode(kit.ResourceType):
         state: Plain,
         node_id: str,
     ) -> None:
-        """Make the host leave by force if its engine still reports this node.
+        """Force a host to leave the swarm when no manager responds.
 
-        Raises `NoAnswer` if that could cost the swarm its quorum: Pulumi deletes the
-        machine next.
+        Does nothing if the host has rejoined as a different node. Raises `NoAnswer` if
+        leaving could break the quorum, because Pulumi deletes the VM next.
         """
         client = self._client.get()
         host = state["host"]
@@ -489,9 +491,10 @@ async def _refuse_other_swarm(
     host: str,
     nodes: Sequence[Node],
 ) -> None:
-    """Raise `Refused` if the nodes are of a second swarm, without a wanted manager.
+    """Raise `Refused` if `nodes` belong to an unintended second swarm.
 
-    `host` is then still a manager of the first swarm.
+    That is the case if they include none of the desired managers, while `host` is still a
+    manager of the original swarm.
     """
     names = [node.hostname for node in nodes]
     if any(host_names.matches_any(name, client.wanted_managers) for name in names):

@@ -20,18 +20,18 @@ from azure_swarm.providers.swarm.transport.swarm_client import (
     ignore_missing,
 )
 
-# The engine's answers when a name exists already; for networks, 20.10 answers 403.
+# Docker's HTTP statuses for a name that already exists. Docker 20.10 uses 403 for networks.
 _TAKEN = (403, 409)
 _SWEEP_SECONDS = 30
 
 
 class Taken(kit.ResourceError):
-    """Somebody else's object has the name or the subnet."""
+    """The name or subnet is already used by a swarm object that this resource cannot adopt."""
 
 
 @contextlib.contextmanager
 def gone_with_swarm(client: SwarmClient) -> Iterator[None]:
-    """Let a deletion succeed if the swarm has ended: its objects went with it."""
+    """Suppress `NoManager` during a deletion if the swarm, and so the object, no longer exists."""
     try:
         yield
     except NoManager:
@@ -40,16 +40,16 @@ def gone_with_swarm(client: SwarmClient) -> Iterator[None]:
 
 
 async def find_by_name(client: SwarmClient, path: str, prefix: str) -> dict[str, Plain]:
-    """Return the objects whose names start with a prefix, by name.
+    """Return the swarm objects whose names start with a prefix, keyed by name.
 
-    Networks of a single host are left out.
+    Host-local networks are excluded.
     """
     query = {"filters": json.dumps({"name": [prefix]})}
     objects = await client.request("GET", path, query=query) or []
     found = {}
     for item in objects:
         if item.get("Scope", "swarm") == "swarm":
-            # A network has its name at the top, and other objects in their spec.
+            # A network's name is a top-level field. Other objects have it in their spec.
             name = item.get("Name") or item.get("Spec", {}).get("Name")
             found[str(name)] = item
     return found
@@ -59,7 +59,7 @@ async def find_ids(
     client: SwarmClient,
     references: list[str],
 ) -> dict[str, str]:
-    """Return the ids behind references, without those of missing objects."""
+    """Map references such as `net:NAME` to object ids, omitting objects that do not exist."""
     ids = await asyncio.gather(
         *(_find_id(client, reference) for reference in references)
     )
@@ -76,7 +76,7 @@ async def _find_id(client: SwarmClient, reference: str) -> str | None:
         existing = await find_by_name(client, f"/{names.KINDS[prefix]}s", name)
         return str(existing[name]["ID"]) if name in existing else None
 
-    # Unlike the list of networks, this also finds the engine's own `host`.
+    # Unlike listing networks, this request also finds Docker's built-in `host` network.
     path = f"/networks/{urllib.parse.quote(name, safe='')}"
     request = client.request("GET", path, query={"scope": "swarm"})
     network = await ignore_missing(request)
@@ -90,10 +90,11 @@ async def create_or_find(
     find: Callable[[], Awaitable[Plain | None]],
     **options: Any,
 ) -> Plain:
-    """Create an object and return the engine's answer, which has its id.
+    """Create a swarm object and return Docker's response, which contains its id.
 
-    If the name is taken, return the object that `find` adopts. That happens when an
-    answer is lost: the request is sent again, and the first one has taken the name.
+    If the name is taken, return the existing object from `find`. This happens when a
+    response is lost and the request is retried, although the first attempt created the
+    object.
     """
     try:
         answer: Plain = await client.request(
@@ -116,7 +117,7 @@ def refuse_foreign(
     labels: Plain | None,
     wanted: Plain | None,
 ) -> None:
-    """Raise `Taken` if an object to adopt does not belong to the same stack."""
+    """Raise `Taken` if an existing object's labels do not name the expected Docker stack."""
     owner = names.get_stack(labels)
     if owner != names.get_stack(wanted):
         origin = f"belongs to stack '{owner}'" if owner else "was made by hand"
@@ -127,10 +128,10 @@ def refuse_foreign(
 
 
 async def sweep(client: SwarmClient, warn: Callable[[str], None]) -> None:
-    """Delete the objects that have been replaced, once no service uses them.
+    """Delete replaced networks, configs and secrets that no service uses any more.
 
-    Pulumi does not know these objects: `docker stack deploy` created them. A failure is
-    only a warning, since the resource that calls this is complete.
+    These objects are not in the Pulumi state, because `docker stack deploy` created them. A
+    failure causes only a warning, because the calling resource was deployed successfully.
     """
     if not client.superseded:
         return
@@ -149,7 +150,7 @@ async def sweep(client: SwarmClient, warn: Callable[[str], None]) -> None:
 
 
 async def _list_needed_specs(client: SwarmClient) -> list[Plain]:
-    """List the specs of all services, and those that an unfinished update may return to."""
+    """List all service specs, plus the previous specs that unfinished updates may roll back to."""
     services = await client.request("GET", "/services") or []
     tasks = await client.request("GET", "/tasks") or []
     nodes = await client.request("GET", "/nodes")
@@ -168,9 +169,10 @@ async def note_leftover(
     state: Plain,
     labels: Plain | None,
 ) -> None:
-    """Let this run sweep the stack's object with the plain name, if that is still there.
+    """Mark a replaced network, config or secret for cleanup in this run, if it still exists.
 
-    The run that replaced it may have ended before all services had let go of it.
+    This is the Docker stack's object whose name has no hash suffix. The run that replaced
+    it may have ended while services still used it.
     """
     stack = names.get_stack(labels)
     if not stack or state.get("objectName") in (None, state["name"]):
@@ -178,7 +180,7 @@ async def note_leftover(
 
     async def note(client: SwarmClient) -> None:
         for item in await client.read_shared(path, math.inf):
-            # A network has its name at the top, and other objects in their spec.
+            # A network's name is a top-level field. Other objects have it in their spec.
             spec = item.get("Spec", item)
             is_plain = spec["Name"] == state["name"]
             if is_plain and names.get_stack(spec.get("Labels")) == stack:
@@ -196,7 +198,7 @@ async def _delete_superseded(
         try:
             await ignore_missing(client.request("DELETE", path))
         except EngineError as error:
-            # A task that is shutting down uses it for a moment.
+            # A task that is shutting down still uses the object for a moment.
             waiter.last_seen = str(error)
             return None
         return True
@@ -204,7 +206,8 @@ async def _delete_superseded(
     try:
         await waiting.wait_for(f"{path} to be free", probe, seconds=_SWEEP_SECONDS)
     except waiting.DeadlineReached:
-        # Something other than a service uses it; the next service tries again.
+        # Something other than a service uses the object. Retry after the next service is
+        # deployed.
         client.superseded.add(path)
     except kit.ResourceError as error:
         client.superseded.add(path)
@@ -232,9 +235,9 @@ async def find_deletion(
     object_id: str,
     key: str,
 ) -> dict[str, kit.Change]:
-    """Return a change at `key` that creates an object again if it has been deleted.
+    """Report a replacement at property `key` if a swarm object was deleted outside Pulumi.
 
-    The list of objects is the one that this run read first.
+    Uses the object list that was cached when this run first read it.
     """
     items = await source.try_read(lambda client: client.read_shared(path, math.inf))
     if items is None:
@@ -253,10 +256,10 @@ async def read_object(
     state: Plain,
     find: Callable[[SwarmClient, Plain], Awaitable[Plain | None]],
 ) -> Any:
-    """Return an object, or None if it is gone.
+    """Read a swarm object from Docker, or return None if it does not exist.
 
-    The id is the name if the run that created the object was killed. Then `find`
-    returns what the next run would adopt.
+    If the run that created the object was killed, the resource id is the object's name. In
+    that case, `find` returns the object that the next run would adopt.
     """
     client = source.get()
     if resource_id != state.get("name"):
@@ -268,7 +271,7 @@ async def read_object(
 
 
 def check_name(kind: str, name: Any) -> list[kit.CheckFailure]:
-    """Find a name for an object that the managers would refuse."""
+    """Return a validation failure if swarm would reject an object's name."""
     rule = names.find_broken_rule(kind, name) if isinstance(name, str) else ""
     if not rule:
         return []
@@ -276,7 +279,10 @@ def check_name(kind: str, name: Any) -> list[kit.CheckFailure]:
 
 
 def check_labels(labels: Any) -> list[kit.CheckFailure]:
-    """Find labels that are not strings: the engine's error names no key or value."""
+    """Return a validation failure for each label whose value is not a string.
+
+    Docker's own error would not name the key or the value.
+    """
     if not isinstance(labels, dict):
         return []
     failures = []

@@ -15,18 +15,18 @@ from azure_swarm.providers.swarm.transport import (
     waiting,
 )
 
-# A token has room for two, so that one is valid while clients get the other.
+# A token has two password slots, so one stays valid while clients switch to the other.
 _OTHER = {"password1": "password2", "password2": "password1"}
 _FORBIDDEN = 403
-# Azure says that new rules of a registry's firewall take a few minutes.
+# According to Azure, new registry firewall rules take a few minutes to take effect.
 _FIREWALL_SECONDS = 600
 
 
 class RegistryPassword(kit.ResourceType):
-    """A password that Azure shows once, when it is created.
+    """A password for an Azure Container Registry token, which Azure reveals only at creation.
 
-    A rotation replaces the resource. Pulumi deletes the old password at the end of an
-    `up`, when all services have the new one, and not at all if anything fails.
+    A rotation replaces the resource. Pulumi deletes the old password at the end of an `up`,
+    when all services use the new password. If anything fails, the old password is kept.
     """
 
     token = "swarm:index:RegistryPassword"
@@ -62,21 +62,22 @@ class RegistryPassword(kit.ResourceType):
 
     def __init__(self) -> None:
         self._azure = resource_manager.ResourceManager()
-        # The name of the password that the state has, by token.
+        # Maps each token id to the password slot that the state records as in use.
         self._used: dict[str, str] = {}
 
     def diff(self, state: Plain, inputs: Plain) -> dict[str, kit.Change]:
-        """Compare the inputs, and remember which password is in use.
+        """Compare the inputs, and remember which of the token's two passwords is in use.
 
-        A replacement must not overwrite that one.
+        A replacement must not overwrite that password.
         """
         self._used[state["tokenId"]] = state["name"]
         return super().diff(state, inputs)
 
     async def preview_create(self, context: kit.Context, inputs: Plain) -> Plain:
-        """Refuse a login that only azure-native has.
+        """Fail the preview if this provider has no Azure login.
 
-        Otherwise the registry would be created, but not its password.
+        It cannot use credentials that are configured only for azure-native. Without this
+        check, the registry would be created but its password would not.
         """
         token_id = "" if inputs["tokenId"] is kit.UNKNOWN else inputs["tokenId"]
         subscription = resource_manager.read_subscription(token_id)
@@ -84,16 +85,18 @@ class RegistryPassword(kit.ResourceType):
         return self.predict_create(inputs)
 
     async def create(self, context: kit.Context, inputs: Plain) -> kit.CreateResult:
-        """Create the password that is not in use.
+        """Generate a password in whichever of the token's two slots is not in use.
 
-        Do so even if an interrupted run has: Azure does not show a password again.
+        A password from an interrupted run is overwritten, because Azure does not reveal it
+        again.
         """
         token_id = inputs["tokenId"]
         passwords = await self._list_passwords(token_id)
         times = {item["name"]: item["creationTime"] for item in passwords}
         used = self._used.get(token_id)
         if not used:
-            # With `--replace`, Pulumi does not call `diff`. Then the oldest is in use.
+            # With `--replace`, Pulumi does not call `diff`. Assume that the oldest password
+            # is in use.
             used = min(times, key=times.__getitem__, default="password2")
         name = _OTHER[used]
 
@@ -120,7 +123,7 @@ class RegistryPassword(kit.ResourceType):
         state: Plain,
         inputs: Plain,
     ) -> Plain:
-        """Keep the password, and wait until new rules of the firewall take effect."""
+        """Keep the password, and wait until the registry's new firewall rules take effect."""
         await _wait_for_firewall(context, inputs, state["value"])
         return self.predict_update(state, inputs)
 
@@ -145,7 +148,7 @@ class RegistryPassword(kit.ResourceType):
         resource_id: str,
         state: Plain,
     ) -> None:
-        """Delete the password, but not a later one in its place."""
+        """Delete the registry password, unless a newer password has replaced it in its slot."""
         passwords = await self._find_passwords(state)
         kept = [password for password in passwords if not _is_same(password, state)]
         if len(kept) < len(passwords):
@@ -153,7 +156,7 @@ class RegistryPassword(kit.ResourceType):
             await self._azure.send("PATCH", state["tokenId"], body)
 
     async def _find_passwords(self, state: Plain) -> list[dict[str, Any]]:
-        """List the token's passwords; none if it is gone."""
+        """List the registry token's passwords, or return an empty list if the token is missing."""
         request = self._list_passwords(state["tokenId"])
         return await resource_manager.ignore_gone(request) or []
 
@@ -169,7 +172,7 @@ async def _wait_for_firewall(
     inputs: Plain,
     password: str,
 ) -> None:
-    """Wait until the registry lets this machine in, so that images can be pushed."""
+    """Wait until the registry's firewall allows this machine, so that images can be pushed."""
     if not inputs.get("sources"):
         return
     login = {"username": inputs["tokenId"].rpartition("/")[2], "password": password}
@@ -180,7 +183,10 @@ async def _wait_for_firewall(
 
 
 async def wait_until_admitted(server: str, login: dict[str, str]) -> None:
-    """Wait while a registry forbids an account's requests. Raises `DeadlineReached`."""
+    """Wait until the registry stops responding with HTTP 403 to requests with these credentials.
+
+    Raises `DeadlineReached` on timeout.
+    """
     repository = image_registry.Repository(server, "any", login)
 
     async def find_refusal() -> str:

@@ -1,4 +1,4 @@
-"""Service: an Engine API ServiceSpec, complete when every task runs it."""
+"""Service: deploys an Engine API ServiceSpec, and waits until every task runs that spec."""
 
 import asyncio
 import contextlib
@@ -52,11 +52,11 @@ _FORCED = "spec.TaskTemplate.ForceUpdate"
 
 
 class Service(kit.ResourceType):
-    """A service of the swarm.
+    """The resource type for a Docker swarm service.
 
-    Its spec may refer to objects that it does not own, such as external ones, by name.
-    The state keeps the names, so a new object with the same name is no change to the
-    service.
+    Its spec may refer by name to networks, configs and secrets that it does not own, such
+    as external objects. The state stores the names, so recreating an object under the same
+    name does not count as a change to the service.
     """
 
     token = "swarm:index:Service"
@@ -106,7 +106,7 @@ class Service(kit.ResourceType):
             "An older state gets it with the next update or refresh.",
         ),
     }
-    # `_read_outputs` leaves out what was deferred.
+    # The state records the spec as applied: `_read_outputs` omits deferred changes.
     applied = ("spec",)
 
     def __init__(
@@ -121,7 +121,7 @@ class Service(kit.ResourceType):
         self._ports: dict[str, Sequence[views.Port]] = {}
 
     def check(self, inputs: Plain, old_inputs: Plain) -> kit.CheckResult:
-        """Refuse an invalid name, and a spec with no tasks or with its own name."""
+        """Reject an invalid service name, and a spec that omits `TaskTemplate` or sets `Name`."""
         checked = super().check(inputs, old_inputs)
         name = checked.inputs.get("name")
         spec = checked.inputs.get("spec")
@@ -137,16 +137,18 @@ class Service(kit.ResourceType):
         return checked.refuse(*failures)
 
     def diff(self, state: Plain, inputs: Plain) -> dict[str, kit.Change]:
-        """Return the changes as the engine understands them.
+        """Return the changed inputs, ignoring spec differences that mean the same to Docker.
 
-        Only another name or another kind of mode replaces the service.
+        The service is replaced only if its name or its mode, such as replicated or global,
+        changes.
         """
         apart = {"spec": None, "sharedWith": None}
         changed = super().diff(state | apart, inputs | apart)
 
         old: Any = state.get("spec")
         new: Any = inputs.get("spec")
-        # Beside a range, the number is only that of a new service.
+        # With a replica range, the spec's replica count applies only when the service is
+        # created.
         new = automation.keep_replicas(new, old)
 
         # A deferred sysctl is a change only if other changes restart the tasks anyway.
@@ -163,7 +165,10 @@ class Service(kit.ResourceType):
         return changed
 
     def deletes_first(self, state: Plain, inputs: Plain) -> bool:
-        """True if the name stays: a service of another mode needs it free."""
+        """True if the replacement has the same name, so the old service must be deleted first.
+
+        This happens when the service's mode changes.
+        """
         return bool(state.get("name") == inputs.get("name"))
 
     async def find_drift(
@@ -173,11 +178,15 @@ class Service(kit.ResourceType):
         state: Plain,
         inputs: Plain,
     ) -> dict[str, kit.Change]:
-        """Find a deleted service, a moved tag, and ports or nodes lost to a successor.
+        """Detect drift in the live service that requires an update or a replacement.
 
-        A number of replicas outside its range counts too, and so do a missing pin and a
-        task that the restart policy does not replace.
-        Raises a `ResourceError` if it would start without its data, in another swarm.
+        Drift is a deleted service, an image tag with a new digest, ports or nodes handed
+        over to a replacement service, a replica count outside its range, a missing
+        constraint to the host with its data, or a stopped task that the restart policy does
+        not replace.
+
+        Raises a `ResourceError` if the service would start in another swarm, without its
+        data.
         """
         await self._refuse_other_swarm(context, resource_id, state)
 
@@ -186,7 +195,7 @@ class Service(kit.ResourceType):
                 _find_live_spec(client, resource_id),
                 client.read_shared("/nodes", math.inf),
             )
-            # An unknown part makes an update anyway.
+            # An unknown value in the spec causes an update anyway.
             spec = inputs["spec"]
             if live is None or kit.contains_unknown(spec):
                 return {}
@@ -238,9 +247,9 @@ class Service(kit.ResourceType):
             data_loss.refuse(losses, client.options.allow_data_loss, context.warn)
 
     async def preview_create(self, context: kit.Context, inputs: Plain) -> Plain:
-        """Report what the adoption of an existing service would change.
+        """Report what would change if an existing service is adopted.
 
-        Refuses missing external objects.
+        Fails if an external network, config or secret is missing.
         """
 
         async def read(client: SwarmClient) -> str | None:
@@ -290,7 +299,10 @@ class Service(kit.ResourceType):
         state: Plain,
         inputs: Plain,
     ) -> Plain:
-        """Report the digests behind a new image. Refuses missing external objects."""
+        """Report the effects of a service update, such as new image digests and restarts.
+
+        Fails if an external network, config or secret is missing.
+        """
 
         async def read(client: SwarmClient) -> str:
             """Return the image that the service will have; empty if it is unknown."""
@@ -360,7 +372,7 @@ class Service(kit.ResourceType):
         name: str,
         spec: Plain,
     ) -> list[ports.Move]:
-        """List the published ports that the service takes from others."""
+        """List the published ports that this service takes over from other services."""
         if not views.Service(spec).published:
             return []
         services, nodes = await asyncio.gather(
@@ -370,10 +382,10 @@ class Service(kit.ResourceType):
         return ports.find_moves(name, spec, services, nodes, self._ports)
 
     async def _find_ids(self, client: SwarmClient, inputs: Plain) -> dict[str, str]:
-        """Return the ids behind the spec's references.
+        """Return the ids of the networks, configs and secrets that the spec refers to by name.
 
-        Raises a `ResourceError` if an object is missing, unless this preview creates
-        it.
+        Raises a `ResourceError` if an object is missing, unless this preview plans to
+        create it.
         """
         references = names.list_references(inputs.get("spec"))
         ids = await objects.find_ids(client, references)
@@ -390,7 +402,7 @@ class Service(kit.ResourceType):
         return ids
 
     async def create(self, context: kit.Context, inputs: Plain) -> kit.CreateResult:
-        """Create the service or adopt this stack's, and wait until it is complete."""
+        """Create the service or adopt it from the same Docker stack, and wait for convergence."""
         service = await _find_existing(self._client.get(), inputs)
         mode = views.Service(inputs["spec"]).mode
         if service is not None and views.Service(service).mode != mode:
@@ -413,7 +425,7 @@ class Service(kit.ResourceType):
         inputs: Plain,
         service: Plain | None,
     ) -> str:
-        """Write the spec and wait until the service is complete. Return its id."""
+        """Deploy the service's spec, wait until the service converges, and return its id."""
         client = self._client.get()
         live = service["Spec"] if service else None
         ids = await self._find_ids(client, inputs)
@@ -450,7 +462,10 @@ class Service(kit.ResourceType):
         previous: restoration.Previous,
         failure: kit.InitializationFailed,
     ) -> kit.InitializationFailed:
-        """Restore a failed service if enabled. Return the error with the swarm's state."""
+        """Roll back a failed service update if `restoreFailedUpdates` is enabled.
+
+        Returns the error to raise, with outputs that describe the live service.
+        """
         client = self._client.get()
         service_id = failure.resource_id
         lines = [str(failure)]
@@ -496,7 +511,7 @@ class Service(kit.ResourceType):
     ) -> str:
         """Write a resolved spec, take over its ports, and return the service's id."""
         client = self._client.get()
-        # The service takes ports from others last, once it runs without them.
+        # Take over other services' ports last, once this service is running without them.
         moves = await self._find_moves(client, inputs["name"], spec)
         if gained := [move.port for move in moves if not move.begun]:
             without_ports = ports.remove_ports(spec, gained)
@@ -515,7 +530,7 @@ class Service(kit.ResourceType):
         service: Plain | None,
         moves: Sequence[ports.Move] = (),
     ) -> str:
-        """Create or update the service and wait until it is complete. Return its id."""
+        """Create or update the service, wait until it converges, and return its id."""
         client = self._client.get()
         if service is None:
             body = {**spec, "Name": inputs["name"]}
@@ -529,7 +544,7 @@ class Service(kit.ResourceType):
             )
         service_id = service["ID"]
 
-        # Only an existing service comes with its spec, which may differ.
+        # `Spec` is set only if the service already existed, and it may need an update.
         baseline = judgement.Baseline()
         if "Spec" in service:
             baseline = await _update(
@@ -553,8 +568,8 @@ class Service(kit.ResourceType):
                 secrets=context.secrets,
             )
         except (kit.ResourceError, asyncio.CancelledError) as error:
-            # The swarm has the spec already, so the next `up` must change the service
-            # even if the edit is taken back.
+            # The swarm already has the new spec, so the next `up` must update the service
+            # even if the user reverts the edit.
             interrupted = (
                 f"Service '{inputs['name']}' was interrupted before it was complete."
             )
@@ -575,10 +590,10 @@ class Service(kit.ResourceType):
         resource_id: str,
         state: Plain,
     ) -> kit.ReadResult | None:
-        """Return the service in the state's notation, so only manual changes show.
+        """Read the live service, normalized to the state's format so only manual changes show.
 
-        Raises `InitializationFailed` for a failed service, or one whose create was
-        interrupted, or else the next `up` would take it for complete.
+        Raises `InitializationFailed` if the service has failed or its creation was
+        interrupted. Otherwise the next `up` would treat it as converged.
         """
         service = await objects.read_object(
             self._client,
@@ -619,10 +634,10 @@ class Service(kit.ResourceType):
         state: Plain,
         inputs: Plain,
     ) -> Plain:
-        """Write the spec and the registry's account, and wait for the tasks.
+        """Update the service's spec and registry credentials, and wait until it converges.
 
-        A new account alone restarts no task, but what runs once on every host does so
-        again.
+        New credentials alone do not normally restart tasks, but a one-off job that runs on
+        every host runs again.
         """
         client = self._client.get()
         live = await _find_live_spec(client, resource_id)
@@ -630,7 +645,8 @@ class Service(kit.ResourceType):
         stated = views.Service(state["spec"]).platforms
         is_forced = False
         if live and stated != views.Service(spec).platforms:
-            # The live platforms are not the image's, and swarm moves no task for others.
+            # The live spec's platforms do not describe the image, so discard them. Force an
+            # update, because swarm does not move tasks when only the platforms change.
             live = platforms.lift(live)
             is_forced = True
         elif live and _has_new_account(state, inputs):
@@ -651,9 +667,9 @@ class Service(kit.ResourceType):
         service_id: str,
         inputs: Plain,
     ) -> Plain:
-        """Return the outputs, with the spec as it was applied.
+        """Return the service's outputs, including the spec as it was actually applied.
 
-        So the next preview shows the changes that were deferred.
+        Deferred changes are omitted from that spec, so that a later preview can show them.
         """
         service = await self._client.get().request("GET", f"/services/{service_id}")
         return {
@@ -687,7 +703,10 @@ class Service(kit.ResourceType):
 
 
 async def _find_existing(client: SwarmClient, inputs: Plain) -> Plain | None:
-    """Return the service to adopt. Raises `Taken` if it belongs to somebody else."""
+    """Return the existing service with the desired name, or None if there is no such service.
+
+    Raises `Taken` if it does not belong to the same Docker stack.
+    """
     name = inputs["name"]
     service = (await objects.find_by_name(client, "/services", name)).get(name)
     if service is not None:
@@ -697,7 +716,7 @@ async def _find_existing(client: SwarmClient, inputs: Plain) -> Plain | None:
 
 
 async def _find_live_spec(client: SwarmClient, service_id: str) -> Plain | None:
-    """Return the spec of a service as it was when this run first looked."""
+    """Return a service's spec from the list cached for this run, or None if it is missing."""
     for service in await client.read_shared("/services", math.inf):
         if service["ID"] == service_id:
             spec: Plain = service["Spec"]
@@ -706,7 +725,7 @@ async def _find_live_spec(client: SwarmClient, service_id: str) -> Plain | None:
 
 
 async def _normalize_spec(client: SwarmClient, service: Plain, wanted: Any) -> Any:
-    """Return the spec of a live service in the notation of the wanted spec."""
+    """Return a live service's spec, normalized for comparison with the desired spec."""
     ids = await objects.find_ids(client, names.list_references(wanted))
     references = {object_id: reference for reference, object_id in ids.items()}
     live = {key: value for key, value in service["Spec"].items() if key != "Name"}
@@ -720,9 +739,9 @@ async def _update(
     spec: Plain,
     replaced_networks: Mapping[str, str | None],
 ) -> judgement.Baseline:
-    """Write a spec over a live one, and return the tasks before it.
+    """Update a live service's spec, and return a record of its tasks before the update.
 
-    Nothing is written if nothing would change: any write makes a job run again.
+    The update is skipped if nothing would change, because any update makes a job run again.
     """
     live, tasks, nodes = await convergence.read_service(client, service_id)
     baseline = judgement.make_baseline(tasks)
@@ -730,11 +749,13 @@ async def _update(
     host = constraints.find_pin(spec)
     auth = inputs.get("registryAuth")
 
-    # What runs once would run again when it leaves a network, or gets another account.
+    # A one-off job would run again if it left a network or received new registry
+    # credentials.
     runs_once = judgement.runs_once(live, tasks)
     if not runs_once:
         wanted = networks.keep_networks(wanted, live["Spec"], replaced_networks)
-    # A scheduled job is written with a count of 0, and needs the account for later runs.
+    # A scheduled job is written with a task count of 0, and needs the credentials for later
+    # runs.
     sends_account = auth and (automation.awaits_schedule(spec) or not runs_once)
 
     differences = changes.list_changes(wanted, live["Spec"])
@@ -756,7 +777,7 @@ async def _update(
 
 
 def _predict_image(spec: Plain, live: Plain | None) -> str:
-    """Return the image after a write: an unresolved tag keeps its live digest."""
+    """Predict a service's image after an update, where an unresolved tag keeps its live digest."""
     image = views.Service(spec).image
     live_image = views.Service(live).image
     return live_image if comparison.is_pinned(image, live_image) else image
@@ -769,18 +790,18 @@ def _mark_image(context: kit.Context, image: str) -> Any:
 
 
 def _has_new_account(state: Plain, inputs: Plain) -> bool:
-    """True if the registry's account changes. An unknown password is a new one."""
+    """True if the registry credentials change; an unknown password counts as changed."""
     return inputs.get("registryAuth") not in (state.get("registryAuth"), None)
 
 
 def _runs_once_on_new_hosts(service: ApiObject, tasks: Sequence[ApiObject]) -> bool:
-    """True for what has run once, but will pull its image on each host that joins."""
+    """True for a global one-off job, which will pull its image on each host that joins."""
     is_global = views.Service(service).is_on_every_node
     return is_global and judgement.runs_once(service, tasks)
 
 
 def _find_bound(wanted: Plain, live: Plain) -> int | None:
-    """Return the number of replicas that a service gets if it is outside its range."""
+    """Return the nearest allowed replica count if the live count is out of range, or else None."""
     allowed = automation.find_range(wanted)
     replicas = automation.find_replicas(live)
     if allowed is None or replicas is None or allowed.clamp(replicas) == replicas:
@@ -812,9 +833,9 @@ def _warn_of_kept_volumes(
 
 
 def _has_known_fields(spec: Any) -> bool:
-    """True if a preview knows the fields of a ServiceSpec, if not all their values.
+    """True if a ServiceSpec's structure is known in a preview, even if some values are not.
 
-    The whole spec, or a whole part of it, may be an unknown output.
+    The whole spec, or a whole section of it, may be an unknown Pulumi output.
     """
     if not isinstance(spec, dict) or not isinstance(spec["TaskTemplate"], dict):
         return False

@@ -1,4 +1,4 @@
-"""Swarm: starts a swarm, or adopts the one that a manager is in."""
+"""Swarm: initializes a Docker swarm, or adopts the swarm that a manager already belongs to."""
 
 import math
 from collections.abc import Mapping
@@ -30,8 +30,8 @@ _ROTATION = dict.fromkeys(
     ("rotateWorkerToken", "rotateManagerToken", "rotateManagerUnlockKey"),
     "true",
 )
-# The inputs that only `swarm init` takes, each with its field and its default (Engine
-# API: ClusterInfo, where no pool means the default one).
+# The inputs that can be set only at `swarm init`, each with its API field and its default
+# (Engine API: ClusterInfo, where a missing address pool means the default pool).
 _FIXED = {
     "defaultAddressPools": ("DefaultAddrPool", ["10.0.0.0/8"]),
     "subnetSize": ("SubnetSize", 24),
@@ -40,7 +40,7 @@ _FIXED = {
 
 
 class Swarm(kit.ResourceType):
-    """The swarm itself."""
+    """The resource type for a Docker swarm and its cluster-wide settings."""
 
     token = "swarm:index:Swarm"
     description = (
@@ -126,9 +126,10 @@ class Swarm(kit.ResourceType):
         return checked.refuse(kit.CheckFailure("managers", reason))
 
     def diff(self, state: Plain, inputs: Plain) -> dict[str, kit.Change]:
-        """Return the changes, and remember the address book and the program's hosts.
+        """Return the changed inputs, and pass the known managers and planned hosts to the client.
 
-        Nodes come later in the run, and may need them to join or to leave.
+        Node resources are processed later in the run, and may need both lists to join or
+        leave.
         """
         client = self._client.find()
         if client is not None:
@@ -143,11 +144,11 @@ class Swarm(kit.ResourceType):
         state: Plain,
         inputs: Plain,
     ) -> dict[str, kit.Change]:
-        """Find what `update` repairs.
+        """Report a change if the swarm has a problem that `update` must repair or check.
 
-        That is a locked manager, an unlock key that the state lacks, or a node without
-        a machine. A lost quorum is a change, too. So are hosts that a failed `up` was
-        to delete, so that their data is checked.
+        `update` repairs a locked manager, an unlock key that is missing from the state, and
+        a node whose VM no longer exists. A lost quorum is also reported. So are hosts that
+        a failed `up` should have deleted, so that they are checked for data loss.
         """
 
         async def needs_repair(client: SwarmClient) -> bool:
@@ -189,7 +190,11 @@ class Swarm(kit.ResourceType):
         return {}
 
     def predict_update(self, state: Plain, inputs: Plain) -> Plain:
-        """Predict the same id, all old and new managers, and the key if it stays."""
+        """Predict the swarm's outputs after an update.
+
+        The id is unchanged, and `addressBook` lists all old and new managers. The unlock
+        key is unknown if `autolock` or `tokenRotation` changes.
+        """
         book: Any = kit.UNKNOWN
         if not kit.contains_unknown(inputs["managers"]):
             book = _merge(inputs["managers"], state.get("addressBook", []))
@@ -201,7 +206,10 @@ class Swarm(kit.ResourceType):
         return {"swarmId": state["swarmId"], "addressBook": book, "unlockKey": key}
 
     async def preview_create(self, context: kit.Context, inputs: Plain) -> Plain:
-        """Refuse to adopt a swarm that started with other values, or to lose data."""
+        """Fail the preview if adopting a swarm would change an immutable setting or lose data.
+
+        Also fails if creating the resource would start a second swarm.
+        """
 
         async def check(client: SwarmClient) -> None:
             if await client.exists():
@@ -218,7 +226,10 @@ class Swarm(kit.ResourceType):
         state: Plain,
         inputs: Plain,
     ) -> Plain:
-        """Refuse to change a fixed value, or to lose volumes or a locked manager."""
+        """Fail the preview if the update would change an immutable setting or lose data.
+
+        Also fails if a manager is locked and no unlock key is available.
+        """
 
         async def check(client: SwarmClient) -> None:
             locked = await unlocking.find_locked(client, state.get("addressBook", []))
@@ -231,7 +242,7 @@ class Swarm(kit.ResourceType):
         return self.predict_update(state, inputs)
 
     async def create(self, context: kit.Context, inputs: Plain) -> kit.CreateResult:
-        """Adopt the swarm that a manager is in, or start one on the first manager."""
+        """Adopt the swarm that a manager belongs to, or initialize a swarm on the first manager."""
         client = self._client.get()
         managers = inputs["managers"]
         context.progress("waiting for the managers to answer")
@@ -275,9 +286,9 @@ class Swarm(kit.ResourceType):
         resource_id: str,
         state: Plain,
     ) -> kit.ReadResult | None:
-        """Return the swarm; None if its managers say that they have all left.
+        """Read the swarm's settings, or return None if all its managers report having left.
 
-        Then the next `up` starts a new one.
+        In that case, the next `up` initializes a new swarm.
         """
         client = self._client.get()
         client.remember(state.get("addressBook", []), resource_id)
@@ -302,7 +313,10 @@ class Swarm(kit.ResourceType):
         state: Plain,
         inputs: Plain,
     ) -> Plain:
-        """Unlock managers, change settings, rotate tokens, renew the address book."""
+        """Unlock managers, remove orphaned nodes, apply settings, and refresh the manager list.
+
+        Also rotates the join tokens and the unlock key if `tokenRotation` has changed.
+        """
         client = self._client.get()
         book = state.get("addressBook", [])
         client.remember(book, resource_id)
@@ -310,8 +324,8 @@ class Swarm(kit.ResourceType):
         await unlocking.unlock_all(client, book, state.get("unlockKey", ""))
         await _check_change(client, context, inputs, state)
 
-        # Remove the nodes whose machines are gone. This comes first, since the unlock
-        # key does not change while a manager is missing.
+        # Remove the nodes whose VMs no longer exist. This comes first, because the unlock
+        # key is not changed while a manager is missing.
         nodes = await client.list_nodes()
         known = [*_list_hosts(state), *_list_hosts(inputs)]
         leftovers = planner.list_leftovers(
@@ -341,7 +355,7 @@ class Swarm(kit.ResourceType):
 
 
 def _list_hosts(inputs: Plain) -> list[str]:
-    """List the hosts of the input `nodes`; none if it is absent or partly unknown."""
+    """List the host names in the input `nodes`; empty if it is absent or partly unknown."""
     hosts = inputs.get("nodes") or {}
     return [] if kit.contains_unknown(hosts) else [*hosts]
 
@@ -351,10 +365,10 @@ async def _refuse_second(
     context: kit.Context,
     inputs: Plain,
 ) -> None:
-    """Raise `Refused` if the program has a swarm, but no wanted manager is in it.
+    """Raise `Refused` if the stack already has a swarm that contains no desired manager.
 
-    Ask the managers in the state. If it has none, since the provider is new, ask the
-    other hosts.
+    Queries the managers recorded in the state. If the provider is new and has not recorded
+    any managers, queries the other hosts instead.
     """
     former = []
     for config in context.former_configs:
@@ -370,19 +384,19 @@ async def _check_change(
     inputs: Plain,
     state: Plain | None = None,
 ) -> None:
-    """Raise a `ResourceError` if a fixed value changes, or if services would lose data.
+    """Raise a `ResourceError` if an immutable swarm setting changes or services would lose data.
 
-    All nodes depend on the swarm, so none has changed yet.
+    All node resources depend on the swarm, so this check runs before any node changes.
     """
     swarm = await client.request("GET", "/swarm")
     for key, value in _read_fixed(swarm).items():
         if key in inputs:
             given = inputs[key]
         elif state and key in state:
-            # A value that was taken back stands for the default.
+            # Removing a setting requests its default value.
             _, given = _FIXED[key]
         else:
-            # A value that was never given may be any.
+            # If the setting was never specified, any value is accepted.
             continue
         if not kit.contains_unknown(given) and given != value:
             raise kit.ResourceError(
@@ -393,7 +407,8 @@ async def _check_change(
     wanted = inputs.get("nodes")
     if wanted is None or kit.contains_unknown(wanted):
         return
-    # After an election, living nodes are not ready for a moment. This waits for them.
+    # After a leader election, healthy nodes are briefly not ready. This call waits for
+    # them.
     await client.list_nodes()
     before = {}
     if state is not None:
@@ -409,7 +424,7 @@ async def _check_change(
 
 
 def _read_fixed(swarm: Plain) -> Plain:
-    """Return the values that a swarm started with, as inputs."""
+    """Return the immutable settings that a swarm was initialized with, keyed by input name."""
     return {
         key: swarm.get(field) or default for key, (field, default) in _FIXED.items()
     }
@@ -453,7 +468,7 @@ async def _read_outputs(
     swarm_id: str,
     managers: list[str],
 ) -> Plain:
-    """Return the outputs. The address book has the wanted managers, then the others."""
+    """Return the swarm's id, unlock key and manager list, with the desired managers first."""
     nodes = await client.list_nodes()
     present = {node.hostname for node in nodes if node.role is Role.MANAGER}
     others = [name for name in present if not host_names.matches_any(name, managers)]
