@@ -1,15 +1,14 @@
-"""The disk with the volumes of services, and the checks that keep data from being lost.
+"""Manages the data disk that stores services' volumes, and checks changes for data loss.
 
-Who attaches the disk? `disk_move.DiskMove.perform` does, for the resource
-`AttachedDisk` (types/attached_disk.py); `managed_disk.ManagedDisk.attach` sends the
-request to Azure. Open `disk_move` first.
+Start with `disk_move`. `DiskMove.perform` attaches the disk for the `AttachedDisk`
+resource (types/attached_disk.py), and `ManagedDisk.attach` sends the request to Azure.
 
-- `disk_move` brings the disk to a host, step by step.
+- `disk_move` moves the disk to a host, step by step.
 - `managed_disk` attaches, detaches and copies the disk on Azure.
-- `host_disk` formats, mounts and fills it on a host.
-- `disk_users` says which services stop for that, and `disk_services` stops and starts them.
+- `host_disk` formats and mounts the disk on a host, and copies volumes to it.
+- `disk_users` decides which services must stop, and `disk_services` stops and restarts them.
 - `snapshots` takes backups, and a snapshot before an update.
-- `copies` asks the swarm and the hosts where data really is.
-- `data_loss` judges every change by these facts.
-- `node_data` asks it before hosts change, and `service_data` before a service does.
+- `copies` asks the swarm and the hosts where data is actually stored.
+- `data_loss` uses those locations to decide whether a change would lose data.
+- `node_data` runs that check before hosts change, and `service_data` before a service does.
 """

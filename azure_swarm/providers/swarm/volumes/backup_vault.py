@@ -1,6 +1,7 @@
-"""The Backup vault of a disk, with its policies, its roles and its one backup instance.
+"""Manages a disk's Azure Backup vault, with its policies, roles and single backup instance.
 
-It is in the resource group of its snapshots, which no stack contains.
+The vault is in the same resource group as its snapshots. No Pulumi stack manages that
+group.
 """
 
 import asyncio
@@ -21,7 +22,7 @@ _REPAIRS = {
     "ConfiguringProtectionFailed": "sync",
     "ProtectionError": "sync",
 }
-# Tests have Microsoft's own models of these versions.
+# The tests include Microsoft's own models of these API versions.
 _VERSION = "2024-04-01"
 _ROLES_VERSION = "2022-04-01"
 _AUTHORIZATION = "providers/Microsoft.Authorization"
@@ -31,7 +32,7 @@ _EXISTS = 409
 
 
 class BackupVault:
-    """The vault of a disk. Each method can run again after an interruption."""
+    """The Azure Backup vault of a disk, with methods that are safe to retry after interruption."""
 
     def __init__(self, azure: resource_manager.ResourceManager, disk_id: str) -> None:
         self._azure = azure
@@ -47,7 +48,7 @@ class BackupVault:
         schedule: disk_backup.Schedule,
         keep_days: int,
     ) -> None:
-        """Create what is missing, and return once Azure keeps the schedule."""
+        """Create any missing backup resources, and wait until the schedule is active on Azure."""
         disk = await managed_disk.ManagedDisk(self._azure, self._disk_id).read()
         place = managed_disk.get_place(disk)
         await snapshots.create_group(self._azure, self._group_id, self._disk_id)
@@ -61,7 +62,7 @@ class BackupVault:
         vault = await self._create(self.id, body)
         ungranted = await self._grant(vault["identity"]["principalId"])
 
-        # Azure does not change a policy, so each has its content in its name.
+        # Azure cannot modify a backup policy, so the name encodes the policy's settings.
         name = f"{schedule.hour:02}{schedule.minute:02}-{schedule.hours}h-{keep_days}d"
         policy_id = f"{self.id}/backupPolicies/at-{name}"
         policy = disk_backup.make_policy(schedule, keep_days)
@@ -96,13 +97,20 @@ class BackupVault:
         return str(found["properties"]["currentProtectionState"]) if found else ""
 
     async def _create(self, resource_id: str, body: kit.Plain) -> kit.Plain:
-        """Return a resource. An existing one keeps what an administrator has set."""
+        """Create an Azure resource if it is missing, and return it.
+
+        An existing resource is not modified, so an administrator's settings are preserved.
+        """
         if await resource_manager.ignore_gone(self._send("GET", resource_id)) is None:
             await self._send("PUT", resource_id, body)
         return await self._send("GET", resource_id)
 
     async def _grant(self, principal: str) -> list[str]:
-        """Assign the vault's roles. Return the commands for those that the login may not."""
+        """Assign the roles that the Backup vault's managed identity needs.
+
+        Returns an `az` command for each role that the current login has no permission to
+        assign.
+        """
         subscription = resource_manager.read_subscription(self._disk_id)
         definitions = f"/subscriptions/{subscription}/{_AUTHORIZATION}/roleDefinitions"
         scopes = (self._disk_id, self._group_id)
@@ -130,11 +138,16 @@ class BackupVault:
         return commands
 
     async def _try_to_protect(self, instance: kit.Plain) -> str:
-        """Make the instance run. Return Azure's refusal if the vault lacks a role."""
+        """Try to enable backup protection for the disk.
+
+        Returns Azure's error message if the vault is missing a role, or an empty string on
+        success.
+        """
         try:
             await self._protect(instance)
         except resource_manager.RequestRefused as error:
-            # Azure has many codes for that. A status of 403 is about our own login.
+            # Azure has many error codes for a missing vault role, so match the text. Status
+            # 403 means that our own login is missing a permission.
             if "permission" not in str(error).lower() or error.status == _FORBIDDEN:
                 raise
             return str(error)
@@ -159,7 +172,7 @@ class BackupVault:
             raise resource_manager.RequestRefused(0, text)
 
     async def _wait_for_state(self) -> str:
-        """Return the state of the instance once no change is under way."""
+        """Wait until Azure has finished changing the backup instance, and return its state."""
         waiter = waiting.Waiter(f"Azure to change {self.instance_id}", _SECONDS)
         while (state := await self.find_state()) in _CHANGING:
             await asyncio.sleep(resource_manager.POLL_SECONDS)

@@ -1,4 +1,7 @@
-"""What the disk and the hosts really hold. A host that is silent holds what it held."""
+"""Finds out where copies of services' data exist: on the data disk or on hosts' local disks.
+
+An unreachable host is assumed to still hold its data.
+"""
 
 import asyncio
 import collections
@@ -25,24 +28,28 @@ from azure_swarm.providers.swarm.volumes.host_disk import HostDisk
 
 @dataclasses.dataclass(frozen=True)
 class Facts:
-    """The swarm, and what its hosts have said of some volumes."""
+    """The swarm's services, tasks and nodes, and the volume locations that its hosts reported."""
 
     services: Sequence[ApiObject]
     tasks: Sequence[ApiObject]
     nodes: Sequence[ApiObject]
     silent: frozenset[str] = frozenset()
-    """The hosts that are down, or did not answer."""
+    """The hosts that are down or unreachable."""
     leaving: frozenset[str] = frozenset()
     """The hosts that this run deletes."""
     places: Mapping[str, set[tuple[str, str]]] = dataclasses.field(default_factory=dict)
-    """By host, the answer of `HostDisk.list_places`."""
+    """The (location, volume) pairs that each host reported through `HostDisk.list_places`."""
 
     def list_seen(self, place: str, volume: str) -> list[str]:
-        """List the hosts that have seen a volume in a place of `list_places`."""
+        """List the hosts that reported a volume in a given location, such as "host" or "disk"."""
         return [host for host, found in self.places.items() if (place, volume) in found]
 
     def list_holders(self, data: str) -> list[str]:
-        """List the hosts that have files of a volume or folder on their own disks."""
+        """List the hosts that store files of a volume or bind mount on their local disks.
+
+        Unreachable hosts are included if services or tasks indicate that they hold the
+        data.
+        """
         seen = self.list_seen("host", data)
         if not self.silent:
             return seen
@@ -57,14 +64,15 @@ class Facts:
         return list(dict.fromkeys([*seen, *unseen]))
 
     def list_paused(self, data: str) -> list[ApiObject]:
-        """List the specs of the paused services with a volume or folder on hosts."""
+        """List the specs of paused services that store this volume or bind mount on local disks."""
         paused = filter(disk.is_paused, (service["Spec"] for service in self.services))
         return [spec for spec in paused if _keeps_on_host(spec, data)]
 
     def list_users(self, data: str) -> list[str]:
-        """List the hosts on whose own disks services use a volume or folder.
+        """List the hosts where services use a local copy of a volume or bind mount.
 
-        What a server writes counts for more than what a job has prepared, and comes first.
+        Hosts of long-running services come first, because their data matters more than data
+        that a job has prepared.
         """
         services = [
             item for item in self.services if _keeps_on_host(item["Spec"], data)
@@ -80,16 +88,17 @@ class Facts:
         if alive:
             return alive
         earlier = self._list_hosts(own)
-        # Swarm forgets the last tasks of a paused service.
+        # Swarm does not keep the most recent tasks of a paused service.
         if earlier and not disk.is_paused(service["Spec"]):
             return earlier[-1:]
         suitable = list_suitable(service["Spec"], self.nodes)
         return suitable if len(suitable) == 1 else []
 
     def list_mounted(self, service: ApiObject) -> list[str]:
-        """List a service's data off the disk, also that of tasks with a former spec.
+        """List a service's volumes and bind mounts that are not on the data disk.
 
-        An update that has not reached them may be taken back.
+        Includes the mounts of tasks that still run an earlier spec, because an update that
+        has not reached them may be rolled back.
         """
         found = homes.list_off_disk(service["Spec"])
         for task in judgement.list_in(self._tasks_by_service[service["ID"]], "running"):
@@ -104,7 +113,7 @@ class Facts:
         return index
 
     def _list_hosts(self, tasks: Iterable[ApiObject]) -> list[str]:
-        """List the hosts of the tasks that a node has accepted."""
+        """List the hosts that these tasks were assigned to, skipping rejected tasks."""
         hosts = {node["ID"]: read_hostname(node) for node in self.nodes}
         return [
             hosts[task["NodeID"]]
@@ -113,7 +122,7 @@ class Facts:
         ]
 
     def list_followers(self, volume: str) -> list[ApiObject]:
-        """List the services that have a volume on the disk."""
+        """List the services that mount this volume from the data disk."""
         return [
             service
             for service in self.services
@@ -121,18 +130,18 @@ class Facts:
         ]
 
     def find_service(self, name: str) -> ApiObject | None:
-        """Return the service with a name."""
+        """Return the service with this name, or None if it does not exist."""
         named = (item for item in self.services if item["Spec"]["Name"] == name)
         return next(named, None)
 
     @property
     def answering(self) -> set[str]:
-        """The hosts that are not silent."""
+        """The swarm's hosts that are not known to be down or unreachable."""
         return set(map(read_hostname, self.nodes)) - self.silent
 
     @property
     def disk_hosts(self) -> list[str]:
-        """The hosts that the managers take to have the disk."""
+        """The hosts whose node label says that the data disk is attached to them."""
         return [read_hostname(node) for node in self.nodes if disk.is_on(node)]
 
 
@@ -141,7 +150,10 @@ def _keeps_on_host(spec: ApiObject, data: str) -> bool:
 
 
 def list_suitable(spec: ApiObject, nodes: Sequence[ApiObject]) -> list[str]:
-    """List the hosts that could run a service, even if it is paused or they are silent."""
+    """List the hosts that satisfy a service's placement rules, including unreachable hosts.
+
+    A paused service is evaluated as if it had been resumed.
+    """
     resumed = copy.deepcopy(dict(spec))
     disk.resume(resumed)
     suitable = [node for node in nodes if judgement.suits(resumed, node)]
@@ -149,7 +161,7 @@ def list_suitable(spec: ApiObject, nodes: Sequence[ApiObject]) -> list[str]:
 
 
 async def read_swarm(client: SwarmClient) -> Facts:
-    """Return what the managers know."""
+    """Read the swarm's services, tasks and nodes from the managers."""
     services = await client.request("GET", "/services") or []
     tasks = await client.request("GET", "/tasks") or []
     nodes = await client.request("GET", "/nodes") or []
@@ -165,9 +177,10 @@ async def ask_hosts(
     data: Iterable[str],
     hosts: Iterable[str] | None = None,
 ) -> Facts:
-    """Return the facts with what hosts, by default all, say of volumes.
+    """Ask hosts where they store these volumes, and return `facts` with the results added.
 
-    Nobody is asked about a folder: files in it may be anybody's.
+    By default, all hosts are queried. Bind mounts are skipped, because the files in a
+    host's folder may not belong to the service.
     """
     volumes = sorted({name for name in data if not name.startswith("/")})
     if not volumes:

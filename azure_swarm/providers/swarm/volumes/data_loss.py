@@ -1,10 +1,12 @@
-"""The judgement on the facts in `copies`: which changes would lose data. Pure.
+"""Pure functions that decide which changes would lose data, based on `copies.Facts`.
 
-A task never starts on an empty or older copy while a newer one exists, and a host goes
-only after its data is elsewhere, unless `allowDataLoss` names that data.
+A task never starts on an empty or outdated copy of its data while a newer copy exists. A
+host is removed only after its data is stored elsewhere. Data listed in `allowDataLoss` is
+exempt from both rules.
 
-What a global service keeps on hosts does not count. It is about each node: positions in
-logs, metrics, the state of an agent. If that kept a node, no host could be replaced.
+Host-local data of global services is ignored, because it is specific to each node: log
+positions, metrics or an agent's state. If such data blocked a node's removal, no host could
+be replaced.
 """
 
 import dataclasses
@@ -22,19 +24,19 @@ from azure_swarm.providers.swarm.volumes.copies import Facts, list_suitable
 Specs = Mapping[str, ApiObject]
 """The role and labels of nodes by host (Engine API: NodeSpec)."""
 DISK = "the disk for volumes"
-"""Stands for the disk where hosts are named."""
+"""The name that represents the data disk in messages and in lists of host names."""
 
 
 @dataclasses.dataclass(frozen=True)
 class Loss:
-    """A volume or folder that a change would take from a service, and how."""
+    """A volume or bind mount whose data a service would lose, with an explanation for the user."""
 
     data: str
     text: str
 
 
 def is_allowed(data: str, allowed: Sequence[str]) -> bool:
-    """True if `allowDataLoss` names a volume or folder."""
+    """True if `allowDataLoss` lists this volume name or bind mount path."""
     return data in map(posixpath.normpath, allowed)
 
 
@@ -43,7 +45,10 @@ def refuse(
     allowed: Sequence[str],
     warn: Callable[[str], None],
 ) -> None:
-    """Raise a `ResourceError` for losses that are not allowed, and warn of the others."""
+    """Raise a `ResourceError` for data loss that `allowDataLoss` does not permit.
+
+    Permitted losses cause only a warning.
+    """
     refused: dict[str, Loss] = {}
     for loss in losses:
         if is_allowed(loss.data, allowed):
@@ -63,7 +68,11 @@ def refuse(
 
 
 def _describe_move(name: str, data: str, home: str, places: Sequence[str]) -> Loss:
-    """Return the loss of a service that must leave its home for one of these places."""
+    """Describe the data loss when a service can no longer run on the host that stores its data.
+
+    `home` is that host, and `places` are the hosts where the service could start after the
+    change.
+    """
     described = homes.describe_data(data)
     text = f"Service '{name}' has {described} on node '{home}', "
     if others := [place for place in places if place != home]:
@@ -75,14 +84,15 @@ def _describe_move(name: str, data: str, home: str, places: Sequence[str]) -> Lo
     else:
         text += "where it cannot run after this change"
     if data.startswith("/"):
-        # Unlike a folder, a volume is on the disk that outlives hosts.
+        # Suggest a volume: unlike a bind mount, it is stored on the data disk, which
+        # outlives hosts.
         volume = re.sub(r"[^\w.-]", "-", posixpath.basename(data))
         text += f" (a volume '{volume}' would move along)"
     return Loss(data, text)
 
 
 def _describe_copies(volume: str, holders: Sequence[str]) -> Loss:
-    """Return the loss of all copies of a volume but the first."""
+    """Describe the data loss when a volume has several copies and only the first would be used."""
     first, *others = holders
     return Loss(
         volume,
@@ -93,7 +103,7 @@ def _describe_copies(volume: str, holders: Sequence[str]) -> Loss:
 
 
 def judge_swarm(name: str, spec: ApiObject) -> Iterator[Loss]:
-    """List what a service loses if it starts in another swarm."""
+    """Yield the volumes and bind mounts that a service would lose by starting in another swarm."""
     if Service(spec).is_on_every_node:
         return
     for data in homes.list_data(spec, homes.Kind.HOST, homes.Kind.DISK):
@@ -107,7 +117,10 @@ def judge_swarm(name: str, spec: ApiObject) -> Iterator[Loss]:
 
 
 def list_new_homes(facts: Facts, name: str, spec: ApiObject) -> list[homes.Home]:
-    """List the homes off the disk that a service does not use at present."""
+    """List the storage locations outside the data disk that a new spec adds to a service.
+
+    For a new or paused service, all such locations count as added.
+    """
     service = facts.find_service(name)
     present = set()
     if service is not None and not disk.is_paused(service["Spec"]):
@@ -125,9 +138,10 @@ def judge_service(
     spec: ApiObject,
     sharers: Collection[str] = (),
 ) -> Iterator[Loss]:
-    """List what a service loses with a new spec.
+    """Yield the data losses that deploying a new spec would cause for a service.
 
-    The `sharers` go on using its volumes on their own hosts.
+    `sharers` names other services that continue to use the same volumes on their own hosts,
+    so the copies on those hosts are not abandoned.
     """
     service = facts.find_service(name)
     new_homes = list_new_homes(facts, name, spec)
@@ -162,28 +176,31 @@ def judge_service(
 
 
 def _is_newest_on_disk(facts: Facts, volume: str) -> bool:
-    """True if the disk has a volume, and no service has gone on with a host's copy."""
+    """True if the data disk holds a volume, and no service has switched to a host-local copy."""
     if facts.list_followers(volume):
         return True
     holders = facts.list_holders(volume)
     is_silent = facts.answering.isdisjoint(facts.disk_hosts)
     if is_silent and facts.list_paused(volume) and not holders:
-        # A move has paused its service, and taken its files from their host.
+        # A disk move has paused the volume's service and moved the files off their host.
         return True
     in_use = set(facts.list_users(volume)).intersection(holders)
     return bool(facts.list_seen("disk", volume)) and not in_use
 
 
 def list_candidates(facts: Facts, data: str) -> list[str]:
-    """List the hosts whose copy a service may begin with: those in use, else all."""
+    """List the hosts with a copy of a volume or bind mount that a service could start from.
+
+    If any copies are in use, only their hosts are listed.
+    """
     return facts.list_users(data) or facts.list_holders(data)
 
 
 def list_leaving(nodes: Sequence[ApiObject], before: Specs, after: Specs) -> list[str]:
-    """List the hosts that a change of the program's hosts removes.
+    """List the hosts that leave the swarm when the planned hosts change from `before` to `after`.
 
-    That includes earlier generations, which a failed `up` has left. Nodes that others
-    added stay.
+    Includes earlier generations of a host that a failed `up` left behind. Nodes that were
+    added outside the program are kept.
     """
     successors = {host_names.strip_generation(host) for host in after}
     leaving = []
@@ -202,9 +219,10 @@ def judge_nodes(
     after: Specs,
     moving: Collection[str],
 ) -> Iterator[Loss]:
-    """List what services lose when the program's hosts change.
+    """Yield the data losses that removing hosts or changing their roles or labels would cause.
 
-    `AttachedDisk` copies the volumes that are `moving` before any host is deleted.
+    `moving` lists the volumes that `AttachedDisk` copies to the data disk before any host
+    is deleted.
     """
     leaving = facts.leaving
     planned = _plan_nodes(facts.nodes, before, after)
@@ -222,7 +240,8 @@ def judge_nodes(
             used = facts.list_used(service) if data in on_hosts else []
             holders = [*used, *facts.list_holders(data)]
             going = [host for host in holders if host in leaving]
-            # Nodes change before the disk comes, and a silent one gives no copy.
+            # Even a moving volume can be lost: nodes are updated before the data disk is
+            # attached, and files cannot be copied from an unreachable host.
             if data in moving:
                 going = [host for host in going if host in facts.silent]
             left = [*(host for host in used if host in lost), *going]
@@ -243,7 +262,7 @@ def _plan_nodes(
     before: Specs,
     after: Specs,
 ) -> list[ApiObject]:
-    """Return the nodes with their new roles and labels, and those that will join."""
+    """Predict the node list, with updated roles and labels and with the hosts that will join."""
     planned: list[ApiObject] = []
     joined: set[str] = set()
     for node in nodes:
@@ -258,7 +277,7 @@ def _plan_nodes(
         spec["Labels"] = disk.keep_label(node["Spec"].get("Labels"), labels)
         planned.append({**node, "Spec": spec})
 
-    # New hosts have the platform of the others.
+    # Assume that new hosts have the same platform as the existing nodes.
     model = max(nodes, key=constraints.is_ready)
     for host, wanted in after.items():
         if host not in joined:
@@ -270,9 +289,10 @@ def _plan_nodes(
 
 
 def judge_drain(facts: Facts, node_id: str) -> Iterator[Loss]:
-    """List what services lose if they have to leave a node for the others.
+    """Yield the data losses that draining a node would cause by moving services to other nodes.
 
-    One that can start nowhere else finds its data again.
+    A service that cannot start on any other node loses nothing, because it can only restart
+    where its data is.
     """
     here = [read_hostname(node) for node in facts.nodes if node["ID"] == node_id]
     takers = [node for node in facts.nodes if constraints.takes_tasks(node)]
@@ -289,15 +309,17 @@ def judge_drain(facts: Facts, node_id: str) -> Iterator[Loss]:
 
 
 def list_sources(facts: Facts, volume: str) -> list[str]:
-    """List the places with files of a volume that is to be on the disk, the one in use first.
+    """List the locations that hold files of a volume destined for the data disk.
 
-    Once services have it on the disk, what other hosts have under its name is left over.
+    Each location is a host name or `DISK`. Hosts whose copy is in use come first. Once
+    services use the volume from the data disk, copies on other hosts are ignored as
+    leftovers.
     """
     holders = facts.list_holders(volume)
     is_on_disk = bool(facts.list_seen("disk", volume))
     users = facts.list_users(volume)
     if facts.list_followers(volume) and not users:
-        # Docker ignores a mount's options if its host has the volume.
+        # Docker ignores a mount's options if the volume already exists on the host.
         users = facts.disk_hosts
         holders = facts.list_seen("host", volume)
         if is_on_disk or not facts.places.keys() & users:
@@ -312,7 +334,7 @@ def judge_disk(
     services: Mapping[str, Sequence[str]],
     host: str,
 ) -> Iterator[Loss]:
-    """List what services lose if they have these volumes on the disk, at a host."""
+    """Yield the data losses from storing these volumes on the data disk and moving it to `host`."""
     for volume in sorted(disk.collect_volumes(services)):
         sources = list_sources(facts, volume)
         if silent := [source for source in sources if source in facts.silent]:
@@ -329,7 +351,8 @@ def judge_disk(
         spec = service["Spec"]
         if spec["Name"] not in services and not disk.follows(spec):
             continue
-        # A plain volume moves along, unless the program has taken it from the service.
+        # A plain named volume moves with the disk, unless the program has removed it from
+        # the service.
         movable = [*services.get(spec["Name"], ()), *disk.list_volumes(spec)]
         left = [used for used in facts.list_used(service) if used != host]
         for data in homes.list_data(spec, homes.Kind.HOST):

@@ -1,9 +1,10 @@
-"""Brings the disk with the volumes to a host.
+"""Moves the data disk, which stores the services' volumes, to a host.
 
-No service writes while the disk moves, and none starts without its data.
+No service writes to the disk while it moves, and no service starts without its data.
 
-Each step looks at the facts first: where Azure says that the disk is, what the hosts
-have, and which services wait. So an interrupted move continues with the next `up`.
+Each step first reads the current state: where Azure has attached the disk, which volumes
+the hosts store, and which services are paused. The next `up` can therefore resume an
+interrupted move.
 """
 
 import contextlib
@@ -31,24 +32,24 @@ from azure_swarm.providers.swarm.volumes import (
 from azure_swarm.providers.swarm.volumes.host_disk import HostDisk
 
 _KIB_PER_GIB = 2**20
-# The file system needs the rest for itself.
+# The fraction of the disk that can hold data. The rest is file system overhead.
 _USABLE = 0.95
 
 
 @dataclasses.dataclass(frozen=True)
 class _Plan:
-    """What a move has to do."""
+    """The plan for a disk move: services to stop, volumes to copy and hosts to attach it to."""
 
     stopping: Sequence[ApiObject]
-    """The services that stop, unless they have done their work."""
+    """The services to stop for the move. Finished one-off jobs among them are skipped."""
     copied: Mapping[str, str]
-    """By volume, the host whose files are copied to the disk."""
+    """Maps each volume to the host from which it is copied to the data disk."""
     route: Sequence[str]
-    """The hosts that get the disk, one after the other. The last one keeps it."""
+    """The hosts that the data disk is attached to in turn. It stays on the last host."""
 
 
 class DiskMove:
-    """A move to the host in the inputs of an `AttachedDisk`, from its last state."""
+    """Moves the data disk to the host that an `AttachedDisk` resource's inputs specify."""
 
     def __init__(
         self,
@@ -68,7 +69,7 @@ class DiskMove:
         self._volumes = disk.collect_volumes(self._services)
 
     async def is_complete(self) -> bool:
-        """True if the disk is on its host, and no service waits for it."""
+        """True if the data disk is on the target host, and no paused service is waiting for it."""
         users = await self._read_users()
         return not users.list_waiting() and await self._is_in_place()
 
@@ -77,7 +78,7 @@ class DiskMove:
         return disk_users.Users(services, self._services)
 
     async def _is_in_place(self) -> bool:
-        """True if both the managers and Azure see the disk on its host."""
+        """True if both the node labels and Azure show the data disk on the target host."""
         nodes = await self._client.read_shared("/nodes", waiting.LONGEST_INTERVAL)
         # A lost machine and its replacement have the same name.
         named = _list_named(nodes, self._host)
@@ -91,7 +92,10 @@ class DiskMove:
         return machine_id.lower() == self._make_machine_id(self._host).lower()
 
     async def announce(self) -> None:
-        """Say which services stop. Raise a `ResourceError` if the move cannot work."""
+        """Report which services the disk move will stop.
+
+        Raises a `ResourceError` if the move cannot succeed.
+        """
         plan = await self._plan()
         users = await self._read_users()
         moving = []
@@ -114,7 +118,10 @@ class DiskMove:
             )
 
     async def perform(self, precaution: snapshots.Precaution) -> None:
-        """Move the disk, copy the hosts' volumes to it, and start the services."""
+        """Move the data disk to the target host, and copy host-local volumes to it.
+
+        The affected services are stopped first and restarted afterwards.
+        """
         plan = await self._plan()
         specs = [service["Spec"] for service in plan.stopping]
         auths = self._inputs.get("registryAuths", ())
@@ -125,15 +132,16 @@ class DiskMove:
             await precaution.take(self._context, self._inputs["diskId"])
         labelled = await self._list_labelled()
         if not labelled and not await self._disk.find_machine():
-            # This takes minutes on Azure, and may be refused. No service has to stop
-            # for it, nor for what the disk turns out to hold.
+            # Attach an unused disk first, because Azure takes minutes and may reject the
+            # request. This avoids downtime for the attachment, or for a conflict with the
+            # data found on the disk.
             await self._bring(plan.route[0])
             plan = await self._plan()
         await disk_services.stop(self._client, self._context, plan.stopping)
         if any(map(homes.list_off_disk, specs)):
             late = _choose_sources(await self._gather(), self._volumes)
             if late.keys() - plan.copied.keys():
-                # A volume was empty, and has got files before its service stopped.
+                # An empty volume received files before its service stopped, so plan again.
                 await self.perform(precaution)
                 return
 
@@ -144,7 +152,7 @@ class DiskMove:
             try:
                 await self._take(host, uncopied)
             except kit.ResourceError as error:
-                # The services of the other volumes still start again.
+                # Raise later, so that the services of the other volumes still restart.
                 failure = failure or error
 
         await self._label(self._host)
@@ -160,7 +168,7 @@ class DiskMove:
             raise failure
 
     async def _plan(self) -> _Plan:
-        """Look at the swarm, the hosts and Azure, and decide what to do.
+        """Plan the disk move from the current state of the swarm, the hosts and Azure.
 
         Raises a `ResourceError` now if a step would fail after services have stopped.
         """
@@ -197,7 +205,11 @@ class DiskMove:
         data_loss.refuse(losses, self._client.options.allow_data_loss, warn)
 
     def _refuse_foreign(self, facts: copies.Facts) -> None:
-        """Refuse a volume whose name Docker has with another driver or other options."""
+        """Reject a volume that already exists on a host with a different driver or options.
+
+        Only warns if a service is already configured to mount that volume from the data
+        disk.
+        """
         for volume in sorted(self._volumes):
             for host in facts.list_seen("foreign", volume):
                 text = (
@@ -214,7 +226,7 @@ class DiskMove:
         facts: copies.Facts,
         copied: Mapping[str, str],
     ) -> None:
-        """Refuse copies that the disk has no room for."""
+        """Raise a `ResourceError` if the volumes to copy exceed the data disk's free capacity."""
         if not copied:
             return
         needed = 0.0
@@ -240,7 +252,7 @@ class DiskMove:
         users: Sequence[ApiObject],
         route: Sequence[str],
     ) -> None:
-        """Refuse to take a volume from a container that `up` does not stop."""
+        """Refuse to move a volume that an unmanaged container uses, since `up` does not stop it."""
         for host in sorted({*facts.disk_hosts, *route} & facts.answering):
             on_host = HostDisk(self._client, host)
             containers = []
@@ -253,11 +265,12 @@ class DiskMove:
             disk_services.refuse_strangers(containers, users, host)
 
     async def _bring(self, host: str) -> None:
-        """Attach the disk to a host, and mount it there with its full size."""
+        """Attach the data disk to a host, mount it, and grow its file system to the disk's size."""
         wanted = self._make_machine_id(host)
         present = await self._disk.find_machine()
         is_there = present.lower() == wanted.lower()
-        # After a failed attachment, Azure names the machine too. The label comes later.
+        # Azure reports the VM as the disk's owner even after a failed attachment. The node
+        # label is set only after success.
         is_proven = is_there and host in await self._list_labelled()
         if not is_proven and not await self._disk.is_attached(wanted):
             self._context.progress(f"moving the disk to {host}")
@@ -287,14 +300,15 @@ class DiskMove:
         return f"{group}/providers/Microsoft.Compute/virtualMachines/{host}"
 
     async def _release(self, machine_id: str) -> None:
-        """Take the disk from a machine.
+        """Unmount the data disk and detach it from a VM.
 
-        A machine that hangs is stopped first, or it could still write.
+        An unresponsive VM is stopped first, because it could still write to the disk.
         """
         host = machine_id.rpartition("/")[2]
         nodes = await self._client.request("GET", "/nodes")
-        # The hosts of another stack may have the same names. The swarm may have
-        # forgotten a host that hangs, and know only its successor.
+        # Another stack's hosts may have the same names, so check the resource group. The
+        # swarm may have removed an unresponsive host and list only its replacement, so
+        # ignore the generation.
         is_in_group = machine_id.lower() == self._make_machine_id(host).lower()
         known = [*map(read_hostname, nodes), self._state.get("host", "")]
         logical_names = map(host_names.strip_generation, known)
@@ -328,13 +342,15 @@ class DiskMove:
         await on_host.release()
 
     async def _take(self, host: str, uncopied: dict[str, str]) -> None:
-        """Copy volumes to the disk from the host that has it now, and strike them off.
+        """Copy a host's volumes to the attached data disk, and remove them from `uncopied`.
 
-        The last host also gets a folder for every other volume.
+        On the target host, also create a folder on the disk for each volume that needs no
+        copy.
         """
         volumes = [volume for volume in uncopied if uncopied[volume] == host]
         if volumes:
-            # Only now may the disk tell what it holds. The plan has judged silent hosts.
+            # Check for data loss again, because the disk's contents may not have been
+            # readable until now. The plan has already checked unreachable hosts.
             facts = dataclasses.replace(await self._gather(), silent=frozenset())
             self._refuse_losses(facts, warn=lambda _text: None)
             self._context.progress(f"putting {', '.join(volumes)} on the disk")
@@ -363,7 +379,10 @@ class DiskMove:
         )
 
     async def _label(self, host: str) -> None:
-        """Let the disk's services run on this host only; on none if it is empty."""
+        """Put the data disk's node label on this host only, so that the disk's services run there.
+
+        An empty `host` removes the label from all nodes.
+        """
         nodes = await self._client.request("GET", "/nodes")
         for node in nodes:
             wanted = (
@@ -377,7 +396,7 @@ class DiskMove:
 
 
 def _choose_sources(facts: copies.Facts, volumes: Iterable[str]) -> dict[str, str]:
-    """Return, by volume, the host whose files are to be copied to the disk."""
+    """Map each volume that must be copied to the data disk to its source host."""
     chosen = {}
     for volume in sorted(volumes):
         sources = data_loss.list_sources(facts, volume)

@@ -1,7 +1,7 @@
-"""Stops the services on the disk with the volumes, and starts them again.
+"""Stops and restarts the services that use the data disk.
 
-The pause is part of a service's spec (`disk.pause`). So the swarm itself knows what an
-interrupted run has left.
+The pause is recorded in each service's spec (`disk.pause`), so the swarm itself shows which
+services an interrupted run left paused.
 """
 
 from collections.abc import Callable, Iterable, Mapping, Sequence
@@ -31,7 +31,7 @@ async def list_unfinished(
     client: SwarmClient,
     services: Sequence[ApiObject],
 ) -> list[ApiObject]:
-    """List the services that have not done their work. A write runs the others again."""
+    """List the given services except finished one-off jobs, which any update would run again."""
     unfinished = []
     for service in services:
         live, tasks, nodes = await convergence.read_service(client, service["ID"])
@@ -47,14 +47,15 @@ async def pull(
     specs: Sequence[ApiObject],
     auths: Iterable[Mapping[str, str]],
 ) -> None:
-    """Let a host pull the images of services while they still run elsewhere.
+    """Pull the services' images on a host in advance, while the services still run elsewhere.
 
-    Swarm would pull them during their outage, and still does so if this fails.
+    This shortens their downtime. If a pull fails, swarm pulls the image when the service
+    starts.
     """
     by_server = {names.read_server(auth["serveraddress"]): auth for auth in auths}
     for image in sorted({Service(spec).image for spec in specs}):
         context.progress(f"waiting for {host} to pull {image.partition('@')[0]}")
-        # Without a tag, the engine would pull all of them.
+        # Without a tag, Docker would pull every tag of the repository.
         _, _, tag = names.split_reference(image)
         try:
             engine = await client.hosts.engine(host)
@@ -74,10 +75,11 @@ async def stop(
     services: Sequence[ApiObject],
     is_meant: Callable[[ApiObject], bool] = lambda _spec: True,
 ) -> None:
-    """Stop services, and wait until their tasks end. New tasks wait for `start`.
+    """Pause services until `start` is called, and wait for their tasks to end.
 
-    Jobs end by themselves first, since they may need the other services. A service's own
-    update may come in between: it goes on unless its new spec `is_meant`, too.
+    Running jobs are allowed to finish first, because they may need the other services. A
+    service may be updated concurrently. In that case, it is paused only if `is_meant` is
+    also true for its new spec.
     """
 
     def pause(spec: dict[str, Any]) -> None:
@@ -93,7 +95,8 @@ async def stop(
         return
     context.progress(f"waiting for {name(services)} to stop")
     for service in services:
-        # After another write, swarm would no longer list a task that is still stopping.
+        # Do not pause twice: after a second update, swarm would no longer list a task that
+        # is still stopping.
         if not disk.is_paused(service["Spec"]):
             await client.change(f"/services/{service['ID']}", pause)
     ids = [service["ID"] for service in services]
@@ -114,9 +117,10 @@ def refuse_strangers(
     services: Iterable[ApiObject],
     host: str,
 ) -> None:
-    """Raise a `ResourceError` for a container that does not stop with these services.
+    """Raise a `ResourceError` if any of these containers does not belong to the given services.
 
-    Somebody may have started one by hand.
+    Such a container may have been started by hand, and would keep using the volumes after
+    the services stop.
     """
     # Swarm names the container of a task after its service.
     ours = tuple(f"{service['Spec']['Name']}." for service in services)
@@ -132,7 +136,7 @@ async def _wait_for_job(
     context: kit.Context,
     job: ApiObject,
 ) -> None:
-    """Wait until a job has ended, or is between two attempts: it may never succeed."""
+    """Wait until a job has finished or is between retries, since it may never succeed."""
     what = f"the job {name([job])} to end"
     waiter = waiting.Waiter(what, context.timeout or STOP_SECONDS)
     try:
@@ -145,7 +149,8 @@ async def _wait_for_job(
             context.progress(f"waiting for {what}")
             await waiter.pause(result.text)
     except waiting.DeadlineReached:
-        # Nobody chose to run it now, and it may take hours.
+        # A scheduled job is stopped instead of failing the update: nobody chose to run it
+        # now, and it may take hours.
         if not automation.find_schedule(job["Spec"]):
             raise
         context.warn(
@@ -167,7 +172,10 @@ async def start(
     context: kit.Context,
     services: Sequence[ApiObject],
 ) -> None:
-    """Let stopped services run where the disk is. Wait for them; warn if they fail."""
+    """Resume paused services on the data disk's host, and wait until they are running.
+
+    Only warns if they do not start in time.
+    """
     ids = {service["ID"] for service in services}
     paused = [
         service
@@ -181,7 +189,8 @@ async def start(
         path = f"/services/{service['ID']}"
         await client.change(path, _resume)
         if Service(service).update.get("FailureAction") == "rollback":
-            # Swarm rolls back to the spec before the last write, which is the pause.
+            # Swarm rolls back to the previous spec, which is the paused spec. A second
+            # update replaces that rollback target.
             await client.change(path, _resume)
     seconds = context.timeout or _START_SECONDS
     waiter = waiting.Waiter("the services to run again", seconds)
@@ -189,7 +198,7 @@ async def start(
         while missing := [item for item in paused if not await _is_back(client, item)]:
             await waiter.pause(f"not yet: {name(missing)}")
     except waiting.DeadlineReached as error:
-        # This `up` may repair them.
+        # Only warn, because a later step of this `up` may fix the services.
         context.warn(str(error))
 
 
@@ -198,28 +207,29 @@ def _resume(spec: dict[str, Any]) -> None:
         return
     disk.resume(spec)
     if not disk.follows(spec):
-        # Its own update comes later. Until then, it must suit the disk as it is.
+        # The service's own resource updates it later. Until then, adapt its current spec to
+        # run on the data disk.
         disk.follow(spec)
         constraints.pin(spec, "")
         if Service(spec).mode == "Replicated" and not homes.can_follow_disk(spec):
             spec["Mode"] = {"Replicated": {"Replicas": 1}}
-    # The spec may again be that of a task that has ended, as in a drain. Then it would
-    # be up to the restart policy whether another one starts.
+    # The resumed spec may equal that of a stopped task, as in a drain. Without a forced
+    # update, the restart policy would decide whether a new task starts.
     changes.force_update(spec)
 
 
 async def _is_back(client: SwarmClient, service: ApiObject) -> bool:
-    """True if a service runs, or is not meant to go on running."""
+    """True if a resumed service is running, or is not expected to be running now."""
     live, tasks, nodes = await convergence.read_service(client, service["ID"])
     if Service(live).replicas == 0 or judgement.runs_once(live, tasks):
         return True
-    # It waits for the constraints, or the image for another processor, that this `up`
-    # brings.
+    # No node can run the service until this `up` deploys its new constraints, or its image
+    # for another architecture.
     if not any(judgement.suits(live, node) for node in nodes):
         return True
     return any(Task(task).keeps_running for task in tasks)
 
 
 def name(services: Iterable[ApiObject]) -> str:
-    """Return the names of services as text."""
+    """Return the services' names, separated by commas."""
     return ", ".join(service["Spec"]["Name"] for service in services)

@@ -1,4 +1,4 @@
-"""Which services stop for a change of the disk, and which start again afterwards. Pure."""
+"""Pure logic that decides which services stop and restart when the data disk changes."""
 
 import dataclasses
 from collections.abc import Collection, Mapping, Sequence
@@ -8,17 +8,18 @@ from azure_swarm.engine_api import ApiObject, disk, homes, names
 
 @dataclasses.dataclass(frozen=True)
 class Users:
-    """The swarm's services, and the volumes that the program wants on the disk by service.
+    """Determines which of the swarm's services are affected by a change to the data disk.
 
-    Some services may no longer be in the program: Pulumi deletes them last. One that
-    follows the disk may have other volumes elsewhere.
+    `wanted` maps each service's name to the volumes that the program wants on the disk.
+    `services` may include services that were removed from the program, because Pulumi
+    deletes them last. A service that uses the data disk may also have volumes elsewhere.
     """
 
     services: Sequence[ApiObject]
     wanted: Mapping[str, Sequence[str]]
 
     def list_all(self) -> list[ApiObject]:
-        """List the services whose volumes are on the disk, or are to be there."""
+        """List the services whose volumes are on the data disk or will be moved to it."""
         volumes = disk.collect_volumes(self.wanted)
         gained = self._list_gained()
 
@@ -33,7 +34,7 @@ class Users:
         return [service for service in self.services if is_user(service["Spec"])]
 
     def list_stopping(self, copied: Collection[str]) -> list[ApiObject]:
-        """List the services that stop even if the disk stays where it is."""
+        """List the services that must stop even if the data disk stays on its current host."""
         volumes = disk.collect_volumes(self.wanted)
         gained = self._list_gained()
 
@@ -45,9 +46,11 @@ class Users:
         return [service for service in self.list_all() if must_stop(service["Spec"])]
 
     def list_waiting(self, stopped: Collection[str] = ()) -> list[ApiObject]:
-        """List the paused services that can start on the disk, also since an earlier run.
+        """List the paused services that can be resumed on the data disk.
 
-        The others get their new spec from their own resource. This run has `stopped` some.
+        Includes services that an earlier run paused; `stopped` names the services that this
+        run paused. Any other paused service waits until its own resource deploys a new
+        spec.
         """
         waiting = []
         for service in self.list_all():
@@ -58,21 +61,23 @@ class Users:
                 continue
             mounted = set(homes.list_volumes(spec))
             wanted = mounted.intersection(self.wanted.get(spec["Name"], ()))
-            # A mount with options of its own would lead to the files before the copy.
+            # A mount with custom driver options would still point to the original files
+            # instead of the copy.
             is_plain = wanted.issubset(disk.list_volumes(spec))
             if is_plain and (disk.follows(spec) or wanted == mounted):
                 waiting.append(service)
         return waiting
 
     def list_given_up(self, spec: ApiObject) -> set[str]:
-        """List the volumes that a service leaves to others, as after a renaming.
+        """List the volumes that a service hands over to other services, as after a rename.
 
-        Then it must not start again as it is: two databases would destroy their files.
+        Such a service must not restart with its current spec, because two databases on one
+        volume would corrupt its files.
         """
         return self._list_dropped(spec) & disk.collect_volumes(self.wanted)
 
     def _may_be_replaced(self, spec: ApiObject) -> bool:
-        """True if another service has a volume that the program takes from this one."""
+        """True if another service mounts a volume that the program removes from this service."""
         dropped = self._list_dropped(spec).intersection(disk.list_volumes(spec))
         return any(
             dropped.intersection(homes.list_volumes(service["Spec"]))
@@ -85,7 +90,7 @@ class Users:
         return set(homes.list_volumes(spec)).difference(kept)
 
     def _list_gained(self) -> set[str]:
-        """List the volumes that a service of the program has yet to get on the disk."""
+        """List the volumes that a service should mount from the data disk but does not yet."""
         missing = {name: set(volumes) for name, volumes in self.wanted.items()}
         for service in self.services:
             spec = service["Spec"]

@@ -1,4 +1,4 @@
-"""The disk and the volumes on one host. host_disk.sh does the work there."""
+"""Manages the data disk and Docker volumes on one host by running host_disk.sh there."""
 
 import importlib.resources
 import shlex
@@ -9,16 +9,16 @@ from azure_swarm.engine_api import disk
 from azure_swarm.providers.swarm.transport.swarm_client import SwarmClient
 
 COPY_LUN = 1
-"""Where a host gets a second disk, to restore volumes from it."""
+"""The LUN at which a backup disk is attached to a host, to restore volumes from it."""
 _SECONDS = 300
 # A copy may take hours.
 _COPY_SECONDS = 12 * 3_600
 
 
 class HostDisk:
-    """A host's own volumes, and the disk while it is attached there.
+    """Operations on a host's local volumes, and on the data disk while it is attached there.
 
-    With a `prefix`, the copies that `fetch` makes are for volumes whose names have it.
+    With a `prefix`, `fetch` restores each volume under its name with that prefix added.
     """
 
     def __init__(self, client: SwarmClient, host: str, prefix: str = "") -> None:
@@ -40,66 +40,76 @@ class HostDisk:
         return await self._client.hosts.run(self._host, command, seconds=seconds)
 
     async def list_places(self, volumes: Iterable[str]) -> set[tuple[str, str]]:
-        """Return where volumes are, as pairs such as ("disk", "shop_data").
+        """Return the locations of volumes on this host, as pairs such as ("disk", "shop_data").
 
-        `host` and `disk` are places that have files. A `link` is a volume that leads to
-        the disk, and a `foreign` one has another driver, or the options of a share.
+        `host` means that the local disk has files of the volume, and `disk` that the data
+        disk does. `link` means that the Docker volume points to the data disk. `foreign`
+        means that it has another driver, or the options of a network share.
         """
         return set(_read_pairs(await self._run("list", volumes)))
 
     async def measure(self, volumes: Iterable[str]) -> int:
-        """Return the size in KiB of volumes on the host's own disk."""
+        """Return the total size in KiB of these volumes on the host's local disk."""
         return int(await self._run("measure", volumes, _COPY_SECONDS))
 
     async def find_free(self) -> int | None:
-        """Return the free KiB of the disk; None if it is not mounted here."""
+        """Return the data disk's free space in KiB, or None if it is not mounted on this host."""
         answer = await self._run("free")
         return int(answer) if answer.strip() else None
 
     async def mount(self, size_gib: int) -> bool:
-        """Mount the disk now and at every boot. Format it if there is nothing on it.
+        """Mount the data disk now and at every boot, formatting it first if it is blank.
 
-        Return False if the disk has grown, but its file system cannot while mounted.
+        Returns False if the disk was enlarged but its file system cannot be resized while
+        mounted.
         """
         return await self._run("mount", [str(size_gib)]) == ""
 
     async def take(self, volumes: Iterable[str]) -> dict[str, str]:
-        """Copy volumes of the host to the disk, and make folders for the others.
+        """Copy local volumes to the data disk, and create folders for volumes without files.
 
-        Return the new names of the folders that the disk had in their place.
+        If the disk already has files of a copied volume, their folder is renamed. Returns
+        the new names of those folders by volume.
         """
         return dict(_read_pairs(await self._run("take", volumes, _COPY_SECONDS)))
 
     async def set_aside(self, volumes: Iterable[str]) -> dict[str, str]:
-        """Free the names of the host's volumes. Return where their files stay."""
+        """Remove local Docker volumes to free their names, but keep their files.
+
+        Returns, by volume, the renamed volume or the folder that now holds the files.
+        """
         return dict(_read_pairs(await self._run("set-aside", volumes)))
 
     async def unlink(self, volumes: Iterable[str]) -> None:
-        """Let Docker forget that volumes lead to the disk. Their files stay there."""
+        """Remove the Docker volumes that point to the data disk, but keep their files."""
         await self._run("unlink", volumes)
 
     async def begin_restore(self) -> None:
-        """Let `fetch`, `wait_until_idle` and `swap` fail in all earlier restores."""
+        """Start a restore that supersedes all earlier restores on this host.
+
+        From now on, `fetch`, `wait_until_idle` and `swap` fail in those earlier restores.
+        """
         self._restore = uuid.uuid4().hex
         await self._run("claim", [self._restore], _COPY_SECONDS)
 
     async def fetch(self, volume: str) -> None:
-        """Copy a volume from the second disk of the host, beside the present one."""
+        """Copy a volume from the attached backup disk to a staging folder on the data disk."""
         await self._run("fetch", [volume, self._restore, self._prefix], _COPY_SECONDS)
 
     async def wait_until_idle(self) -> None:
-        """Wait for the end of a step of the restore, such as an interrupted one."""
+        """Wait until any restore step on the host has ended, even if its caller was interrupted."""
         await self._run("wait", [self._restore], _COPY_SECONDS)
 
     async def swap(self, volume: str) -> str:
-        """Put the copy that `fetch` made in the place of the volume.
+        """Replace a volume's files with the backup copy that `fetch` staged.
 
-        Return the new name of the old volume; empty if there was none.
+        Returns the name of the folder that keeps the old files, or an empty string if there
+        were no files.
         """
         return (await self._run("swap", [volume, self._restore])).strip()
 
     async def list_users(self, volumes: Iterable[str] = ()) -> list[str]:
-        """List the containers that use these volumes, by default any on the disk."""
+        """List the running containers that use these volumes, by default any on the data disk."""
         return (await self._run("users", volumes)).split()
 
     async def list_local_users(self, volumes: Iterable[str]) -> list[str]:
@@ -107,7 +117,7 @@ class HostDisk:
         return (await self._run("local-users", volumes)).split()
 
     async def release(self) -> None:
-        """Unmount the disk. No container may use it."""
+        """Unmount the data disk, which must no longer be in use by any container."""
         await self._run("release")
 
 

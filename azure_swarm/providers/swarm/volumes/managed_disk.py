@@ -1,9 +1,8 @@
-"""Attaches, detaches and copies a managed disk, by requests to Azure.
+"""Attaches, detaches and copies a managed disk through the Azure API.
 
-azure-native cannot attach one: to it, a machine and its disks are one resource.
-
-Azure also has the request `attachDetachDataDisks`. It needs a right that the roles of
-older releases lack.
+azure-native cannot attach a disk separately, because it treats a VM and its disks as one
+resource. We avoid Azure's `attachDetachDataDisks` operation, because it needs a permission
+that is missing from the roles of older releases.
 """
 
 import asyncio
@@ -15,29 +14,30 @@ VERSION = "2024-03-02"
 """The version of Azure's API for disks and snapshots."""
 _MACHINES_VERSION = "2024-11-01"
 _SECONDS = 600
-# How long Azure may take to stop a machine and detach the disk, before force is used.
+# How long Azure may take to stop a VM and detach the disk before we force-detach it.
 _SEIZE_SECONDS = 300
 
 
 class ManagedDisk:
-    """A disk or a snapshot, by its id on Azure."""
+    """A client for one Azure managed disk or snapshot, identified by its resource id."""
 
     def __init__(self, azure: resource_manager.ResourceManager, disk_id: str) -> None:
         self._azure = azure
         self._id = disk_id
 
     async def read(self) -> kit.Plain:
-        """Return what Azure says of it."""
+        """Return Azure's description of the disk or snapshot."""
         return await self._azure.send("GET", self._id, version=VERSION)
 
     async def find_machine(self) -> str:
-        """Return the id of the machine that has the disk; empty if none has it."""
+        """Return the id of the VM that the disk is attached to; empty if it is unattached."""
         return str((await self.read()).get("managedBy") or "")
 
     async def is_attached(self, machine_id: str) -> bool:
-        """True if a machine has the disk, and its last update has succeeded.
+        """True if the disk is attached to this VM, and the VM's last update succeeded.
 
-        After a failed attachment, Azure lists the disk although the host has no device.
+        After a failed attachment, Azure lists the disk although the host has no device for
+        it.
         """
         machine = await self._read_machine(machine_id)
         own = self._find_entry(machine)
@@ -45,9 +45,9 @@ class ManagedDisk:
         return is_listed and machine["properties"]["provisioningState"] == "Succeeded"
 
     async def explain_zone(self, zone: str) -> str:
-        """Return why a machine in a zone cannot have the disk; empty if it can.
+        """Return why the disk cannot attach to a VM in this availability zone; empty if it can.
 
-        `zone` is empty for a machine in no zone.
+        `zone` is empty for a VM without an availability zone.
         """
         found = await self.read()
         own = "".join(found.get("zones") or [])
@@ -59,16 +59,16 @@ class ManagedDisk:
         return f"the disk is {disk}, and the host {host}"
 
     async def take_snapshot(self, snapshot_id: str) -> kit.Plain:
-        """Create an incremental snapshot, and return what Azure says of it."""
+        """Create an incremental snapshot of the disk, and return Azure's description of it."""
         found = await self.read()
         body = _make_copy(self._id, incremental=True) | get_place(found)
         await self._azure.send("PUT", snapshot_id, body, version=VERSION)
         return await self._await_end(snapshot_id, VERSION)
 
     async def create_from(self, snapshot_id: str, model: "ManagedDisk") -> None:
-        """Create the disk from a snapshot, with the model's place, type and zone.
+        """Create this disk from a snapshot, with the region, tags, SKU and zone of disk `model`.
 
-        So any machine that can have the model can have this disk.
+        It can therefore be attached to any VM that `model` can be attached to.
         """
         found = await model.read()
         place = get_place(found) | {"sku": {"name": found["sku"]["name"]}}
@@ -79,33 +79,37 @@ class ManagedDisk:
         await self._await_end(self._id, VERSION)
 
     async def exists(self) -> bool:
-        """True if Azure has it."""
+        """True if the disk or snapshot exists on Azure."""
         return await resource_manager.ignore_gone(self.read()) is not None
 
     async def delete(self) -> None:
-        """Delete it, if it is there."""
+        """Delete the disk or snapshot if it exists."""
         request = self._azure.send("DELETE", self._id, version=VERSION)
         await resource_manager.ignore_gone(request)
 
     async def attach(self, machine_id: str, lun: int = 0) -> None:
-        """Attach the disk, also after a failure. It stays when the machine is deleted."""
+        """Attach the disk to a VM, even if an earlier attachment or detachment failed.
+
+        The disk is kept when the VM is deleted.
+        """
         machine = await self._read_settled(machine_id, _MACHINES_VERSION)
         if self._find_entry(machine).get("toBeDetached"):
-            # Azure refuses a disk whose detachment has failed.
+            # Azure refuses to attach a disk whose detachment has failed.
             await self.detach(machine_id)
         await self._set_disks(machine_id, machine, added=[self._make_entry(lun)])
         await self._await_end(machine_id, _MACHINES_VERSION)
 
     async def detach(self, machine_id: str) -> None:
-        """Detach the disk, which nothing may use any more."""
+        """Detach the disk from a VM, which must no longer be using it."""
         machine = await self._read_settled(machine_id, _MACHINES_VERSION)
         await self._set_disks(machine_id, machine, added=[])
         await self._await_end(machine_id, _MACHINES_VERSION)
 
     async def seize(self, machine_id: str) -> None:
-        """Take the disk from a machine that does not answer.
+        """Stop an unreachable VM and detach the disk, by force if that fails or times out.
 
-        In a zone that is down, only force does that. To the disk it is a loss of power.
+        During a zone outage, only a forced detach works. It affects the disk like a power
+        failure.
         """
         try:
             async with asyncio.timeout(_SEIZE_SECONDS):
@@ -129,7 +133,7 @@ class ManagedDisk:
         }
 
     def _find_entry(self, machine: kit.Plain) -> kit.Plain:
-        """Return the disk's entry in a machine's list; empty if it has none."""
+        """Return this disk's entry in a VM's list of data disks; empty if it is not listed."""
         for entry in _list_entries(machine):
             if entry["managedDisk"]["id"].lower() == self._id.lower():
                 return entry
@@ -144,21 +148,24 @@ class ManagedDisk:
         machine: kit.Plain,
         added: list[kit.Plain],
     ) -> None:
-        """Give a machine its other disks and the `added` ones."""
+        """Replace this disk's entry in a VM's data disks with `added`, keeping all other disks."""
         own = self._find_entry(machine)
         others = [entry for entry in _list_entries(machine) if entry != own]
         body = {"properties": {"storageProfile": {"dataDisks": [*others, *added]}}}
         await self._azure.send("PATCH", machine_id, body, version=_MACHINES_VERSION)
 
     async def _await_end(self, resource_id: str, version: str) -> kit.Plain:
-        """Wait until Azure has made a change, and return the resource."""
+        """Wait until Azure has provisioned a resource and return it, or raise if that failed."""
         found = await self._read_settled(resource_id, version)
         if found["properties"]["provisioningState"] != "Succeeded":
             raise kit.ResourceError(f"Azure could not change {resource_id}.")
         return found
 
     async def _read_settled(self, resource_id: str, version: str) -> kit.Plain:
-        """Return a resource once no change is under way, such as one of a killed run."""
+        """Wait until an Azure resource has no operation in progress, and return the resource.
+
+        A killed run may have left an operation running.
+        """
         waiter = waiting.Waiter(f"Azure to change {resource_id}", _SECONDS)
         while True:
             found = await self._azure.send("GET", resource_id, version=version)
@@ -169,13 +176,13 @@ class ManagedDisk:
             await waiter.pause(state)
 
     async def stop(self, machine_id: str) -> None:
-        """Stop a machine that hangs, so that it writes no more."""
+        """Deallocate an unresponsive VM, so that it can no longer write to the disk."""
         path = f"{machine_id}/deallocate"
         await self._azure.send("POST", path, version=_MACHINES_VERSION)
 
 
 def get_place(disk: kit.Plain) -> kit.Plain:
-    """Return a disk's region and tags, which everything made from it gets."""
+    """Return a disk's region and tags, which all resources created from the disk inherit."""
     return {"location": disk["location"], "tags": disk.get("tags") or {}}
 
 
@@ -184,7 +191,7 @@ def _list_entries(machine: kit.Plain) -> list[kit.Plain]:
 
 
 def _make_copy(source_id: str, **more: object) -> kit.Plain:
-    """Return the request for a copy that nobody can download."""
+    """Return the request body for a disk or snapshot copy, with export and download disabled."""
     closed = {"networkAccessPolicy": "DenyAll", "publicNetworkAccess": "Disabled"}
     return {
         "properties": {

@@ -1,4 +1,4 @@
-"""Lets a host go only after its data is elsewhere."""
+"""Checks that prevent a host's removal until its data is stored elsewhere."""
 
 import dataclasses
 from collections.abc import Callable, Collection
@@ -15,7 +15,10 @@ async def check_change(
     moving: Collection[str],
     warn: Callable[[str], None],
 ) -> frozenset[str]:
-    """Raise a `ResourceError` if a change of hosts loses data. Return those that go."""
+    """Check a change of hosts for data loss, and return the hosts that it removes.
+
+    Raises a `ResourceError` for any loss that `allowDataLoss` does not permit.
+    """
     facts = await copies.read_swarm(client)
     leaving = frozenset(data_loss.list_leaving(facts.nodes, before, after))
     data = [name for service in facts.services for name in facts.list_mounted(service)]
@@ -27,9 +30,10 @@ async def check_change(
 
 
 async def check_departure(client: SwarmClient, host: str) -> None:
-    """Look once more just before an `up` removes a host.
+    """Check again for data loss just before `up` removes a host.
 
-    Tasks may have written there since `Swarm` has checked, perhaps in an earlier run.
+    Tasks may have written to the host since the `Swarm` resource's check, which may have
+    happened in an earlier run.
     """
     planned = client.planned_hosts
     if planned and not host_names.matches_any(host, planned):

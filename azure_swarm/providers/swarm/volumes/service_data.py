@@ -1,7 +1,7 @@
-"""Keeps a service with its data while it is created or updated.
+"""Prevents a service from being separated from its data when it is created or updated.
 
-Swarm may start any task on any suitable node. So the only task of a service with data
-on a host is pinned there, by a constraint that no comparison of specs sees.
+Swarm may start a task on any suitable node. A single-task service with host-local data is
+therefore pinned to that host by a placement constraint, which spec comparisons ignore.
 """
 
 import functools
@@ -31,7 +31,7 @@ async def check(
     inputs: kit.Plain,
     spec: ApiObject,
 ) -> None:
-    """Raise a `ResourceError` if a new spec would take a service from its data."""
+    """Raise a `ResourceError` if a new spec would separate a service from its data."""
     if _is_off_disk(spec):
         await _judge(client, context, inputs, spec)
 
@@ -42,7 +42,11 @@ async def _judge(
     inputs: kit.Plain,
     spec: ApiObject,
 ) -> tuple[copies.Facts, list[str]]:
-    """Refuse losses. Return the facts, and the data that is new to the service."""
+    """Check a service's new spec, and raise a `ResourceError` if it would lose data.
+
+    Returns the observed swarm state, and the volumes and bind mounts that the service will
+    newly use outside the data disk.
+    """
     facts = await copies.read_swarm(client)
     new = [home.data for home in data_loss.list_new_homes(facts, inputs["name"], spec)]
     facts = await copies.ask_hosts(client, facts, new)
@@ -50,7 +54,8 @@ async def _judge(
     losses = data_loss.judge_service(facts, inputs["name"], spec, sharers)
     data_loss.refuse(list(losses), client.options.allow_data_loss, context.warn)
 
-    # A host that misses `_leave_disk` would go on with the disk's files, or with none.
+    # `_leave_disk` cannot clean up an unreachable host. That host's volume would still
+    # point to the data disk, whether or not the disk is attached there.
     followed = list(filter(facts.list_followers, new))
     for host in sorted(facts.silent):
         if followed and host_names.matches_any(host, client.planned_hosts):
@@ -67,13 +72,15 @@ async def prepare(
     inputs: kit.Plain,
     spec: ApiObject,
 ) -> str:
-    """Check a new spec, and free the data that it gains.
+    """Check a service's new spec for data loss, and prepare its new volumes and bind mounts.
 
-    Return the host to pin the service to; empty for none.
+    Stops replaced services that still write to them, and unlinks volumes that move off the
+    data disk. Returns the host to pin the service to, or an empty string if it needs no
+    pinning.
     """
     if not _is_off_disk(spec):
         return ""
-    # Services that share a volume leave the disk together.
+    # Services that share a volume move off the data disk together.
     async with client.data_lock:
         facts, new = await _judge(client, context, inputs, spec)
         await _stop_replaced(client, context, facts, inputs, new)
@@ -89,9 +96,10 @@ async def _stop_replaced(
     inputs: kit.Plain,
     data: Collection[str],
 ) -> None:
-    """Stop the services that write to some data and are not meant to, as after a renaming.
+    """Stop the application's other services that write to this data, except for `sharedWith`.
 
-    Pulumi deletes them only after their successor has started.
+    This is needed after a rename, because Pulumi deletes the old service only after its
+    replacement has started.
     """
     if "sharedWith" not in inputs:
         return
@@ -118,9 +126,10 @@ async def _leave_disk(
     facts: copies.Facts,
     volume: str,
 ) -> None:
-    """Remove a volume from the hosts where it leads to the disk.
+    """Remove a Docker volume from every host where it points to the data disk.
 
-    Docker would ignore its new options there.
+    Docker would otherwise ignore the volume's new options. Services that mount it from the
+    disk are stopped first, and the files stay on the disk.
     """
 
     def follows(spec: ApiObject) -> bool:
@@ -134,7 +143,7 @@ async def _leave_disk(
 
 
 def _is_off_disk(spec: ApiObject) -> bool:
-    """True if a service is known to have data or volumes off the disk."""
+    """True if a service is known to have volumes or bind-mounted data outside the data disk."""
     service = Service(spec)
     if not service.has_known_placement or kit.contains_unknown(service.mounts):
         return False
@@ -142,7 +151,7 @@ def _is_off_disk(spec: ApiObject) -> bool:
 
 
 def _list_guarded(client: SwarmClient, spec: ApiObject) -> list[str]:
-    """List the data on a host that a service is to be pinned to."""
+    """List the local volumes and bind mounts that require pinning a service to their host."""
     service = Service(spec)
     is_single = not service.is_on_every_node and service.tasks.high == 1
     if not is_single or disk.follows(spec) or automation.find_schedule(spec):
@@ -158,7 +167,11 @@ def _choose_host(
     service: ApiObject | None,
     spec: ApiObject,
 ) -> str:
-    """Return the host to pin a service to; empty if swarm may choose, or has no choice."""
+    """Return the host to pin a service to, so that it stays with its host-local data.
+
+    Returns an empty string if swarm may choose freely, or if an unpinned service has at
+    most one suitable host.
+    """
     guarded = _list_guarded(client, spec)
     suitable = copies.list_suitable(spec, facts.nodes)
     pinned = constraints.find_pin(service["Spec"]) if service else ""
@@ -183,7 +196,11 @@ async def find_drift(
     spec: ApiObject,
     live: ApiObject,
 ) -> bool:
-    """True if a service has another pin than it needs, or is tied to the disk in vain."""
+    """True if a service's live placement does not match where its data is stored.
+
+    Either the constraint that pins it to a host must change, or it is still tied to the
+    data disk although the desired spec does not use that disk.
+    """
     if disk.is_paused(live) or disk.follows(live):
         return not disk.follows(spec)
     pinned = constraints.find_pin(live)
@@ -200,7 +217,7 @@ async def find_drift(
 
 
 async def pin(client: SwarmClient, service_id: str, spec: ApiObject) -> None:
-    """Pin a service to the host that swarm has chosen for it."""
+    """Pin a single-task service with host-local data to the host where swarm has placed it."""
     if not _list_guarded(client, spec):
         return
     if host := await _find_new_pin(client, service_id, spec):
@@ -213,9 +230,12 @@ async def _find_new_pin(
     service_id: str,
     spec: ApiObject,
 ) -> str | None:
-    """Return the host that a live service is to be pinned to; None if all is right."""
+    """Return the host that a live service must be pinned to, or None if no change is needed.
+
+    An empty string means that the service must be unpinned.
+    """
     service, tasks, nodes = await convergence.read_service(client, service_id)
-    # What has done its work would run again after a write.
+    # A finished one-off job would run again after any update.
     if judgement.runs_once(service, tasks):
         return None
     facts = copies.Facts([service], tasks, nodes)

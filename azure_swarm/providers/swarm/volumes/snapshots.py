@@ -1,8 +1,8 @@
-"""Snapshots of the disk with the volumes.
+"""Takes, lists and prunes snapshots of the data disk.
 
-Backups are in resource groups that no stack contains, so they outlive the environment:
-one for those of the command, one for those of the schedule. The snapshots that an `up`
-takes are beside the disk, and go with it.
+Backups outlive the environment, because no Pulumi stack manages their resource groups. One
+group holds backups from the `backup` command, and another holds scheduled backups. The
+snapshots that `up` takes are in the disk's own resource group, and are deleted with it.
 """
 
 import asyncio
@@ -24,7 +24,7 @@ _LONGEST_GROUP = 90
 
 @dataclasses.dataclass(frozen=True)
 class Snapshot:
-    """A snapshot, and when it was taken in ISO 8601."""
+    """A disk snapshot's name, Azure id and creation time in ISO 8601."""
 
     name: str
     id: str
@@ -32,13 +32,13 @@ class Snapshot:
 
     @property
     def is_of_update(self) -> bool:
-        """True if an `up` has taken it by itself."""
+        """True if `up` took this snapshot automatically before an update."""
         return self.name.startswith(f"{_BEFORE_UP}-")
 
     @property
     def is_scheduled(self) -> bool:
-        """True if Azure has taken it by the schedule."""
-        # Azure may return an id in another case than it was given.
+        """True if Azure took this snapshot as a scheduled backup."""
+        # Azure may change the letter case of an id.
         return f"{_SCHEDULED}/providers/" in self.id.lower()
 
 
@@ -88,7 +88,7 @@ async def back_up(
     stack: str,
     keep: int | None,
 ) -> Snapshot:
-    """Take a backup, and delete all but the newest `keep`."""
+    """Back up the disk, and prune the stack's manual backups to the newest `keep` if it is set."""
     group_id = make_backup_group(get_group(disk_id))
     await create_group(azure, group_id, disk_id)
     return await _take(azure, disk_id, group_id, stack, keep)
@@ -102,7 +102,7 @@ async def create_group(
     """Create a resource group with the region and tags of a disk, unless it exists."""
     request = azure.send("GET", group_id, version=_GROUPS_VERSION)
     if await resource_manager.ignore_gone(request) is None:
-        # Only now: an existing group may have another region, and tags of its own.
+        # Never overwrite an existing group: it may have another region and its own tags.
         found = await managed_disk.ManagedDisk(azure, disk_id).read()
         body = managed_disk.get_place(found)
         await azure.send("PUT", group_id, body, version=_GROUPS_VERSION)
@@ -115,9 +115,9 @@ async def _take(
     prefix: str,
     keep: int | None,
 ) -> Snapshot:
-    """Take a snapshot, and keep only the newest `keep` with this prefix.
+    """Take a snapshot, and prune the snapshots with this prefix to the newest `keep` if set.
 
-    Only names that end in a time count, so snapshots that people have named stay.
+    Only names that end in a timestamp are pruned, so manually named snapshots are kept.
     """
     name = f"{prefix}-{datetime.datetime.now(datetime.UTC):%Y%m%d-%H%M%S}"
     snapshot_id = f"{_make_path(group_id)}/{name}"
@@ -140,10 +140,7 @@ def _make_path(group_id: str) -> str:
 
 
 class Precaution:
-    """The snapshot that a run takes before it first stops a service on a disk.
-
-    A restart counts as a stop.
-    """
+    """Takes one safety snapshot of a data disk per run, before its services stop or restart."""
 
     def __init__(self, azure: resource_manager.ResourceManager) -> None:
         self._azure = azure
@@ -151,9 +148,9 @@ class Precaution:
         self._tried: set[str] = set()
 
     async def take(self, context: kit.Context, disk_id: str) -> None:
-        """Take the snapshot, unless this run has tried already.
+        """Take a safety snapshot of the data disk, unless this run has already tried.
 
-        If Azure refuses, only warn: the update may be the repair of prod.
+        A failure causes only a warning, because the update may be a fix for production.
         """
         async with self._lock:
             if disk_id in self._tried:
