@@ -1,4 +1,4 @@
-"""The part of the provider's configuration that says how to change a swarm."""
+"""The provider settings that control how changes are applied to a swarm."""
 
 import dataclasses
 import enum
@@ -9,18 +9,21 @@ from azure_swarm.releases import requests
 
 
 class ResolveImage(enum.StrEnum):
-    """When a service gets the digest that the tag of its image means."""
+    """When the provider resolves a service's image tag to a digest."""
 
     ALWAYS = "always"
-    """At every `up`."""
+    """Resolve the tag on every `up`."""
     CHANGED = "changed"
-    """Only with another image."""
+    """Resolve the tag only when the service's image reference changes."""
     NEVER = "never"
 
 
 @dataclasses.dataclass(frozen=True, kw_only=True)
 class Options:
-    """The values of `PROPERTIES`. Resource types find them in `SwarmClient.options`."""
+    """The provider settings that control how changes are applied to a swarm.
+
+    `PROPERTIES` describes them. Resource types read them from `SwarmClient.options`.
+    """
 
     max_unavailable: int = 4
     resolve_image: ResolveImage = ResolveImage.ALWAYS

@@ -1,4 +1,4 @@
-"""The swarm provider: its configuration, its resource types, and its process."""
+"""The swarm provider's entry point, configuration schema and list of resource types."""
 
 import functools
 import sys
@@ -92,7 +92,7 @@ _REQUIRED = [key for key, prop in CONFIG.items() if prop.required]
 
 
 class Connections:
-    """The connections of the configured instance, which close when the plugin ends."""
+    """The provider's SSH connections and port forwards, which close when the plugin exits."""
 
     def __init__(self, source: SwarmClientSource) -> None:
         self._source = source
@@ -100,18 +100,18 @@ class Connections:
         self._forwards: forwards.Forwards | None = None
 
     def configure(self, config: Plain) -> None:
-        """Create the client of the swarm.
+        """Create the swarm client and the port forwards from the provider's configuration.
 
-        The default instance has no configuration, and a first preview has unknown
-        values.
+        Does nothing if the configuration is incomplete: Pulumi's default provider instance
+        has no configuration, and a first preview has unknown values.
         """
         if kit.contains_unknown(config):
             return
         if any(key not in config for key in _REQUIRED):
             return
 
-        # Imported here because asyncssh takes a third of a plugin's start, and the
-        # default instance does not connect.
+        # Imported here because asyncssh takes a third of the plugin's startup time, and the
+        # default provider instance never connects.
         from azure_swarm.providers.swarm.transport import forwards, ssh_hosts
 
         self._hosts = ssh_hosts.SshHosts(ssh.read_access(config))
@@ -120,7 +120,10 @@ class Connections:
         self._forwards = forwards.Forwards(self._hosts, config.get("forwards") or {})
 
     def remember(self, config: Plain) -> None:
-        """Add the addresses of another configuration: its hosts may still be members."""
+        """Add the host IP addresses from another provider configuration to the known hosts.
+
+        Those hosts may still be members of the swarm.
+        """
         if self._hosts is not None:
             self._hosts.add_addresses(config.get("addresses") or {})
 
@@ -133,11 +136,11 @@ class Connections:
 
 
 def keep_addresses(present: Plain, wanted: Plain) -> Plain:
-    """Return the wanted configuration, plus the addresses of hosts that it has dropped.
+    """Return the desired provider configuration, plus the IP addresses of removed hosts.
 
-    These hosts still have to leave the swarm, perhaps not before the next run. The
-    address of a host that is gone stays until another host gets it. A preview does not
-    know the address of an interface that changes, so it keeps the present one.
+    Removed hosts still have to leave the swarm, which may not happen until the next run.
+    Their IP addresses are kept until they are assigned to other hosts. In a preview, the IP
+    address of a changing network interface is unknown, so the current value is kept.
     """
     named = wanted.get("addresses") or {}
     if not isinstance(named, dict):
@@ -156,7 +159,7 @@ def keep_addresses(present: Plain, wanted: Plain) -> Plain:
 
 
 def make_plugin(source: SwarmClientSource | None = None) -> provider.Plugin:
-    """Return the provider."""
+    """Return the definition of the swarm provider, with all its resource types."""
     source = source or SwarmClientSource()
     connections = Connections(source)
     azure = resource_manager.ResourceManager()
