@@ -1,6 +1,6 @@
 """A whole cluster: network, load balancer, hosts, registry, swarm and applications.
 
-A program may have several.
+A Pulumi program may declare several clusters.
 """
 
 import dataclasses
@@ -42,15 +42,16 @@ _LONGEST_NAME = 20
 
 
 class ClusterInputs(swarm_cluster.SwarmInputs, compose_stack.ServiceInputs):
-    """The inputs of a `Cluster` that are also settings of this program, as they are."""
+    """The `Cluster` inputs that are also stack settings and are passed on unchanged."""
 
     registry_authorities: NotRequired[
         Mapping[
             Annotated[str, validators.registry], Annotated[str, validators.certificate]
         ]
     ]
-    """By server, the authority in PEM form that hosts trust for another registry, if no
-    public one has signed its certificate; default none.
+    """The CA certificates that hosts trust for other registries, by server; default none.
+
+    Give a certificate in PEM format for each registry that does not use a public CA.
     """
     variables: NotRequired[
         Mapping[
@@ -58,27 +59,27 @@ class ClusterInputs(swarm_cluster.SwarmInputs, compose_stack.ServiceInputs):
             Annotated[str | int | pulumi.Output[Any], validators.variable_value],
         ]
     ]
-    """The values of variables in the compose files, such as DOMAIN, which override
-    those in a `.env` file, and from `defaults_version` 2 those in an `env_file`;
-    default none.
+    """The values of variables in the compose files, such as DOMAIN; default none.
 
-    No preview shows a secret, as from `pulumi config set --secret --path
-    variables.DB_PASSWORD`. A program may also pass other outputs.
+    They override the values in a `.env` file and, from `defaults_version` 2, the values in an
+    `env_file`. Previews never show a secret value, such as a value set with
+    `pulumi config set --secret --path variables.DB_PASSWORD`. A program may also pass Pulumi
+    outputs as values.
     """
     env_files: NotRequired[Mapping[str, Annotated[str, env_sources.check_value]]]
-    """The contents of `.env` and of each `env_file`, in place of the local files, by
-    path relative to the project; default none.
+    """The contents of `.env` and of each `env_file`, used instead of local files; default none.
 
-    `azure-swarm env` writes and encrypts them (docs/secrets.md).
+    Each key is a path relative to the project. `azure-swarm env` writes and encrypts the
+    contents (docs/secrets.md).
     """
     secrets: NotRequired[
         Mapping[str, Annotated[pulumi.Input[str], validators.secret_value]]
     ]
-    """The values of the compose files' secrets, in place of their files: `token` for
-    all applications, or `shop_token` for one; default none.
+    """The values of compose secrets, used instead of the secrets' files; default none.
 
-    In a stack's file they must be encrypted, with `pulumi config set --secret --path
-    secrets.token`.
+    The key `token` applies to all applications, and `shop_token` only to the application shop.
+    In a stack's config file, encrypt each value with
+    `pulumi config set --secret --path secrets.token`.
     """
     public_ports: NotRequired[
         Annotated[
@@ -86,26 +87,32 @@ class ClusterInputs(swarm_cluster.SwarmInputs, compose_stack.ServiceInputs):
             inputs.StackDefault((port_lists.AUTO,)),
         ]
     ]
-    """The published ports that face the internet, such as 80, 53/udp or 40000-40099;
-    default auto, for those without an address such as 127.0.0.1. All others stay
-    closed.
+    """The published ports to open to the internet, such as 80, 53/udp or 40000-40099.
+
+    All other ports stay closed. The default, auto, opens every published port except TCP ports
+    bound to a loopback address such as 127.0.0.1 and UDP ports bound to an IP address.
     """
     require_digests: NotRequired[bool]
-    """Whether each image that is not built here must be given with its digest, such as
-    redis:8@sha256:…, since a tag can move; default no.
+    """Whether images that the stack does not build must be pinned by digest; default no.
+
+    A tag can move to another image, but a reference such as redis:8@sha256:… cannot.
     """
     storage_disk_gib: NotRequired[Annotated[int, validators.between(0, 32_767)]]
-    """The size of the disk for volumes in GiB, which can only grow; default 0. With 0,
-    it is as large as the disk of a host.
+    """The size in GiB of the data disk, which stores the volumes; default 0.
+
+    With 0, the data disk is as large as a host's OS disk. The size can only be increased.
     """
     storage_source: NotRequired[Annotated[str, validators.disk_source]]
-    """The id of a snapshot or a disk whose data a new disk for volumes begins with;
-    default none. It has no effect once the environment has that disk.
+    """The id of a snapshot or disk to copy when the data disk is created; default none.
+
+    It has no effect once the environment has a data disk.
     """
     protect: NotRequired[bool]
-    """Whether Pulumi refuses to destroy the cluster, and to delete its resource group,
-    registry and public address, and the hosts with the label `storage` while volumes
-    are on their own disks; default no.
+    """Whether Pulumi refuses to destroy the cluster; default no.
+
+    Pulumi then also refuses to delete the resource group, the registry and the public IP
+    address. Without a data disk, hosts with the label `storage` are protected too, because
+    their OS disks hold the volumes.
     """
 
 
@@ -115,67 +122,72 @@ class ClusterArgs(ClusterInputs, compose_stack.ImageInputs):
     access_options: options.AccessOptions
     """How operators reach the hosts, and from which networks."""
     applications: NotRequired[Mapping[str, str]]
-    """The compose files of the applications, by name; default none."""
+    """The path of each application's compose file, by application name; default none."""
     hosts: NotRequired[Sequence[plans.HostPlan]]
-    """The plan of the hosts; default one manager, which also runs the services.
+    """The hosts to create; default one manager, which also runs the services.
 
-    The one with the label `storage` has the disk for volumes; default the first.
+    The data disk is attached to the host with the label `storage`, or to the first host if no
+    host has that label.
     """
     network_options: NotRequired[options.NetworkOptions]
-    """Region and addresses."""
+    """The Azure region and the IP address ranges."""
     host_options: NotRequired[options.HostOptions]
-    """Image, disk, engine and upgrades of all hosts."""
+    """The VM image, OS disk, Docker version and upgrade options for all hosts."""
     registry: NotRequired[container_image.Registry]
-    """The registry for images that are built here; default a private one on Azure."""
+    """The registry for the images that the stack builds; default a private registry on Azure."""
     registry_options: NotRequired[private_registry.RegistryOptions]
     """The kind of the private registry, and its options."""
     site_options: NotRequired[built_in.SiteOptions]
     """Host names and HTTPS for services with Traefik's labels; default off."""
     zones: NotRequired[Sequence[Annotated[str, validators.one_of("1", "2", "3")]]]
-    """The zones of the public address and of a Premium registry, fixed when these are
-    created; default none.
+    """The availability zones of the public IP address and of a Premium registry; default none.
+
+    The zones cannot change after these resources are created.
     """
     fault_domains: NotRequired[Annotated[int, validators.between(1, 3)]]
-    """How many racks the hosts of a role are spread over, in regions without zones;
-    default no matter which.
+    """The number of fault domains (racks) to spread the hosts of each role over.
+
+    Use it in regions without availability zones. By default, no availability sets are created.
     """
     allow_outside: NotRequired[bool]
-    """Whether paths in a compose file may lead out of its folder; default no."""
+    """Whether a compose file may refer to paths outside its own directory; default no."""
     stack_lock: NotRequired[bool]
-    """Whether `protect` adds a lock against `destroy`; default yes.
+    """Whether `protect` also adds a `StackLock` that blocks `destroy`; default yes.
 
-    A program may have a `StackLock` of its own.
+    Turn it off if the program declares its own `StackLock`.
     """
 
 
 class Cluster:
-    """The components of a cluster.
+    """Declares all components of a cluster and exposes them as attributes.
 
-    Their names begin with its name; without a name, they are `net`, `manager-0`, ….
-
-    It is no Pulumi component itself, so its parts keep their identity when a program
-    takes them over.
+    Component names are prefixed with the cluster's name. With an empty name, they are `net`,
+    `manager-0` and so on. `Cluster` is not itself a Pulumi component, so the components keep
+    their URNs if a program later declares them directly.
     """
 
     network: networks.ClusterNetwork
-    """Resource group, virtual network and access."""
+    """The resource group, the virtual network and SSH access to the hosts."""
     ingress: load_balancers.Ingress | None
-    """The load balancer; None if no application has a port for the internet.
+    """The load balancer, or None if no application has a public port.
 
-    It stays, with its address, if `public_ports` closes the last port.
+    If `public_ports` closes the last port, the load balancer and its IP address are kept.
     """
     hosts: dict[str, container_host.ContainerHost]
-    """The hosts, by their names in the plan."""
+    """The hosts, keyed by their `HostPlan` names."""
     registry: container_image.Registry
-    """The registry for images that are built here."""
+    """The registry for the images that the stack builds."""
     swarm: swarm_cluster.SwarmCluster
     """The swarm of all hosts."""
     disk: volume_disk.VolumeDisk | None
-    """The disk that outlives its host; None until a service has its volumes there."""
+    """The data disk, which outlives its host; None until a service stores a volume on it."""
     sites: prerequisites.Sites | None
     """Routes, networks and DNS records of the sites; None without the option `sites`."""
     applications: dict[str, compose_stack.ComposeStack]
-    """The applications, by name. With the option `sites`, the last has that name."""
+    """The applications, by name.
+
+    With the option `sites`, the last entry is the built-in proxy application, named `sites`.
+    """
 
     def __init__(
         self,
@@ -214,7 +226,7 @@ class Cluster:
             for host in args.get("hosts") or plans.make_plan()
         ]
 
-        # All that can be refused is refused before the first resource is declared.
+        # Validate as much as possible before the first resource is declared.
         self._check_engine(name)
         _ = self._host_options.cloud_config  # Reads and checks the user's file.
         self._applications = applications.read(
@@ -245,7 +257,8 @@ class Cluster:
         declared = transformations.collect_resources(parent)
 
         self.network = self._create_network(name)
-        # Before the hosts: membership in its pool is a property of a host's interface.
+        # Create the load balancer before the hosts, because each host's network interface
+        # refers to its backend pool.
         self.ingress = self._create_ingress()
         self.hosts = self._create_hosts()
         self.registry = self._create_registry()
@@ -267,8 +280,9 @@ class Cluster:
 
     @property
     def urls(self) -> dict[str, pulumi.Output[str]]:
-        """The addresses of the forwarded ports by service, such as `shop_edge:80` or
-        `dns_server:53/udp`.
+        """The URLs of the ports that the load balancer forwards, keyed by service and port.
+
+        Example keys are `shop_edge:80` and `dns_server:53/udp`.
         """
         if self.ingress is None:
             return {}
@@ -287,16 +301,18 @@ class Cluster:
         return urls
 
     def export(self, built_everywhere: Sequence[str] = ()) -> None:
-        """Export the outputs by which other stacks run this cluster's images.
+        """Export the stack outputs, which other stacks need to run this cluster's images.
 
-        A stack has room for those of one cluster. `built_everywhere` names applications
-        whose images each stack builds itself, like those of the sites.
+        Only one cluster per stack can export its outputs. `built_everywhere` names applications
+        whose images each stack builds itself, as it does for the `sites` proxies. These images
+        are left out of the `images` output.
         """
         access = self.network.access
         members = self.swarm.members
         addresses = {member["name"]: member["privateIp"] for member in members}
 
-        # Operators and other stacks reach a registry of blobs by another address than hosts.
+        # Operators and other stacks reach a blob registry at a different server address than
+        # hosts do.
         server: pulumi.Input[str] = self.registry.server
         login = self.registry.pull_login
         forwards: pulumi.Input[dict[str, str]] = {}
@@ -342,13 +358,13 @@ class Cluster:
 
     @property
     def _has_disk(self) -> bool:
-        # Once there is a disk, it stays: services may come back to their data.
+        # Keep an existing data disk even if it is unused: services may need their data again.
         return bool(
             self._applications.on_disk or present.find_disk_gib(self._disk_name)
         )
 
     def _plan_forwarding(self) -> forwarding.Forwarding:
-        """Decide what the load balancer forwards, and tell what the files do not show."""
+        """Decide which ports the load balancer forwards, and log notes and warnings about them."""
         models = self._applications.models
         before = present.list_forwarded_ports(f"{self._prefix}edge-lb")
         entries = list(self._public_ports)
@@ -370,7 +386,11 @@ class Cluster:
         return planned
 
     def _plan_automation(self) -> bool:
-        """Return whether a service needs the managers to start or scale it."""
+        """Return whether any service needs scheduled starts or autoscaling.
+
+        Raise a `ComponentError` if so and a service publishes the port reserved for this
+        purpose.
+        """
         if not automation.is_needed(self.specs):
             return False
 
@@ -391,7 +411,10 @@ class Cluster:
             )
 
     def _create_network(self, name: str) -> networks.ClusterNetwork:
-        """Create the network, which refuses a wrong plan unless the cluster runs already."""
+        """Create the network, and pass it any validation errors in the cluster's plan.
+
+        The network rejects these errors, unless the cluster is already deployed with them.
+        """
         access = self._args["access_options"]
         ports = self._forwarding.tcp_ports
         udp_ports = sorted(set().union(*self._forwarding.udp_ports.values()))
@@ -409,7 +432,7 @@ class Cluster:
         for machine, size, image in machines:
             if other := images.check_launch(size, image):
                 conflicts.append(inputs.Conflict(f"the size of {machine}", other, size))
-        # One more for the jump host, and one for the registry's.
+        # Also count the jump host and, with a blob registry, the registry host.
         count = len(self._plan) + 1 + self._has_blobs
         conflicts += self._network_options.list_size_conflicts(count)
         conflicts += options.list_lockouts(access)
@@ -435,7 +458,8 @@ class Cluster:
     def _create_ingress(self) -> load_balancers.Ingress | None:
         name = f"{self._prefix}edge"
         is_idle = not self._forwarding.tcp_ports and not self.network.open_udp_ports
-        # Closing ports must not cost the address, which DNS has and `protect` guards.
+        # Closing all ports must not release the public IP address: DNS records point to it, and
+        # `protect` prevents its deletion.
         is_listed = port_lists.AUTO not in self._public_ports
         if is_idle and not (is_listed and present.has_balancer(f"{name}-lb")):
             return None
@@ -465,7 +489,7 @@ class Cluster:
 
         hosts = {}
         for host in self._plan:
-            # What is on the disk for volumes outlives the host.
+            # A host needs no protection if the volumes are on the data disk, which outlives it.
             holds_data = homes.STORAGE_LABEL in host.labels and not self._has_disk
             args: container_host.ContainerHostArgs = {
                 "network": self.network,
@@ -531,7 +555,8 @@ class Cluster:
             "moving_volumes": sorted(disk.collect_volumes(self._applications.on_disk)),
         }
         if self._applications.routes and built_in.VOLUME not in args["moving_volumes"]:
-            # The proxies keep their certificates until there are new ones.
+            # Losing this volume is safe: the proxies keep their current certificates until new
+            # certificates are issued.
             allowed = {*args.get("allow_data_loss", ()), built_in.VOLUME}
             args["allow_data_loss"] = sorted(allowed)
         return swarm_cluster.SwarmCluster(f"{self._prefix}swarm", args, self._opts)
@@ -541,7 +566,7 @@ class Cluster:
         if host is None or not self._has_disk:
             return None
 
-        # By default, what was on a host's own disk fits.
+        # Default to the size of the OS disk, so that volumes moved from a host fit.
         size = self._args.get("storage_disk_gib") or self._host_options.host_disk_gib
         accounts = self._args.get("registry_accounts", {})
         logins = [container_image.make_login(*pair) for pair in accounts.items()]
@@ -603,7 +628,11 @@ class Cluster:
         return stacks
 
     def _create_proxies(self, parts: prerequisites.Sites) -> compose_stack.ComposeStack:
-        """Create the application `sites`, whose routes change once all that they lead to runs."""
+        """Create the `sites` application, which runs the reverse proxies.
+
+        It is updated after the DNS records and the backend services, so routes change only once
+        their targets are running.
+        """
         after = list(parts.records)
         for application, stack in self.applications.items():
             for key, service in stack.services.items():

@@ -1,7 +1,7 @@
-"""A cluster as settings: groups of options with plain values, and how they fit together.
+"""The settings that describe a cluster: groups of plain options, and checks across groups.
 
-Our own program reads them from Pulumi's config, and the component `Environment` from its
-inputs. Both call the field `host_image` `hostImage`.
+The built-in program reads the settings from the Pulumi config, and the `Environment` component
+reads them from its inputs. Both use camelCase keys: `host_image` becomes `hostImage`.
 """
 
 import abc
@@ -30,33 +30,32 @@ Tags = Annotated[dict[str, str], validators.tags]
 
 @dataclasses.dataclass(frozen=True, kw_only=True)
 class CommonOptions(inputs.Options, abc.ABC):
-    """What the environment as a whole has."""
+    """Options that apply to the whole environment."""
 
     compose_allow_outside: bool = False
-    """Whether paths in a compose file may lead out of its folder."""
+    """Whether a compose file may refer to paths outside its own directory."""
     registry_server: str = ""
-    """An existing registry for the images that are built here, such as
-    registry.example.org, in place of a new one.
+    """An existing registry to push built images to, such as registry.example.org.
 
-    Its account in `registry_accounts` must be able to push.
+    If it is set, no registry is created. Its credentials in `registry_accounts` need push
+    permission.
     """
     registry_accounts: _Accounts = dataclasses.field(default_factory=dict)
-    """The accounts that hosts pull with from other registries, as user:password by
-    server.
+    """The credentials that hosts use to pull from other registries, as user:password by server.
 
-    In a stack's file they must be encrypted, with `pulumi config set --secret`.
+    In a stack's config file, they must be encrypted with `pulumi config set --secret`.
     """
     tags: Tags = dataclasses.field(default_factory=dict)
-    """Tags of all resources, beside project and environment."""
+    """Azure tags for all resources, in addition to the project and environment tags."""
 
     @property
     @abc.abstractmethod
     def compose_files(self) -> dict[str, str]:
-        """The compose files by application."""
+        """The path of each application's compose file, by application name."""
 
     def list_conflicts(self) -> Iterator[inputs.Conflict]:
-        """List a registry without an account."""
-        # On Docker Hub, the first part of an image's name is a user's.
+        """Report a conflict if `registry_server` has no credentials or is Docker Hub."""
+        # Docker Hub cannot be used, because the first part of an image name there is a user name.
         usable = self.registry_accounts.keys() - {names.DOCKER_HUB}
         if self.registry_server and self.registry_server not in usable:
             expected = (
@@ -79,7 +78,7 @@ class ClusterSettings(inputs.Options):
     sites: built_in.SiteOptions
 
     def list_warnings(self) -> Iterator[str]:
-        """List risks of the plan, and settings that have no effect beside others."""
+        """List warnings about risky host placement and about settings that have no effect."""
         yield from self.plan.list_warnings()
         if self.plan.availability_sets and self.plan.zones:
             yield "availabilitySets has no effect with zones, which keep hosts apart by themselves."
@@ -98,10 +97,10 @@ class ClusterSettings(inputs.Options):
             yield f"{make_key(field)} has no effect while sites is off: {result}."
 
     def list_conflicts(self) -> Iterator[inputs.Conflict]:
-        """List what conflicts between groups."""
+        """List the settings whose values conflict with a setting in another option group."""
         yield from options.list_network_conflicts(self.network, self.access)
         hosts = self.plan.hosts
-        # One more for the jump host, and one for the registry's.
+        # Also count the jump host and, with a blob registry, the registry host.
         count = len(hosts) + 1 + self.registry.has_host
         yield from self.network.list_size_conflicts(count)
 
@@ -137,14 +136,19 @@ def make_arguments(
     registry_name: str,
     opts: pulumi.ResourceOptions | None = None,
 ) -> cluster.ClusterArgs:
-    """Return the arguments of the cluster. An existing registry gets this name and options."""
+    """Convert settings to the arguments of a `Cluster`.
+
+    If `registry_server` is set, also declare an `ExistingRegistry` with `registry_name` and
+    `opts`.
+    """
     if settings.sites.sites:
-        # The records would refuse it too, but only after other resources have changed.
+        # Check early. `DnsRecords` rejects such a zone too, but only after other resources have
+        # changed.
         dns.refuse_other_subscription("dnsZone", settings.sites.dns_zone)
 
     stack = settings.stack
     args: cluster.ClusterArgs = {
-        # mypy wants the optional inputs here, too.
+        # mypy requires the unpacked dictionary to declare the optional inputs too.
         **settings.cluster,  # type: ignore[typeddict-item]
         "access_options": settings.access,
         "network_options": settings.network,
@@ -172,5 +176,5 @@ def make_arguments(
 
 
 def make_key(field: str) -> str:
-    """Return the key of a setting: `host_sizes['a_b']` is `hostSizes['a_b']`."""
+    """Convert a field name to its setting key: `host_sizes['a_b']` becomes `hostSizes['a_b']`."""
     return re.sub(r"^\w+", lambda name: base.make_wire_name(name[0]), field)

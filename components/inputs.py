@@ -1,17 +1,16 @@
-"""Inputs of components.
+"""Validation of component inputs.
 
-The annotation of a field contains its type and its rules, and `check` applies them.
-
-A rule is a function that returns what it expects in place of a value, or None if the
-value is valid:
+A field's annotation contains its type and its validation rules, and `check` applies both. A
+rule is a function that returns None for a valid value, and otherwise a description of the
+expected value:
 
     size: NotRequired[Annotated[str, validators.size]]
 
-Options that several components take as plain inputs are declared once, in a TypedDict
-that the arguments of each inherit. `select` hands such a group on.
+Plain inputs that several components share are declared once, in a TypedDict that each
+component's arguments inherit. `select` extracts such a group to pass it to another component.
 
 ComponentError
-└── InputError    a component refuses an input
+└── InputError    a component rejects an input
 """
 
 import dataclasses
@@ -26,7 +25,7 @@ import pulumi
 from azure_swarm import failures
 
 _LONGEST_VALUE = 120
-# A damaged list may have thousands of entries.
+# Limit the length of the error message: a malformed list may have thousands of entries.
 _MOST_SENTENCES = 20
 _TYPES = {str: "a string", int: "a whole number", bool: "true or false"}
 _LISTS = (tuple, Sequence)
@@ -35,7 +34,7 @@ _Group = TypeVar("_Group")
 
 
 class Hidden(str):
-    """Text that no message shows."""
+    """A sensitive string whose `repr` is redacted, so that error messages do not show it."""
 
     def __repr__(self) -> str:
         return "a hidden value"
@@ -43,9 +42,10 @@ class Hidden(str):
 
 @dataclasses.dataclass(frozen=True)
 class StackDefault:
-    """The default of a stack's setting whose field has none; else it is 0, false or empty.
+    """An annotation that gives a stack setting a default when its field declares no default.
 
-    It stands among the rules of the field.
+    List it among the field's validation rules. Without it, an optional TypedDict field defaults
+    to 0, false or an empty value.
     """
 
     value: object
@@ -55,9 +55,9 @@ class StackDefault:
 
 
 class ComponentError(pulumi.RunError):
-    """Base of the errors that components raise.
+    """Base class of the errors that components raise.
 
-    If one ends the program, Pulumi prints its text and nothing else.
+    If such an error ends the program, Pulumi prints only its message, without a traceback.
     """
 
     def __init__(self, text: str) -> None:
@@ -66,7 +66,7 @@ class ComponentError(pulumi.RunError):
 
 
 class Conflict(NamedTuple):
-    """A field whose value is refused, by itself or because of others."""
+    """A validation failure: a field's value is invalid, alone or combined with other fields."""
 
     field: str
     expected: str
@@ -74,9 +74,9 @@ class Conflict(NamedTuple):
 
 
 class InputError(ComponentError):
-    """A component refuses inputs.
+    """Raised when a component's inputs are invalid.
 
-    There is a sentence for each, with the expected value and the actual one.
+    The message has one sentence per invalid input, with the expected and the actual value.
     """
 
     def __init__(self, owner: str, conflicts: Iterable[Conflict]) -> None:
@@ -92,9 +92,9 @@ class InputError(ComponentError):
 
 
 class Checks:
-    """Collects what is wrong with the inputs of one owner.
+    """A context manager that collects the validation failures of a component or option group.
 
-    The end of its `with` block raises one `InputError`.
+    If there are any failures, leaving the `with` block raises them as a single `InputError`.
     """
 
     def __init__(self, owner: str) -> None:
@@ -110,27 +110,32 @@ class Checks:
         error: BaseException | None,
         traceback: object,
     ) -> None:
-        # If a check fails on a value that an earlier one refused, only that refusal matters.
+        # A later check may crash on a value that was already rejected. Report the rejection
+        # instead of that exception.
         if self._conflicts and (error is None or isinstance(error, Exception)):
             raise InputError(self._owner, self._conflicts.values()) from None
 
     def require(self, field: str, value: object, expected: str | None) -> bool:
-        """Refuse a value if a rule returned what it expects. Return whether it is valid."""
+        """Record a failure if `expected`, the result of a validation rule, is not None.
+
+        Return whether the value is valid.
+        """
         if expected is not None:
             self._conflicts.setdefault(field, Conflict(field, expected, value))
         return expected is None
 
     def refuse(self, conflicts: Iterable[Conflict]) -> None:
-        """Refuse values that are valid by themselves but not together.
+        """Record conflicts between values that are each valid on their own.
 
-        Such checks need valid values.
+        Do nothing if a failure is already recorded, because cross-field checks assume valid
+        values.
         """
         if not self._conflicts:
             for conflict in conflicts:
                 self._conflicts.setdefault(conflict.field, conflict)
 
     def check(self, kind: Any, values: Mapping[str, Any]) -> None:
-        """Refuse the values that do not fit the fields of `kind`, a TypedDict or a dataclass."""
+        """Validate values against a TypedDict or dataclass, and record each failure."""
         hints = read_hints(kind)
         for field in sorted(set(values) - set(hints)):
             expected = f"one of {', '.join(sorted(hints))}"
@@ -152,7 +157,7 @@ class Checks:
                 return False
             members: list[Any] = [*map(typing.get_origin, typing.get_args(kind))]
             if isinstance(value, pulumi.Output) and pulumi.Output in members:
-                # Only a deployment knows this value.
+                # An output is not resolved until deployment, so the rules cannot check it.
                 return True
             return all(self.require(field, value, rule(value)) for rule in rules)
 
@@ -185,14 +190,17 @@ class Checks:
             self.check(hint, value)
             return True
 
-        # Values only show the class of a generic type, such as `SshAccess[str]`.
+        # For a generic type such as `SshAccess[str]`, only the class can be checked at runtime.
         fits = isinstance(value, origin or hint)
         if hint is int and isinstance(value, bool):
             fits = False
         return self.require(field, value, None if fits else describe(hint))
 
     def _check_union(self, field: str, members: Sequence[Any], value: Any) -> bool:
-        """Check a `pulumi.Input[X]` or an `X | None`. Other unions are left to their rules."""
+        """Check a value against `pulumi.Input[X]` or `X | None`.
+
+        Other unions are not type-checked here. Only their validation rules apply.
+        """
         plain = members[0]
         is_optional = types.NoneType in members
         if is_optional and value is None:
@@ -201,19 +209,19 @@ class Checks:
         if not is_input:
             return not is_optional or self._check_value(field, plain, value)
 
-        # Only a deployment knows these values.
+        # These values are not resolved until deployment.
         if isinstance(value, pulumi.Output | Awaitable):
             return True
         valid = self._check_value(field, plain, value)
         if field in self._conflicts and value is not None:
-            # Many of these inputs are secrets.
+            # Redact the value, because many of these inputs are secrets.
             self._conflicts[field] = self._conflicts[field]._replace(value=Hidden())
         return valid
 
 
 @dataclasses.dataclass(frozen=True, kw_only=True)
 class Options:
-    """Base of a group of options, which checks itself when it is created."""
+    """Base class of option groups, which validate their fields on construction."""
 
     def __post_init__(self) -> None:
         with Checks(type(self).__name__) as checks:
@@ -226,27 +234,28 @@ class Options:
 
 
 def check(owner: str, kind: Any, values: Mapping[str, Any]) -> None:
-    """Raise an `InputError` if values do not fit `kind`, a TypedDict or a dataclass."""
+    """Validate values against a TypedDict or dataclass, and raise an `InputError` on failure."""
     with Checks(owner) as checks:
         checks.check(kind, values)
 
 
 def select(group: type[_Group], values: Mapping[str, Any]) -> _Group:
-    """Return those of the values that are fields of a group, which is a TypedDict."""
+    """Return the entries of `values` whose keys are fields of the TypedDict `group`."""
     fields = group.__annotations__
     return group(**{key: value for key, value in values.items() if key in fields})
 
 
 @functools.cache
 def read_hints(kind: Any) -> dict[str, Any]:
-    """Return the annotations of the fields, with their rules."""
-    # `pulumi.Input` names its own types in strings, which Python looks up in the module of `kind`.
+    """Return the type annotations of a class's fields, including their validation rules."""
+    # `pulumi.Input` contains forward references, which Python would look up in the module of
+    # `kind`.
     names = {"Output": pulumi.Output, "T": Any}
     return typing.get_type_hints(kind, localns=names, include_extras=True)
 
 
 def describe(hint: Any) -> str:
-    """Return a type in words, for messages."""
+    """Describe a type in words for an error message, such as "a list"."""
     origin = typing.get_origin(hint)
     if origin is Annotated:
         return describe(typing.get_args(hint)[0])
@@ -257,7 +266,7 @@ def describe(hint: Any) -> str:
 
 
 def show(value: object) -> str:
-    """Return a value as text, for messages."""
+    """Format a value for an error message, truncating long values."""
     if value is None:
         return "nothing"
     if isinstance(value, pulumi.Output):

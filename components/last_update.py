@@ -1,4 +1,4 @@
-"""What the last update has left in the state of the stack."""
+"""Reads the resource outputs that the previous update stored in the stack's Pulumi state."""
 
 import collections
 from collections.abc import Mapping
@@ -9,13 +9,16 @@ import pulumi
 from azure_swarm import plugins
 
 _RESOURCES = "_present"
-"""The attribute that the program's stack has with the resources of the last update."""
+"""The attribute of the root stack resource that caches the previous update's resources."""
 _NAMED = "_present_by_name"
 _BY_RESOURCE = "_present_by_resource"
 
 
 def read_resources() -> list[tuple[str, Mapping[str, Any]]]:
-    """Return the types and outputs in the state before this run; nothing in unit tests."""
+    """Return the type and outputs of each resource in the Pulumi state before this run.
+
+    In unit tests, the list is empty.
+    """
     root = pulumi.runtime.get_root_resource()
     if root is None or not plugins.is_run_by_pulumi():
         return []
@@ -34,19 +37,19 @@ def read_resources() -> list[tuple[str, Mapping[str, Any]]]:
 
 
 def find(kind: str, name: str) -> Mapping[str, Any]:
-    """Return the outputs of the resource with a type and a Pulumi name; empty if it is new."""
+    """Return a resource's previous outputs by type and Pulumi name; empty for a new resource."""
     read_resources()
     index = getattr(pulumi.runtime.get_root_resource(), _BY_RESOURCE, {})
     return index.get((kind, name)) or {}
 
 
 def list_states(kind: str) -> list[Mapping[str, Any]]:
-    """List the outputs of the resources of a type."""
+    """List the outputs of each resource of the given type in the previous state."""
     return [state for found, state in read_resources() if found == kind]
 
 
 def find_states(kind: str, name: str) -> list[Mapping[str, Any]]:
-    """Return the outputs of the resources of a type that have this output `name`."""
+    """Return the previous outputs of each resource with the given type and `name` output."""
     root = pulumi.runtime.get_root_resource()
     if root is None:
         return []

@@ -1,7 +1,7 @@
-"""Options that several components share. The options of a single component are in its own file.
+"""Options that several components share.
 
-A field is declared once, with its type and its rule. Where the program reads it from
-its settings, the key is the field's name in camelCase.
+Options for a single component are in that component's module. Each field is declared once, with
+its type and validation rule. As a stack setting, its key is the field name in camelCase.
 """
 
 import dataclasses
@@ -21,7 +21,7 @@ from azure_swarm.components.azure import resources
 
 JUMP_IMAGE = images.DEBIAN
 _DISK_TYPES = ("StandardSSD_LRS", "Premium_LRS")
-# Azure keeps the first four addresses of a subnet and the last one.
+# Azure reserves the first four IP addresses of a subnet and the last one.
 _AZURE_ADDRESSES = 5
 _HOST_KEY = "BEGIN PRIVATE KEY"
 _PRIVATE_KEY = re.compile("PRIVATE KEY-----|PuTTY-User-Key-File")
@@ -30,58 +30,63 @@ _OPERATOR_NAMES = "a map by names of at most 64 letters, digits and @._-, such a
 
 
 class AccessKind(enum.StrEnum):
-    """How operators, and the provider for them, reach the hosts."""
+    """How operators and the swarm provider reach the hosts over SSH."""
 
     JUMP = "jump"
-    """Through a small host with a public address."""
+    """Through a jump host: a small VM with a public IP address."""
     BASTION = "bastion"
-    """Through Azure Bastion, by tunnels of az."""
+    """Through Azure Bastion, using tunnels that the Azure CLI opens."""
     PRIVATE = "private"
     """From inside the network, over peering or a VPN, or with a proxy command."""
 
 
 @dataclasses.dataclass(frozen=True, kw_only=True)
 class NetworkOptions(inputs.Options):
-    """Where an environment is, and its addresses."""
+    """The Azure region and IP address ranges of an environment."""
 
     location: Annotated[str, validators.location] = "westeurope"
-    """The Azure region of all resources. It cannot change later. westeurope accepts no
-    new customers.
+    """The Azure region of all resources.
+
+    It cannot change later. westeurope does not accept new customers.
     """
     address_space: Annotated[str, validators.address_space] = "10.80.0.0/16"
-    """The virtual network's IPv4 network.
+    """The IPv4 address space of the virtual network, in CIDR notation.
 
-    Hosts get its first half. With `subnet_id`, the range of that subnet.
+    The hosts' subnet uses the first half. With `subnet_id`, set this to the range of that
+    subnet.
     """
     subnet_id: Annotated[str, validators.subnet_id] = ""
     """The id of an existing subnet for the hosts.
 
-    No network is created then, and the subnet's owner provides outbound access to the
-    internet. It cannot change later.
+    If it is set, no virtual network is created, and the subnet's owner must provide outbound
+    internet access. It cannot change later.
     """
     swarm_address_pool: Annotated[str, validators.network] = "10.0.0.0/8"
-    """The IPv4 network that holds the subnets of the swarm's ingress and overlay
-    networks. It cannot change later.
+    """The IPv4 range from which the swarm allocates subnets for ingress and overlay networks.
+
+    It cannot change later.
     """
     swarm_subnet_size: Annotated[int, validators.subnet_size] = 24
-    """The prefix length of these subnets, from 16 to 29. It cannot change later.
+    """The prefix length of each subnet in `swarm_address_pool`, from 16 to 29.
 
-    With 24, a network has 253 addresses for tasks, services and nodes.
+    It cannot change later. With 24, a network has 253 IP addresses for tasks, services and
+    nodes.
     """
     data_path_port: Annotated[int, validators.data_path_port] = 4789
-    """The UDP port by which hosts exchange the traffic of overlay networks. It cannot
-    change later.
-    """
+    """The UDP port for overlay network traffic between hosts. It cannot change later."""
 
     @property
     def host_subnet(self) -> str:
-        """The hosts' subnet."""
+        """The IP range of the hosts' subnet, in CIDR notation."""
         if self.subnet_id:
             return self.address_space
         return validators.find_host_subnet(self.address_space)
 
     def list_conflicts(self) -> Iterator[inputs.Conflict]:
-        """List a pool without room for a subnet, and an overlap of hosts and swarm."""
+        """Report a swarm address pool smaller than one subnet, or overlapping IP ranges.
+
+        The virtual network's address space must not overlap the swarm's overlay networks.
+        """
         pool = self.swarm_address_pool
         size = self.swarm_subnet_size
         if size < int(pool.partition("/")[2]):
@@ -91,7 +96,7 @@ class NetworkOptions(inputs.Options):
             yield inputs.Conflict("address_space", expected, self.address_space)
 
     def list_size_conflicts(self, hosts: int) -> Iterator[inputs.Conflict]:
-        """List a conflict if the subnet lacks room for the hosts and their replacements."""
+        """Report a conflict if the subnet is too small for the hosts and their replacements."""
         bits = int(self.host_subnet.partition("/")[2])
         if 2 ** (32 - bits) < 2 * hosts + _AZURE_ADDRESSES:
             expected = (
@@ -112,21 +117,22 @@ class AccessOptions(inputs.Options):
         validators.disjoint,
         inputs.StackDefault(("203.0.113.0/24",)),
     ]
-    """SSH is allowed from these networks only.
+    """The networks from which SSH is allowed, in CIDR notation.
 
-    In the sandbox, you connect from 203.0.113.10. On Azure, set your own public
-    address; `preview` prints the command.
+    In the sandbox, you connect from 203.0.113.10. On Azure, set your own public IP address.
+    `preview` prints the command to do so.
     """
     access: Annotated[str, validators.one_of(*AccessKind)] = AccessKind.JUMP
-    """How operators reach the hosts: jump (through a small host with a public address),
-    bastion (through Azure Bastion), or private (from inside the network, over peering
-    or a VPN).
+    """How operators reach the hosts: jump, bastion or private.
+
+    jump uses a jump host, a small VM with a public IP address. bastion uses Azure Bastion.
+    private connects from inside the network, over peering or a VPN.
     """
     proxy_command: Annotated[str, validators.proxy_command] = ""
-    """A command that connects to a host's SSH, in place of a jump host.
+    """An SSH ProxyCommand that connects to a host, used instead of a jump host.
 
-    As in OpenSSH, %h and %p stand for the host's name and port. It makes the access
-    private.
+    As in OpenSSH, %h and %p stand for the host's name and port. Setting it implies private
+    access.
     """
     jump_size: Annotated[str, validators.size] = "Standard_B2ats_v2"
     """The jump host's VM size."""
@@ -134,9 +140,9 @@ class AccessOptions(inputs.Options):
         default_factory=dict,
         hash=False,
     )
-    """The people who may log in with their own SSH keys: by name, a public key or several.
+    """The people who may log in with their own SSH keys: one or more public keys per name.
 
-    A change reaches running hosts in place, and their logs name who came
+    Changes are applied to running hosts in place. The hosts' logs record who logged in
     (docs/people.md).
     """
 
@@ -155,7 +161,7 @@ class AccessOptions(inputs.Options):
         return AccessKind.PRIVATE if self.proxy_command else AccessKind(self.access)
 
     def list_conflicts(self) -> Iterator[inputs.Conflict]:
-        """List wrong names and keys of operators, and keys that two of them have."""
+        """List invalid operator names, invalid public keys, and keys that two operators share."""
         owners: dict[str, str] = {}
         for name, pasted in self.operators.items():
             field = f"operators[{name!r}]"
@@ -180,60 +186,65 @@ class AccessOptions(inputs.Options):
 
 @dataclasses.dataclass(frozen=True, kw_only=True)
 class HostOptions(inputs.Options):
-    """What all hosts have in common.
+    """Options that apply to all hosts.
 
-    A change of image, disk, encryption or engine replaces every host.
+    Changing the VM image, OS disk, encryption or Docker version replaces every host.
     """
 
     host_image: Annotated[str, images.rule] = images.DEBIAN
-    """The hosts' image: debian-13, debian-12, ubuntu-24.04 or flatcar, each with or
-    without ':version'; publisher:offer:sku:version; or the id of your own image, with
-    'flatcar=' in front if it is a Flatcar image. A change replaces every host.
+    """The hosts' VM image.
+
+    Use debian-13, debian-12, ubuntu-24.04 or flatcar, each with an optional ':version'. You can
+    also give publisher:offer:sku:version, or the id of your own image, prefixed with 'flatcar='
+    for a Flatcar image. A change replaces every host.
     """
     host_disk_gib: Annotated[int, validators.between(30, 4095)] = 64
-    """The size of the hosts' disks in GiB, at least 30. A change replaces every host."""
+    """The size of each host's OS disk in GiB, at least 30. A change replaces every host."""
     host_disk_type: Annotated[str, validators.one_of(*_DISK_TYPES)] = "StandardSSD_LRS"
     """The type of all disks, StandardSSD_LRS or Premium_LRS. A change replaces every host."""
     encryption_at_host: bool = False
-    """Whether hosts encrypt caches and temporary disks.
+    """Whether to enable Azure's encryption at host, for disk caches and temporary disks.
 
     The subscription needs the feature EncryptionAtHost. A change replaces every host.
     """
     docker_version: Annotated[str, validators.docker_version] = ""
-    """The engine's version from Docker's repository, such as 28.5.2; empty for the
-    distribution's engine. A change replaces every host.
+    """The Docker Engine version to install from Docker's repository, such as 28.5.2.
 
-    docs/azure-reference.md lists the versions that ran, and those that are refused.
+    If empty, hosts use the Linux distribution's version. A change replaces every host.
+    docs/azure-reference.md lists the tested and the rejected versions.
     """
     unattended_upgrades: bool = False
-    """Whether hosts install security upgrades by themselves; if false, the image's own
-    upgrades are turned off, too. A change replaces the jump host only.
+    """Whether hosts install security upgrades automatically.
 
-    They include the distribution's Docker on Debian, but not on Ubuntu. Flatcar
-    upgrades as a whole, with its engine. Only the jump host restarts by itself; for the
-    others, run `reboot`.
+    If false, the VM image's own automatic upgrades are turned off too. A change replaces only
+    the jump host.
+
+    The upgrades include the distribution's Docker package on Debian, but not on Ubuntu. Flatcar
+    upgrades the whole OS, including Docker. Only the jump host reboots automatically. For the
+    other hosts, run `reboot`.
     """
     metadata_for_containers: bool = False
-    """Whether containers reach Azure's metadata service at 169.254.169.254, and with it
-    tokens for the hosts' identity, if they have one.
+    """Whether containers can reach Azure's instance metadata service at 169.254.169.254.
+
+    If the hosts have a managed identity, containers can then obtain its tokens.
     """
     monitoring: bool = False
-    """Whether Prometheus and Alertmanager watch the cluster (docs/monitoring.md).
+    """Whether Prometheus and Alertmanager monitor the cluster (docs/monitoring.md).
 
-    With a `Cluster` of your own, hosts only write metrics of engine and swarm to
-    `/var/lib/azure-swarm/metrics`, for an exporter.
+    If your program declares its own `Cluster`, hosts only write Docker Engine and swarm metrics
+    to `/var/lib/azure-swarm/metrics`, for an exporter to read.
     """
     host_config: str = ""
-    """The path of your own cloud-config for all hosts but the jump host, relative to
-    the project; empty for none.
+    """The path of your own cloud-config file, relative to the project; empty for none.
 
-    Its write_files and packages change in place. A change of another key, or of
-    Docker's daemon.json, replaces every host (docs/host-config.md).
+    It applies to all hosts except the jump host. Changes to write_files and packages are
+    applied in place. Changing any other key, or Docker's daemon.json, replaces every host
+    (docs/host-config.md).
     """
 
     @functools.cached_property
     def cloud_config(self) -> configs.HostConfig:
-        """What the file `host_config` has. It is read once, so all hosts get the same."""
+        """The parsed `host_config` file, read once so that all hosts use the same contents."""
         if not self.host_config:
             return configs.NONE
         file = pathlib.Path(self.host_config)
@@ -244,14 +255,15 @@ class HostOptions(inputs.Options):
         except host_config_file.FileError as error:
             raise inputs.ComponentError(str(error)) from error
 
-        # A machine checks its user-data only once it has its key, which no preview makes.
+        # Validate now with a placeholder key. A VM's user-data is validated only once its host
+        # key exists, and a preview does not generate that key.
         text = _HOST_KEY + json.dumps(dataclasses.asdict(config))
         if expected := validators.user_data(text):
             raise inputs.ComponentError(f"{file}: the file must be {expected}.")
         return config
 
     def list_conflicts(self) -> Iterator[inputs.Conflict]:
-        """List what Flatcar cannot have."""
+        """Report `host_config` and `docker_version` as unsupported if set with a Flatcar image."""
         if not images.get_image(self.host_image).is_flatcar:
             return
         if self.host_config:
@@ -262,7 +274,10 @@ class HostOptions(inputs.Options):
             yield inputs.Conflict("docker_version", expected, self.docker_version)
 
     def check_size(self, size: str, image: str = "") -> str | None:
-        """Return what is expected in place of a size that misfits image or disk, or None."""
+        """Check that a VM size supports the image and the disk type.
+
+        Return None if it does, and otherwise a description of the expected size.
+        """
         if expected := images.check_size(size, image or self.host_image):
             return expected
         return sizes.check_disk(size, self.host_disk_type)
@@ -272,7 +287,7 @@ def list_network_conflicts(
     network: NetworkOptions,
     access: AccessOptions,
 ) -> Iterator[inputs.Conflict]:
-    """List why Azure Bastion cannot be in a network."""
+    """List the network options that leave no subnet for Azure Bastion, if Bastion is used."""
     if access.kind is not AccessKind.BASTION:
         return
     if network.subnet_id:
@@ -286,9 +301,10 @@ def list_network_conflicts(
 
 
 def list_lockouts(access: AccessOptions) -> Iterator[inputs.Conflict]:
-    """List why nobody would reach the hosts.
+    """Report a conflict if `operator_networks` would lock all operators out of the hosts.
 
-    Only Azure itself knows no private addresses: mocks and the sandbox do.
+    The check applies only to jump host or Bastion access on real Azure, which requires a public
+    source IP address. Mocks and the sandbox also accept private addresses.
     """
     if access.kind is AccessKind.PRIVATE or not resources.runs_on_azure():
         return

@@ -1,9 +1,8 @@
-"""Rules of plain values.
+"""Validation rules for plain values.
 
-Each returns what it expects in place of a value, or None if the value is valid.
-
-The annotations of options and of components' inputs contain them. `inputs.check` checks
-the type first. Pure.
+Each rule returns None for a valid value, and otherwise a description of the expected value.
+Rules are attached to the annotations of options and component inputs, and have no side effects.
+`inputs.check` checks a value's type before it applies the rules.
 """
 
 import dataclasses
@@ -34,7 +33,7 @@ _LARGEST_NETWORK_BITS = 8
 _SMALLEST_SUBNET_BITS = 29
 # Azure Bastion needs a /26.
 _BASTION_BITS = 26
-# Swarm takes one subnet after the other from its pool. No environment has more networks than this.
+# Swarm allocates subnets from its pool in order. Assume at most 2**8 networks per environment.
 _MOST_OVERLAY_BITS = 8
 # https://learn.microsoft.com/azure/virtual-network/virtual-networks-faq: multicast,
 # loopback, link-local, Azure's DNS.
@@ -52,9 +51,9 @@ _PRIVATE = [
     ipaddress.IPv4Network(text)
     for text in ("10.0.0.0/8", "172.16.0.0/12", "192.168.0.0/16")
 ]
-# RFC 5737: nobody has an address in it, except the sandbox's operator.
+# The documentation range of RFC 5737. Only the sandbox's operator connects from it.
 _DOCUMENTATION = ipaddress.IPv4Network("203.0.113.0/24")
-# Azure accepts 50 tags per resource; two are the program's own.
+# Azure accepts 50 tags per resource, and the program sets two itself.
 _MOST_TAGS = 48
 _LONGEST_TAG_NAME = 512
 _LONGEST_TAG_VALUE = 256
@@ -68,37 +67,37 @@ _APPLICATION = re.compile(rf"({compose.STACK_NAME})=(.+)")
 
 
 def matches(pattern: str, expected: str) -> Rule:
-    """Return the rule that a string matches a pattern as a whole."""
+    """Return a validation rule that requires the whole string to match a regular expression."""
     return lambda text: None if re.fullmatch(pattern, str(text)) else expected
 
 
 def between(least: int, most: int) -> Rule:
-    """Return the rule that a number lies in a range."""
+    """Return a validation rule that requires a number from `least` to `most`, inclusive."""
     expected = f"a whole number from {least} to {most}"
     return lambda number: None if least <= int(str(number)) <= most else expected
 
 
 def at_least(least: int) -> Rule:
-    """Return the rule that a number is at least this."""
+    """Return a validation rule that requires a number of at least `least`."""
     expected = f"a whole number, {least} or more"
     return lambda number: None if int(str(number)) >= least else expected
 
 
 def one_of(*values: object) -> Rule:
-    """Return the rule that a value is one of these."""
+    """Return a validation rule that requires one of the given values."""
     expected = f"one of {', '.join(map(str, values))}"
     return lambda value: None if value in values else expected
 
 
 def optional(rule: Rule) -> Rule:
-    """Return the rule that also allows an empty text."""
+    """Wrap a validation rule so that it also accepts an empty string."""
     return lambda text: rule(text) if text else None
 
 
 def host_name(longest: int = LONGEST_HOST_NAME) -> Rule:
-    """Return the rule for a logical host name.
+    """Return the validation rule for a logical host name, such as worker-0.
 
-    With its generation it becomes a DNS label and a computer name.
+    The name plus its generation suffix is used as a DNS label and as the VM's computer name.
     """
     expected = f"lower-case letters, digits and '-', a letter first, at most {longest} characters"
     return matches(rf"(?=.{{1,{longest}}}\Z)[a-z]([a-z0-9-]*[a-z0-9])?", expected)
@@ -178,7 +177,7 @@ disk_source = matches(
 
 
 def manager_count(count: object) -> str | None:
-    """Require an odd number of managers: an even number tolerates no more failures."""
+    """Require 1, 3, 5 or 7 managers, because an even number does not add fault tolerance."""
     return None if count in (1, 3, 5, 7) else "1, 3, 5 or 7"
 
 
@@ -188,7 +187,7 @@ def not_empty(values: object) -> str | None:
 
 
 def distinct(values: Collection[object]) -> str | None:
-    """Require every entry once."""
+    """Require a list without duplicates."""
     return None if len(set(values)) == len(values) else "a list without repetitions"
 
 
@@ -196,12 +195,12 @@ def at_most(
     count: int,
     what: str,
 ) -> Callable[[Collection[object]], str | None]:
-    """Return the rule that a list is no longer than this."""
+    """Return a validation rule that limits a list to `count` entries."""
     return lambda values: None if len(values) <= count else f"at most {count} {what}"
 
 
 def published_port(port: object) -> str | None:
-    """Require a port that hosts do not need themselves."""
+    """Require a valid port that is not reserved for SSH, the swarm or readiness probes."""
     if isinstance(port, int) and 1 <= port <= _HIGHEST_PORT and port not in HOST_PORTS:
         return None
     reserved = ", ".join(map(str, HOST_PORTS))
@@ -218,7 +217,7 @@ def data_path_port(port: object) -> str | None:
 
 
 def proxy_command(command: str) -> str | None:
-    """Require a command that can be split into words, with a place for the host's name."""
+    """Require a command with valid shell quoting and a %h placeholder, or an empty string."""
     if command and "%h" not in command:
         return "a command with %h for the host's name, such as 'ssh -W %h:%p gate.example.org'"
     try:
@@ -229,7 +228,7 @@ def proxy_command(command: str) -> str | None:
 
 
 def day(text: str) -> str | None:
-    """Require a day of the calendar, or nothing."""
+    """Require a date in the format YYYY-MM-DD, or an empty string."""
     try:
         valid = not text or datetime.date.fromisoformat(text).isoformat() == text
     except ValueError:
@@ -243,7 +242,7 @@ def first_day(date: datetime.date) -> str | None:
 
 
 def log_retention(days: int) -> str | None:
-    """Require a time for which a workspace can keep logs, or 0 for no workspace."""
+    """Require a retention period that Log Analytics supports, or 0 for no workspace."""
     if days == 0 or 30 <= days <= LONGEST_RETENTION:
         return None
     return f"0 for no logs, or 30 to {LONGEST_RETENTION} days"
@@ -256,7 +255,7 @@ application_name = matches(
 
 
 def application(text: str) -> str | None:
-    """Require the name of an application, and a compose file that exists."""
+    """Require `name=path`, with a valid application name and an existing compose file."""
     match = _APPLICATION.fullmatch(text)
     if match is None:
         return (
@@ -269,9 +268,10 @@ def application(text: str) -> str | None:
 
 
 def variable_value(value: object) -> str | None:
-    """Require a value that reaches a compose file as it was typed.
+    """Require a variable value that Pulumi passes to the compose file unchanged.
 
-    Pulumi passes 1.10 as 1.1, and adds a time to a date.
+    Unquoted decimals and dates are rejected: Pulumi turns 1.10 into 1.1, and adds a time to a
+    date.
     """
     if isinstance(value, str | int) and not str(value).endswith(" 00:00:00 +0000 UTC"):
         return None
@@ -279,12 +279,12 @@ def variable_value(value: object) -> str | None:
 
 
 def secret_value(value: object) -> str | None:
-    """Require a value that a swarm accepts for a secret."""
+    """Require a non-empty value, because Swarm rejects empty secrets."""
     return "a text that is not empty" if value == "" else None
 
 
 def alertmanager_config(text: str) -> str | None:
-    """Require a configuration of Alertmanager, or nothing."""
+    """Require Alertmanager YAML with `route` and `receivers`, or an empty string."""
     try:
         config = yaml.safe_load(text)
     except yaml.YAMLError:
@@ -296,7 +296,7 @@ def alertmanager_config(text: str) -> str | None:
 
 
 def tags(values: Mapping[str, str]) -> str | None:
-    """Require tags that Azure accepts. It ignores the case of their names."""
+    """Require tags that Azure accepts. Tag names are case-insensitive in Azure."""
     different = {name.lower() for name in values}
     if len(values) > _MOST_TAGS or len(different) < len(values):
         return f"at most {_MOST_TAGS} tags whose names differ in more than case"
@@ -315,9 +315,9 @@ def tags(values: Mapping[str, str]) -> str | None:
 
 
 def certificate(text: str) -> str | None:
-    """Require certificates that a client can trust."""
+    """Require PEM certificates that a TLS client can load as trusted CAs."""
     try:
-        # Comments may have other letters.
+        # Drop non-ASCII characters, which may appear in the comments of a PEM file.
         ssl.SSLContext(ssl.PROTOCOL_TLS_CLIENT).load_verify_locations(
             cadata=text.encode("ascii", "ignore").decode()
         )
@@ -327,10 +327,13 @@ def certificate(text: str) -> str | None:
 
 
 def user_data(text: str) -> str | None:
-    """Require user-data that Azure accepts, with no secret but the host's key (CKV_AZURE_45)."""
+    """Require user-data within Azure's size limit and free of secrets (CKV_AZURE_45).
+
+    The only secret allowed is the host's own private key.
+    """
     if len(text.encode()) > _LARGEST_USER_DATA:
         return f"at most {_LARGEST_USER_DATA} bytes"
-    # Ignition has files as URLs.
+    # Ignition embeds files as percent-encoded URLs.
     plain = urllib.parse.unquote(text)
     if len(_PRIVATE_KEY.findall(plain)) > 1 or _TOKEN.search(plain):
         return "without join tokens, account keys and private keys other than the host's own"
@@ -347,7 +350,7 @@ def network(prefix: str) -> str | None:
 
 
 def address_space(prefix: str) -> str | None:
-    """Require a network that Azure accepts."""
+    """Require an IPv4 range from /8 to /29 that does not overlap Azure's reserved ranges."""
     if expected := network(prefix):
         return expected
     space = ipaddress.IPv4Network(prefix)
@@ -371,7 +374,7 @@ def outside_overlays(space: str, pool: str, subnet_size: int) -> str | None:
 
 
 def operator_network(prefix: str) -> str | None:
-    """Require a named network: SSH is never open to the whole internet (CKV_AZURE_10)."""
+    """Require a /8 or smaller network, so SSH is never open to everyone (CKV_AZURE_10)."""
     if expected := network(prefix):
         return expected
     if ipaddress.IPv4Network(prefix).prefixlen >= _LARGEST_NETWORK_BITS:
@@ -380,8 +383,9 @@ def operator_network(prefix: str) -> str | None:
 
 
 def disjoint(prefixes: Sequence[str]) -> str | None:
-    """Require networks that do not overlap: Azure refuses a security rule in which two do."""
-    # In this order, a network that contains others comes right before one of them.
+    """Require non-overlapping networks, because Azure rejects overlaps within an NSG rule."""
+    # After sorting, a network directly precedes one of its subnets, so comparing neighbours is
+    # enough.
     networks = sorted(map(ipaddress.IPv4Network, prefixes))
     for first, second in itertools.pairwise(networks):
         if first.overlaps(second):
@@ -392,7 +396,7 @@ def disjoint(prefixes: Sequence[str]) -> str | None:
 
 
 def list_public_networks(prefixes: Sequence[str]) -> list[str]:
-    """List the networks that a key vault's firewall accepts: it refuses private ones."""
+    """List only the public networks, because a key vault's firewall rejects private ranges."""
     public = []
     for prefix in prefixes:
         addresses = ipaddress.IPv4Network(prefix)
@@ -402,7 +406,10 @@ def list_public_networks(prefixes: Sequence[str]) -> list[str]:
 
 
 def reachable_from(prefixes: Sequence[str]) -> str | None:
-    """Require a network from which somebody can connect to a public address on Azure."""
+    """Require at least one public network, from which operators can reach a public IP on Azure.
+
+    The documentation range that the sandbox uses does not count.
+    """
     public = map(ipaddress.IPv4Network, list_public_networks(prefixes))
     if any(not prefix.subnet_of(_DOCUMENTATION) for prefix in public):
         return None
@@ -413,34 +420,34 @@ def reachable_from(prefixes: Sequence[str]) -> str | None:
 
 
 def allow_own_address(stack: str) -> str:
-    """Return the command that lets this machine's public address reach a stack."""
+    """Return the command that puts the user's public IP address in a stack's `operatorNetworks`."""
     address = '"$(curl -4s https://ifconfig.me)/32"'
     commands = dataclasses.replace(hints.current(), stack=stack, cloud="azure")
     return commands.pulumi(f"config set --path 'operatorNetworks[0]' {address}")
 
 
 def find_host_subnet(space: str) -> str:
-    """Return the first half of an address space, where the hosts are."""
+    """Return the hosts' subnet, which is the first half of the address space."""
     return str(next(ipaddress.IPv4Network(space).subnets()))
 
 
 def find_last_address(subnet: str) -> str:
-    """Return the last address of a subnet that Azure does not keep.
+    """Return the last IP address of a subnet that Azure does not reserve.
 
-    It assigns addresses from the first one on.
+    Azure assigns dynamic addresses from the start of the subnet.
     """
     return str(ipaddress.IPv4Network(subnet)[-2])
 
 
 def find_bastion_subnet(space: str) -> str:
-    """Return the last /26 of an address space, where Azure Bastion is."""
+    """Return Azure Bastion's subnet, which is the last /26 of the address space."""
     end = int(ipaddress.IPv4Network(space).broadcast_address) + 1
     first = ipaddress.IPv4Address(end - 2 ** (32 - _BASTION_BITS))
     return f"{first}/{_BASTION_BITS}"
 
 
 def room_for_bastion(space: str) -> str | None:
-    """Require an address space whose second half has room for Azure Bastion."""
+    """Require an address space whose second half is large enough for Azure Bastion's /26."""
     if ipaddress.IPv4Network(space).prefixlen < _BASTION_BITS:
         return None
     return (
