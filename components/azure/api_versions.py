@@ -1,8 +1,8 @@
-"""Resources in another version of Azure's API than azure-native sends by default.
+"""Declares resources with an Azure API version other than azure-native's default.
 
-azure-native serves each version of a module as a package of its own, the one that
-`pulumi package add azure-native keyvault v20260201` generates. This registers such a
-package without its SDK.
+azure-native serves each API version of a module as a separate package, such as the package that
+`pulumi package add azure-native keyvault v20260201` generates. This module registers such a
+package without generating its SDK.
 """
 
 import base64
@@ -18,7 +18,7 @@ from azure_swarm.arm import catalogue
 from azure_swarm.providers import base
 
 _PLUGIN = "azure-native"
-# The settings of azure-native's provider that choose the cloud and the login.
+# The azure-native provider settings that select the cloud and the credentials.
 _LOGIN = (
     *("environment", "metadata_host", "disable_instance_discovery"),
     *("subscription_id", "tenant_id", "auxiliary_tenant_ids", "client_id"),
@@ -29,7 +29,7 @@ _LOGIN = (
 
 
 class Package:
-    """The module of a type, in the version that the catalogue has for that type."""
+    """An azure-native package for the API version that the catalogue lists for a resource type."""
 
     def __init__(self, token: str, name: str, parent: pulumi.Resource) -> None:
         _, module, _ = token.split(":")
@@ -51,10 +51,11 @@ class Package:
         inputs: Mapping[str, Any],
         opts: pulumi.ResourceOptions,
     ) -> Any:
-        """Declare a resource by its usual type, with azure-native's names of inputs.
+        """Declare a resource with this package's API version.
 
-        One that the state has under that type stays as it is. Of its outputs, the
-        result has `name`.
+        Pass the usual, unversioned type token and azure-native's camelCase input names. An
+        alias prevents replacing a resource that the state already has under the unversioned
+        type. Apart from its inputs, the result exposes the output `name`.
         """
         own = pulumi.ResourceOptions(
             provider=self._provider,
@@ -70,7 +71,7 @@ class Package:
 
     def _register(self) -> Awaitable[str]:
         version = importlib.metadata.version("pulumi-azure-native")
-        # The plugin wants its parameter in base64, and so does Pulumi's SDK.
+        # Encode twice: the plugin expects base64, and Pulumi's SDK expects another layer of it.
         parameter = base64.b64encode(base64.b64encode(self._parameter.encode()))
         return pulumi.runtime.register_package(
             base_provider_name=_PLUGIN,
@@ -83,7 +84,7 @@ class Package:
 
 
 def _copy_login(given: pulumi.ProviderResource | None) -> dict[str, Any]:
-    """Return the login of a program's own provider, or else that of the default one."""
+    """Return the authentication settings of the given azure-native provider or the default one."""
     source = azure_native.config if given is None else given
     login = {}
     for key in _LOGIN:

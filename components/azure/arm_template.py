@@ -1,4 +1,4 @@
-"""An existing ARM template inside a stack, in a resource group of its own."""
+"""Deploys an existing ARM template into its own resource group, as part of a stack."""
 
 import json
 import pathlib
@@ -20,7 +20,7 @@ class ArmTemplateArgs(TypedDict):
     """Arguments of an `ArmTemplate`."""
 
     network: resources.Network
-    """The network whose region the resource group is in."""
+    """The cluster network. The template's resource group is created in the same region."""
     file: str
     """The path of the template's JSON, relative to the project."""
     parameters: NotRequired[Mapping[str, pulumi.Input[Any]]]
@@ -28,18 +28,16 @@ class ArmTemplateArgs(TypedDict):
     group_name: NotRequired[Annotated[str, validators.group_name]]
     """The resource group's name; default: derived from project, stack and logical name."""
     protect: NotRequired[bool]
-    """Whether the group, and with it the template's resources, is protected from
-    `destroy`; default no.
-    """
+    """Whether `destroy` is blocked for the resource group and its resources; default no."""
 
 
 class ArmTemplate(pulumi.ComponentResource):
-    """A deployment stack in a resource group of its own.
+    """Deploys an ARM template as an Azure deployment stack in its own resource group.
 
-    The deployment stack deletes what a newer template no longer contains. When it is
-    destroyed, azure-native cannot tell Azure to delete the resources (`unmanageAction`
-    is a query parameter of the request), so they go with the group. Resources that the
-    template creates outside of the group stay.
+    The deployment stack deletes resources that are removed from the template. On destroy,
+    azure-native cannot ask Azure to delete the stack's resources, because `unmanageAction` is a
+    query parameter of the request. They are deleted with the resource group instead. Resources
+    that the template creates outside the group are left behind.
     """
 
     outputs: pulumi.Output[dict[str, Any]]
@@ -86,7 +84,7 @@ class ArmTemplate(pulumi.ComponentResource):
                 "resource_groups": "detach",
                 "management_groups": "detach",
             },
-            # Denials would apply to Pulumi, too, which deletes the group.
+            # Deny settings would also block Pulumi, which must be able to delete the group.
             deny_settings={"mode": "none"},
             opts=resources.make_options(self, group, protect=protect),
         )
@@ -95,7 +93,7 @@ class ArmTemplate(pulumi.ComponentResource):
 
 
 def read_template(file: str) -> dict[str, Any]:
-    """Return a template, or an empty one if the file contains none."""
+    """Read an ARM template. Return an empty dict if the file is unreadable or not a template."""
     try:
         template = json.loads(user_files.read(pathlib.Path(file), _LARGEST_TEMPLATE))
     except (OSError, ValueError):
@@ -120,5 +118,5 @@ def list_conflicts(
 
 
 def make_outputs(outputs: Mapping[str, Mapping[str, Any]] | None) -> dict[str, Any]:
-    """Return the values of a deployment's outputs, which ARM lists with their types."""
+    """Convert ARM deployment outputs, which each have a type and a value, to plain values."""
     return {key: output.get("value") for key, output in (outputs or {}).items()}

@@ -1,4 +1,4 @@
-"""Backups by a schedule, and the alert that tells a person when one fails or is late."""
+"""Options for scheduled backups, and the alert for a failed or overdue backup."""
 
 import dataclasses
 import re
@@ -19,9 +19,10 @@ _recipient = validators.matches(
     rf"({_WEBHOOK}|[^@\s:/,]+@[^@\s:/,]+\.[^@\s:/,]+)?",
     "a webhook's URL, or one e-mail address such as 'team@example.org'",
 )
-# The records of jobs are a few kilobytes a day.
+# The workspace's daily ingestion cap. Backup job logs are only a few kilobytes a day.
 _DAILY_GB = 0.05
-# Without any job, `summarize` still gives a row. A new workspace may get nothing for a day.
+# `summarize` returns a row even if there are no jobs. The extra day allows for a new workspace,
+# which may not receive logs on its first day.
 _QUERY = """\
 AddonAzureBackupJobs
 | where JobOperation =~ "Backup"
@@ -34,7 +35,7 @@ AddonAzureBackupJobs
 
 
 def _policy(backups: Mapping[str, Any]) -> str | None:
-    """Require a schedule and a retention that Azure has, or nothing."""
+    """Require a schedule and retention period that Azure Backup supports, or an empty map."""
     if not backups:
         return None
     if not backups.keys() <= {"schedule", "keepDays"}:
@@ -54,25 +55,26 @@ def _policy(backups: Mapping[str, Any]) -> str | None:
 
 @dataclasses.dataclass(frozen=True, kw_only=True)
 class BackupOptions(inputs.Options):
-    """When Azure backs up the volumes, and whom it tells of trouble."""
+    """The backup schedule of the data disk, and the recipient of alerts."""
 
     backups: Annotated[Mapping[str, Any], _policy] = dataclasses.field(
         default_factory=dict
     )
-    """When Azure backs up the disk with the volumes, and how long it keeps each backup,
-    such as `{schedule: "0 3 * * *", keepDays: 14}`; empty for no schedule.
+    """The schedule and retention of the data disk's backups; empty for no scheduled backups.
 
-    The schedule is in UTC: daily, or every 1, 2, 4, 6, 8 or 12 hours (docs/backups.md).
+    An example is `{schedule: "0 3 * * *", keepDays: 14}`. The schedule is in UTC, and must run
+    daily or every 1, 2, 4, 6, 8 or 12 hours (docs/backups.md).
     """
     notify: Annotated[str, _recipient] = ""
-    """A webhook's URL or an e-mail address, which Azure tells of a failed or late backup.
+    """A webhook URL or e-mail address that Azure notifies when a backup fails or is overdue.
 
-    A webhook also gets the alerts of `monitoring`. Encrypt it, with `pulumi config set --secret`.
+    A webhook also receives the alerts of `monitoring`. Encrypt the value with
+    `pulumi config set --secret`.
     """
 
     @property
     def keep_days(self) -> int:
-        """How long a backup stays."""
+        """The number of days that each backup is retained."""
         return int(self.backups.get("keepDays", _KEEP_DAYS))
 
     @property
@@ -85,15 +87,19 @@ class BackupAlertArgs(TypedDict):
     """Arguments of a `BackupAlert`."""
 
     network: resources.Network
-    """The network whose resource group gets the alert."""
+    """The cluster network. The alert is created in its resource group."""
     vault_id: pulumi.Input[str]
     """The id of the Backup vault."""
     backup_options: BackupOptions
-    """The schedule, and who is told."""
+    """The backup schedule and the recipient of the alert."""
 
 
 class BackupAlert(pulumi.ComponentResource):
-    """A workspace with the vault's jobs, a rule that reads it hourly, and an action group."""
+    """An Azure Monitor alert for failed or overdue backups.
+
+    It consists of a Log Analytics workspace for the Backup vault's job logs, an alert rule that
+    queries them hourly, and an action group that notifies the recipient.
+    """
 
     def __init__(
         self,
@@ -138,7 +144,7 @@ class BackupAlert(pulumi.ComponentResource):
         else:
             addresses.append({**receiver, "email_address": recipient})
         hidden = resources.make_options(self)
-        # Azure's answer repeats them.
+        # Azure's response includes the recipients, so these outputs must be secret too.
         hidden.additional_secret_outputs = ["webhookReceivers", "emailReceivers"]
         group = monitor.ActionGroup(
             f"{name}-notify",

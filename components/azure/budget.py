@@ -1,4 +1,4 @@
-"""A monthly budget for a resource group. Azure only sends e-mails about it, and stops nothing."""
+"""A monthly budget for a resource group, which sends e-mail alerts but does not cap spending."""
 
 import dataclasses
 import datetime
@@ -11,8 +11,8 @@ import pulumi_azure_native.consumption as consumption
 from azure_swarm.components import inputs, validators
 from azure_swarm.components.azure import resources
 
-# Azure writes when the actual or the forecast costs of the month exceed these
-# percentages of the amount.
+# Azure sends an e-mail when the month's actual or forecast costs exceed these percentages of
+# the budget.
 _SPENT_PERCENT = 80
 _FORECAST_PERCENT = 100
 _LARGEST_AMOUNT = 10_000_000
@@ -21,21 +21,23 @@ _MOST_CONTACTS = 50
 
 @dataclasses.dataclass(frozen=True, kw_only=True)
 class BudgetOptions(inputs.Options):
-    """A monthly budget. Azure only sends e-mails about it, and stops nothing."""
+    """A monthly Azure budget, which sends e-mail alerts but does not cap spending."""
 
     monthly_budget: Annotated[int, validators.between(0, _LARGEST_AMOUNT)] = 0
-    """The monthly budget in the subscription's currency; 0 for none. It stops nothing."""
+    """The monthly budget in the subscription's currency; 0 for none. It does not cap spending."""
     budget_contacts: Annotated[
         tuple[Annotated[str, validators.mail_address], ...],
         validators.distinct,
         validators.at_most(_MOST_CONTACTS, "e-mail addresses"),
     ] = ()
-    """The e-mail addresses that Azure writes to when 80% of the budget is spent, and
-    when the forecast exceeds it.
+    """The e-mail addresses that receive budget alerts.
+
+    Azure sends an alert when 80% of the budget is spent, and when the forecast exceeds the
+    budget.
     """
 
     def list_conflicts(self) -> Iterator[inputs.Conflict]:
-        """List a budget without e-mail addresses, which Azure refuses."""
+        """Report a conflict if a budget has no e-mail contacts, because Azure would reject it."""
         if self.monthly_budget and not self.budget_contacts:
             expected = "at least one e-mail address if monthlyBudget is not 0"
             yield inputs.Conflict(
@@ -49,9 +51,9 @@ class BudgetArgs(TypedDict):
     """Arguments of a `Budget`."""
 
     network: resources.Network
-    """The network whose resource group has the budget."""
+    """The cluster network. The budget applies to its resource group."""
     budget_options: BudgetOptions
-    """Amount and contacts."""
+    """The monthly amount and the e-mail addresses to notify."""
     start: Annotated[datetime.date, validators.first_day]
     """The first day of the month in which the budget is created. Later changes are ignored."""
 

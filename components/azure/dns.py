@@ -1,4 +1,4 @@
-"""The records of an environment in a zone of Azure DNS that belongs to somebody else."""
+"""An environment's DNS records in an existing Azure DNS zone that the stack does not manage."""
 
 import re
 from collections.abc import Iterable, Iterator, Sequence
@@ -24,7 +24,7 @@ _record_name = validators.matches(
 
 
 class Zone(NamedTuple):
-    """The parts of a zone's id. They are in lower case, since Azure ignores the case."""
+    """The parts of a DNS zone's resource id, in lowercase because ids are case-insensitive."""
 
     subscription: str
     group: str
@@ -32,13 +32,13 @@ class Zone(NamedTuple):
 
 
 def find_zone(zone_id: str) -> Zone | None:
-    """Return the public zone that an id names, or None."""
+    """Parse the resource id of a public DNS zone. Return None for any other string."""
     match = _ZONE_ID.fullmatch(zone_id.lower())
     return Zone(*match.groups()) if match else None
 
 
 def check_zone(zone_id: str) -> str | None:
-    """Require the id of a public DNS zone, or nothing."""
+    """Require the resource id of a public DNS zone, or an empty string."""
     if not zone_id or find_zone(zone_id):
         return None
     what = "a public DNS zone"
@@ -52,7 +52,10 @@ def check_zone(zone_id: str) -> str | None:
 
 
 def list_inside(zone_id: str, names: Iterable[str]) -> list[str]:
-    """List the names that lie in a zone, its own name among them; none without a zone."""
+    """List the given DNS names that belong to a zone, including the zone apex.
+
+    The list is empty if `zone_id` does not identify a public zone.
+    """
     zone = find_zone(zone_id)
     if zone is None:
         return []
@@ -64,13 +67,16 @@ def refuse_other_subscription(
     zone_id: str,
     parent: pulumi.Resource | None = None,
 ) -> None:
-    """Raise an `InputError` for a zone that azure-native would look for in vain."""
+    """Raise an `InputError` if the DNS zone is not in the stack's subscription.
+
+    azure-native would not find a zone in another subscription.
+    """
     zone = find_zone(zone_id)
     if zone is None:
         return
     client = authorization.get_client_config(pulumi.InvokeOptions(parent=parent))
     subscription = client.subscription_id.lower()
-    # Mocks and the sandbox have no subscription.
+    # Mocks and the sandbox use a placeholder subscription, so any zone is accepted there.
     if subscription not in (zone.subscription, catalogue.SUBSCRIPTION):
         expected = f"that of the stack, {subscription}"
         field = "the subscription of the DNS zone"
@@ -84,9 +90,9 @@ class DnsRecordsArgs(TypedDict):
     zone_id: Annotated[str, check_zone]
     """The id of an existing public zone in the stack's subscription."""
     names: Sequence[Annotated[str, _record_name]]
-    """The full names, all in that zone."""
+    """The fully qualified domain names, which must all belong to the zone."""
     address: pulumi.Input[str]
-    """The IPv4 address that they point to."""
+    """The IPv4 address that the records point to."""
 
 
 class DnsRecords(pulumi.ComponentResource):
@@ -112,7 +118,7 @@ class DnsRecords(pulumi.ComponentResource):
 
         refuse_other_subscription(owner, args["zone_id"], self)
 
-        # No two environments have the same address, so no two have the same mark.
+        # The ownership marker includes the IP address, which makes it unique to this environment.
         stack = f"{pulumi.get_project()}/{pulumi.get_stack()}"
         mark = pulumi.Output.concat(stack, " at ", args["address"])
 
@@ -135,7 +141,7 @@ class DnsRecords(pulumi.ComponentResource):
 
 
 def _list_conflicts(args: DnsRecordsArgs) -> Iterator[inputs.Conflict]:
-    """List a missing zone, or the names outside of it."""
+    """Report a missing `zone_id`, or each DNS name that is outside the zone."""
     zone = find_zone(args["zone_id"])
     if zone is None:
         yield inputs.Conflict("zone_id", "given", args["zone_id"])

@@ -22,16 +22,17 @@ class VaultOptions(inputs.Options):
     """The key vault for the generated secrets."""
 
     secret_expiry: Annotated[str, validators.day] = ""
-    """The day by which the operator's SSH key and the registry's password are to be
-    renewed, such as 2027-11-30. A key vault keeps both for your team; none if empty.
+    """The renewal date of the operator's SSH key and the registry password, such as 2027-11-30.
+
+    If it is set, a key vault stores both secrets for your team. If empty, no key vault is
+    created.
     """
     key_vault_name: Annotated[str, validators.vault_name] = ""
-    """The key vault's name, unique in all of Azure.
+    """The key vault's name, which must be globally unique in Azure.
 
-    If empty, it is derived from the subscription, the stack and its SSH authority when
-    the vault is created, and an existing vault keeps its name. Azure reserves the name
-    of a deleted vault for 90 days, so an environment that is created again derives
-    another one.
+    If empty, the name is derived from the subscription, the stack and its SSH CA when the vault
+    is created. An existing vault keeps its name. Azure reserves a deleted vault's name for 90
+    days, so a recreated environment derives a different name.
     """
 
 
@@ -42,11 +43,11 @@ class VaultSecret(inputs.Options):
     value: pulumi.Input[str] = dataclasses.field(repr=False)
     """The secret itself."""
     content_type: str
-    """What it is, for people."""
+    """A human-readable description of the kind of secret, such as "password"."""
 
 
 def list_conflicts(operator_networks: Sequence[str]) -> Iterator[inputs.Conflict]:
-    """List a conflict if nobody could read a key vault."""
+    """Report a conflict if no operator network is public, as the key vault's firewall requires."""
     if not validators.list_public_networks(operator_networks):
         expected = (
             "a list with a public network, since the key vault's firewall accepts no "
@@ -59,13 +60,13 @@ class KeyVaultArgs(TypedDict):
     """Arguments of a `KeyVault`."""
 
     network: resources.Network
-    """The network whose resource group it joins."""
+    """The cluster network. The key vault is created in its resource group."""
     vault_options: VaultOptions
-    """Name and expiry; the expiry is required."""
+    """The vault's name and the secrets' expiry date. The expiry date is required."""
     operator_networks: Sequence[Annotated[str, validators.operator_network]]
-    """The networks that may read secrets.
+    """The networks from which secrets may be read.
 
-    At least one must be public: the vault's firewall accepts no private ones.
+    At least one network must be public, because the vault's firewall rejects private ranges.
     """
     secrets: Mapping[str, VaultSecret]
     """The secrets by name."""
@@ -74,7 +75,7 @@ class KeyVaultArgs(TypedDict):
 
 
 class KeyVault(pulumi.ComponentResource):
-    """A vault with role-based access that only the operators' networks reach.
+    """A key vault with role-based access control, reachable only from the operators' networks.
 
     Deleted secrets cannot be purged.
     """
@@ -97,7 +98,7 @@ class KeyVault(pulumi.ComponentResource):
                 checks.require("secrets", key, validators.secret_name(key))
             checks.refuse(list_conflicts(args["operator_networks"]))
         if expiry <= datetime.datetime.now(datetime.UTC).date().isoformat():
-            # No error, or nothing could be deployed from that day on.
+            # Only warn. An error would block every deployment from the expiry date on.
             pulumi.warn(
                 f"KeyVault '{name}': the secrets expired on {expiry}. Renew them, "
                 "then set a later day."
@@ -129,7 +130,7 @@ class KeyVault(pulumi.ComponentResource):
                 "ipRules": [{"value": prefix} for prefix in public_networks],
             },
         }
-        # The version that azure-native sends by default ends on 27 February 2027.
+        # azure-native's default API version for key vaults is retired on 27 February 2027.
         package = api_versions.Package(_VAULT, name, self)
         vault = package.declare(
             _VAULT,
@@ -148,8 +149,8 @@ class KeyVault(pulumi.ComponentResource):
         )
         self.resource_id = vault.id
 
-        # A secret goes with its vault: Azure's resource manager creates it, but only a
-        # client with rights in the vault, and inside its firewall, could delete it.
+        # Secrets are deleted only with their vault. Azure Resource Manager can create a secret,
+        # but deleting it takes a client with vault permissions that the firewall allows.
         opts = resources.make_options(self)
         opts.retain_on_delete = True
         expiry_time = datetime.datetime.fromisoformat(f"{expiry}T00:00:00+00:00")

@@ -19,10 +19,10 @@ def create_lock(
     resource_id: pulumi.Input[str],
     after: Sequence[pulumi.Resource] = (),
 ) -> "authorization.ManagementLockByScope":
-    """Lock a resource against deletion by any tool; it can still be changed.
+    """Create an Azure lock that stops any tool from deleting a resource, but allows updates.
 
-    `after` lists parts of the resource, such as its diagnostic settings. Azure cannot
-    delete them while the resource is locked, so the lock is deleted first.
+    `after` lists sub-resources, such as diagnostic settings, which Azure cannot delete while
+    the lock exists. The lock depends on them, so that Pulumi deletes the lock first.
     """
     return authorization.ManagementLockByScope(
         f"{name}-lock",
@@ -35,12 +35,15 @@ def create_lock(
 
 
 class StackLock(pulumi.ComponentResource):
-    """Protects resources from `destroy`: those of a cluster, or of a whole stack.
+    """Protects all resources of a cluster or a stack from `destroy`.
 
-    It depends on all of them, so Pulumi deletes it first. If Pulumi may not, it keeps
-    all others, too. Without it, `pulumi destroy --skip-preview` would delete all
-    resources that are not protected themselves, such as most hosts. Without `protect`
-    it is still declared, since Pulumi could not delete a protected one.
+    The lock depends on all these resources, so Pulumi must delete it first. If the lock is
+    protected, Pulumi therefore keeps them all. Without the lock,
+    `pulumi destroy --skip-preview` would delete every resource that is not itself protected,
+    such as most hosts.
+
+    The lock is declared even if `protect` is false, because Pulumi could not delete a
+    previously protected lock.
     """
 
     def __init__(
@@ -56,6 +59,6 @@ class StackLock(pulumi.ComponentResource):
             depends_on=pulumi.Output.from_input(resources) if protected else None,
             protect=protected,
         )
-        # Without outputs: Pulumi cannot register any if a resource has failed.
+        # Do not register outputs: Pulumi cannot register them after a resource has failed.
         opts = pulumi.ResourceOptions.merge(opts, own)
         super().__init__("azure-swarm:components:StackLock", name, {}, opts)

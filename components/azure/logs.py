@@ -20,43 +20,49 @@ class LogOptions(inputs.Options):
     """A Log Analytics workspace for the diagnostics of Azure's resources."""
 
     log_retention_days: Annotated[int, validators.log_retention] = 0
-    """How many days a Log Analytics workspace keeps the logs of registry, network and
-    load balancer, from 30 to 730; 0 for no workspace.
+    """The number of days to keep Azure resource logs, from 30 to 730; 0 for no workspace.
+
+    A Log Analytics workspace stores the logs of the registry, network and load balancer.
     """
 
 
 @dataclasses.dataclass(frozen=True, kw_only=True)
 class Source(inputs.Options):
-    """A resource, and what its type has: Azure refuses to collect what a type lacks."""
+    """An Azure resource to collect diagnostics from, and the kinds of data that it supports.
+
+    Azure rejects a request for logs or metrics that the resource type does not provide.
+    """
 
     resource_id: pulumi.Input[str]
     """The resource's id on Azure."""
     logs: bool = True
-    """Whether its type has logs."""
+    """Whether the resource type provides logs."""
     metrics: bool = True
-    """Whether its type has metrics."""
+    """Whether the resource type provides metrics."""
 
 
 class LogsArgs(TypedDict):
     """Arguments of `Logs`."""
 
     network: resources.Network
-    """The network whose resource group the workspace joins."""
+    """The cluster network. The workspace is created in its resource group."""
     sources: Mapping[str, Source]
-    """The resources, by a name for their diagnostic settings."""
+    """The resources to collect diagnostics from. Each key is used to name a diagnostic setting."""
     retention_days: Annotated[int, validators.between(30, validators.LONGEST_RETENTION)]
     """How long the workspace keeps logs. The first 30 days cost nothing extra."""
     daily_gb: NotRequired[Annotated[int, validators.between(1, _MOST_DAILY_GB)]]
-    """How many GB the workspace accepts per day, which limits the costs of a flood of
-    logs; default 1.
-    """
+    """The workspace's daily ingestion cap in GB, which limits costs; default 1."""
 
 
 class Logs(pulumi.ComponentResource):
-    """A workspace, and one diagnostic setting per source."""
+    """A Log Analytics workspace, and one diagnostic setting per source resource."""
 
     settings: list["monitor.DiagnosticSetting"]
-    """Azure cannot delete these while their source is locked: pass them to `lock.create_lock`."""
+    """The diagnostic settings.
+
+    Pass them to `lock.create_lock`, because Azure cannot delete them while their source is
+    locked.
+    """
 
     def __init__(
         self,
@@ -97,8 +103,8 @@ class Logs(pulumi.ComponentResource):
                 workspace_id=workspace.id,
                 logs=all_logs if source.logs else None,
                 metrics=all_metrics if source.metrics else None,
-                # Never `deleted_with`: Azure keeps the setting of a deleted resource for
-                # the next one of that name.
+                # Do not use `deleted_with`: Azure keeps a deleted resource's diagnostic
+                # setting, and applies it to the next resource with the same name.
                 opts=resources.make_options(self),
             )
             self.settings.append(setting)
@@ -106,9 +112,10 @@ class Logs(pulumi.ComponentResource):
 
 
 def _choose_setting_name(owner: str, key: str) -> str:
-    """Return a name that begins with that of its `Logs`, so that a program may have several.
+    """Return a diagnostic setting's name, prefixed with the name of its `Logs` component.
 
-    The `Logs` named "logs" uses the short name, and a setting that has it keeps it.
+    The prefix lets a program declare several `Logs` components. It is omitted for the component
+    named "logs", and for a setting that is already deployed without the prefix.
     """
     short = f"{key}-diagnostics"
     if owner == "logs":

@@ -1,9 +1,8 @@
-"""Names of Azure resources.
+"""Derives the names of Azure resources.
 
-They are derived, not random, so the next run finds what an interrupted one created.
-
-Names with the stack's name in them must not change with it, or `pulumi stack rename`
-would replace everything. So the resources that have one ignore its changes.
+Names are deterministic, so the next run finds the resources that an interrupted run created.
+Resources whose names contain the stack name ignore later changes to their names. Otherwise
+`pulumi stack rename` would replace everything.
 """
 
 import hashlib
@@ -20,7 +19,8 @@ _HASH_DIGITS = 12
 _LONGEST_GROUP = 90
 _PLAIN_PROJECT = re.compile(r"[a-z][a-z0-9-]*")
 _PLAIN_PART = re.compile(r"[a-z0-9]+")
-# In OpenSSH's format, the data of every key begin with the length of the name of its type.
+# The base64 data of every OpenSSH public key starts with AAAA, because it begins with the
+# length of the key type's name.
 _REAL_KEY = re.compile(r"\S+ AAAA")
 _SUBSCRIPTION = re.compile(r"/subscriptions/([^/]+)/")
 
@@ -29,11 +29,11 @@ def make_fresh_name(
     name: str,
     ca_public_key: pulumi.Input[str],
 ) -> pulumi.Output[str]:
-    """Return a name that is another one whenever the environment is created again.
+    """Return the name with a suffix that changes each time the environment is recreated.
 
-    Azure keeps the names of deleted key vaults and workspaces for weeks. The key of the
-    SSH authority is as old as the environment. Mocks have no real one, so the name
-    stays as it is.
+    Azure reserves the names of deleted key vaults and workspaces for weeks. The suffix is a
+    hash of the SSH CA's public key, which is created with the environment. Mocks have no real
+    key, so no suffix is added there.
     """
 
     def derive(key: str) -> str:
@@ -50,18 +50,18 @@ def make_global_name(
     group: pulumi.CustomResource,
     longest: int = _LONGEST_READABLE,
 ) -> pulumi.Output[str]:
-    """Return letters and digits that are unique to subscription, project, stack and name.
+    """Return an alphanumeric name unique to the subscription, project, stack and logical name.
 
-    The organization is in it, too, but with a backend of their own, all users have the
-    same one. The subscription is read from the id of the resource group, so a preview
-    of a new group does not know the name.
+    The Pulumi organization is included too, but it is the same for all users of self-managed
+    backends. The subscription is read from the resource group's id, so the name is unknown in a
+    preview that creates the group.
     """
     organization = pulumi.get_organization()
     stack = [pulumi.get_project(), pulumi.get_stack()]
 
     def derive(group_id: str, name: str) -> str:
         owner = organization
-        # Mocks and the sandbox have no subscription of their own.
+        # Ignore the placeholder subscription of mocks and the sandbox.
         found = _SUBSCRIPTION.match(group_id)
         if found is not None and found[1] != catalogue.SUBSCRIPTION:
             owner += f"/{found[1]}"
@@ -71,23 +71,27 @@ def make_global_name(
 
 
 def derive_name(prefix: str, parts: list[str], longest: int = _LONGEST_READABLE) -> str:
-    """Join the readable letters of the parts, without the first, and a hash of all of them."""
+    """Build a name from the prefix, a readable section and a hash of all parts.
+
+    The readable section contains the letters and digits of every part except the first, in
+    lowercase and truncated to `longest` characters.
+    """
     joined = "".join(parts[1:])
     readable = re.sub(r"[^a-z0-9]", "", joined.lower())
     return f"{prefix}{readable[:longest]}{_hash(parts)}"
 
 
 def make_group_name(logical_name: str) -> str:
-    """Return the name of a resource group after project, stack and logical name."""
+    """Derive a resource group name from the current project, the stack and a logical name."""
     return derive_group_name(pulumi.get_project(), pulumi.get_stack(), logical_name)
 
 
 def derive_group_name(project: str, stack: str, logical_name: str) -> str:
-    """Join the parts by '-'. Add a hash if Azure refuses that, or it is ambiguous.
+    """Return `project-stack-name`, sanitized and with a hash if it could be invalid or ambiguous.
 
-    Pulumi accepts longer names than Azure's 90 characters, and '.' and '_'. Azure
-    ignores case. Only the project may contain '-': otherwise `a-b` with stack `c` would
-    share a group with `a` and stack `b-c`.
+    Pulumi allows '.', '_' and names longer than Azure's 90 characters, and Azure ignores case.
+    Without a hash, only the project may contain '-'. Otherwise project `a-b` with stack `c`
+    would share a resource group with project `a` and stack `b-c`.
     """
     parts = [project, stack, logical_name]
     name = "-".join(parts)
@@ -100,7 +104,7 @@ def derive_group_name(project: str, stack: str, logical_name: str) -> str:
 
 
 def make_repository(stack: str, service: str) -> str:
-    """Return the repository of a service's image. Registries accept lower case only."""
+    """Return the repository name for a service's image, in lowercase as registries require."""
     name = f"{stack}/{service}"
     readable = "/".join(
         re.sub(r"[^a-z0-9]+", "-", part.lower()).strip("-") for part in (stack, service)

@@ -1,7 +1,7 @@
-"""What components share that declare Azure resources.
+"""Types and helpers shared by the components that declare Azure resources.
 
-azure-native loads a module when it is first used. Optional components quote its types
-in annotations, so that an environment without them starts sooner.
+azure-native loads each module on first use. Optional components quote azure-native types in
+their annotations, so that the program starts faster when these components are not used.
 """
 
 import asyncio
@@ -22,7 +22,7 @@ Access = ssh.SshAccess[pulumi.Input[str]]
 
 @dataclasses.dataclass(frozen=True, kw_only=True)
 class Place:
-    """Where resources are created: resource group, subnet, and the authority of host keys."""
+    """The shared context for creating resources: resource group, region, subnet and SSH CA."""
 
     group: pulumi.CustomResource
     """The resource group."""
@@ -31,29 +31,28 @@ class Place:
     location: str
     """The Azure region."""
     authority: sdk.SshAuthority
-    """The authority that signs host keys."""
+    """The SSH certificate authority (CA) that signs host keys."""
     subnet: str
-    """The subnet in plain text, for a host's generation: a preview does not know the id
-    of a new subnet.
+    """A plain string that identifies the subnet, hashed into the generation in a host's name.
+
+    `subnet_id` cannot be used for this, because a new subnet's id is unknown in a preview.
     """
     subnet_id: pulumi.Output[str]
     """The id of the hosts' subnet."""
     interface_group_id: pulumi.Output[str] | None = None
-    """The security group for every network interface, if the subnet belongs to somebody else."""
+    """The id of the NSG to attach to each network interface; only set for an existing subnet."""
     way_out: pulumi.Output[str] | None = None
-    """The public address from which hosts reach the internet; None if the subnet
-    belongs to somebody else.
-    """
+    """The hosts' outbound public IP address, or None if the cluster uses an existing subnet."""
     operators: Mapping[str, Sequence[str]] | None = None
-    """The public keys of the people who may log in; None if there never were any."""
+    """Each operator's SSH public keys, or None if operators have never been configured."""
 
 
 @runtime_checkable
 class Network(Protocol):
-    """What other components need from a `ClusterNetwork`."""
+    """The attributes of a `ClusterNetwork` that other components use."""
 
     place: Place
-    """Where resources are created."""
+    """The resource group, region, subnet and SSH CA for new resources."""
     access: Access
     """How to reach the hosts over SSH."""
 
@@ -71,17 +70,17 @@ def make_options(
     ignore_changes: Sequence[str] = (),
     depends_on: Sequence[pulumi.Resource] = (),
 ) -> pulumi.ResourceOptions:
-    """Return the options of an Azure resource.
+    """Return the Pulumi resource options for an Azure resource.
 
-    `deleted_with` is for what cannot be deleted by itself: Pulumi forgets it even if
-    Azure then refuses to delete the other resource. It does not apply to a protected
-    resource, whose protection it would bypass.
+    Use `deleted_with` only for a resource that cannot be deleted on its own. Pulumi removes
+    that resource from the state even if Azure then refuses to delete the `deleted_with`
+    resource. The option is ignored for a protected resource, because it would bypass the
+    protection.
 
-    Without `protect`, a resource is protected if its parent is, as everywhere in Pulumi.
+    Without `protect`, a resource inherits its parent's protection, as usual in Pulumi.
 
-    A replacement is created before the old resource is deleted. By default azure-native
-    deletes first if the program chose the name, and a registry with a new name would
-    lose all images.
+    A replacement is created before the old resource is deleted. By default, azure-native
+    deletes an explicitly named resource first, so a renamed registry would lose all its images.
     """
     protected = bool(protect or parent._protect)
     return pulumi.ResourceOptions(
@@ -98,9 +97,10 @@ def make_dependent(
     value: Any,
     *others: pulumi.Output[str],
 ) -> pulumi.Output[str]:
-    """Return a value as text that is known only once the others are.
+    """Return `value` as a string output that resolves only after the `others` outputs do.
 
-    A resource that uses it depends on their resources, and is deleted before them.
+    A resource that uses the result depends on the resources behind `others`, and is deleted
+    before them.
     """
     return pulumi.Output.all(value, *others).apply(lambda known: str(known[0]))
 
@@ -109,9 +109,11 @@ def wait_for_door(
     firewall: pulumi.CustomResource,
     output: pulumi.Output[str],
 ) -> pulumi.Output[str]:
-    """Return an output of a firewall once the address of `--admit` gets through it.
+    """Delay a firewall's output until the firewall allows the IP address given with `--admit`.
 
-    A new firewall has no door, and azure-native writes all rules of a changed one anew.
+    The running command is asked to add its temporary firewall rule. A new firewall does not
+    have that rule yet, and azure-native overwrites all rules when it updates a firewall. In a
+    preview or without `--admit`, the output is returned unchanged.
     """
     socket = os.environ.get(doors.SOCKET)
     if not socket or pulumi.runtime.is_dry_run():
@@ -134,10 +136,14 @@ def keep_known(
     output: pulumi.Output[Any],
     parent: pulumi.Resource,
 ) -> pulumi.Output[str]:
-    """Return an output that no update changes, so that the preview of one knows it too."""
+    """Return a copy of an output that stays known when an update of its owner is previewed.
+
+    Use it only for a value that updates never change, such as a static IP address.
+    """
     args: sdk.FixedOutputArgs = {"owner_id": owner.id, "output": output}
-    # An older release, which does not know the type, forgets it without a request.
+    # `retain_on_delete` lets an older azure-swarm release, which does not know this type,
+    # remove the resource from the state without calling the provider.
     opts = pulumi.ResourceOptions(parent=parent, retain_on_delete=True)
     fixed = sdk.FixedOutput(f"{name}-known", args, opts)
-    # An ARM template has only the owner to wait for.
+    # Also depend on the owner, because a generated ARM template has no `FixedOutput` to wait for.
     return make_dependent(fixed.value, owner.id)
